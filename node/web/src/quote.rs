@@ -208,19 +208,15 @@ impl Quoted {
         let app = app.clone();
         blocking(move || {
             let link = picture.cited_link(&frame, &sheet, "table");
-            Source::new(&app, &frame, &sheet, cautions, link).map(|source| Self {
-                frame,
-                sheet,
-                picture,
-                source,
-            })
+            let source = Source::new(&app, &frame, &sheet, cautions, link)?;
+            Ok::<_, ApiError>(Self { frame, sheet, picture, source })
         })
         .await
     }
 
     fn figure(&self) -> Result<&Figure, ApiError> {
         self.picture.figures.first().ok_or_else(|| {
-            let hint = if self.sheet.request().is_ok_and(|it| it.is_grouped()) {
+            let hint = if self.sheet.request().is_ok_and(|request| request.is_grouped()) {
                 "a chart needs at least two groups, and an aggregate that is a number"
             } else {
                 "choose a chart with _measure, _along and _how, or use fewer filters"

@@ -99,10 +99,10 @@ fn candidates(
     query: &SqlQuery,
     words: &str,
 ) -> Result<Vec<Candidate>, ApiError> {
-    let mut found = Vec::new();
+    let mut results = Vec::new();
     for specification in index.find_specifications(words)?.iter().take(FOUND_MAX) {
         let detail = frame.text(crate::i18n::sql::COMBINED).to_owned();
-        found.push(Candidate::new(
+        results.push(Candidate::new(
             query,
             &specification.title,
             detail,
@@ -115,6 +115,7 @@ fn candidates(
     for hit in index.search(&search_request(&mut Parameters::read(&search)?)?)?.datasets {
         let files = index.dataset(&DatasetName::Id(hit.id))?.files;
         let id = hit.id.to_string();
+        let (title, _) = frame.title(&hit.title);
         let tables = files.iter().flat_map(|file| {
             file.editions
                 .iter()
@@ -125,13 +126,13 @@ fn candidates(
         });
         for (file, (number, table)) in tables.take(FOUND_MAX) {
             let detail = format!("{}, {} {}", hit.publisher_name(), file.name, table.title);
-            found.push(Candidate::new(
+            results.push(Candidate::new(
                 query,
-                frame.title(&hit.title).0,
+                title,
                 detail,
                 &[("dataset", &id), ("file", &file.name), ("table", &number.to_string())],
             ));
         }
     }
-    Ok(found)
+    Ok(results)
 }

@@ -137,8 +137,8 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
 
         let iri = view.summary.iri.as_str();
         let id = view.summary.id;
-        let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
-        let known = notes::on_dataset(frame, iri, &id.to_string(), &known);
+        let notes_about = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
+        let known = notes::on_dataset(frame, iri, &id.to_string(), &notes_about);
         usage.put(Use::Of(id, UsageKind::Opened));
 
         let description = frame.language.choose_text(&view.resource.description);
@@ -213,12 +213,15 @@ pub(crate) async fn notes(app: App, request: PageRequest) -> Response {
             if !list_request.is_first() {
                 return Ok(notes::list(frame, &list_request, &about, &index.notes(&list_request)?));
             }
+
             let newest = |kinds: &[NoteKind]| NotesRequest::newest(kinds, notes::FRONT_SHOWN);
             let waiting = index.notes(&newest(&[]).unanswered())?;
             let mut known = Vec::new();
             for kind in notes::KNOWN {
-                let some = index.notes(&newest(&[kind]))?;
-                known.extend(Some((kind, some)).filter(|(_, some)| !some.notes.is_empty()));
+                let list = index.notes(&newest(&[kind]))?;
+                if !list.notes.is_empty() {
+                    known.push((kind, list));
+                }
             }
             Ok(notes::front(frame, &notes::Front { waiting, known }))
         })

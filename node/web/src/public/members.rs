@@ -92,13 +92,14 @@ fn select(
     let list = index.insight_of_agencies(order, LISTED, wanted.after.as_ref())?;
     // Asking for each agency alone would take a search for its full profile.
     let all = index.agencies(&AgencyRequest { limit: usize::MAX, ..AgencyRequest::default() })?;
-    let mut by_id: BTreeMap<_, _> = all.agencies.into_iter().map(|one| (one.id, one)).collect();
-    Ok((list.agencies.iter().filter_map(|one| by_id.remove(&one.id)).collect(), list.next))
+    let mut by_id: BTreeMap<_, _> =
+        all.agencies.into_iter().map(|agency| (agency.id, agency)).collect();
+    Ok((list.agencies.iter().filter_map(|agency| by_id.remove(&agency.id)).collect(), list.next))
 }
 
 fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Html, IndexError> {
     let all = index.insight_of_agencies(InsightSort::Datasets, usize::MAX, None)?.agencies;
-    let figures: BTreeMap<_, _> = all.iter().map(|one| (one.id, one)).collect();
+    let figures: BTreeMap<_, _> = all.iter().map(|insight| (insight.id, insight)).collect();
     let columns = [
         general::DATASETS,
         msg::OPEN_LICENCE,

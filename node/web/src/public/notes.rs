@@ -127,13 +127,21 @@ pub(crate) fn list(frame: &Frame, query: &NotesRequest, about: &[String], list: 
 /// Returns the query parameters of a list of notes, without its cursor.
 fn pairs(query: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
     let filters = &query.search.filters;
-    let words = Some(&query.search.words).filter(|words| !words.is_empty());
-    let mut pairs: Vec<_> = words.map(|words| ("q", words.clone())).into_iter().collect();
+    let words = &query.search.words;
+
+    let mut pairs = Vec::new();
+    if !words.is_empty() {
+        pairs.push(("q", words.clone()));
+    }
     pairs.extend(filters.of(Term::Note).iter().map(|kind| ("kind", kind.clone())));
     pairs.extend(filters.of(Term::Agency).iter().map(|agency| ("agency", agency.clone())));
     pairs.extend(about.iter().map(|about| ("about", about.clone())));
-    pairs.extend(query.state.map(|state| ("state", state.name().to_owned())));
-    pairs.extend(query.is_unanswered.then(|| ("unanswered", "true".to_owned())));
+    if let Some(state) = query.state {
+        pairs.push(("state", state.name().to_owned()));
+    }
+    if query.is_unanswered {
+        pairs.push(("unanswered", "true".to_owned()));
+    }
     pairs
 }
 

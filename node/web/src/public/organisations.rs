@@ -44,10 +44,10 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let words = request.parse(|query| query.one("q"))?.unwrap_or_default();
     let make = move |index: &Index, frame: &Frame| {
-        let mut all = publishers(frame, index)?;
+        let mut matching = publishers(frame, index)?;
         let wanted = unaccented(&words);
-        all.retain(|one| unaccented(&one.name).contains(&wanted));
-        Ok(list(frame, &all, &words, after))
+        matching.retain(|entry| unaccented(&entry.name).contains(&wanted));
+        Ok(list(frame, &matching, &words, after))
     };
     Ok(request.show(app, make).await)
 }
@@ -63,29 +63,30 @@ struct Publisher {
 
 fn publishers(frame: &Frame, index: &Index) -> Result<Vec<Publisher>, IndexError> {
     let members = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?.agencies;
-    let member = |one: AgencyInsight| Publisher {
-        link: frame.path(&format!("/agency/{}", one.id)),
-        name: one.name,
-        signed: Some(one.datasets),
+    let member = |agency: AgencyInsight| Publisher {
+        link: frame.path(&format!("/agency/{}", agency.id)),
+        name: agency.name,
+        signed: Some(agency.datasets),
         listed: None,
     };
     let mut all: Vec<_> = members.into_iter().map(member).collect();
 
-    for one in index.organisations()?.organisations {
-        let is_same =
-            |it: &&mut Publisher| it.listed.is_none() && Some(&it.name) == one.member.as_ref();
+    for organisation in index.organisations()?.organisations {
+        let is_same = |publisher: &&mut Publisher| {
+            publisher.listed.is_none() && Some(&publisher.name) == organisation.member.as_ref()
+        };
         match all.iter_mut().find(is_same) {
-            Some(member) => member.listed = Some(one),
+            Some(member) => member.listed = Some(organisation),
             None => all.push(Publisher {
-                name: one.name.clone(),
-                link: link(frame, &one.name),
+                name: organisation.name.clone(),
+                link: link(frame, &organisation.name),
                 signed: None,
-                listed: Some(one),
+                listed: Some(organisation),
             }),
         }
     }
     // Swedish has å before ä, unlike Unicode.
-    all.sort_by_cached_key(|one| one.name.to_lowercase().replace('å', "{"));
+    all.sort_by_cached_key(|publisher| publisher.name.to_lowercase().replace('å', "{"));
     Ok(all)
 }
 
@@ -107,7 +108,7 @@ fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Html {
                 p { (frame.text(msg::NO_MATCH)) }
             } @else {
                 (scrolling_table(frame, [msg::ORGANISATION, general::DATASETS].map(Heading::Plain), &html! {
-                    @for one in all.iter().skip(after).take(ROWS) { (row(frame, one)) }
+                    @for entry in all.iter().skip(after).take(ROWS) { (row(frame, entry)) }
                 }))
                 @if all.len() > ROWS { (pages(frame, shown, all.len(), ROWS, link)) }
             }
@@ -139,18 +140,18 @@ fn row(frame: &Frame, one: &Publisher) -> Html {
 async fn publisher_page(app: App, request: PageRequest, name: String) -> PageResult {
     let index = app.index.clone();
     let all = blocking(move || index.organisations()).await?.organisations;
-    let Some(one) = all.into_iter().find(|one| one.name == name) else {
+    let Some(organisation) = all.into_iter().find(|organisation| organisation.name == name) else {
         let query = [("publisher", name.as_str()), ("lang", request.language.tag())];
         return Ok(Redirect::to(&url::with_query("/search", query)).into_response());
     };
     let make = move |index: &Index, frame: &Frame| {
         let newest = index.search(&SearchRequest {
-            filters: Filters::default().with(Term::Publisher, [one.name.clone()]),
+            filters: Filters::default().with(Term::Publisher, [organisation.name.clone()]),
             sort: Sort::Modified,
             limit: DATASETS_NAMED,
             ..SearchRequest::default()
         })?;
-        Ok(publisher(frame, &one, &newest.datasets))
+        Ok(publisher(frame, &organisation, &newest.datasets))
     };
     Ok(request.show(app, make).await)
 }
@@ -187,12 +188,12 @@ pub(super) fn attachments(
         return Ok(html! {});
     }
     let mut followed = index.specifications_of(&view.summary.agency, &view.summary.id)?;
-    followed.retain(|one| iris.iter().any(|iri| one.claims(iri)));
+    followed.retain(|specification| iris.iter().any(|iri| specification.claims(iri)));
     Ok(html! {
-        @for one in &followed {
+        @for specification in &followed {
             p.quiet {
                 (frame.text(msg::ATTACHED)) ": "
-                a href=(frame.path(&format!("/specification/{}", one.id))) { (cut(&one.title)) }
+                a href=(frame.path(&format!("/specification/{}", specification.id))) { (cut(&specification.title)) }
             }
         }
     })
@@ -205,11 +206,11 @@ pub(crate) fn publisher_notice(frame: &Frame, view: &DatasetView) -> Html {
         other_publisher(frame.language, view).map_or(&*view.summary.agency_name, |(name, _)| name);
     let homepages = resource.publisher.iter().flat_map(|publisher| &publisher.homepage);
     let mut pages: Vec<&String> = resource.landing_page.iter().chain(homepages).collect();
-    pages.retain(|page| resource.contact_point.iter().all(|one| !one.url.contains(page)));
+    pages.retain(|page| resource.contact_point.iter().all(|point| !point.url.contains(page)));
     html! {
         div.warning #publisher role="note" {
             p { (frame.text(msg::BELONGS_TO)) " " strong { (cut(name)) } ". " (frame.text(msg::ASK_PUBLISHER)) }
-            @for one in resource.contact_point.iter().take(CONTACTS_MAX) { (contact(one)) }
+            @for point in resource.contact_point.iter().take(CONTACTS_MAX) { (contact(point)) }
             @for page in pages.iter().take(CONTACTS_MAX) { div { (external_link::address(page)) } }
             @if resource.contact_point.is_empty() && pages.is_empty() { p { (frame.text(msg::NO_CONTACT)) } }
             p { (frame.text(msg::FORM_STAYS_HERE)) }

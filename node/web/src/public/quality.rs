@@ -97,25 +97,27 @@ fn summary(frame: &Frame, report: &QualityReport) -> Html {
 fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
-    let mut best: Vec<&IndicatorShare> =
-        indicators.iter().filter(|one| one.checked && one.total > 0 && one.gain() >= 0.1).collect();
+    let mut best: Vec<&IndicatorShare> = indicators
+        .iter()
+        .filter(|indicator| indicator.checked && indicator.total > 0 && indicator.gain() >= 0.1)
+        .collect();
     best.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
     html! {
         @if !best.is_empty() {
             h2 { (pick("Det här ger mest", "What would improve the score most")) }
             ol {
-                @for one in best.iter().take(BEST_SHOWN) {
+                @for indicator in best.iter().take(BEST_SHOWN) {
                     li {
-                        strong { "+" (decimal(language, one.gain())) } " " (one.label) " "
+                        strong { "+" (decimal(language, indicator.gain())) } " " (indicator.label) " "
                         span.quiet {
                             "(" (pick("saknas i", "missing in")) " "
-                            (language.number(one.missed())) " " (pick("av", "of")) " "
-                            (counted(language, one.total, &one.of)) ")"
+                            (language.number(indicator.missed())) " " (pick("av", "of")) " "
+                            (counted(language, indicator.total, &indicator.of)) ")"
                         }
                     }
                 }
             }
-            (remedies(frame, best.iter().take(BEST_SHOWN).map(|one| (&one.label, &one.remedy))))
+            (remedies(frame, best.iter().take(BEST_SHOWN).map(|indicator| (&indicator.label, &indicator.remedy))))
         }
     }
 }
@@ -133,13 +135,13 @@ fn remedies<'a>(frame: &Frame, all: impl Iterator<Item = (&'a String, &'a String
 fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
     let language = frame.language;
     let label = |name: &str| {
-        let found = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
-        found.map_or("", |dimension| dimension.words().text(language))
+        let matching = Dimension::ALL.iter().find(|dimension| dimension.name() == name);
+        matching.map_or("", |dimension| dimension.words().text(language))
     };
 
     // Untested points count as neither gained nor missed.
     let untested = |name: &str| -> f64 {
-        let own = report.indicators.iter().filter(|indicator| indicator.dimension == name);
+        let in_dimension = report.indicators.iter().filter(|indicator| indicator.dimension == name);
         let points = |indicator: &IndicatorShare| {
             if indicator.checked {
                 indicator.points_untested()
@@ -147,7 +149,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
                 f64::from(indicator.points_max)
             }
         };
-        own.map(points).sum()
+        in_dimension.map(points).sum()
     };
 
     html! {

@@ -69,14 +69,11 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
         "spatialCoverage",
         places.filter(|place| !place.is_empty()).map(|place| json!(place)).collect(),
     );
-    set(
-        "temporalCoverage",
-        json!(resource.temporal.iter().find_map(|period| {
-            let part = |text: &Option<String>| text.clone().unwrap_or_else(|| "..".to_owned());
-            (period.start.is_some() || period.end.is_some())
-                .then(|| format!("{}/{}", part(&period.start), part(&period.end)))
-        })),
-    );
+    let period =
+        resource.temporal.iter().find(|period| period.start.is_some() || period.end.is_some());
+    let bound = |day: &Option<String>| day.clone().unwrap_or_else(|| "..".to_owned());
+    let interval = period.map(|period| format!("{}/{}", bound(&period.start), bound(&period.end)));
+    set("temporalCoverage", json!(interval));
 
     let downloads = resource.distribution.iter().flat_map(|distribution| {
         data_urls(distribution).into_iter().map(move |address| download(distribution, &address))
@@ -85,19 +82,20 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     fields
 }
 
-fn download(one: &Distribution, address: &str) -> Value {
+fn download(distribution: &Distribution, address: &str) -> Value {
     let mut fields = Map::new();
     fields.insert("@type".to_owned(), json!("DataDownload"));
     fields.insert("contentUrl".to_owned(), json!(address));
-    let formats = one.media_type.iter().chain(&one.format).map(|format| encoding(format));
+    let formats =
+        distribution.media_type.iter().chain(&distribution.format).map(|format| encoding(format));
     if let Some(format) = formats.into_iter().find(|format| !format.is_empty()) {
         fields.insert("encodingFormat".to_owned(), json!(format));
     }
-    if let Some(title) = one.title.first() {
+    if let Some(title) = distribution.title.first() {
         fields.insert("name".to_owned(), json!(title.text));
     }
     let is_number = |size: &&String| size.bytes().all(|byte| byte.is_ascii_digit());
-    if let Some(size) = one.byte_size.as_ref().filter(is_number) {
+    if let Some(size) = distribution.byte_size.as_ref().filter(is_number) {
         fields.insert("contentSize".to_owned(), json!(format!("{size} B")));
     }
     Value::Object(fields)

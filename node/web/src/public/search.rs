@@ -341,7 +341,7 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Html {
                 !active.contains(&(filter.name(), &value.value)) && !is_note(value)
             };
             let values: Vec<_> = facet.values.iter().filter(is_open).collect();
-            Some((filter, values)).filter(|(_, values)| !values.is_empty())
+            if values.is_empty() { None } else { Some((filter, values)) }
         })
         .collect();
 
@@ -453,16 +453,16 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
 }
 
 fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Highlighter) -> Html {
-    let title = frame.title(&hit.title);
+    let (title, title_language) = frame.title(&hit.title);
     // Many titles are the description with a year after it.
     let description =
-        frame.language.choose_text(&hit.description).filter(|(text, _)| !title.0.starts_with(text));
+        frame.language.choose_text(&hit.description).filter(|(text, _)| !title.starts_with(text));
 
     html! {
         article.hit {
             h3 {
                 a href=(frame.path(&url::entry_page(hit.kind, &hit.id))) {
-                    span lang=[title.1] { (marked(title.0, highlighter)) }
+                    span lang=[title_language] { (marked(title, highlighter)) }
                 }
             }
             (leads.values(frame, hit))

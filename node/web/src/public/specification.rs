@@ -151,7 +151,8 @@ fn invitation(frame: &Frame, specification: &Specification) -> Html {
 /// and those that share none.
 fn incomplete(source: &CombinedTable) -> [BTreeSet<&str>; 3] {
     let included = publishers(source);
-    let missing = || source.missing.iter().map(|it| (it.participant.publisher.as_str(), it.reason));
+    let missing =
+        || source.missing.iter().map(|file| (file.participant.publisher.as_str(), file.reason));
     let lost = missing().filter(|(_, reason)| reason.makes_partial()).map(|(name, _)| name);
     let lost: BTreeSet<&str> = lost.collect();
     let absent = missing().map(|(name, _)| name);
@@ -171,17 +172,18 @@ fn why_partial(frame: &Frame, source: &CombinedTable, lost: &BTreeSet<&str>) -> 
 /// Returns the warnings of [`lead`] as text, for a figure that is shown away from its page.
 pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
     let [lost, lacking, _] = incomplete(source);
-    let partial = source
-        .is_partial()
-        .then(|| format!("{} {}", frame.text(msg::PARTIAL), why_partial(frame, source, &lost)));
-    partial
-        .into_iter()
-        .chain(
-            (!lacking.is_empty()).then(|| {
-                format!("{} {}.", frame.text(msg::NOT_ALL_SHARED), names(frame, &lacking))
-            }),
-        )
-        .collect()
+    let mut warnings = Vec::new();
+    if source.is_partial() {
+        warnings.push(format!(
+            "{} {}",
+            frame.text(msg::PARTIAL),
+            why_partial(frame, source, &lost)
+        ));
+    }
+    if !lacking.is_empty() {
+        warnings.push(format!("{} {}.", frame.text(msg::NOT_ALL_SHARED), names(frame, &lacking)));
+    }
+    warnings
 }
 
 /// Names the participants, and states whose rows are missing.

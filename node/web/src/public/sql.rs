@@ -67,8 +67,8 @@ fn table_name(query: &SqlQuery, title: &str) -> String {
     const RESERVED: [&str; 6] = ["table", "values", "select", "lateral", "unnest", "order"];
     let title = title.to_lowercase();
     let word = title
-        .split(|it: char| !it.is_alphabetic())
-        .find(|it| (5..40).contains(&it.len()) && !RESERVED.contains(it))
+        .split(|letter: char| !letter.is_alphabetic())
+        .find(|part| (5..40).contains(&part.len()) && !RESERVED.contains(part))
         .unwrap_or("data");
     let mut names = [word.to_owned()]
         .into_iter()
@@ -140,11 +140,13 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Html {
 fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
     let Some((line, column)) = error.place else { return html! {} };
     let text = sql.lines().nth(line.saturating_sub(1) as usize).unwrap_or_default();
-    let start =
-        text.char_indices().nth(column.saturating_sub(1) as usize).map_or(text.len(), |it| it.0);
+    let start = text
+        .char_indices()
+        .nth(column.saturating_sub(1) as usize)
+        .map_or(text.len(), |(offset, _)| offset);
     let (before, rest) = text.split_at(start);
-    let end =
-        rest.char_indices().skip(1).find(|it| " ,()".contains(it.1)).map_or(rest.len(), |it| it.0);
+    let separator = rest.char_indices().skip(1).find(|(_, letter)| " ,()".contains(*letter));
+    let end = separator.map_or(rest.len(), |(offset, _)| offset);
     html! {
         p { (frame.text(msg::LINE)) " " (line) ", " (frame.text(msg::COLUMN)) " " (column) ": "
             code { (before) mark { (rest[..end]) } (rest[end..]) } }
@@ -153,9 +155,9 @@ fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
 
 /// Shows the source and the columns of a table.
 fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
-    let all = &source.rows;
+    let provenance = &source.rows;
     let columns = typed_columns(table.fields());
-    let file = if source.specification.is_none() { all.editions.first() } else { None };
+    let file = if source.specification.is_none() { provenance.editions.first() } else { None };
     let path = source
         .specification
         .map(|id| format!("/specification/{id}/coverage"))
@@ -166,9 +168,9 @@ fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool
         p {
             a href=[path.map(|target| frame.path(&target))] { (cut(&source.title)) } ": "
             (rows(frame, table.rows() as u64)) " " (frame.text(general::FROM)) " "
-            (names(frame, &all.editions.iter().map(|edition| &*edition.origin.publisher).collect()))
+            (names(frame, &provenance.editions.iter().map(|edition| &*edition.origin.publisher).collect()))
             @if let Some(edition) = file { " · " (cut(&edition.file)) ", " (Day::of(edition.issued_at).long(frame.language)) }
-            " · " @if all.licences.is_empty() { (frame.text(msg::NO_LICENCE)) } @else { (cut(&all.licences.join(", "))) }
+            " · " @if provenance.licences.is_empty() { (frame.text(msg::NO_LICENCE)) } @else { (cut(&provenance.licences.join(", "))) }
             " " button.small type="submit" form="query" name="_remove" value=(source.name) {
                 (frame.text(msg::REMOVE)) span.hidden { " " (source.name) }
             }

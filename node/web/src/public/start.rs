@@ -236,8 +236,8 @@ fn of_agency(frame: &Frame, id: &str) -> String {
 
 fn themes(frame: &Frame, themes: &[FacetValue]) -> Html {
     let label = |theme: &FacetValue| {
-        let known = vocabulary::theme(&theme.value);
-        known.map_or("", |known| known.label(frame.language.tag()))
+        let concept = vocabulary::theme(&theme.value);
+        concept.map_or("", |concept| concept.label(frame.language.tag()))
     };
     // Alphabetical order keeps the list stable as the counts change.
     let mut themes: Vec<(&str, &FacetValue)> =

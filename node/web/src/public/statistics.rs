@@ -164,19 +164,19 @@ pub(crate) fn figure(name: &str, number: &str, more: &Html) -> Html {
 fn key_figures(frame: &Frame, report: &InsightReport) -> Html {
     let language = frame.language;
     let number = |count| language.number(count);
-    let all = report.datasets;
+    let datasets = report.datasets;
     let files =
         if report.distributions == 1 { msg::DISTRIBUTION_SMALL } else { msg::DISTRIBUTIONS_SMALL };
 
     let share = |name: Words, part: u64, long: Words| {
         let more = html! { (number(part)) " " (frame.text(long)) };
-        figure(frame.text(name), &percent(language, part, all), &more)
+        figure(frame.text(name), &percent(language, part, datasets), &more)
     };
 
     html! {
         section aria-label=(frame.text(msg::KEY_FIGURES)) {
             dl.figures {
-                (figure(frame.text(general::DATASETS), &number(all), &html! {
+                (figure(frame.text(general::DATASETS), &number(datasets), &html! {
                     (number(report.distributions)) " " (frame.text(files))
                 }))
                 @if report.agency.is_none() {

@@ -136,10 +136,13 @@ fn subtitle(view: &DatasetView, sheet: &TableView, title: &str) -> String {
         _ => 1,
     };
     let has_other_files = view.files.iter().filter(|file| file.has_table()).count() > own_files;
-    let has_other_sheets = sheet.table.edition().is_some_and(|it| it.edition.tables.len() > 1);
+    let has_other_sheets =
+        sheet.table.edition().is_some_and(|shared| shared.edition.tables.len() > 1);
 
     let outline = sheet.table.outline();
-    let is_telling = |own: &&str| *own != title && (has_other_sheets || *own != outline.source());
+    let is_telling = |sheet_title: &&str| {
+        *sheet_title != title && (has_other_sheets || *sheet_title != outline.source())
+    };
     let parts = [has_other_files.then(|| sheet.name()), outline.title().filter(is_telling)];
     parts.into_iter().flatten().collect::<Vec<_>>().join(" – ")
 }

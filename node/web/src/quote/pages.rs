@@ -74,7 +74,7 @@ pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Html, ApiError> {
 /// Returns the page that takes the place of an embed without a figure.
 pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Html {
     let language = request.language;
-    let is_fixed = request.table_request().is_ok_and(|it| it.is_fixed());
+    let is_fixed = request.table_request().is_ok_and(|question| question.is_fixed());
     let message = match error.kind {
         _ if error.status().is_server_error() => msg::UNAVAILABLE,
         Kind::Gone | Kind::NotFound if is_fixed && !has_table => msg::GONE,
@@ -195,9 +195,9 @@ impl Quoted {
             Figure::Map(_) => 900,
             Figure::Cross(table) => 320 + 44 * table.height_in_rows(),
         };
-        Ok(figure
-            + 70 * self.source.warnings.len().min(4)
-            + self.period_choice().map_or(0, |_| 120))
+        let warnings = 70 * self.source.warnings.len().min(4);
+        let period_choice = if self.period_choice().is_some() { 120 } else { 0 };
+        Ok(figure + warnings + period_choice)
     }
 
     fn code(&self, id: &str, label: Words, link: &str, own_title: &str) -> Result<Html, ApiError> {

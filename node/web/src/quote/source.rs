@@ -144,7 +144,8 @@ impl Source {
             .find(|listed| listed.name == shared.name)
             .ok_or_else(page_not_found)?;
 
-        let mut title = cut(frame.title(&view.summary.title).0);
+        let (dataset_title, _) = frame.title(&view.summary.title);
+        let mut title = cut(dataset_title);
         // The dataset's title would present one month as the whole year.
         if app.index.file_groups(&view)?.is_one_of_several(&file.name) {
             title = format!("{title} ({})", file.name);

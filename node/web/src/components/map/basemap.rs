@@ -159,16 +159,12 @@ pub(super) fn add_names(view: &View, labels: &mut Labels, towns: usize) {
     if view.zoom < MUNICIPALITY_NAME_ZOOM_MIN || accuracy(view) == Accuracy::Hidden {
         return;
     }
-    for municipality in municipalities::all()
-        .iter()
-        .filter(|municipality| view.area().contains(project(municipality.centre)))
-    {
-        if !labels.has(municipality.name) {
-            labels.add(
-                &municipality.name.to_uppercase(),
-                view.pixel(project(municipality.centre)),
-                Style::Region,
-            );
+
+    let area = view.area();
+    for municipality in municipalities::all() {
+        let centre = project(municipality.centre);
+        if area.contains(centre) && !labels.has(municipality.name) {
+            labels.add(&municipality.name.to_uppercase(), view.pixel(centre), Style::Region);
         }
     }
 }

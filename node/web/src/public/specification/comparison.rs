@@ -65,7 +65,8 @@ pub(crate) struct Comparison {
 
 /// Returns the columns of amounts, the likeliest first.
 fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
-    let position = sheet.combined().and_then(|it| it.specification.definition.coordinates());
+    let position =
+        sheet.combined().and_then(|source| source.specification.definition.coordinates());
     grouping::operands(sheet).into_iter().filter(move |field| {
         let column = field.column();
         let key = field.key();
@@ -79,14 +80,14 @@ fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
 /// Returns the measures that the form offers.
 fn measures(sheet: &TableView, columns_max: usize) -> Vec<Aggregate> {
     let functions = [Function::Sum, Function::Avg, Function::Median, Function::Min, Function::Max];
-    let all = amounts(sheet)
+    let of_amounts = amounts(sheet)
         .take(columns_max)
         .flat_map(|field| functions.map(|function| Aggregate::new(field.key(), function)));
-    let texts = sheet.fields().filter(|it| {
-        matches!(it.column().kind(), Kind::Text | Kind::Code) && it.key() != PUBLISHER
+    let texts = sheet.fields().filter(|text| {
+        matches!(text.column().kind(), Kind::Text | Kind::Code) && text.key() != PUBLISHER
     });
-    let counts = texts.take(columns_max).map(|it| Aggregate::new(it.key(), Function::Distinct));
-    [row_count()].into_iter().chain(all).chain(counts).collect()
+    let counts = texts.take(columns_max).map(|text| Aggregate::new(text.key(), Function::Distinct));
+    [row_count()].into_iter().chain(of_amounts).chain(counts).collect()
 }
 
 fn row_count() -> Aggregate {
@@ -151,8 +152,9 @@ impl Comparison {
         });
         sheet.question.rest = parameters;
         let measure = chosen_measure(sheet, source);
-        let figures =
-            measure.as_ref().map(|it| keep_refusal(figures(sheet, source, it, &relation)));
+        let figures = measure
+            .as_ref()
+            .map(|aggregate| keep_refusal(figures(sheet, source, aggregate, &relation)));
         Ok(Self {
             choices: filters::choices(sheet)?,
             figures: figures.transpose()?,
@@ -225,12 +227,14 @@ pub(crate) fn page(
 
 /// Shows the form that chooses the measure and its relation.
 fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: &Html) -> Html {
-    let option = |it: &Aggregate| (it.key(), aggregate::name(frame.language, &sheet.table, it));
+    let option = |measure: &Aggregate| {
+        (measure.key(), aggregate::name(frame.language, &sheet.table, measure))
+    };
     let options: Vec<_> = measures(sheet, MEASURES_MAX).iter().map(option).collect();
     html! {
         div.change.measures {
             form method="get" action=(format!("{}#result", sheet.path())) {
-                (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(sheet.chart.pairs().filter(|it| it.0 == visualisation::VIEW))))
+                (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(sheet.chart.pairs().filter(|(name, _)| *name == visualisation::VIEW))))
                 (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
                 (relation)
                 button.button.second type="submit" { (frame.text(general::SHOW)) }
@@ -387,7 +391,10 @@ impl View<'_> {
     /// Returns the facts beside a publisher's name that its figure must be read with.
     fn notes(&self, bar: &Figure, has_periods: bool) -> Vec<String> {
         let Self { frame, source, figures, .. } = *self;
-        let mut notes = Vec::from_iter(self.has_column().then(|| rows(frame, bar.rows)));
+        let mut notes = Vec::new();
+        if self.has_column() {
+            notes.push(rows(frame, bar.rows));
+        }
         if self.relation.method.needs_population() {
             notes.push(match figures.population.inhabitants.get(&bar.publisher) {
                 Some(count) => format!(
@@ -417,9 +424,10 @@ impl View<'_> {
         }
 
         // Any agency can name any publisher.
-        let own = source.sources.iter().map(|file| &file.participant);
-        let own = own.filter(|participant| participant.publisher == bar.publisher);
-        let agencies: BTreeSet<_> = own
+        let participants = source.sources.iter().map(|file| &file.participant);
+        let of_publisher =
+            participants.filter(|participant| participant.publisher == bar.publisher);
+        let agencies: BTreeSet<_> = of_publisher
             .map(|participant| (participant.named.agency, participant.agency_name.as_str()))
             .collect();
         if agencies.len() > 1 {
@@ -489,8 +497,13 @@ impl View<'_> {
         let key = self.measure.key();
         let count = row_count().key();
         let mut options = vec![(group.as_str(), ""), (key.as_str(), "")];
-        options.extend(self.has_column().then_some((count.as_str(), "")));
-        options.extend((!is_by_name(self.sheet)).then_some(("_sort_desc", key.as_str())));
+        if self.has_column() {
+            options.push((count.as_str(), ""));
+        }
+        if !is_by_name(self.sheet) {
+            options.push(("_sort_desc", key.as_str()));
+        }
+
         let downloads = Downloads {
             sheet: self.sheet,
             options: &options,

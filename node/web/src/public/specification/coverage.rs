@@ -227,8 +227,8 @@ fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
         ),
     ];
 
-    let found = counts.into_iter().filter(|(count, _)| *count > 0);
-    found.map(|(count, noun)| frame.counted(count, noun)).collect()
+    let present = counts.into_iter().filter(|(count, _)| *count > 0);
+    present.map(|(count, noun)| frame.counted(count, noun)).collect()
 }
 
 /// Lists files that are left out without loss.
@@ -271,7 +271,11 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Html {
 /// Lists municipalities under their counties.
 pub(crate) fn counties(absent: &[&Municipality]) -> Html {
     let names = |county: &str| -> Vec<&str> {
-        absent.iter().filter(|one| one.county == county).map(|one| one.name).collect()
+        absent
+            .iter()
+            .filter(|municipality| municipality.county == county)
+            .map(|municipality| municipality.name)
+            .collect()
     };
     html! {
         dl lang="sv" {

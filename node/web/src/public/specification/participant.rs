@@ -42,9 +42,11 @@ pub(crate) fn page(
     let missing: Vec<_> = source.missing.iter().filter(|file| is_own(&file.participant)).collect();
     let unneeded: Vec<_> = source.skipped.iter().filter(|file| is_own(&file.participant)).collect();
 
-    let participant = files.first().map(|file| &file.participant);
-    let participant = participant.or_else(|| missing.first().map(|file| &file.participant));
-    let participant = participant.or_else(|| unneeded.first().map(|file| &file.participant))?;
+    let participant = files
+        .first()
+        .map(|file| &file.participant)
+        .or_else(|| missing.first().map(|file| &file.participant))
+        .or_else(|| unneeded.first().map(|file| &file.participant))?;
 
     let specification = &*source.specification;
     let coverage = Tab::Coverage.path(specification);
@@ -214,8 +216,11 @@ fn located(frame: &Frame, summary: &Summary) -> String {
         (summary.implausible, msg::IMPLAUSIBLE),
         (summary.missing, msg::WITHOUT_POSITION),
     ];
-    let others = counts.into_iter().filter(|(count, _)| *count > 0);
-    let others = others
-        .map(|(count, cause)| format!("{} {}", frame.language.number(count), frame.text(cause)));
-    [text].into_iter().chain(others).collect::<Vec<_>>().join("; ")
+    let mut parts = vec![text];
+    for (count, cause) in counts {
+        if count > 0 {
+            parts.push(format!("{} {}", frame.language.number(count), frame.text(cause)));
+        }
+    }
+    parts.join("; ")
 }

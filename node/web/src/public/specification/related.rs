@@ -47,15 +47,15 @@ fn links(
     {
         return similar(frame, index, table);
     }
+
     let mut links = Vec::new();
     for specification in joined.iter().take(LINKED_MAX) {
         let participants = index.participants(specification)?;
         let mut others: BTreeSet<&str> =
-            participants.iter().map(|it| it.publisher.as_str()).collect();
-        for own in participants
-            .iter()
-            .filter(|it| (it.named.agency, it.named.dataset) == (agency, dataset))
-        {
+            participants.iter().map(|participant| participant.publisher.as_str()).collect();
+        for own in participants.iter().filter(|participant| {
+            (participant.named.agency, participant.named.dataset) == (agency, dataset)
+        }) {
             others.remove(own.publisher.as_str());
         }
         links.push(joined_link(frame, specification, others.len() as u64, joined.len() > 1));
@@ -88,17 +88,19 @@ fn joined_link(
 }
 
 fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Html, IndexError> {
-    let all = index.specifications()?.into_iter().take(COMPARED_MAX);
-    let likely = all.filter(|one| one.definition.mapping(table).is_likely(&one.definition));
+    let compared = index.specifications()?.into_iter().take(COMPARED_MAX);
+    let likely = compared.filter(|specification| {
+        specification.definition.mapping(table).is_likely(&specification.definition)
+    });
     let likely: Vec<_> = likely.take(LINKED_MAX).collect();
     Ok(html! {
         @if !likely.is_empty() {
             p.quiet {
                 (frame.text(msg::SIMILAR)) " "
-                @for (number, one) in likely.iter().enumerate() {
+                @for (number, specification) in likely.iter().enumerate() {
                     @if number > 0 { ", " }
-                    a href=(frame.path(&Tab::Rows.path(one))) { (cut(&one.title)) }
-                    " (" (cut(&one.agency_name)) ")"
+                    a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) }
+                    " (" (cut(&specification.agency_name)) ")"
                 }
                 ". " (frame.text(msg::NOT_JOINED))
             }

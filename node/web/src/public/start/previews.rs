@@ -99,7 +99,9 @@ impl Previews {
         let mut all = search(Filters::default())?;
         let own_filter = Filters::default().with(Term::Agency, [index.own().to_string()]);
         let own = if has_own { search(own_filter)?.datasets } else { Vec::new() };
-        all.datasets.retain(|it| it.agency != index.own() || frame.is_listed(&it.agency, &it.id));
+        all.datasets.retain(|dataset| {
+            dataset.agency != index.own() || frame.is_listed(&dataset.agency, &dataset.id)
+        });
 
         let maker = CardMaker { frame, index, tables, today };
         let reserved = own.len().min(PREVIEWS_MAX / 2);
@@ -164,7 +166,9 @@ impl CardMaker<'_> {
             }
 
             let (figure, rows) = candidate.preview(frame, index, tables)?;
-            agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| agency));
+            if figure.is_some() || rows.is_some() {
+                agencies.push(agency);
+            }
             match figure {
                 Some(figure) => {
                     let figure = html! { (figure) (folded_notes(frame, &BTreeSet::new())) };
@@ -353,8 +357,12 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
     let mut columns: Vec<_> = outline.columns.iter().enumerate().filter(fits).collect();
     let rank = |column: &ColumnOutline| (is_technical(&column.name), !is_name(&column.name));
     columns.sort_by_key(|(_, column)| rank(column));
+
     let preferred = ["text", "date", "number"].map(|kind| {
-        columns.iter().find(|(_, column)| column.kind == kind && !rank(column).0).map(|(at, _)| *at)
+        columns
+            .iter()
+            .find(|(_, column)| column.kind == kind && !is_technical(&column.name))
+            .map(|(at, _)| *at)
     });
     columns.sort_by_key(|(place, _)| !preferred.contains(&Some(*place)));
     columns.truncate(COLUMNS_MAX);
@@ -364,7 +372,11 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
 
 /// Shows a few of the first rows and columns, with a caption that marks them as an excerpt.
 fn first_rows(frame: &Frame, outline: &TableOutline, schema: Option<&TableSchema>) -> Option<Html> {
-    let columns = Some(columns(outline)).filter(|columns| !columns.is_empty())?;
+    let columns = columns(outline);
+    if columns.is_empty() {
+        return None;
+    }
+
     let decimals = Decimals::of_outline(frame.language, outline, schema, None);
     Some(html! {
         table {

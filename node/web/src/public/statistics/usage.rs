@@ -90,11 +90,12 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
 /// Builds a column chart of uses by month. Months that nobody counted have no column.
 fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let language = frame.language;
-    let labels: Vec<String> = months.iter().map(|one| month(language, &one.month)).collect();
-    let known = months.iter().zip(&labels).filter(|(one, _)| one.counted_by > 0);
+    let labels: Vec<String> = months.iter().map(|usage| month(language, &usage.month)).collect();
+    let counted = months.iter().zip(&labels).filter(|(usage, _)| usage.counted_by > 0);
     let description =
-        known.map(|(one, label)| format!("{label}: {}.", language.number(one.uses.total())));
-    let values = months.iter().map(|one| (one.counted_by > 0).then(|| drawn(one.uses.total())));
+        counted.map(|(usage, label)| format!("{label}: {}.", language.number(usage.uses.total())));
+    let values =
+        months.iter().map(|usage| (usage.counted_by > 0).then(|| drawn(usage.uses.total())));
     Chart {
         id: "uses",
         title: msg::CHART.text(language),
@@ -123,10 +124,10 @@ fn months(frame: &Frame, months: &[MonthUses]) -> Html {
             table.dense {
                 (usage_headings(frame, &[msg::MONTH]))
                 tbody {
-                    @for one in months.iter().rev().filter(|one| one.counted_by > 0) {
+                    @for usage in months.iter().rev().filter(|usage| usage.counted_by > 0) {
                         tr {
-                            th scope="row" { (month(frame.language, &one.month)) }
-                            (cells(frame, one.uses))
+                            th scope="row" { (month(frame.language, &usage.month)) }
+                            (cells(frame, usage.uses))
                         }
                     }
                 }

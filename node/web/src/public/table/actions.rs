@@ -170,8 +170,10 @@ impl Picture {
 
     /// Shows the form that makes or changes the chart.
     pub(crate) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
-        let view =
-            sheet.chart.pairs().filter(|it| *it == (VIEW, View::Map.word()) && !self.has_places);
+        let view = sheet
+            .chart
+            .pairs()
+            .filter(|pair| *pair == (VIEW, View::Map.word()) && !self.has_places);
         let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(view));
         options::form(
             frame,

@@ -28,39 +28,38 @@ fn days(own: &PublisherBasis) -> DaySet {
 
 fn summary(frame: &Frame, basis: &[PublisherBasis]) -> String {
     let total = PublisherBasis::total(basis);
-    let publishers: BTreeSet<_> = basis.iter().filter_map(|own| own.publisher.as_ref()).collect();
+    let publishers: BTreeSet<_> = basis.iter().filter_map(|part| part.publisher.as_ref()).collect();
     let periods: BTreeSet<_> = basis.iter().map(days).collect();
     let mut parts = vec![rows(frame, total.used)];
     parts.extend(match publishers.len() {
         0 | 1 => publishers.first().map(|name| cut(name)),
         count => Some(format!("{count} {}", frame.text(msg::PUBLISHERS))),
     });
-    parts.extend(
-        periods
-            .first()
-            .filter(|days| periods.len() == 1 && !days.is_empty())
-            .map(DaySet::to_string),
-    );
-    parts.extend(
-        (total.doubtful() > 0)
-            .then(|| format!("{} {}", frame.text(msg::IN_DOUBT), rows(frame, total.doubtful()))),
-    );
+    if periods.len() == 1
+        && let Some(period) = periods.first()
+        && !period.is_empty()
+    {
+        parts.push(period.to_string());
+    }
+    if total.doubtful() > 0 {
+        parts.push(format!("{} {}", frame.text(msg::IN_DOUBT), rows(frame, total.doubtful())));
+    }
     format!("{}: {}", frame.text(msg::BASIS), parts.join(" · "))
 }
 
-fn cells(frame: &Frame, own: &PublisherBasis) -> Vec<Cell> {
-    let names: Vec<_> = own.table.iter().chain(&own.publisher).map(|name| cut(name)).collect();
+fn cells(frame: &Frame, basis: &PublisherBasis) -> Vec<Cell> {
+    let names: Vec<_> = basis.table.iter().chain(&basis.publisher).map(|name| cut(name)).collect();
     let name =
         if names.is_empty() { frame.text(msg::THIS_TABLE).to_owned() } else { names.join(": ") };
     let mut cells = vec![Cell::new(name).heading()];
-    cells.extend(own.counts().map(|(_, count)| Cell::new(frame.language.number(count))));
-    if own.repeated.is_none() {
+    cells.extend(basis.counts().map(|(_, count)| Cell::new(frame.language.number(count))));
+    if basis.repeated.is_none() {
         cells.push(Cell::new(frame.text(msg::NOT_CHECKED)));
     }
-    cells.push(Cell::new(if own.days.is_empty() {
+    cells.push(Cell::new(if basis.days.is_empty() {
         "–".to_owned()
     } else {
-        days(own).to_string()
+        days(basis).to_string()
     }));
     cells
 }
@@ -73,7 +72,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
     }
 
     let mut shown = Vec::from_iter(basis);
-    shown.sort_by_key(|own| Reverse(own.doubtful()));
+    shown.sort_by_key(|part| Reverse(part.doubtful()));
     let columns = [
         (msg::SOURCE, Flow::Text),
         (msg::USED, Flow::Amount),
@@ -83,7 +82,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
         (msg::PERIOD, Flow::Text),
     ];
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
-    let rows = shown.into_iter().take(SHOWN_MAX).map(|own| cells(frame, own)).collect();
+    let rows = shown.into_iter().take(SHOWN_MAX).map(|part| cells(frame, part)).collect();
 
     html! {
         details.remarks #basis {

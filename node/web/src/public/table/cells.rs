@@ -57,8 +57,10 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing, options
     if !is_grouped {
         shown = opened::form(frame, sheet, listing, &shown);
     }
+
     let mut aggregates = listing.fields.iter().filter_map(Field::aggregate);
-    let has_average = aggregates.any(|one| matches!(one.function, Function::Avg | Function::Per));
+    let has_average =
+        aggregates.any(|aggregate| matches!(aggregate.function, Function::Avg | Function::Per));
     html! {
         @if links.iter().any(Option::is_some) { p.quiet.rests { (frame.text(groups::CHOOSE_GROUP)) } }
         div.row-options {
@@ -71,7 +73,7 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing, options
             (reading::odd_legend(frame))
         }
         @if has_average { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
-        @if listing.fields.iter().any(|it| is_quotient(sheet, it)) { p.quiet.rests { (frame.text(sql::ROUNDED)) } }
+        @if listing.fields.iter().any(|field| is_quotient(sheet, field)) { p.quiet.rests { (frame.text(sql::ROUNDED)) } }
     }
 }
 

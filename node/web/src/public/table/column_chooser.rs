@@ -39,7 +39,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html 
                 fieldset {
                     legend { (frame.text(msg::CHOOSE_COLUMNS_HINT)) }
                     @for field in sheet.fields().take(OFFERED_MAX) {
-                        @let is_chosen = chosen.iter().any(|one| one.key() == field.key());
+                        @let is_chosen = chosen.iter().any(|other| other.key() == field.key());
                         label {
                             input type="checkbox" name="_col" value=(value(field)) checked[is_chosen];
                             (sheet.title(field))

@@ -30,7 +30,7 @@ pub(super) fn hidden_columns(table: &OpenTable) -> Result<BTreeSet<String>, Quer
     let mut hidden = BTreeSet::new();
     for field in table.fields().iter().filter(|field| field.key() != columns::PUBLISHER) {
         let is_blank = |values: Vec<String>| {
-            values.len() == field.distinct() && values.iter().all(|it| it.trim().is_empty())
+            values.len() == field.distinct() && values.iter().all(|value| value.trim().is_empty())
         };
         if columns::ALL.contains(&field.key())
             || (field.distinct() <= 1 && is_blank(table.values(field.key(), 1)?))
@@ -78,8 +78,9 @@ pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) 
         }
         (columns::DATASET, Comparison::Exact) => {
             let mut participants = source.sources.iter().map(|file| &file.participant);
-            let found = participants.find(|it| it.named.dataset.to_string() == filter.value)?;
-            let (title, _) = frame.language.choose_text(&found.title)?;
+            let participant = participants
+                .find(|candidate| candidate.named.dataset.to_string() == filter.value)?;
+            let (title, _) = frame.language.choose_text(&participant.title)?;
             Some(format!("{} = {}", frame.text(general::DATASET), cut(title)))
         }
         _ => None,
@@ -140,7 +141,7 @@ impl Origin {
     pub(super) fn read(source: &CombinedTable, batch: &Batch, row: usize) -> Self {
         let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
         // A file may have several tables, so its name does not identify the one that a row is from.
-        let place = batch.places().get(row).map_or(u64::MAX, |it| u64::from(*it));
+        let place = batch.places().get(row).map_or(u64::MAX, |place| u64::from(*place));
         let mut end = 0;
         let file = source.sources.iter().find(|file| {
             end += file.report.rows;
@@ -163,8 +164,9 @@ impl Origin {
     /// Shows a cell of the row, with the reasons why it deviates from the specification. If it
     /// has none, it is shown like a cell of any table, and only then does `is_odd` mark it.
     pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Html {
-        let own = self.deviations.iter().filter(|it| is_about(it, field));
-        let reasons: Vec<&str> = own.map(|it| frame.text(msg::deviation(&it.code))).collect();
+        let about_field = self.deviations.iter().filter(|deviation| is_about(deviation, field));
+        let reasons: Vec<&str> =
+            about_field.map(|deviation| frame.text(msg::deviation(&deviation.code))).collect();
         html! {
             @if reasons.is_empty() {
                 (reading::cell(frame, text, is_odd))
@@ -177,8 +179,10 @@ impl Origin {
 
     /// Links to the row in its file, and shows the marks that no cell among `shown` has.
     pub(super) fn source(&self, frame: &Frame, shown: &[Field]) -> Html {
-        let unseen =
-            self.deviations.iter().filter(|it| !shown.iter().any(|field| is_about(it, field)));
+        let unseen = self
+            .deviations
+            .iter()
+            .filter(|deviation| !shown.iter().any(|field| is_about(deviation, field)));
         html! {
             @if let Some(file) = &self.file {
                 " "
@@ -207,7 +211,9 @@ fn is_about(deviation: &Deviation, field: &Field) -> bool {
 
 /// Explains the marks on a page of rows, and names the columns that are left out.
 pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Html {
-    let explain = |it: &Deviation| (sheet.label(&it.column), reading::message(frame, &it.message));
+    let explain = |deviation: &Deviation| {
+        (sheet.label(&deviation.column), reading::message(frame, &deviation.message))
+    };
     let kinds: BTreeSet<(String, String)> =
         origins.iter().flat_map(|origin| &origin.deviations).map(explain).collect();
     let empty = sheet.empty_fields().take(COLUMNS_SHOWN).map(|field| sheet.title(field));

@@ -75,13 +75,15 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Html {
             text.unwrap_or_else(|| condition(frame.language, &sheet.labelled(&request, &filter)));
         Some((name, value, text))
     });
+
     let conditions: Vec<(&str, &str, String)> = conditions.collect();
-    let is_no_condition = |name: &str, _: &str| conditions.iter().all(|(one, ..)| *one != name);
+    let is_no_condition =
+        |name: &str, _: &str| conditions.iter().all(|(other_name, ..)| *other_name != name);
     html! {
         @if !conditions.is_empty() {
             ul.chosen {
                 @for (name, value, text) in &conditions {
-                    @let link = sheet.link(frame, |one, its| (one, its) != (*name, *value), None);
+                    @let link = sheet.link(frame, |other_name, other_value| (other_name, other_value) != (*name, *value), None);
                     li { a href=(format!("{link}#result")) {
                         span.hidden { (frame.text(general::REMOVE_FILTER)) " " } (text) span aria-hidden="true" { "\u{a0}×" }
                     } }
@@ -103,8 +105,9 @@ pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -
         let Some((column, operator)) = name.rsplit_once("__") else { continue };
         let selects = operator == "exact";
         // Another filter on the column may rule out the value that is selected.
-        let is_kept = |own: &str, _: &str| {
-            let filter = Query::parse([(own, "1")]).ok().and_then(|mut query| query.filters.pop());
+        let is_kept = |given: &str, _: &str| {
+            let filter =
+                Query::parse([(given, "1")]).ok().and_then(|mut query| query.filters.pop());
             !selects || filter.is_none_or(|filter| filter.column != column)
         };
         let text = if selects {
@@ -130,7 +133,7 @@ pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<Strin
         fieldsets.push(fieldset(frame, sheet, (number, field), choices.as_deref(), &mut shown));
     }
     let kept = sheet.non_empty_pairs().filter(|(name, value)| {
-        !(shown.iter().any(|one| one == name) && sheet.given(name) == *value)
+        !(shown.iter().any(|shown_name| shown_name == name) && sheet.given(name) == *value)
     });
     html! {
         details.filters name="actions" {

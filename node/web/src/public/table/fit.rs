@@ -58,25 +58,34 @@ fn ranked(sheet: &TableView, listing: &Listing) -> Vec<usize> {
         let mut filters = listing.request.query.filters.iter();
         listing.total > 1
             && field.column().kind() != Kind::Date
-            && filters.any(|it| it.comparison == Comparison::Exact && it.column == field.key())
+            && filters.any(|filter| {
+                filter.comparison == Comparison::Exact && filter.column == field.key()
+            })
     };
+
     let texts =
-        |at: usize| listing.rows.iter().filter_map(move |row| Some(row.get(at)?.text.trim()));
+        |index: usize| listing.rows.iter().filter_map(move |row| Some(row.get(index)?.text.trim()));
     // Invoice numbers such as `D1201` are read as text.
-    let is_code = |at: usize, field: &Field| match field.column().kind() {
-        Kind::Text => texts(at).all(|text| !text.contains(' ') && text.contains(char::is_numeric)),
+    let is_code = |index: usize, field: &Field| match field.column().kind() {
+        Kind::Text => {
+            texts(index).all(|text| !text.contains(' ') && text.contains(char::is_numeric))
+        }
         kind => kind == Kind::Code,
     };
-    let is_dull = |at: usize, field: &Field| {
-        texts(at).all(str::is_empty)
+    let is_dull = |index: usize, field: &Field| {
+        texts(index).all(str::is_empty)
             || is_fixed(field)
             || (field.distinct() == 1 && sheet.table.rows() > 1)
             || field.column().kind() == Kind::Geometry
             || is_technical(field.key())
     };
+
     let first = |is_wanted: &dyn Fn(&Field) -> bool| {
-        let is_telling = |at, field| !is_dull(at, field) && !is_code(at, field);
-        fields.iter().enumerate().position(|(at, field)| is_wanted(field) && is_telling(at, field))
+        let is_telling = |index, field| !is_dull(index, field) && !is_code(index, field);
+        fields
+            .iter()
+            .enumerate()
+            .position(|(index, field)| is_wanted(field) && is_telling(index, field))
     };
     let is_text = |field: &Field| field.column().kind() == Kind::Text;
     let is_measure = |field: &Field| field.role() == Role::Measure && !is_tax(field.key());
@@ -90,11 +99,12 @@ fn ranked(sheet: &TableView, listing: &Listing) -> Vec<usize> {
         first(&|field| is_text(field) && is_name(&sheet.title(field))).or_else(|| first(&is_text)),
         first(&Field::is_time),
     ];
-    let rank = |(at, field): (usize, &Field)| {
-        let place = leading.iter().position(|leader| *leader == Some(at));
-        (place.unwrap_or(leading.len()), is_dull(at, field), is_code(at, field), at)
+
+    let rank = |(index, field): (usize, &Field)| {
+        let place = leading.iter().position(|leader| *leader == Some(index));
+        (place.unwrap_or(leading.len()), is_dull(index, field), is_code(index, field), index)
     };
     let mut ranks: Vec<_> = fields.iter().enumerate().map(rank).collect();
     ranks.sort_unstable();
-    ranks.into_iter().map(|(.., at)| at).collect()
+    ranks.into_iter().map(|(.., index)| index).collect()
 }

@@ -78,14 +78,18 @@ impl Choice {
 
         let rows = Aggregate::new("", Function::Count).key();
         let mut chosen = None;
-        if let Some((column, divisor)) = self.column.as_deref().zip(self.divisor.as_deref()) {
+        if let Some(column) = self.column.as_deref()
+            && let Some(divisor) = self.divisor.as_deref()
+        {
             // A ratio comes first, so that it is charted, and its two sums follow.
             let ratio = Aggregate::per(column, divisor).key();
             added.push((chosen.insert(ratio).clone(), divisor));
             added.extend(
                 [column, divisor].map(|key| (Aggregate::new(key, Function::Sum).key(), "")),
             );
-        } else if let Some((column, function)) = self.column.as_deref().zip(self.function) {
+        } else if let Some(column) = self.column.as_deref()
+            && let Some(function) = self.function
+        {
             added.push((chosen.insert(Aggregate::new(column, function).key()).clone(), ""));
         }
 
@@ -149,14 +153,14 @@ pub(crate) fn select(
     options: &[(String, String)],
     chosen: Option<&(String, String)>,
 ) -> Html {
-    let missing = chosen.filter(|(value, _)| options.iter().all(|(one, _)| one != value));
+    let missing = chosen.filter(|(value, _)| options.iter().all(|(other, _)| other != value));
     let id = format!("group{name}");
     html! {
         div {
             label for=(id) { (frame.text(label)) }
             select id=(id) name=(name) {
                 @for (value, text) in options.iter().chain(missing) {
-                    option value=(value) selected[chosen.is_some_and(|(one, _)| one == value)] { (text) }
+                    option value=(value) selected[chosen.is_some_and(|(other, _)| other == value)] { (text) }
                 }
             }
         }
@@ -201,8 +205,8 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
 
     let mut aggregates = request.aggregates.iter().filter(|aggregate| !aggregate.column.is_empty());
     let chosen = aggregates.find_map(|aggregate| {
-        let own = if aggregate.divisor.is_some() { Function::Sum } else { aggregate.function };
-        Some((function(own), column(table.field(&aggregate.column)?)))
+        let listed = if aggregate.divisor.is_some() { Function::Sum } else { aggregate.function };
+        Some((function(listed), column(table.field(&aggregate.column)?)))
     });
     let numbers = operands(sheet).into_iter().filter(|field| field.column().kind() == Kind::Number);
     let divisors: Vec<_> =
@@ -277,15 +281,19 @@ pub(super) fn link_to_rows(
     let request = &listing.request;
     let mut added = Vec::new();
     for group in &request.groups {
-        let is_its = |field: &Field| group_of(&sheet.table, request, field) == Some(group);
-        let (field, cell) = listing.fields.iter().zip(row).find(|(field, _)| is_its(field))?;
+        let is_group_field = |field: &Field| group_of(&sheet.table, request, field) == Some(group);
+        let (field, cell) =
+            listing.fields.iter().zip(row).find(|(field, _)| is_group_field(field))?;
         if !cell.is_whole {
             return None;
         }
         added.extend(drill(field, group, &cell.text).selecting);
     }
     let is_kept = |name: &str, value: &str| {
-        leads_to_rows(sheet, name) && !added.iter().any(|(one, its)| one == name && its == value)
+        leads_to_rows(sheet, name)
+            && !added
+                .iter()
+                .any(|(added_name, added_value)| added_name == name && added_value == value)
     };
     let pairs =
         added.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(total_of(request));

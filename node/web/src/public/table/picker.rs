@@ -62,14 +62,16 @@ impl Picker {
             .collect();
 
         let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| {
-            *name != equal_key && *name != list_key && self.chart.iter().all(|it| it.0 != *name)
+            *name != equal_key
+                && *name != list_key
+                && self.chart.iter().all(|(option, _)| option != *name)
         });
 
         html! {
             details.picker name="actions" {
                 summary { (frame.text(msg::SELECT)) " " (sheet.title(&self.field)) }
                 form method="get" action=(sheet.path()) {
-                    (sheet.hidden_fields(frame, kept.chain(self.chart.iter().map(|it| (&*it.0, &*it.1))).chain([(COLUMN, self.field.key())])))
+                    (sheet.hidden_fields(frame, kept.chain(self.chart.iter().map(|(name, value)| (name.as_str(), value.as_str()))).chain([(COLUMN, self.field.key())])))
                     fieldset data-find=(frame.text(msg::FIND)) {
                         legend { (sheet.title(&self.field)) @if self.has_lines { ". " (frame.text(msg::SIX_LINES)) } }
                         div { @for value in &self.values {
@@ -131,19 +133,16 @@ impl Picked {
 
     /// Returns the URL of the result.
     pub(crate) fn location(&self, frame: &Frame, sheet: &TableView) -> String {
-        let between = if self.values.iter().any(|it| it.contains(',')) { BETWEEN } else { ',' };
+        let between =
+            if self.values.iter().any(|value| value.contains(',')) { BETWEEN } else { ',' };
         let name = sheet.table.field(&self.column).and_then(|field| match self.values.len() {
             0 => None,
             1 => Some(equal_to(field)),
             _ => Some(format!("{}__in", field.key())),
         });
-        format!(
-            "{}#result",
-            sheet.link(
-                frame,
-                |_, _| true,
-                name.as_deref().zip(Some(&*self.values.join(&between.to_string())))
-            )
-        )
+
+        let values = self.values.join(&between.to_string());
+        let filter = name.as_deref().map(|name| (name, values.as_str()));
+        format!("{}#result", sheet.link(frame, |_, _| true, filter))
     }
 }

@@ -270,14 +270,16 @@ impl Picture {
             None => purpose == Purpose::Quote && !self.has_places,
         };
         let is_affordable = is_wanted || table.is_small();
+
         self.chart = match default {
             DefaultChart::Unknown => table.chart(rows, &wish)?,
-            DefaultChart::Known(chart) => chart.map(|it| *it),
+            DefaultChart::Known(chart) => chart.map(|boxed| *boxed),
         };
         // A count of rows is no answer to a request for the sum or the average of a column.
         if wish.measure.is_some() && wish.how.is_some_and(|how| how != How::Count) {
             self.chart.take_if(|chart| chart.measure.is_none());
         }
+
         let is_open = wish == Wish::default();
         // A citation spells out the default chart, which has its title while it is still the default.
         if !is_open
@@ -310,11 +312,14 @@ impl Picture {
                 chart.is_automatic = true;
             }
         }
+
         self.offers
             .retain(|offer| self.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
         if self.chart.is_none() && !is_affordable && *choice == ChartChoice::Automatic {
-            self.views
-                .extend(sheet.fields().any(|it| it.role() == Role::Measure).then_some(View::Chart));
+            let has_measure = sheet.fields().any(|field| field.role() == Role::Measure);
+            if has_measure {
+                self.views.push(View::Chart);
+            }
         }
         Ok(())
     }
@@ -497,6 +502,7 @@ fn drills(sheet: &TableView, chart: &Chart) -> Result<Vec<Drill>, TableError> {
     let Some(along) = table.field(&chart.along) else {
         return Ok(Vec::new());
     };
+
     let mut values = Vec::new();
     if along.distinct() <= picker::VALUES_MAX {
         values = table.values(along.key(), picker::VALUES_MAX)?;
@@ -541,7 +547,7 @@ fn with_home_line(
 
 /// Reads the titles and the values of a row for its card on the map, without its coordinates.
 fn card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError> {
-    let position = sheet.table.locator()?.map_or_default(|it| it.column_keys());
+    let position = sheet.table.locator()?.map_or_default(|locator| locator.column_keys());
     let listing =
         Listing::of(sheet, Request::from(Query { after: row as usize, ..Query::default() }))?;
     let cells = listing.fields.iter().zip(listing.rows.first().into_iter().flatten());
@@ -556,15 +562,13 @@ fn card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError
 fn municipal_column(sheet: &TableView) -> Result<Option<&str>, QueryError> {
     let mut fields: Vec<_> = sheet
         .fields()
-        .filter(|it| it.role() == Role::Category && it.distinct() <= picker::VALUES_MAX)
+        .filter(|field| field.role() == Role::Category && field.distinct() <= picker::VALUES_MAX)
         .take(6)
         .collect();
-    fields.sort_by_key(|it| it.column().kind() != Kind::Text);
+    fields.sort_by_key(|field| field.column().kind() != Kind::Text);
     for key in fields.into_iter().map(Field::key) {
-        if are_municipalities(
-            key,
-            sheet.table.values(key, picker::VALUES_MAX)?.iter().map(String::as_str),
-        ) {
+        let values = sheet.table.values(key, picker::VALUES_MAX)?;
+        if are_municipalities(key, values.iter().map(String::as_str)) {
             return Ok(Some(key));
         }
     }

@@ -88,12 +88,14 @@ impl TableView {
                 }
             }
         }
+
         let mut open_row = question.take(super::opened::OPEN).and_then(|row| row.parse().ok());
         if question.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table)) {
             // The rows of the previous page are gone, so the visitor starts from the first page.
             question.take("_after");
             open_row = None;
         }
+
         let conditions = question.take_conditions(Some(&table))?;
         table.require(&conditions)?;
         let mut chart = ChartOptions::take(&mut question);
@@ -112,8 +114,9 @@ impl TableView {
         for (name, value) in
             question.non_empty_pairs().filter(|(name, _)| *name != "_search").chain(search)
         {
-            let key = || (name.to_owned(), value.to_owned());
-            translated.extend(decimals.translate(&table, (name, value))?.map(|it| (key(), it)));
+            if let Some(translation) = decimals.translate(&table, (name, value))? {
+                translated.insert((name.to_owned(), value.to_owned()), translation);
+            }
         }
         Ok(Self {
             snapshots: Snapshots::new(&table, &question)?,
@@ -330,7 +333,9 @@ impl TableView {
 
         let Conditions { is_complete, is_strict, .. } = self.conditions;
         for (name, is_set) in [(COMPLETE, is_complete), (STRICT, is_strict)] {
-            pairs.extend(is_set.then(|| (name.to_owned(), "true".to_owned())));
+            if is_set {
+                pairs.push((name.to_owned(), "true".to_owned()));
+            }
         }
         pairs
     }
@@ -376,9 +381,10 @@ impl TableView {
         frame: &Frame,
         added: &[(String, String)],
     ) -> Option<String> {
-        let is_kept = |name: &str| name != EDITION && added.iter().all(|(own, _)| own != name);
-        let own = self.non_empty_pairs().chain(self.chart.pairs());
-        let mut query: Vec<_> = own.filter(|(name, _)| is_kept(name)).collect();
+        let is_kept =
+            |name: &str| name != EDITION && added.iter().all(|(replaced, _)| replaced != name);
+        let page_pairs = self.non_empty_pairs().chain(self.chart.pairs());
+        let mut query: Vec<_> = page_pairs.filter(|(name, _)| is_kept(name)).collect();
         query.extend(added.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let (dataset, cited) = self.table.cite(query.iter().copied())?;
 

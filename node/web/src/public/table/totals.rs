@@ -47,8 +47,11 @@ impl Spelling {
     fn show(&self, frame: &Frame, sheet: &TableView) -> Html {
         let exact = [self.column.clone(), format!("{}__exact", self.column)];
         let (name, pattern) = &self.any_case;
-        let link =
-            sheet.link(frame, |own, _| exact.iter().all(|it| it != own), [(&**name, &**pattern)]);
+        let link = sheet.link(
+            frame,
+            |parameter, _| exact.iter().all(|replaced| replaced != parameter),
+            [(&**name, &**pattern)],
+        );
         html! { p.rests #spellings {
             (frame.text(msg::OTHER_SPELLING)) " " (rows(frame, self.rows as u64)) ". "
             (frame.text(msg::WITH_THEM)) " " strong { (self.sum) } ". "
@@ -71,7 +74,8 @@ fn other_spelling(sheet: &TableView, sums: &Listing) -> Result<Option<Spelling>,
         return Ok(None);
     };
     filter.comparison = Comparison::Matches;
-    filter.value.clone_from(&any_case.1);
+    let (_, pattern) = &any_case;
+    filter.value.clone_from(pattern);
 
     let mut request = Request::from(Query { filters, search, ..Query::default() });
     request.aggregates.extend(sums.request.aggregates.first().cloned());
@@ -98,6 +102,7 @@ impl Totals {
         if !is_filtered || listing.total == 0 || sheet.table.sql().is_some() {
             return Ok(Self::default());
         }
+
         let summed = amounts::summed(sheet, &listing.fields).into_iter();
         let mut request = Request::from(Query { filters, search, ..Query::default() });
         request.aggregates =
@@ -115,6 +120,7 @@ impl Totals {
         }
         sums.warnings.retain(|warning| !listing.warns_like(warning));
         sums.warnings.retain(|warning| !listing.notes.contains(warning));
+
         let spelling = other_spelling(sheet, &sums)?;
         let cells = sums.rows.into_iter().flatten().map(|cell| cell.text);
         let cells = sums.fields.into_iter().zip(cells).filter(|(_, sum)| !sum.trim().is_empty());

@@ -36,24 +36,20 @@ impl super::View<'_> {
     /// States the rows and the periods that the values come from.
     pub(super) fn details(&self) -> String {
         let Self { frame, figures, .. } = *self;
-        let mut parts = vec![format!(
-            "{} {}.",
-            frame.text(RESTS_ON),
-            rows(frame, figures.all.iter().map(|it| it.rows).sum())
-        )];
-        parts.extend(match &figures.compared {
-            Some([earlier, later]) => {
-                Some(format!("{later} {} {earlier}.", frame.text(msg::COMPARED_WITH)))
-            }
-            None => figures
-                .basis
-                .periods
-                .shared()
-                .map(|it| format!("{} {it}.", frame.text(msg::PERIOD))),
-        });
+        let row_count = rows(frame, figures.all.iter().map(|figure| figure.rows).sum());
+        let mut parts = vec![format!("{} {row_count}.", frame.text(RESTS_ON))];
+
+        if let Some([earlier, later]) = &figures.compared {
+            parts.push(format!("{later} {} {earlier}.", frame.text(msg::COMPARED_WITH)));
+        } else if let Some(period) = figures.basis.periods.shared() {
+            parts.push(format!("{} {period}.", frame.text(msg::PERIOD)));
+        }
+
         let is_total = self.relation.method.compared_as == ComparedAs::Total
             && matches!(self.measure.function, Function::Sum | Function::Count);
-        parts.extend(is_total.then(|| frame.text(msg::NOT_ADJUSTED).to_owned()));
+        if is_total {
+            parts.push(frame.text(msg::NOT_ADJUSTED).to_owned());
+        }
         parts.join(" ")
     }
 
@@ -113,7 +109,7 @@ impl super::View<'_> {
 
         let organisations = self.source.organisations().into_iter();
         let codes: BTreeMap<_, _> = organisations
-            .filter_map(|(name, own)| Some((cut(name), own.municipal_code()?)))
+            .filter_map(|(name, organisation)| Some((cut(name), organisation.municipal_code()?)))
             .collect();
         let locate = |label: &str| municipalities::of_label(codes.get(label)?);
         let placed = ranking.bars.iter().filter(|bar| codes.contains_key(&bar.label)).count();

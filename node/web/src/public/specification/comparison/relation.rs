@@ -87,25 +87,23 @@ impl Relation {
 
     /// Returns [`Self::source`] as text, for a figure that is shown on its own.
     pub(super) fn source_text(&self, frame: &Frame, population: &Population) -> Option<String> {
-        let (source, table) = self.origin.as_ref().zip(self.method.population.as_ref())?;
+        let source = self.origin.as_ref()?;
+        let table = self.method.population.as_ref()?;
         let year = population
             .year
-            .map_or_else(|| frame.text(msg::NO_YEAR).to_owned(), |it| it.to_string());
+            .map_or_else(|| frame.text(msg::NO_YEAR).to_owned(), |year| year.to_string());
         let mut parts = vec![format!(
             "{} {} ({}), {year}.",
             frame.text(msg::POPULATION),
             cut(&source.title),
             cut(&source.rows.editions.first()?.origin.publisher)
         )];
-        parts.extend(
-            self.method
-                .similar_to
-                .iter()
-                .map(|it| format!("{} {}.", frame.text(msg::SIMILAR_SIZE), cut(it))),
-        );
-        parts.extend(
-            table.outline().warnings().iter().map(|it| reading::message(frame, &it.message)),
-        );
+        if let Some(name) = &self.method.similar_to {
+            parts.push(format!("{} {}.", frame.text(msg::SIMILAR_SIZE), cut(name)));
+        }
+        for warning in table.outline().warnings() {
+            parts.push(reading::message(frame, &warning.message));
+        }
         Some(parts.join(" "))
     }
 
