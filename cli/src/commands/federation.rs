@@ -473,7 +473,8 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
 /// Returns the node's warnings about a motion.
 fn warnings(answer: &Answer<Voted>) -> Vec<String> {
     let warnings = answer.extension::<MotionOutcomes>().warnings;
-    let revokes = answer.value.motion.as_ref().is_some_and(|it| it.kind == MotionKind::Revoke);
+    let revokes =
+        answer.value.motion.as_ref().is_some_and(|motion| motion.kind == MotionKind::Revoke);
     let help = if revokes { " See `dela help handover`." } else { "" };
     warnings.iter().map(|warning| format!("{}{help}", clean(warning))).collect()
 }
@@ -483,7 +484,7 @@ fn show_voted(answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> 
         output.warning(&warning);
     }
     output.json_or(answer, |voted, output| {
-        voted.motion.iter().try_for_each(|it| show::motion(it, &answer.extension(), output))
+        voted.motion.iter().try_for_each(|motion| show::motion(motion, &answer.extension(), output))
     })
 }
 
@@ -526,7 +527,8 @@ fn matching_agencies(client: &Client, text: &str) -> Result<Vec<(AgencyId, Strin
 fn known_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
     let report = client.council()?.value;
     let members = report.members.into_iter().map(|member| (member.agency, member.name));
-    let applying = report.applications.into_iter().map(|one| (one.agency, one.name));
+    let applying =
+        report.applications.into_iter().map(|applicant| (applicant.agency, applicant.name));
     let mut all: Vec<(AgencyId, String)> = members.chain(applying).collect();
     all.sort();
     all.dedup_by_key(|(agency, _)| *agency);

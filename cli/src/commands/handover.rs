@@ -102,8 +102,10 @@ impl HandoverArgs {
         } else {
             format!("handed over to {name}")
         };
-        let due: Vec<HandoverEntry> =
-            report.datasets.extract_if(.., |it| it.is_changed && !selection.dry_run).collect();
+        let due: Vec<HandoverEntry> = report
+            .datasets
+            .extract_if(.., |entry| entry.is_changed && !selection.dry_run)
+            .collect();
         if !due.is_empty() {
             selection.confirm.ask(
                 &[format!("{} will be {verb}", totals(due.iter()))],
@@ -187,8 +189,10 @@ fn show(report: &HandoverReport, verb: &str, output: &mut Output) -> Result<(), 
         output.json(&serde_json::json!(report).to_string())?;
     } else {
         output.table(&table)?;
-        output
-            .say(&format!("{} {verb}", totals(report.datasets.iter().filter(|it| it.is_changed))));
+        output.say(&format!(
+            "{} {verb}",
+            totals(report.datasets.iter().filter(|entry| entry.is_changed))
+        ));
     }
 
     for (warning, titles) in warnings {

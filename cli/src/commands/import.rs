@@ -200,7 +200,8 @@ fn show_warnings(name: &str, report: &ImportReport, output: &mut Output) -> Resu
     let findings = count(report.warnings.len() as u64, "finding", "findings");
     output.heading(&format!("{findings} to fix"))?;
     // Each column that is not imported is named.
-    let columns = report.warnings.iter().filter(|it| it.rule == "inventory-unknown-column");
+    let columns =
+        report.warnings.iter().filter(|warning| warning.rule == "inventory-unknown-column");
     let shown = WARNINGS_SHOWN_MAX + columns.count();
     source::findings(output, name, &report.warnings, shown, Verdict::Accepted)?;
     if report.warnings.len() > shown {

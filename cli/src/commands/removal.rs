@@ -107,7 +107,7 @@ impl RemovalArgs {
             output.done(&format!("Removed {what}"))?;
         }
         let places: std::collections::BTreeSet<_> =
-            report.editions.iter().map(|it| (it.dataset, &it.name)).collect();
+            report.editions.iter().map(|edition| (edition.dataset, &edition.name)).collect();
         if places.len() > 1 {
             for (dataset, name) in &places {
                 output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));

@@ -102,18 +102,7 @@ fn show(
         show_distribution(distribution, &languages, output)?;
     }
     for file in files {
-        output.field("file", &clean(&file.name))?;
-        let listed = listed.iter().find(|listed| listed.name == file.name);
-        if let Some(edition) = file.newest() {
-            tables::outlines(
-                edition,
-                listed.and_then(|listed| listed.no_table.as_deref()),
-                output,
-            )?;
-        }
-        if let Some(listed) = listed {
-            tables::listed(listed, output)?;
-        }
+        show_file(file, listed, output)?;
     }
 
     for specification in &joined.specifications {
@@ -146,6 +135,24 @@ fn show(
     output.suggest(&format!(
         "`dela export {short}` prints it as RDF, and `dela show {short} --proof` shows the proof"
     ));
+    Ok(())
+}
+
+/// Prints a shared file with the outlines of its newest edition.
+fn show_file(
+    file: &dela_protocol::api::DataFile,
+    listed: &[ListedFile],
+    output: &mut Output,
+) -> Result<(), Error> {
+    output.field("file", &clean(&file.name))?;
+    let listed = listed.iter().find(|listed| listed.name == file.name);
+    if let Some(edition) = file.newest() {
+        let no_table = listed.and_then(|listed| listed.no_table.as_deref());
+        tables::outlines(edition, no_table, output)?;
+    }
+    if let Some(listed) = listed {
+        tables::listed(listed, output)?;
+    }
     Ok(())
 }
 

@@ -74,7 +74,7 @@ pub(super) fn listed(file: &ListedFile, output: &mut Output) -> io::Result<()> {
         output.field("changes", &newest.changes.map_or_default(counts))?;
         output.field("cite as", &clean(&newest.citation))?;
     }
-    file.warnings.iter().try_for_each(|one| output.field("warning", &clean(&one.message)))
+    file.warnings.iter().try_for_each(|warning| output.field("warning", &clean(&warning.message)))
 }
 
 fn counts(counts: Counts) -> String {

@@ -123,7 +123,7 @@ impl Conformance<'_> {
         output.heading(&clean(if is_one_of_several { table.source() } else { name }))?;
         output.line(&format!("{rows} with {matched} of the specification's {all} columns"))?;
 
-        let renamed = mapping.matched.iter().filter(|one| one.by != MatchedBy::Name);
+        let renamed = mapping.matched.iter().filter(|matched| matched.by != MatchedBy::Name);
         for one in renamed {
             output.field("alias", &format!("{} is read as {}", one.column, one.term))?;
         }

@@ -26,7 +26,7 @@ pub(super) fn overview(report: &CouncilReport, output: &mut Output) -> Result<()
     output.heading(&name)?;
     terms(charter, output)?;
     output.field("federation", &report.federation.id.to_string())?;
-    let own_member = report.members.iter().find(|one| one.agency == report.own.agency);
+    let own_member = report.members.iter().find(|member| member.agency == report.own.agency);
     let unknown = output.unknown(&own_member, "standing").map(|is| format!("its agency is {is}"));
     output.field("this node", unknown.as_deref().unwrap_or(own_status(report)))?;
     if let Some(reason) = &report.own.refused {

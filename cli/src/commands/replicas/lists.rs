@@ -63,7 +63,7 @@ impl ListArgs {
             items.extend(page);
             responses.push(answer.json);
             after = next;
-            wanted = wanted - limit;
+            wanted -= limit;
             if after.is_none() || wanted == 0 {
                 break total;
             }
