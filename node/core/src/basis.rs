@@ -150,11 +150,11 @@ impl Basis {
         }
 
         for (publisher, files) in met {
-            let mut own = add_up(publisher, &files, basis.periods.of(publisher));
+            let mut totals = add_up(publisher, &files, basis.periods.of(publisher));
             if !table.knows_copies() {
-                own.repeated = None;
+                totals.repeated = None;
             }
-            basis.publishers.push(own);
+            basis.publishers.push(totals);
         }
         basis
     }
@@ -185,19 +185,20 @@ fn dates_most_rows(table: &TableFile, field: &Field) -> Result<bool, QueryError>
     Ok(undated * ROWS_PER_UNDATED <= table.rows())
 }
 
+/// Adds up the tallies of one publisher's files.
 fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> PublisherBasis {
     let unjudged: Portion = files.iter().map(|file| file.unjudged).sum();
     let repeated: Portion = files.iter().flat_map(|file| file.repeats.values().copied()).sum();
-    let mut own = PublisherBasis::default();
-    own.publisher = (!publisher.is_empty()).then(|| publisher.to_owned());
-    own.used = files.iter().map(|file| file.selected.saturating_sub(file.unread)).sum();
-    own.unread = files.iter().map(|file| file.unread).sum();
-    own.unjudged = unjudged.rows;
-    own.unjudged_sum = messages::known_sum(unjudged);
-    own.repeated = Some(repeated.rows);
-    own.repeated_sum = messages::known_sum(repeated);
-    own.days = days.map_or_default(intervals);
-    own
+    let mut basis = PublisherBasis::default();
+    basis.publisher = (!publisher.is_empty()).then(|| publisher.to_owned());
+    basis.used = files.iter().map(|file| file.selected.saturating_sub(file.unread)).sum();
+    basis.unread = files.iter().map(|file| file.unread).sum();
+    basis.unjudged = unjudged.rows;
+    basis.unjudged_sum = messages::known_sum(unjudged);
+    basis.repeated = Some(repeated.rows);
+    basis.repeated_sum = messages::known_sum(repeated);
+    basis.days = days.map_or_default(intervals);
+    basis
 }
 
 /// Writes days as the API does.
@@ -209,15 +210,20 @@ pub fn intervals(days: &DaySet) -> Vec<String> {
 fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
     let repeats = tally.files.iter().filter_map(|file| file.repeats.get(&Repeat::InFile));
     let repeated: Portion = repeats.copied().sum();
+    let affects_figure = repeated.rows > 0 && (tally.has_totals || tally.has_averages);
+    if !affects_figure {
+        return None;
+    }
+
     let message = messages::sentence(
         "Vissa rader är exakt lika en tidigare rad, och alla är med.",
         "Some rows are exactly the same as an earlier row, and all are included.",
     );
     let warning = Warning::from_code(WarningCode::RepeatedRows, message);
-    (repeated.rows > 0 && (tally.has_totals || tally.has_averages))
-        .then(|| counted(warning, &[("", repeated)], table, tally))
+    Some(counted(warning, &[("", repeated)], table, tally))
 }
 
+/// Returns a warning about rows that cannot be placed because a value is masked or unreadable.
 fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
     let portions = publishers.iter().copied().zip(tally.files.iter().map(|file| file.unjudged));
     let doubted: Vec<Doubted<'_>> = portions.filter(|(_, portion)| portion.rows > 0).collect();

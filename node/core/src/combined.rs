@@ -240,14 +240,13 @@ impl Combiner {
         if let Some(table) = self.current(specification) {
             return Ok(Some(table));
         }
-        let entry = self
-            .specifications
-            .entries
-            .lock()
-            .get(&TableId::Specification(specification.id))
-            .cloned();
+        let id = TableId::Specification(specification.id);
+        let entry = self.specifications.entries.lock().get(&id).cloned();
         self.specifications.wake.notify_one();
-        entry.map_or(Ok(None), |entry| entry.last_version(&self.specifications.index))
+        match entry {
+            Some(entry) => entry.last_version(&self.specifications.index),
+            None => Ok(None),
+        }
     }
 
     /// Returns the table as of this call. It is partial if files do not arrive in time.
@@ -330,8 +329,9 @@ impl Combiner {
             .conform(&Task::UsableAndMain(definition.clone()), tables, output.path())
             .await?;
         blocking(move || {
+            let (outcomes, _) = read_outcomes(output.path())?;
             let mut reports = Vec::new();
-            for outcome in read_outcomes(output.path())?.0 {
+            for outcome in outcomes {
                 match outcome {
                     TableOutcome::Conformed { report, .. } => reports.push(*report),
                     TableOutcome::TooLarge => return Err(CombineError::TooLarge),

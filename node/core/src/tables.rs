@@ -266,10 +266,13 @@ impl Tables {
             let editions = self.index.editions(&new.named.agency, &new.named.dataset).ok()??;
             let file = editions.files.into_iter().find(|file| file.name == new.name)?;
             let mut hashes = file.editions.into_iter().map(|edition| edition.file);
-            hashes.find(|hash| *hash == new.edition.file).and_then(|_| hashes.next())
+            hashes.find(|hash| *hash == new.edition.file)?;
+            hashes.next()
         };
-        let since = since.or_else(previous);
-        let since = since.ok_or_else(|| TableError::NoEarlierEdition(new.name.clone()))?;
+
+        let Some(since) = since.or_else(previous) else {
+            return Err(TableError::NoEarlierEdition(new.name.clone()));
+        };
         self.edition(&DatasetName::Id(new.dataset()), Some(&new.name), Some(&since))
     }
 
@@ -296,7 +299,10 @@ impl Tables {
             Origin::MultiFile(merged) => Some(merged.default_chart()?.cloned()),
             Origin::Edition(..) | Origin::Combined(_) | Origin::Sql(_) => None,
         };
-        Ok(known.map_or(DefaultChart::Unknown, |chart| DefaultChart::Known(chart.map(Box::new))))
+        match known {
+            Some(chart) => Ok(DefaultChart::Known(chart.map(Box::new))),
+            None => Ok(DefaultChart::Unknown),
+        }
     }
 
     /// Opens a table of an edition, unless the file must be fetched or parsed. It reads the disk.

@@ -76,13 +76,13 @@ pub(crate) fn counted(
     table: &TableFile,
     tally: &Tally,
 ) -> Warning {
-    let all: Portion = doubted.iter().map(|(_, portion)| *portion).sum();
+    let total: Portion = doubted.iter().map(|(_, portion)| *portion).sum();
     let unit = tally.summed.as_ref().and_then(|key| table.field(key)?.column().unit());
     let unit = unit.map_or_default(|unit| format!(" {unit:.NAME_CHARS_MAX$}"));
-    let write = |[start, one, many, with]: [&str; 4], marks| {
-        let rows = written(&all.rows.to_string(), marks);
-        let noun = if all.rows == 1 { one } else { many };
-        let sum = known_sum(all)
+    let write = |[start, singular, plural, with]: [&str; 4], marks| {
+        let rows = written(&total.rows.to_string(), marks);
+        let noun = if total.rows == 1 { singular } else { plural };
+        let sum = known_sum(total)
             .map(|sum| format!(", {with} {}{unit}", written(&format!("{sum:.2}"), marks)));
         format!("{start} {rows} {noun}{}.", sum.unwrap_or_default())
     };

@@ -181,8 +181,8 @@ impl<'a> Dating<'a> {
 
     /// Returns a warning if some publishers are left out only because they lack the selected days.
     pub(super) fn absence(&self, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
-        let lacks_days = |own: &Coverage| {
-            !own.days.is_empty() && own.days.intersection(&self.selected).is_empty()
+        let lacks_days = |coverage: &Coverage| {
+            !coverage.days.is_empty() && coverage.days.intersection(&self.selected).is_empty()
         };
         let files = publishers.iter().zip(&tally.files);
         let absent = files.filter(|(name, file)| {
@@ -212,14 +212,16 @@ impl<'a> Dating<'a> {
     }
 
     fn about_missing_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
-        let holes = self.lacking(periods, |own| match &own.stated {
+        let holes = self.lacking(periods, |coverage| match &coverage.stated {
             Some(gaps) => gaps.missing.clone(),
             None if !tally.has_totals => DaySet::default(),
-            None if self.by_time.is_none() => own.days.holes(),
+            None if self.by_time.is_none() => coverage.days.holes(),
             // A period that lacks all rows has no figure.
-            None => own.days.holes().intersection(&own.days.widened(self.step().unwrap_or(1))),
+            None => {
+                coverage.days.holes().intersection(&coverage.days.widened(self.step().unwrap_or(1)))
+            }
         });
-        let texts = if self.coverage.values().any(|own| own.stated.is_some()) {
+        let texts = if self.coverage.values().any(|coverage| coverage.stated.is_some()) {
             (
                 "Vissa perioder är inte med, så summor och antal kan vara för låga. Saknas: {}.",
                 "Some periods are not included, so sums and counts may be too low. Missing: {}.",
@@ -236,10 +238,10 @@ impl<'a> Dating<'a> {
     fn about_partial_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
         // A year's average depends on the seasons that it covers.
         let has_yearly_averages = tally.has_averages && self.step() == Some(12);
-        let ends = self.lacking(periods, |own| {
-            let stated = own.stated.iter().flat_map(|gaps| gaps.partial.ranges());
+        let ends = self.lacking(periods, |coverage| {
+            let stated = coverage.stated.iter().flat_map(|gaps| gaps.partial.ranges());
             if tally.has_totals || has_yearly_averages {
-                self.beyond_ends(own).ranges().chain(stated).collect()
+                self.beyond_ends(coverage).ranges().chain(stated).collect()
             } else {
                 stated.collect()
             }
@@ -276,11 +278,11 @@ impl<'a> Dating<'a> {
     /// Names the selected days that each publisher lacks, with the publisher.
     fn lacking(&self, periods: &Periods, days_of: impl Fn(&Coverage) -> DaySet) -> Vec<String> {
         let named = periods.0.keys().filter_map(|name| {
-            let own = self.coverage.get(name)?;
-            let days = days_of(own).intersection(&self.selected);
+            let coverage = self.coverage.get(name)?;
+            let days = days_of(coverage).intersection(&self.selected);
             if days.is_empty() {
                 None
-            } else if name.is_empty() && own.stated.is_some() {
+            } else if name.is_empty() && coverage.stated.is_some() {
                 Some(period_names(&days))
             } else {
                 Some(labelled(name, &days))

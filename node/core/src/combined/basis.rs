@@ -32,13 +32,14 @@ impl CombinedTable {
             .any(|group| Some(&*group.column) != time && self.names_publishers(&group.column));
         let dating =
             Dating { is_by_publisher, ..Dating::new(time.as_slice(), &tally, &self.coverage) };
-        let is_dated = time.is_some() || self.coverage.values().any(|own| own.stated.is_some());
+        let is_dated =
+            time.is_some() || self.coverage.values().any(|publisher| publisher.stated.is_some());
 
         let mut basis = Basis::new(&self.table, &tally, &publishers, is_dated.then_some(&dating));
         basis.warnings.extend(about_snapshots(&files, &tally, &dating));
-        for own in &mut basis.publishers {
-            if own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)) {
-                own.repeated = None;
+        for publisher in &mut basis.publishers {
+            if publisher.publisher.as_deref().is_some_and(|name| unchecked.contains(name)) {
+                publisher.repeated = None;
             }
         }
 
@@ -49,11 +50,11 @@ impl CombinedTable {
             basis.note_few_repeats(&tally);
         }
 
-        let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
-        let mut met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
-        met.dedup_by_key(|participant| participant.named);
-        basis.warnings.extend(warnings::about_formats(&self.differing, &met));
-        basis.warnings.extend(warnings::about_licences(&met));
+        let selected = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
+        let mut participants: Vec<_> = selected.map(|(file, _)| &file.participant).collect();
+        participants.dedup_by_key(|participant| participant.named);
+        basis.warnings.extend(warnings::about_formats(&self.differing, &participants));
+        basis.warnings.extend(warnings::about_licences(&participants));
         basis.set_notes_apart()
     }
 
@@ -69,19 +70,19 @@ impl CombinedTable {
         for ((file, counts), whole) in files.iter().zip(&mut tally.files).zip(&self.tally.files) {
             let Some(selected) = counts.repeats.remove(&Repeat::InFile) else { continue };
             let identical = file.report.identical_rows;
-            let alike = whole.repeats.get(&Repeat::InFile).map_or(0, |all| all.rows);
-            let mut known = selected;
+            let alike = whole.repeats.get(&Repeat::InFile).map_or(0, |portion| portion.rows);
+            let mut confirmed = selected;
             if !file.report.mapping.unmatched.is_empty() && identical < alike {
                 // It is not known which rows they are, so neither this sum nor one with it is stated.
-                known.sum = f64::NAN;
+                confirmed.sum = f64::NAN;
                 // This many are identical even if all the rows that are not selected are.
-                known.rows = identical.saturating_sub(alike.saturating_sub(selected.rows));
-                if known.rows == 0 && identical > 0 {
+                confirmed.rows = identical.saturating_sub(alike.saturating_sub(selected.rows));
+                if confirmed.rows == 0 && identical > 0 {
                     unchecked.insert(file.publisher());
                 }
             }
-            if known.rows > 0 {
-                counts.repeats.insert(Repeat::InFile, known);
+            if confirmed.rows > 0 {
+                counts.repeats.insert(Repeat::InFile, confirmed);
             }
         }
         unchecked
@@ -94,14 +95,17 @@ impl CombinedTable {
             .sources
             .iter()
             .filter(|file| file.profile.constants.iter().any(|name| name == key));
-        !is_one_value
-            && ([PUBLISHER, AGENCY, AGENCY_ID, DATASET, FILE].contains(&key)
-                || 2 * constant.count() >= self.sources.len())
+        if is_one_value {
+            return false;
+        }
+
+        let is_source_column = [PUBLISHER, AGENCY, AGENCY_ID, DATASET, FILE].contains(&key);
+        is_source_column || 2 * constant.count() >= self.sources.len()
     }
 
     /// Returns the warnings about selected rows that repeat others, or that are in doubtful files.
     fn about_rows(&self, files: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
-        let mut found: BTreeMap<WarningCode, BTreeMap<usize, Portion>> = BTreeMap::new();
+        let mut by_code: BTreeMap<WarningCode, BTreeMap<usize, Portion>> = BTreeMap::new();
         for (index, counts) in tally.files.iter().enumerate() {
             let copied = counts.is_copied.then_some((Repeat::Elsewhere, Portion::default()));
             for (kind, portion) in counts.repeats.clone().into_iter().chain(copied) {
@@ -110,8 +114,8 @@ impl CombinedTable {
                     Repeat::Elsewhere => WarningCode::SharedRows,
                     _ => WarningCode::RepeatedRows,
                 };
-                let own = found.entry(code).or_default().entry(index).or_default();
-                *own = [*own, portion].into_iter().sum();
+                let total = by_code.entry(code).or_default().entry(index).or_default();
+                *total = [*total, portion].into_iter().sum();
             }
         }
 
@@ -137,18 +141,18 @@ impl CombinedTable {
                 portion.rows = portion.rows.min(doubtful_rows);
             }
 
-            let by_file = found.entry(doubt.code).or_default();
-            let known = by_file.entry(doubt.file).or_default();
-            if known.rows == 0 {
-                *known = portion;
+            let by_file = by_code.entry(doubt.code).or_default();
+            let recorded = by_file.entry(doubt.file).or_default();
+            if recorded.rows == 0 {
+                *recorded = portion;
             }
             by_file.entry(other.unwrap_or(doubt.file)).or_default();
         }
 
         let warnings = ABOUT_ROWS.into_iter().filter_map(|(code, swedish, english)| {
-            let own = found.remove(&code)?.into_iter();
+            let portions = by_code.remove(&code)?.into_iter();
             let doubted: Vec<Doubted<'_>> =
-                own.map(|(index, portion)| (files[index].publisher(), portion)).collect();
+                portions.map(|(index, portion)| (files[index].publisher(), portion)).collect();
             let warning = naming(code, doubted.iter().map(|(name, _)| name), (swedish, english))?;
             Some(counted(warning, &doubted, &self.table, tally))
         });
@@ -166,13 +170,13 @@ fn about_snapshots(files: &[&IncludedFile], tally: &Tally, dating: &Dating<'_>) 
     let mut periods = BTreeMap::<&str, BTreeSet<_>>::new();
     for (file, counts) in files.iter().zip(&tally.files) {
         if counts.selected > 0 && file.is_snapshot() {
-            let own = periods.entry(file.publisher()).or_default();
-            own.extend(file.stated_part().map(|part| part.period));
+            let stated_periods = periods.entry(file.publisher()).or_default();
+            stated_periods.extend(file.stated_part().map(|part| part.period));
         }
     }
     naming(
         WarningCode::SumOverPeriods,
-        periods.iter().filter(|(_, own)| own.len() > 1).map(|(name, _)| name),
+        periods.iter().filter(|(_, stated_periods)| stated_periods.len() > 1).map(|(name, _)| name),
         (
             "Varje fil från {} visar läget för en period, men summan eller antalet omfattar flera perioder.",
             "Each file from {} is a snapshot of one period, but the sum or count covers several periods.",

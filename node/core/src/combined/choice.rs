@@ -191,7 +191,9 @@ impl<'a> FilesByOutcome<'a> {
         };
         let lacks_member =
             part.tables.iter().any(|table| matches!(table, Err(Absence::Unreadable)));
-        if conformed.next().is_some() || part.tables.iter().any(is_too_large) {
+        let has_unsigned_tables = conformed.next().is_some();
+
+        if has_unsigned_tables || part.tables.iter().any(is_too_large) {
             self.absent.push((file, Absence::TooLarge));
         } else if part.tables.is_empty() || lacks_member {
             self.absent.push((file, Absence::Unreadable));
@@ -260,24 +262,25 @@ impl Choice {
         };
 
         let mut verdicts = sorted.repeated(self.own_columns.is_some());
-        if let Some(own) = &self.own_columns {
+        if let Some(own_columns) = &self.own_columns {
             // A snapshot is no copy of another period's, even if no row has changed.
             for (ConformedTable { file, .. }, verdict) in sorted.conformed.iter().zip(&mut verdicts)
             {
                 verdict.take_if(|repeated| {
-                    own.table.snapshot_of(&file.name) != own.table.snapshot_of(repeated.same_as)
+                    own_columns.table.snapshot_of(&file.name)
+                        != own_columns.table.snapshot_of(repeated.same_as)
                 });
             }
         }
 
-        let mut names = BTreeSet::new();
+        let mut included_names = BTreeSet::new();
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
         }
         for (&conformed, verdict) in sorted.conformed.iter().zip(verdicts) {
             let ConformedTable { file, index, part, .. } = conformed;
             let Some(Repeated { same_as, differs }) = verdict else {
-                names.insert(file.name.as_str());
+                included_names.insert(file.name.as_str());
                 self.included.push(included(participant, conformed));
                 continue;
             };
@@ -292,11 +295,11 @@ impl Choice {
 
         let may_have_rows =
             |reason: &Absence| !matches!(reason, Absence::NoFile | Absence::OtherColumns);
-        let has_no_rows =
-            names.is_empty() && !sorted.absent.iter().any(|(_, reason)| may_have_rows(reason));
+        let has_no_rows = included_names.is_empty()
+            && !sorted.absent.iter().any(|(_, reason)| may_have_rows(reason));
         let missing_before = self.missing.len();
         for &(file, reason) in &sorted.absent {
-            let mut others = names.iter().copied().filter(|name| *name != file.name);
+            let mut others = included_names.iter().copied().filter(|name| *name != file.name);
             let twin = others.find(|name| stem(name) == stem(&file.name));
             let is_missing = match reason {
                 Absence::NoFile => false,
@@ -305,7 +308,7 @@ impl Choice {
                 Absence::OtherColumns => {
                     has_no_rows
                         || file.loses_events
-                        || names.iter().any(|name| series(name) == series(&file.name))
+                        || included_names.iter().any(|name| series(name) == series(&file.name))
                 }
                 _ => true,
             };
@@ -317,7 +320,7 @@ impl Choice {
             }
         }
 
-        if names.is_empty() && self.missing.len() == missing_before {
+        if included_names.is_empty() && self.missing.len() == missing_before {
             self.add_missing(participant, None, Absence::NoFile);
         } else if let Some(link) = unshared_link(participant, sorted) {
             self.add_missing(participant, Some(link), Absence::LinkedOnly);
@@ -365,12 +368,15 @@ fn partial_files<'a>(
     sorted: &FilesByOutcome<'a>,
     verdicts: &[Option<Repeated<'_>>],
 ) -> BTreeSet<&'a str> {
-    let partial =
-        sorted.conformed.iter().zip(verdicts).filter(|(ConformedTable { table, .. }, verdict)| {
-            verdict.is_none_or(|repeated| !repeated.differs)
-                && table.report.warnings.iter().any(|warning| warning.is(WarningCode::PartialTable))
-        });
-    partial.map(|(&ConformedTable { file, .. }, _)| file.name.as_str()).collect()
+    let mut names = BTreeSet::new();
+    for (&ConformedTable { file, table, .. }, verdict) in sorted.conformed.iter().zip(verdicts) {
+        let is_replaced = verdict.is_some_and(|repeated| repeated.differs);
+        let warnings = &table.report.warnings;
+        if !is_replaced && warnings.iter().any(|warning| warning.is(WarningCode::PartialTable)) {
+            names.insert(file.name.as_str());
+        }
+    }
+    names
 }
 
 fn included(participant: &Participant, conformed: ConformedTable<'_>) -> Included {
@@ -463,8 +469,12 @@ fn mark_other_formats<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repea
 
         let digests: BTreeSet<u128> = best_places.iter().map(|at| tables[*at].digest).collect();
         for (file, places) in &files {
-            let is_apart =
-                file.period.zip(best.period).is_some_and(|(a, b)| a.1 < b.0 || b.1 < a.0);
+            let is_apart = match (file.period, best.period) {
+                (Some((first, last)), Some((best_first, best_last))) => {
+                    last < best_first || best_last < first
+                }
+                _ => false,
+            };
             if is_apart || extension(file.name) == extension(best.name) {
                 continue;
             }
@@ -487,8 +497,12 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
         let whole = tables[at];
         let mut groups = BTreeMap::<&str, Vec<Candidate<'a>>>::new();
         for ((table, format), verdict) in tables.iter().zip(&formats).zip(&*verdicts) {
-            let periods = table.period.zip(whole.period);
-            let is_within = periods.is_none_or(|(own, whole)| whole.0 <= own.0 && own.1 <= whole.1);
+            let is_within = match (table.period, whole.period) {
+                (Some((first, last)), Some((whole_first, whole_last))) => {
+                    whole_first <= first && last <= whole_last
+                }
+                _ => true,
+            };
             if verdict.is_none() && is_within && (1..whole.rows).contains(&table.rows) {
                 groups.entry(format).or_default().push(*table);
             }

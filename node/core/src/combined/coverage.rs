@@ -21,12 +21,15 @@ pub(super) fn of_publishers(
     files: &[IncludedFile],
     missing: &[MissingData],
 ) -> BTreeMap<String, Coverage> {
-    let of_publisher = |own: &[IncludedFile]| {
-        let (dated, others): (Vec<_>, Vec<_>) =
-            own.iter().partition(|file| file.stated_part().is_some() && !file.is_snapshot());
-        (own[0].publisher().to_owned(), with_stated(estimated(&others), &dated, missing))
-    };
-    files.chunk_by(|one, next| one.publisher() == next.publisher()).map(of_publisher).collect()
+    let mut coverage = BTreeMap::new();
+    for publisher_files in files.chunk_by(|file, next| file.publisher() == next.publisher()) {
+        let (dated, others): (Vec<_>, Vec<_>) = publisher_files
+            .iter()
+            .partition(|file| file.stated_part().is_some() && !file.is_snapshot());
+        let publisher = publisher_files[0].publisher().to_owned();
+        coverage.insert(publisher, with_stated(estimated(&others), &dated, missing));
+    }
+    coverage
 }
 
 /// Returns the coverage of some files of a multi-file table. Its one publisher has no name.
@@ -54,7 +57,7 @@ fn with_stated(others: Coverage, files: &[&IncludedFile], missing: &[MissingData
 
     let mut partial = Vec::new();
     let mut expected: Vec<DayRange> = days.ranges().collect();
-    for calendar in by_table.values().filter_map(|own| calendar_of(own, missing)) {
+    for calendar in by_table.values().filter_map(|table_files| calendar_of(table_files, missing)) {
         let covered = calendar.covered_days();
         let periods = calendar.periods().into_iter();
         let begun = periods.filter(|period| period.state != PeriodState::Missing);
@@ -75,10 +78,11 @@ fn with_stated(others: Coverage, files: &[&IncludedFile], missing: &[MissingData
 /// read, because another warning names them.
 fn calendar_of(files: &[&IncludedFile], missing: &[MissingData]) -> Option<Calendar> {
     let first = files.first()?;
-    let absent =
+    let missing_in_dataset =
         missing.iter().filter(|absent| absent.participant.named == first.participant.named);
-    let absent = absent.filter_map(|absent| absent.file.as_ref());
-    let names: BTreeSet<&String> = files.iter().map(|file| &file.file).chain(absent).collect();
+    let missing_names = missing_in_dataset.filter_map(|absent| absent.file.as_ref());
+    let names: BTreeSet<&String> =
+        files.iter().map(|file| &file.file).chain(missing_names).collect();
 
     let mut calendar = Calendar::clone(first.calendar.as_ref()?);
     calendar.parts.retain(|part| names.contains(&part.file));

@@ -80,16 +80,18 @@ pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
     doubts.extend(about_listings(files));
 
     let numbered: Vec<_> = files.iter().copied().enumerate().collect();
-    for own in numbered.chunk_by(|(_, one), (_, next)| one.publisher() == next.publisher()) {
+    for publisher_files in
+        numbered.chunk_by(|(_, file), (_, next)| file.publisher() == next.publisher())
+    {
         // A calendar knows better than the rows which of its files cover the same days.
         let is_settled = |doubt: &Doubt| {
-            let own = files[doubt.file];
+            let doubted = files[doubt.file];
             let mut others = doubt.beside.iter().map(|other| files[*other]);
-            others.all(|other| other.file != own.file && own.shares_calendar(other))
+            others.all(|other| other.file != doubted.file && doubted.shares_calendar(other))
         };
-        doubts.extend(overlapping(own).into_iter().filter(|doubt| !is_settled(doubt)));
-        doubts.extend(summaries(own).into_iter().filter(|doubt| !is_settled(doubt)));
-        doubts.extend(doubled(own));
+        doubts.extend(overlapping(publisher_files).into_iter().filter(|doubt| !is_settled(doubt)));
+        doubts.extend(summaries(publisher_files).into_iter().filter(|doubt| !is_settled(doubt)));
+        doubts.extend(doubled(publisher_files));
     }
     doubts
 }
@@ -125,17 +127,19 @@ impl Ledger {
     /// Returns the ledger of each of one publisher's files.
     fn of_each(files: &[&IncludedFile]) -> Vec<Self> {
         let periods: Vec<Option<DayRange>> = files.iter().map(|file| main_period(file)).collect();
-        let of_period = |own: DayRange| {
+        let of_period = |target: DayRange| {
             let covers = |other: DayRange| {
-                own.overlap(other).is_some_and(|overlap| 4 * overlap.length() >= 3 * own.length())
+                target
+                    .overlap(other)
+                    .is_some_and(|overlap| 4 * overlap.length() >= 3 * target.length())
             };
             let parts = files.iter().zip(&periods).filter(|(_, other)| other.is_some_and(covers));
             Self::of(&parts.map(|(file, _)| *file).collect::<Vec<_>>())
         };
 
-        let mut known = BTreeMap::new();
+        let mut by_period = BTreeMap::new();
         let ledgers = files.iter().zip(&periods).map(|(file, period)| match *period {
-            Some(period) => *known.entry(period).or_insert_with(|| of_period(period)),
+            Some(period) => *by_period.entry(period).or_insert_with(|| of_period(period)),
             None => Self::of(&[file]),
         });
         ledgers.collect()
@@ -145,7 +149,9 @@ impl Ledger {
         let ledgers = parts.iter().filter(|file| file.has_transactions());
         let mut medians: Vec<_> =
             ledgers.filter_map(|file| Some((file.profile.median?, file.report.rows))).collect();
-        medians.sort_by(|one, other| one.0.total_cmp(&other.0));
+        medians.sort_by(|(median, _), (other, _)| median.total_cmp(other));
+
+        // The median of the files' medians is weighted by their rows.
         let mut rows_to_middle = medians.iter().map(|(_, rows)| rows).sum::<u64>() / 2;
         let middle = medians.into_iter().find(|(_, rows)| {
             let has_middle = *rows > rows_to_middle;
@@ -216,17 +222,20 @@ fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
 
 /// Finds the tables that are like another publisher's, even if their other columns are changed.
 fn alike(files: &[&IncludedFile]) -> Vec<Doubt> {
-    let mut firsts = HashMap::new();
+    let mut first_file_by_hash = HashMap::new();
     let mut doubts = Vec::new();
     for (index, file) in files.iter().enumerate() {
         let mut agreeing = BTreeMap::<&str, Vec<usize>>::new();
         for hash in &file.profile.sample {
-            let first = *firsts.entry(hash).or_insert(index);
+            let first = *first_file_by_hash.entry(hash).or_insert(index);
             agreeing.entry(files[first].publisher()).or_default().push(first);
         }
-        agreeing.retain(|other, found| *other != file.publisher() && found.len() >= AGREEING_MIN);
+        agreeing
+            .retain(|other, matches| *other != file.publisher() && matches.len() >= AGREEING_MIN);
         doubts.extend(
-            agreeing.into_values().map(|found| Doubt::new(WarningCode::SharedRows, index, found)),
+            agreeing
+                .into_values()
+                .map(|matches| Doubt::new(WarningCode::SharedRows, index, matches)),
         );
     }
     doubts
@@ -280,14 +289,17 @@ fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
 fn doubled(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
     let mut by_table = BTreeMap::<_, Vec<_>>::new();
     for &(index, file) in files {
-        if let Some((calendar, part)) = file.calendar.as_ref().zip(file.stated_part()) {
+        if let Some(calendar) = &file.calendar
+            && let Some(part) = file.stated_part()
+        {
             by_table.entry(Arc::as_ptr(calendar)).or_default().push((index, calendar, part));
         }
     }
 
     let mut doubts = Vec::new();
     for parts in by_table.values() {
-        let doubled = parts[0].1.doubled_days();
+        let (_, calendar, _) = parts[0];
+        let doubled = calendar.doubled_days();
         for (place, &(index, _, part)) in parts.iter().enumerate() {
             let days = doubled.intersection(&part.covered.into());
             if days.is_empty() {

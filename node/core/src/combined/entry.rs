@@ -259,11 +259,11 @@ impl TableEntry {
 
         let choice = choice::choose(&state.stand_ins.apply(&plan), &outcomes);
         let key = merged::key(&choice);
-        state.merged = state
+        let is_current = state
             .merged
-            .take()
-            .filter(|merged| merged.file.key == key && merged.file.is_unchanged());
-        if state.merged.is_none() {
+            .as_ref()
+            .is_some_and(|merged| merged.file.key == key && merged.file.is_unchanged());
+        if !is_current {
             state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
         }
 
@@ -312,8 +312,7 @@ impl TableEntry {
                 Some(*key) == standby || merged::is_within(path, is_kept)
             }
         })?;
-        state.merged =
-            state.merged.take().filter(|merged| state.stored.contains_key(&merged.file.key));
+        state.merged.take_if(|merged| !state.stored.contains_key(&merged.file.key));
         Ok(())
     }
 
@@ -365,6 +364,7 @@ impl TableEntry {
         !damaged.is_empty()
     }
 
+    /// Makes a merged table the latest one, and also the standby if it is large.
     fn publish(
         &self,
         services: &Services,

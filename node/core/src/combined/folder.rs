@@ -204,10 +204,12 @@ impl SealedFile {
 
     pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
         let path = self.export_path(key);
-        let mut others = list_folder(self.path.parent().unwrap_or(&self.path))?;
-        others.retain(|other| parse(other).is_some_and(|(_, kind)| kind == EXPORT));
-        others.sort_by_cached_key(|other| other.metadata().and_then(|found| found.modified()).ok());
-        for other in others.iter().rev().skip(EXPORTS_MAX - 1) {
+        let mut exports = list_folder(self.path.parent().unwrap_or(&self.path))?;
+        exports.retain(|other| parse(other).is_some_and(|(_, kind)| kind == EXPORT));
+        exports.sort_by_cached_key(|other| {
+            other.metadata().and_then(|metadata| metadata.modified()).ok()
+        });
+        for other in exports.iter().rev().skip(EXPORTS_MAX - 1) {
             unless_missing(fs::remove_file(other))?;
         }
 

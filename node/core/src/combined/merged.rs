@@ -119,13 +119,12 @@ impl Merged {
         };
 
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
+        let counts_by_part =
+            fits.iter().map(|is_merged| is_merged.then(|| counts.next().unwrap_or_default()));
         let trailer = Trailer {
             copies_bytes: combined.copies_bytes,
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),
-            duplicates: fits
-                .iter()
-                .map(|fits| fits.then(|| counts.next().unwrap_or_default()))
-                .collect(),
+            duplicates: counts_by_part.collect(),
         };
         trailer::write(&trailer, out)?;
         services.merges.fetch_add(1, Ordering::Relaxed);

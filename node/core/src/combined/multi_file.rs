@@ -50,14 +50,21 @@ pub(super) struct OwnColumns {
 
 impl OwnColumns {
     pub(super) fn incomplete_columns(&self) -> Vec<(String, Vec<String>)> {
-        let columns = self.layout.definition.columns.iter().map(|term| {
-            let lacks_it = |part: &Alignment| part.definition().term(&term.name).is_none();
-            let files = self.table.files.iter().zip(&self.layout.files);
-            let files =
-                files.filter(|(_, sheets)| sheets.iter().filter_map(Sheet::part).any(lacks_it));
-            (term.name.clone(), files.map(|(name, _)| name.clone()).collect::<Vec<_>>())
-        });
-        columns.filter(|(_, files)| !files.is_empty()).collect()
+        let mut columns = Vec::new();
+        for term in &self.layout.definition.columns {
+            let lacks_column = |part: &Alignment| part.definition().term(&term.name).is_none();
+            let mut lacking_files = Vec::new();
+            for (name, sheets) in self.table.files.iter().zip(&self.layout.files) {
+                if sheets.iter().filter_map(Sheet::part).any(lacks_column) {
+                    lacking_files.push(name.clone());
+                }
+            }
+
+            if !lacking_files.is_empty() {
+                columns.push((term.name.clone(), lacking_files));
+            }
+        }
+        columns
     }
 }
 
@@ -155,9 +162,12 @@ impl CombinedTable {
     /// `days` are those that the query selects.
     fn about_files(&self, tally: &Tally, days: &DaySet) -> Vec<Warning> {
         let files = self.filled();
-        let met = files.iter().zip(&tally.files);
-        let met = met.filter(|(_, counts)| counts.selected > 0 || counts.unjudged.rows > 0);
-        let met: Vec<_> = met.map(|(file, _)| *file).collect();
+        let mut met = Vec::new();
+        for (file, counts) in files.iter().zip(&tally.files) {
+            if counts.selected > 0 || counts.unjudged.rows > 0 {
+                met.push(*file);
+            }
+        }
 
         let mut warnings = self.about_missing_files();
         warnings.extend(self.about_columns(&met, &tally.columns));
@@ -175,9 +185,9 @@ impl CombinedTable {
         for missing in &self.missing {
             by_reason.entry(missing.reason.code()).or_default().push(missing);
         }
-        let warnings = by_reason.into_values().filter_map(|all| {
-            let first = all.first()?;
-            let files = all.iter().filter_map(|missing| missing.file.as_ref());
+        let warnings = by_reason.into_values().filter_map(|same_reason| {
+            let first = same_reason.first()?;
+            let files = same_reason.iter().filter_map(|missing| missing.file.as_ref());
             let mut warning = if first.reason.makes_partial() {
                 let texts = (
                     "Tabellen är ofullständig: rader från {} saknas.",
@@ -200,18 +210,18 @@ impl CombinedTable {
     ) -> Vec<(&'a str, BTreeSet<&'a str>)> {
         let terms = &self.specification.definition.columns;
         let narrow = files.iter().filter(|file| file.report.mapping.matched.len() < terms.len());
-        let narrow = narrow.map(|file| {
-            let own = file.report.mapping.matched.iter().map(|matched| matched.term.as_str());
-            (file.file.as_str(), own.collect::<BTreeSet<_>>())
-        });
-        let narrow: Vec<_> = narrow.collect();
+        let mut columns_by_file = Vec::new();
+        for file in narrow {
+            let columns = file.report.mapping.matched.iter().map(|matched| matched.term.as_str());
+            columns_by_file.push((file.file.as_str(), columns.collect::<BTreeSet<_>>()));
+        }
 
         // A column without any value, such as one after a trailing comma, is no loss.
         let has_values =
             |name: &&str| self.table.field(name).is_some_and(dela_tables::Field::has_values);
         let used = terms.iter().map(|term| term.name.as_str()).filter(|name| is_used(name));
         let lacking = used.map(|name| {
-            let without = narrow.iter().filter(|(_, own)| !own.contains(name));
+            let without = columns_by_file.iter().filter(|(_, columns)| !columns.contains(name));
             (name, without.map(|(file, _)| *file).collect::<BTreeSet<_>>())
         });
         lacking.filter(|(name, files)| !files.is_empty() && has_values(name)).collect()
@@ -245,11 +255,15 @@ impl CombinedTable {
 
     /// Returns a warning if selected rows are equal to selected rows of another file.
     fn about_repeats(&self, files: &[&IncludedFile], tally: &Tally) -> Option<Warning> {
-        let copies = files.iter().zip(&tally.files).filter_map(|(file, counts)| {
-            let portion = counts.repeats.get(&Repeat::AtPublisher)?;
-            file.repeats_matter(Repeat::AtPublisher).then_some((file.file.as_str(), *portion))
-        });
-        let copies: Vec<_> = copies.collect();
+        let mut copies = Vec::new();
+        for (file, counts) in files.iter().zip(&tally.files) {
+            if let Some(portion) = counts.repeats.get(&Repeat::AtPublisher)
+                && file.repeats_matter(Repeat::AtPublisher)
+            {
+                copies.push((file.file.as_str(), *portion));
+            }
+        }
+
         let texts = (
             "{} har rader som också finns i en annan fil eller ett annat blad, och alla är med.",
             "Rows of {} are also in another file or sheet, and all are included.",
@@ -270,7 +284,8 @@ impl CombinedTable {
                 let other = doubt.beside.iter().copied().find(is_selected);
                 let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
                 if !lacks_other_file && !doubt.days.intersection(days).is_empty() {
-                    doubted.extend(other.into_iter().chain([doubt.file]));
+                    doubted.extend(other);
+                    doubted.push(doubt.file);
                 }
             }
             naming(code, doubted.into_iter().map(|index| &files[index].file), (swedish, english))
@@ -339,7 +354,7 @@ impl CombinedTable {
 
         let mut kinds = kinds.into_values();
         let shown =
-            kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|found| join_warnings(&found));
+            kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|by_file| join_warnings(&by_file));
         let mut warnings: Vec<_> = shown.collect();
         let texts = (
             "Det finns fler varningar om {}. De visas om filen öppnas för sig.",
@@ -355,14 +370,14 @@ impl CombinedTable {
 }
 
 /// Joins the warnings of one kind from several files. Their numbers may differ, so one is quoted.
-fn join_warnings(found: &[(&str, &Warning)]) -> Option<Warning> {
-    let &(first, warning) = found.first()?;
+fn join_warnings(by_file: &[(&str, &Warning)]) -> Option<Warning> {
+    let &(first, warning) = by_file.first()?;
     let mut warning = warning.clone();
     for text in [&mut warning.message.swedish, &mut warning.message.english] {
         *text = format!("{first}: {text}");
     }
 
-    let other_files = found.iter().map(|(file, _)| file).filter(|file| **file != first);
+    let other_files = by_file.iter().map(|(file, _)| file).filter(|file| **file != first);
     if let Some(others) = listed(other_files) {
         let more = sentence(
             format!("Något liknande gäller {}.", others.swedish),

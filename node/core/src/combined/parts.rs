@@ -380,8 +380,9 @@ impl PartJob {
         self.demand_room(0, 0)?;
 
         // If the edition or its schema has just changed, the next plan replaces this task.
-        let mut all = servable_editions(index, file.named).into_iter().flatten();
-        let editions = all.find(|shared| shared.name == file.name).map(|shared| shared.editions);
+        let mut servable = servable_editions(index, file.named).into_iter().flatten();
+        let editions =
+            servable.find(|shared| shared.name == file.name).map(|shared| shared.editions);
         let edition = editions.into_iter().flatten().find(|edition| edition.file == file.edition);
         let edition = edition.ok_or(Absence::Pending)?;
         let how = instructions(index, file.named, &file.name, &edition).ok();

@@ -214,7 +214,8 @@ impl Plan {
         };
 
         index.demand_ready()?;
-        let Some(specification) = index.specifications()?.into_iter().find(|one| one.id == id)
+        let specifications = index.specifications()?;
+        let Some(specification) = specifications.into_iter().find(|candidate| candidate.id == id)
         else {
             return Ok(None);
         };

@@ -45,19 +45,18 @@ impl Alerts {
     /// Recomputes the alerts, and logs those that start or end.
     pub fn update(&mut self, found: &Findings, now: Timestamp) {
         let twin = if self.is_held_for_twin { Some(held_for_twin()) } else { identity(found) };
-        let current = [clock(found), disk(found), twin, agencies(found, now)];
-        let current: Vec<Trouble> = current
-            .into_iter()
-            .flatten()
-            .map(|(kind, message, hint)| {
-                let known = self.active.iter().find(|known| known.kind == kind);
-                let since = known.map_or(now, |known| known.since);
-                if known.is_none() {
-                    tracing::error!(trouble = kind.name(), "{message}: {hint}");
-                }
-                Trouble { kind, message, hint, since }
-            })
-            .collect();
+        let alerts = [clock(found), disk(found), twin, agencies(found, now)];
+
+        let mut current = Vec::new();
+        for (kind, message, hint) in alerts.into_iter().flatten() {
+            let previous = self.active.iter().find(|trouble| trouble.kind == kind);
+            let since = previous.map_or(now, |trouble| trouble.since);
+            if previous.is_none() {
+                tracing::error!(trouble = kind.name(), "{message}: {hint}");
+            }
+            current.push(Trouble { kind, message, hint, since });
+        }
+
         for ended in &self.active {
             if !current.iter().any(|trouble| trouble.kind == ended.kind) {
                 tracing::info!(trouble = ended.kind.name(), "alert resolved: {}", ended.message);

@@ -129,12 +129,16 @@ impl Mailer {
             HeaderName::new_from_ascii_str("Auto-Submitted"),
             "auto-generated".to_owned(),
         );
-        let message = Message::builder().from(self.from.clone()).to(to.clone()).subject(subject);
-        let message = message.message_id(Some(id)).raw_header(automatic);
-        let message = message.singlepart(SinglePart::plain(text)).map_err(|it| it.to_string())?;
+        let message = Message::builder()
+            .from(self.from.clone())
+            .to(to.clone())
+            .subject(subject)
+            .message_id(Some(id))
+            .raw_header(automatic)
+            .singlepart(SinglePart::plain(text))
+            .map_err(|error| error.to_string())?;
 
-        let sent = transport.send(&message).map(drop);
-        let sent = sent.map_err(|error| {
+        let sent = transport.send(&message).map(drop).map_err(|error| {
             format!("cannot send e-mail to {}: {:.300}", to.email, error.to_string())
         });
         match &sent {

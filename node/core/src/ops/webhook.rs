@@ -183,10 +183,14 @@ impl Webhook {
                 .find(|known| known.tag() == tag)
                 .ok_or_else(|| WebhookError::Language(tag.clone()))?,
         };
-        let file = settings.secret_file.as_ref().map(|file| data.join(file));
+
+        let secret = match &settings.secret_file {
+            Some(file) => Some(read_secret(&data.join(file))?),
+            None => None,
+        };
         Ok(Some(Self {
             address,
-            secret: file.map(|file| read_secret(&file)).transpose()?,
+            secret,
             networks: Networks::read_setting("webhook.networks", &settings.networks)?,
             language,
             outbound: Outbound::default(),
@@ -363,28 +367,31 @@ impl Dispatcher {
         }
 
         let language = self.webhook.language;
-        let resolution = |(id, known): (&String, &DeliveryState)| {
-            Some((id.clone(), known.resolution(id, language, now)?))
+        let resolution = |(id, delivery): (&String, &DeliveryState)| {
+            Some((id.clone(), delivery.resolution(id, language, now)?))
         };
         let ended: Vec<(String, Notice)> = self.known.iter().filter_map(resolution).collect();
         let ends = ended.iter().map(|(id, notice)| (id, notice));
 
-        for (id, notice) in ends.chain(pending.notices.iter().map(|it| (&it.id, it))) {
+        let waiting = pending.notices.iter().map(|notice| (&notice.id, notice));
+        for (id, notice) in ends.chain(waiting) {
             let is_end = notice.kind == RESOLVED;
-            let Some(at) = self.known.get(id).filter(|it| is_end || !it.is_sent).map(|it| it.at)
-            else {
+            let Some(state) = self.known.get(id) else { continue };
+            if state.is_sent && !is_end {
                 continue;
-            };
-            let reminder = self.known.get(id).and_then(|known| known.reminder(notice, language));
+            }
+
+            let at = state.at;
+            let reminder = state.reminder(notice, language);
             if !self.deliver(reminder.as_ref().unwrap_or(notice), at, now) {
                 break;
             }
 
-            if let Some(known) = self.known.get_mut(id) {
-                known.is_sent = true;
-                known.is_resolved = is_end;
+            if let Some(delivery) = self.known.get_mut(id) {
+                delivery.is_sent = true;
+                delivery.is_resolved = is_end;
                 let is_problem = [HEALTH, PROBLEM].contains(&notice.kind);
-                known.announced = is_problem.then(|| notice.data.clone());
+                delivery.announced = is_problem.then(|| notice.data.clone());
             }
             self.save()?;
         }
@@ -410,23 +417,26 @@ impl Dispatcher {
         let before = self.known.clone();
         let Notifications { notices, unconfirmed } = pending;
         for notice in notices {
-            let known = self.known.entry(notice.id.clone());
-            known.or_insert(DeliveryState::new(now, false)).observe(notice, now);
+            let delivery = self.known.entry(notice.id.clone());
+            delivery.or_insert(DeliveryState::new(now, false)).observe(notice, now);
         }
 
         let waiting: BTreeSet<&String> =
-            notices.iter().map(|it| &it.id).chain(unconfirmed).collect();
-        for (_, known) in self.known.iter_mut().filter(|(id, _)| !waiting.contains(id)) {
-            known.gone_at.get_or_insert(now);
+            notices.iter().map(|notice| &notice.id).chain(unconfirmed).collect();
+        for (_, delivery) in self.known.iter_mut().filter(|(id, _)| !waiting.contains(id)) {
+            delivery.gone_at.get_or_insert(now);
         }
 
         // An entry stays for as long as the end of its problem has to be announced.
-        let finished =
-            |known: &DeliveryState| if known.announced.is_none() { known.gone_at } else { None };
-        self.known
-            .retain(|_, known| finished(known).is_none_or(|at| now.since(at) < FLAPPING_WINDOW));
+        let finished_at = |delivery: &DeliveryState| {
+            if delivery.announced.is_none() { delivery.gone_at } else { None }
+        };
+        self.known.retain(|_, delivery| {
+            finished_at(delivery).is_none_or(|at| now.since(at) < FLAPPING_WINDOW)
+        });
         while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {
-            let gone = self.known.iter().filter_map(|(id, known)| Some((finished(known)?, id)));
+            let gone =
+                self.known.iter().filter_map(|(id, delivery)| Some((finished_at(delivery)?, id)));
             let Some(oldest) = gone.min().map(|(_, id)| id.clone()) else { break };
             self.known.remove(&oldest);
         }

@@ -148,27 +148,30 @@ impl Index {
     /// Returns a page of the agencies that match the request.
     pub fn agencies(&self, request: &AgencyRequest) -> Result<AgencyList, IndexError> {
         self.demand_searchable()?;
-        let mut found = Vec::new();
+        let mut matching = Vec::new();
         for catalogue in self.catalogues() {
             let state = self.state_of(&catalogue);
             if request.state.is_empty() || request.state.contains(&state) {
-                found.push((catalogue.id(), self.profile_of(&catalogue)?, catalogue, state));
+                matching.push((catalogue.id(), self.profile_of(&catalogue)?, catalogue, state));
             }
         }
-        found.sort_by_cached_key(|(id, profile, ..)| (profile.name.to_lowercase(), *id));
+        matching.sort_by_cached_key(|(id, profile, ..)| (profile.name.to_lowercase(), *id));
 
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let datasets = |id: &AgencyId| tallies.of(Some(id)).map_or(0, |tally| tally.datasets);
-        let confirmed =
+        let confirmed_at =
             |catalogue: &Catalogue| catalogue.head.as_ref().map(|head| head.commitment().issued_at);
         match request.sort {
             AgencySort::Name => {}
-            AgencySort::Datasets => found.sort_by_key(|(id, ..)| Reverse(datasets(id))),
-            AgencySort::Confirmed => found.sort_by_key(|(_, _, it, _)| Reverse(confirmed(it))),
-            AgencySort::State => found.sort_by_key(|(.., state)| Reverse(*state)),
+            AgencySort::Datasets => matching.sort_by_key(|(id, ..)| Reverse(datasets(id))),
+            AgencySort::Confirmed => {
+                matching.sort_by_key(|(_, _, catalogue, _)| Reverse(confirmed_at(catalogue)))
+            }
+            AgencySort::State => matching.sort_by_key(|(.., state)| Reverse(*state)),
         }
 
-        let (page, next) = page_of_agencies(found, |(id, ..)| *id, request.after, request.limit)?;
+        let (page, next) =
+            page_of_agencies(matching, |(id, ..)| *id, request.after, request.limit)?;
         let agencies = page.into_iter().map(|(id, profile, catalogue, state)| {
             self.summary_of(profile, &catalogue, state, datasets(&id))
         });

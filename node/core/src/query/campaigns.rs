@@ -152,11 +152,12 @@ impl Index {
         if name.len() < PREFIX_MIN {
             return Ok(None);
         }
-        let mut all = self.campaigns()?;
-        all.extend(self.stranded_campaigns()?);
-        let mut named = all.iter().filter(|campaign| campaign.id.starts_with(name));
+        let mut campaigns = self.campaigns()?;
+        campaigns.extend(self.stranded_campaigns()?);
+        let mut named = campaigns.iter().filter(|campaign| campaign.id.starts_with(name));
         if let Some(first) = named.next() {
-            return Ok(named.next().is_none().then(|| first.clone()));
+            let is_unique = named.next().is_none();
+            return Ok(is_unique.then(|| first.clone()));
         }
 
         for (former, succession) in self.specification_successors()? {
@@ -164,8 +165,9 @@ impl Index {
             if id.to_string().starts_with(name) && !self.hidden().hides(&id) {
                 let agency = succession.successor.agency.to_string();
                 let specification = succession.successor.id.to_string();
-                let mut all = all.into_iter();
-                return Ok(all.find(|it| it.agency == agency && it.specification == specification));
+                return Ok(campaigns.into_iter().find(|campaign| {
+                    campaign.agency == agency && campaign.specification == specification
+                }));
             }
         }
         Ok(None)
@@ -316,16 +318,19 @@ impl Index {
         specification: &Specification,
     ) -> Result<Vec<(AgencyId, String, Organisation, bool)>, IndexError> {
         let Parties { joined, listed, .. } = self.parties(specification)?;
-        let all = joined
-            .into_iter()
-            .map(|one| (one, false))
-            .chain(listed.into_iter().map(|one| (one, true)));
-        Ok(all
-            .filter_map(|((party, organisation), is_listed)| {
-                let agency = self.reader().agency_of(&party.dataset?.parse().ok()?)?;
-                Some((agency, party.name, organisation, is_listed))
-            })
-            .collect())
+
+        let mut organisations = Vec::new();
+        for (parties, is_listed) in [(joined, false), (listed, true)] {
+            for (party, organisation) in parties {
+                if let Some(dataset) = party.dataset
+                    && let Ok(id) = dataset.parse()
+                    && let Some(agency) = self.reader().agency_of(&id)
+                {
+                    organisations.push((agency, party.name, organisation, is_listed));
+                }
+            }
+        }
+        Ok(organisations)
     }
 
     fn parties(&self, specification: &Specification) -> Result<Parties, IndexError> {

@@ -100,7 +100,8 @@ impl StateHash {
     /// Hashes the parts of a multi-file table. Their order does not count.
     pub(crate) fn of_parts(parts: &[CitedPart<'_>]) -> Self {
         let hash = |part: &CitedPart<'_>| {
-            let sheets: Vec<_> = part.sheets.iter().map(|it| it.part().map(columns)).collect();
+            let sheets: Vec<_> =
+                part.sheets.iter().map(|sheet| sheet.part().map(columns)).collect();
             let period = part.period.map(|days| (days.first, days.last));
             short_hash(&(part.edition, reading(part.instructions), sheets, period))
         };

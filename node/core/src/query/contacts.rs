@@ -56,7 +56,7 @@ impl Index {
                 since: member.member_since().map_or_default(|month| month.to_string()),
                 is_suspended: council
                     .member(&id)
-                    .is_some_and(|it| it.standing == Standing::Suspended),
+                    .is_some_and(|membership| membership.standing == Standing::Suspended),
                 state: self.shown_catalogue(&id).map(|catalogue| self.state_of(&catalogue)),
                 datasets: tallies.of(Some(&id)).map_or(0, |tally| tally.datasets),
                 name: member.name,
@@ -112,8 +112,8 @@ pub(super) fn address_in(text: &str) -> Option<String> {
     let is_plain = |part: &str| {
         !part.is_empty() && part.chars().all(|c| c.is_alphanumeric() || "._+-'".contains(c))
     };
-    (address.len() <= ADDRESS_BYTES_MAX && is_plain(user) && is_plain(domain))
-        .then(|| address.into_owned())
+    let is_valid = address.len() <= ADDRESS_BYTES_MAX && is_plain(user) && is_plain(domain);
+    is_valid.then(|| address.into_owned())
 }
 
 #[cfg(test)]

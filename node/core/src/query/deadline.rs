@@ -99,7 +99,9 @@ fn interval_days(frequency: &str) -> Option<u64> {
 /// linked file is known to be unchanged since it was first fetched.
 fn last_change(resource: &Resource, files: &[DataFile]) -> Option<Timestamp> {
     let resource = with_files(resource, files);
-    let dates = resource.distribution.iter().map(|it| &it.modified).chain([&resource.modified]);
+    let distribution_dates =
+        resource.distribution.iter().map(|distribution| &distribution.modified);
+    let dates = distribution_dates.chain([&resource.modified]);
     let stated = dates.flatten().filter_map(|date| {
         // A year or a month alone may mean its last day.
         let span = match date.trim().len() {
@@ -109,5 +111,5 @@ fn last_change(resource: &Resource, files: &[DataFile]) -> Option<Timestamp> {
         };
         Some(vocabulary::moment(date)?.after(days(span)))
     });
-    stated.max().or_else(|| files.iter().filter_map(|it| Some(it.newest()?.issued_at)).max())
+    stated.max().or_else(|| files.iter().filter_map(|file| Some(file.newest()?.issued_at)).max())
 }

@@ -76,8 +76,8 @@ impl Index {
     }
 
     fn listed_by(&self, agency: &AgencyId) -> Result<Option<Sentence>, IndexError> {
-        let all = self.listed_publishers()?;
-        let only_here = all.iter().filter(|publisher| publisher.datasets.len() == 1);
+        let publishers = self.listed_publishers()?;
+        let only_here = publishers.iter().filter(|publisher| publisher.datasets.len() == 1);
         let datasets: u64 = only_here.filter_map(|publisher| publisher.datasets.get(agency)).sum();
         Ok((datasets > 0).then(|| Sentence {
             swedish: format!(

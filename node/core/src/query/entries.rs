@@ -163,10 +163,13 @@ impl Index {
         if !matches!(member, Err(IndexError::NoAgency(_))) {
             return member;
         }
-        let mut listed = self.listed_owners(Condition::Everything)?.into_iter();
-        listed
-            .find(|(one, _)| one.id.to_string().starts_with(&digits))
-            .map_or(member, |(one, _)| Ok(one))
+
+        for (publisher, _) in self.listed_owners(Condition::Everything)? {
+            if publisher.id.to_string().starts_with(&digits) {
+                return Ok(publisher);
+            }
+        }
+        member
     }
 
     /// Returns the ids of all agencies, ascending.

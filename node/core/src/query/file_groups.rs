@@ -155,8 +155,10 @@ impl<'a> FileGroups<'a> {
         let mut grouping = grouping.unwrap_or(FileGrouping::new(named.dataset));
         let details = details.unwrap_or(TableDetails::new(named.dataset));
         for table in &mut grouping.tables {
-            let calendar = details.table(&table.name).and_then(|it| it.calendar.as_ref());
-            let Some(snapshots) = calendar.filter(|it| it.has_snapshots) else { continue };
+            let calendar = details.table(&table.name).and_then(|stated| stated.calendar.as_ref());
+            let Some(snapshots) = calendar.filter(|calendar| calendar.has_snapshots) else {
+                continue;
+            };
             let is_part = |file: &mut _| snapshots.parts.iter().any(|part| part.file == *file);
             table.parts.extend(grouping.separate.extract_if(.., is_part));
         }
@@ -245,20 +247,22 @@ impl<'a> FileGroups<'a> {
         let appearances = self.appearances.get_or_init(|| {
             self.files.iter().filter_map(|file| Some((file, Appearance::of(file)?))).collect()
         });
-        let (own, mut others): (Vec<_>, Vec<_>) = appearances
+        let (named, mut others): (Vec<_>, Vec<_>) = appearances
             .iter()
             .partition(|(file, _)| names.iter().any(|name| name.as_ref() == file.name));
 
         let is_made_from = |api: &DataFile, download: &DataFile| {
-            self.derived.iter().any(|(one, other)| *one == api.name && *other == download.name)
+            self.derived
+                .iter()
+                .any(|(derived, source)| *derived == api.name && *source == download.name)
         };
         others.retain(|(other_file, other)| {
-            let has_same_rows = own.iter().any(|(file, one)| {
-                one.is_other_format_of(other)
+            let has_same_rows = named.iter().any(|(file, appearance)| {
+                appearance.is_other_format_of(other)
                     || is_made_from(file, other_file)
                     || is_made_from(other_file, file)
             });
-            !has_same_rows && own.iter().any(|(_, one)| one.resembles(other))
+            !has_same_rows && named.iter().any(|(_, appearance)| appearance.resembles(other))
         });
         others.into_iter().map(|(file, _)| file.name.as_str()).collect()
     }

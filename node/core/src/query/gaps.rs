@@ -182,8 +182,11 @@ impl Index {
             (live.is_out_of_step, GapReason::Clock),
             (indexed.failure.is_some() && indexed.change < live.last_change, GapReason::NotIndexed),
         ];
-        let general = general.into_iter().filter(|(applies, _)| *applies);
-        found.extend(general.map(|(_, reason)| (Gap { agency: None, reason }, None)));
+        for (applies, reason) in general {
+            if applies {
+                found.push((Gap { agency: None, reason }, None));
+            }
+        }
 
         let comparison = match live.peers.iter().filter_map(|peer| peer.same_root).max() {
             None => Comparison::NotMade,
@@ -234,7 +237,10 @@ impl Index {
             catalogue.is_none_or(|held| held.head.is_none() || !held.is_checked())
         };
         let absent = expected.filter_map(|gap| gap.agency).find(is_absent);
-        absent.map_or(Ok(()), |agency| Err(IndexError::Incomplete(agency)))
+        match absent {
+            Some(agency) => Err(IndexError::Incomplete(agency)),
+            None => Ok(()),
+        }
     }
 
     /// Runs for as long as it is polled. It times the records in flight, whose time would otherwise

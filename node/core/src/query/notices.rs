@@ -37,8 +37,9 @@ impl Index {
         days.update(self.reader())?;
 
         let mut notices = Vec::new();
-        for (agency, own) in days.records.iter().filter(|(agency, _)| self.is_present(agency)) {
-            let mut coming: Vec<_> = own.iter().filter(|(_, day)| day.0 >= today).collect();
+        for (agency, of_agency) in days.records.iter().filter(|(agency, _)| self.is_present(agency))
+        {
+            let mut coming: Vec<_> = of_agency.iter().filter(|(_, day)| day.0 >= today).collect();
             coming.sort_by_key(|(_, day)| &day.0);
             coming.truncate(NOTICES_PER_AGENCY_MAX);
 

@@ -61,21 +61,24 @@ impl Index {
 
     fn find_opportunities(&self) -> Result<Opportunities, IndexError> {
         let own = self.own();
-        let insight = self
-            .shown_catalogue(&own)
-            .map(|_| self.insight(Some(&own), Language::English))
-            .transpose()?;
-        let themes = insight.iter().flat_map(|it| &it.themes.values);
-        let themes: Vec<_> = themes.filter_map(|it| vocabulary::theme_iri(&it.value)).collect();
+        let insight = match self.shown_catalogue(&own) {
+            Some(_) => Some(self.insight(Some(&own), Language::English)?),
+            None => None,
+        };
+
+        let own_themes = insight.iter().flat_map(|insight| &insight.themes.values);
+        let themes: Vec<_> =
+            own_themes.filter_map(|theme| vocabulary::theme_iri(&theme.value)).collect();
         let mut in_themes =
             if themes.is_empty() { Vec::new() } else { self.open_requests(themes)? };
         in_themes.retain(|note| {
-            note.agency != own && note.subjects.iter().all(|it| it.kind == SubjectKind::Theme)
+            note.agency != own
+                && note.subjects.iter().all(|subject| subject.kind == SubjectKind::Theme)
         });
 
         let group = self.peer_group(&own)?;
         Ok(Opportunities {
-            has_datasets: insight.is_some_and(|it| it.datasets > 0),
+            has_datasets: insight.is_some_and(|insight| insight.datasets > 0),
             specifications: self.unfollowed(group.as_ref())?,
             addressed: self.open_requests(vec![profile_iri(&own)])?,
             in_themes,
@@ -94,10 +97,10 @@ impl Index {
 
     fn unfollowed(&self, group: Option<&PeerGroup>) -> Result<Vec<Unfollowed>, IndexError> {
         let mut groups = BTreeMap::new();
-        let mut found = Vec::new();
+        let mut unfollowed = Vec::new();
         for specification in self.specifications()? {
             let mut members: BTreeSet<_> =
-                self.sharing_rows(&specification)?.into_iter().map(|it| it.0).collect();
+                self.sharing_rows(&specification)?.into_iter().map(|(agency, ..)| agency).collect();
             // Rows that it shares for others are not its own.
             if members.remove(&self.own())
                 && self.has_own_rows(&specification)?
@@ -105,36 +108,40 @@ impl Index {
             {
                 continue;
             }
-            members.retain(|it| self.shown_catalogue(it).is_some());
+            members.retain(|member| self.shown_catalogue(member).is_some());
             let mut peers = 0;
             for member in &members {
-                let theirs = get_or_try_insert(&mut groups, *member, || self.peer_group(member))?;
-                peers += usize::from(group.is_some() && theirs.as_ref() == group);
+                let their_group =
+                    get_or_try_insert(&mut groups, *member, || self.peer_group(member))?;
+                peers += usize::from(group.is_some() && their_group.as_ref() == group);
             }
-            found.push(Unfollowed { specification, members: members.len(), peers });
+            unfollowed.push(Unfollowed { specification, members: members.len(), peers });
         }
-        Ok(found)
+        Ok(unfollowed)
     }
 
     fn open_requests(&self, about: Vec<String>) -> Result<Vec<NoteSummary>, IndexError> {
-        let all = NotesRequest::newest(&[NoteKind::Request], REQUESTS_PER_SEARCH)
+        let unfiltered = NotesRequest::newest(&[NoteKind::Request], REQUESTS_PER_SEARCH)
             .about(about)
             .unanswered();
-        let mut request = all.clone();
-        let mut found = Vec::<NoteSummary>::new();
+        let mut request = unfiltered.clone();
+        let mut requests = Vec::<NoteSummary>::new();
         for _ in 0..SEARCHES_MAX {
             let page = self.notes(&request)?;
             let is_last = page.next.is_none() || page.notes.is_empty();
-            found.extend(page.notes);
-            let members = self.catalogues().into_iter().map(|it| it.agency.id());
-            let rest: Vec<_> =
-                members.filter(|id| found.iter().all(|it| it.agency != *id)).collect();
-            if is_last || rest.is_empty() {
+            requests.extend(page.notes);
+            let members = self.catalogues().into_iter().map(|catalogue| catalogue.agency.id());
+            let unseen_members: Vec<_> =
+                members.filter(|id| requests.iter().all(|note| note.agency != *id)).collect();
+            if is_last || unseen_members.is_empty() {
                 break;
             }
-            request.search.filters =
-                all.search.filters.clone().with(Term::Agency, rest.iter().map(AgencyId::to_string));
+            request.search.filters = unfiltered
+                .search
+                .filters
+                .clone()
+                .with(Term::Agency, unseen_members.iter().map(AgencyId::to_string));
         }
-        Ok(found)
+        Ok(requests)
     }
 }

@@ -68,7 +68,8 @@ impl<T: Extract> RecordCache<T> {
                 for change in changes {
                     let record = reader.newest_of(&change.agency, &change.entity)?;
                     let of_agency = self.records.entry(change.agency).or_default();
-                    match record.filter(|it| it.kind() == T::KIND).as_ref().and_then(T::of) {
+                    let relevant = record.filter(|record| record.kind() == T::KIND);
+                    match relevant.as_ref().and_then(T::of) {
                         Some(extract) => of_agency.insert(change.entity, extract),
                         None => of_agency.remove(&change.entity),
                     };

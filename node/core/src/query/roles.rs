@@ -53,17 +53,20 @@ impl Index {
             let Some(agency) = view.agency else {
                 return view.is_proven.then(|| (*node, node.short(), view.clone()));
             };
-            let name = council.member(&agency).map(|it| it.card.statement().name.clone());
-            (council.admittance(&agency) == Admittance::Full)
-                .then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
+            let name = council.member(&agency).map(|member| member.card.statement().name.clone());
+            let is_admitted = council.admittance(&agency) == Admittance::Full;
+            is_admitted.then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
         });
         let mut named: Vec<_> = named.collect();
 
         // A node that was rebuilt from its agency's keys has a new id.
-        let running = named.iter().filter(|(.., it)| !it.is_down && it.host.is_some());
-        let running: BTreeSet<AgencyId> = running.filter_map(|(.., it)| it.agency).collect();
-        named.retain(|(.., it)| {
-            !it.is_down || it.agency.is_none_or(|agency| !running.contains(&agency))
+        let running_hubs = named.iter().filter(|(.., view)| !view.is_down && view.host.is_some());
+        let running: BTreeSet<AgencyId> =
+            running_hubs.filter_map(|(.., view)| view.agency).collect();
+        named.retain(|(.., view)| {
+            let is_replaced =
+                view.is_down && view.agency.is_some_and(|agency| running.contains(&agency));
+            !is_replaced
         });
         named
     }
@@ -86,9 +89,10 @@ impl Index {
         let mut roles = NetworkRoles::default();
         let (hubs, leaves): (Vec<_>, Vec<_>) =
             self.member_nodes().into_iter().partition(|(.., view)| view.host.is_some());
-        let leaves: BTreeSet<Option<AgencyId>> = leaves.iter().map(|(.., it)| it.agency).collect();
-        let hosts: BTreeSet<_> =
-            hubs.iter().filter(|(.., it)| !it.is_down).map(|(.., it)| &it.host).collect();
+        let leaves: BTreeSet<Option<AgencyId>> =
+            leaves.iter().map(|(.., view)| view.agency).collect();
+        let running_hubs = hubs.iter().filter(|(.., view)| !view.is_down);
+        let hosts: BTreeSet<_> = running_hubs.map(|(.., view)| &view.host).collect();
         roles.hub_hosts = hosts.len();
         roles.leaves = leaves.len();
         if !leaves.is_empty() {
@@ -103,8 +107,10 @@ impl Index {
             .collect();
         roles.hubs.sort_by(|one, other| one.name.cmp(&other.name));
         for peer in &self.driver_status().peers {
-            let role = topology.nodes.get(&peer.node).map(|it| role_name(it.host.is_some()));
-            roles.peer_roles.extend(role.map(|role| (peer.node.to_string(), role.to_owned())));
+            if let Some(view) = topology.nodes.get(&peer.node) {
+                let role = role_name(view.host.is_some());
+                roles.peer_roles.insert(peer.node.to_string(), role.to_owned());
+            }
         }
         roles
     }

@@ -127,25 +127,24 @@ fn file(
     }
 
     let description = index.described(&DatasetName::Id(entry.id))?.description;
-    let forms = || entry.resource.distribution.iter();
-    let made_of = |form: &Distribution| {
-        let subject = form.iri.clone().map(Node::Iri);
+    let distributions = || entry.resource.distribution.iter();
+    let sources_of = |distribution: &Distribution| {
+        let subject = distribution.iri.clone().map(Node::Iri);
         let sources = subject.map(|subject| description.objects(&subject, term::DCTERMS_SOURCE));
-        let is_source = |one: &&Distribution| {
-            sources
-                .unwrap_or_default()
-                .iter()
-                .any(|source| matches!(source, Object::Iri(iri) if Some(iri) == one.iri.as_ref()))
+        let is_source = |candidate: &&Distribution| {
+            sources.unwrap_or_default().iter().any(
+                |source| matches!(source, Object::Iri(iri) if Some(iri) == candidate.iri.as_ref()),
+            )
         };
-        forms().filter(is_source).collect::<Vec<_>>()
+        distributions().filter(is_source).collect::<Vec<_>>()
     };
 
-    let here: Vec<_> = forms().filter(|form| is_at(form, id)).collect();
-    let sources: Vec<_> = here.iter().flat_map(|form| made_of(form)).collect();
+    let here: Vec<_> = distributions().filter(|distribution| is_at(distribution, id)).collect();
+    let sources: Vec<_> = here.iter().flat_map(|distribution| sources_of(distribution)).collect();
     let names: Vec<String> = here.into_iter().chain(sources).flat_map(names).collect();
     let called = files.iter().filter(|file| names.contains(&bare(&file.name)));
-    if let [one] = called.collect::<Vec<_>>().as_slice() {
-        return Ok(one.name.clone());
+    if let [candidate] = called.collect::<Vec<_>>().as_slice() {
+        return Ok(candidate.name.clone());
     }
     Err(ResolveError::SeveralTables(files.iter().map(|file| file.name.clone()).collect()))
 }

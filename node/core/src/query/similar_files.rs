@@ -300,16 +300,16 @@ impl Index {
             let closest = ranked.max_by_key(|(rank, file)| {
                 let periods = about.period.as_ref().zip(period_of(file, stored));
                 let is_correction = periods.is_some_and(|(own, other)| are_nested(own, &other));
-                (rank.0.name != NameLikeness::Different, is_correction, *rank)
+                let (likeness, _) = rank;
+                (likeness.name != NameLikeness::Different, is_correction, *rank)
             });
             let Some((rank, file)) = closest else { continue };
             let Some(description) = self.visible_dataset(&own, &dataset)? else { continue };
             let title = Resource::of(&description).title;
-            found.push((
-                rank,
-                SimilarFile { dataset, title, file, has_same_columns: rank.0.has_same_columns },
-            ));
-            found.sort_by_key(|(rank, _)| Reverse((rank.0.has_same_columns, *rank)));
+            let (Likeness { has_same_columns, .. }, _) = rank;
+
+            found.push((rank, SimilarFile { dataset, title, file, has_same_columns }));
+            found.sort_by_key(|(rank, similar)| Reverse((similar.has_same_columns, *rank)));
             found.truncate(OFFERED_MAX);
         }
         Ok(found.into_iter().map(|(_, similar)| similar).collect())

@@ -130,8 +130,8 @@ impl Specification {
         let columns = self.definition.columns.iter();
         let columns = columns.flat_map(|term| term.title.iter().chain([&term.name]));
         let texts = self.description.iter().chain(columns).chain([&self.title, &self.agency_name]);
-        let all: Vec<String> = texts.flat_map(|text| words_of(text)).collect();
-        words.iter().all(|word| has_word(&all, word)).then_some(0)
+        let all_words: Vec<String> = texts.flat_map(|text| words_of(text)).collect();
+        words.iter().all(|word| has_word(&all_words, word)).then_some(0)
     }
 }
 
@@ -214,20 +214,20 @@ impl Index {
             return Err(SpecificationError::Unknown(shown));
         };
 
-        let mut found = self.specifications()?;
+        let mut matching = self.specifications()?;
         match &parsed {
-            DatasetName::Id(id) => found.retain(|one| one.id == *id),
+            DatasetName::Id(id) => matching.retain(|candidate| candidate.id == *id),
             DatasetName::Prefix(digits) => {
-                found.retain(|one| one.id.to_string().starts_with(digits));
+                matching.retain(|candidate| candidate.id.to_string().starts_with(digits));
             }
             // Another agency's claim to an entity IRI must not make it ambiguous.
             DatasetName::Iri(iri) if SpecificationBody::is_iri(iri) => {
-                found.retain(|one| one.entity_iri() == iri);
+                matching.retain(|candidate| candidate.entity_iri() == iri);
             }
-            DatasetName::Iri(iri) => found.retain(|one| one.claims(iri)),
+            DatasetName::Iri(iri) => matching.retain(|candidate| candidate.claims(iri)),
         }
 
-        match found.as_slice() {
+        match matching.as_slice() {
             [only] => Ok(Arc::clone(only)),
             [] => {
                 if let Some(successor) = self.successor_of_specification(&parsed)? {
@@ -238,7 +238,8 @@ impl Index {
             }
             several => {
                 let first = several.iter().take(AMBIGUOUS_SHOWN_MAX);
-                let candidates = first.map(|one| format!("{} ({})", one.id, one.agency_name));
+                let candidates =
+                    first.map(|candidate| format!("{} ({})", candidate.id, candidate.agency_name));
                 Err(SpecificationError::Ambiguous { name: shown, candidates: candidates.collect() })
             }
         }
@@ -311,10 +312,12 @@ impl Index {
         if words.is_empty() || !claiming.is_empty() {
             return Ok(claiming);
         }
-        let all = self.specifications()?.into_iter();
-        let mut found: Vec<_> = all.filter_map(|one| Some((one.relevance(&words)?, one))).collect();
-        found.sort_by_key(|(relevance, _)| Reverse(*relevance));
-        Ok(found.into_iter().map(|(_, one)| one).collect())
+        let candidates = self.specifications()?.into_iter();
+        let mut ranked: Vec<_> = candidates
+            .filter_map(|specification| Some((specification.relevance(&words)?, specification)))
+            .collect();
+        ranked.sort_by_key(|(relevance, _)| Reverse(*relevance));
+        Ok(ranked.into_iter().map(|(_, specification)| specification).collect())
     }
 
     /// Returns a specification as the API lists it.

@@ -84,8 +84,8 @@ impl Index {
     /// Returns the contents of the start page for a day.
     pub fn front(&self, today: Day) -> Result<StartPage, IndexError> {
         // A search supplies the counts for themes, so that they match the results behind each link.
-        let found = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
-        let themes = found.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
+        let results = self.search(&SearchRequest { limit: 1, ..SearchRequest::default() })?;
+        let themes = results.facets.into_iter().find(|facet| facet.name == Term::Theme.name());
         let themes = themes.map_or_default(|facet| facet.values);
 
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
@@ -96,7 +96,7 @@ impl Index {
         let listed = self.listed_publishers()?;
         let only_listed = listed
             .iter()
-            .filter(|one| one.member.is_none_or(|id| datasets(Some(&id)) == 0))
+            .filter(|publisher| publisher.member.is_none_or(|id| datasets(Some(&id)) == 0))
             .count();
 
         let news =

@@ -126,8 +126,12 @@ impl AnnualReport {
     pub fn recommendations(&self) -> Vec<Recommendation> {
         let report = &self.insight;
         let missed = |name: &str| {
-            let found = self.quality.indicators.iter().find(|one| one.name == name && one.checked);
-            found.map_or(0, IndicatorShare::missed)
+            let share = self
+                .quality
+                .indicators
+                .iter()
+                .find(|indicator| indicator.name == name && indicator.checked);
+            share.map_or(0, IndicatorShare::missed)
         };
         let if_any = |count: u64, step: fn(u64) -> Recommendation| (count > 0).then(|| step(count));
         let steps = [

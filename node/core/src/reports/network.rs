@@ -46,6 +46,7 @@ pub fn report(
     let sources = Sources::read(index, agency, period)?;
     let before = sources.at(period.first.before(1));
     let after = sources.at(period.last);
+
     let mut report = NetworkReport::default();
     report.period = period.name();
     report.months = period.months().map(|month| sources.at(month).overview).collect();
@@ -73,13 +74,15 @@ pub fn report(
     report.sections = comparison.sections(index)?;
     let say = Localiser(language);
     let lacking = index.gap_message(&gaps)?.map(|message| say.of(message.swedish, message.english));
-    let lagging = (!is_indexed).then(|| {
-        say.of(
+    report.notes.extend(lacking);
+    if !is_indexed {
+        report.notes.push(say.of(
             "De senaste ändringarna är inte räknade än.",
             "The latest changes are not counted yet.",
-        )
-    });
-    report.notes = lacking.into_iter().chain(lagging).chain(comparison.notes()).collect();
+        ));
+    }
+    report.notes.extend(comparison.notes());
+
     let caveats = [opening::absences(&comparison), opening::revisions(&comparison)].concat();
     report.summary = [opening::events(index, &comparison, &report)?, caveats.clone()].concat();
     report.notes.extend(caveats);
@@ -131,8 +134,9 @@ pub fn by_member(
     for ((member, before), after) in sources.members.iter().zip(&before).zip(&after) {
         if member.belonged_in(period.last) {
             let mut row = row(&member.id.to_string(), &member.name, value(after));
-            row.change =
-                row.value.zip(value(before)).and_then(|(to, from)| to.checked_signed_diff(from));
+            if let (Some(to), Some(from)) = (row.value, value(before)) {
+                row.change = to.checked_signed_diff(from);
+            }
             row.page = Some(format!("/report?period={}&agency={}", period.name(), member.id));
             section.figures.push(row);
         }
@@ -175,8 +179,8 @@ impl Comparison<'_> {
     /// Returns the members that are known at both ends. A new member began with nothing, and one
     /// that has left ends with nothing.
     fn pairs(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
-        let all = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
-        all.filter_map(|((member, before), after)| {
+        let members = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
+        members.filter_map(|((member, before), after)| {
             let was_member = member.belonged_in(self.period.first.before(1));
             let is_member = member.belonged_in(self.period.last);
             let before = if was_member { before.as_ref()? } else { &NOTHING };

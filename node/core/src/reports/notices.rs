@@ -45,32 +45,34 @@ impl HealthReporter<'_> {
     pub fn waiting_for_council(&self, language: Language) -> Vec<Notice> {
         let Some(council) = self.council else { return Vec::new() };
         let report = council.report();
-        let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
-        let motions = open.map(|one| {
-            let what = motion_name(one.kind).text(language);
+
+        let open = report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open);
+        let motions = open.map(|motion| {
+            let what = motion_name(motion.kind).text(language);
             Notice {
-                id: format!("motion-{}", one.id),
+                id: format!("motion-{}", motion.id),
                 kind: "motion",
-                title: format!("{}: {what} {}", TO_VOTE_ON.text(language), one.name),
-                text: one.reason.clone(),
-                since: one.issued_at,
-                data: to_json(one),
+                title: format!("{}: {what} {}", TO_VOTE_ON.text(language), motion.name),
+                text: motion.reason.clone(),
+                since: motion.issued_at,
+                data: to_json(motion),
             }
         });
 
-        let unanswered = report.applications.iter().filter(|one| one.refused.is_none());
-        let applications = unanswered.map(|one| Notice {
-            id: format!("application-{}", one.agency),
+        let unanswered =
+            report.applications.iter().filter(|application| application.refused.is_none());
+        let applications = unanswered.map(|application| Notice {
+            id: format!("application-{}", application.agency),
             kind: "application",
-            title: format!("{} {}", one.name, APPLIES.text(language)),
-            text: one.domain.clone(),
-            since: one.since,
-            data: to_json(one),
+            title: format!("{} {}", application.name, APPLIES.text(language)),
+            text: application.domain.clone(),
+            since: application.since,
+            data: to_json(application),
         });
 
-        let mut all: Vec<Notice> = motions.chain(applications).collect();
-        all.sort_by_key(|notice| core::cmp::Reverse(notice.since));
-        all
+        let mut notices: Vec<Notice> = motions.chain(applications).collect();
+        notices.sort_by_key(|notice| core::cmp::Reverse(notice.since));
+        notices
     }
 
     /// Returns all notifications in the order of their delivery: urgent problems, motions and

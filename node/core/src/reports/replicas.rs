@@ -264,8 +264,8 @@ impl<'a> ReplicaReporter<'a> {
 
         let signed = self.index.reader().removals();
         let set = signed.of(&agency);
-        let former = set.as_ref().map(|set| FormerHolder::all(signed.data_folder(), set));
-        let former = former.unwrap_or_default();
+        let former =
+            set.as_ref().map_or_default(|set| FormerHolder::all(signed.data_folder(), set));
         list.removals = removals
             .iter()
             .map(|removal| self.removal(removal, &former))

@@ -170,8 +170,9 @@ impl HealthReporter<'_> {
         });
         shares.sort_by(|one, other| other.gain().total_cmp(&one.gain()));
 
-        let indicators =
-            shares.iter().filter_map(|share| INDICATORS.iter().find(|one| one.name == share.name));
+        let indicators = shares
+            .iter()
+            .filter_map(|share| INDICATORS.iter().find(|indicator| indicator.name == share.name));
         for Indicator { name, label, .. } in indicators {
             let count = self.lacking(name)?.len();
             if count > 0 {
@@ -352,16 +353,9 @@ fn requests(notes: &[NoteSummary], relevance: &str, say: Localiser) -> Vec<Sugge
             format!("{signer} published the request on {since}. {relevance}"),
         );
         let title = say.of(format!("Svara på ”{title}”"), format!("Answer “{title}”"));
-        (
-            request.agency,
-            1,
-            Suggestion::new(
-                format!("request-{}", request.id),
-                Action::Answer(request.id),
-                title,
-                reason,
-            ),
-        )
+
+        let id = format!("request-{}", request.id);
+        (request.agency, 1, Suggestion::new(id, Action::Answer(request.id), title, reason))
     }))
 }
 

@@ -127,7 +127,8 @@ fn row(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Ro
         let sum = within().filter_map(|(_, point)| count(point)).sum();
         // A period without a line had no change, provided that changes were being counted.
         let counted = within().next().is_none() && state.records.is_some();
-        (counted || within().any(|(_, point)| count(point).is_some())).then_some(sum)
+        let is_known = counted || within().any(|(_, point)| count(point).is_some());
+        is_known.then_some(sum)
     };
     Some(Row {
         begin,

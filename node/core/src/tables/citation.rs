@@ -167,8 +167,10 @@ impl Tables {
         };
         let of_files = |files| (TOGETHER.to_owned(), files);
         let Some(name) = name else {
-            let all = || of_files(groups.files().iter().collect());
-            return Ok(groups.tables().next().map_or_else(all, of_table));
+            return Ok(match groups.tables().next() {
+                Some(table) => of_table(table),
+                None => of_files(groups.files().iter().collect()),
+            });
         };
 
         if let Some(file) = groups.file(name) {

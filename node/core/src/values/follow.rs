@@ -123,7 +123,7 @@ impl Follower {
             }
             let sources = sources.unwrap_or_default();
             if is_listed(&dataset) || !sources.is_empty() {
-                let schemas = sources.iter().map(|it| FileSchemas::iri(&dataset, &it.name));
+                let schemas = sources.iter().map(|source| FileSchemas::iri(&dataset, &source.name));
                 let iris = schemas.chain([Editions::iri(&dataset)]);
                 let records = iris.map(|iri| EntityId::of(&agency, &iri)).chain([dataset]);
                 self.datasets.insert(dataset, (agency, records.collect()));
@@ -157,10 +157,13 @@ impl Follower {
         }
 
         let changed: BTreeSet<EntityId> = changes.iter().map(|change| change.entity).collect();
-        let datasets = self.datasets.iter();
-        let datasets =
-            datasets.filter(|(_, (_, records))| records.iter().any(|it| changed.contains(it)));
-        Ok(datasets.map(|(dataset, _)| *dataset).collect())
+        let mut datasets = BTreeSet::new();
+        for (dataset, (_, records)) in &self.datasets {
+            if records.iter().any(|record| changed.contains(record)) {
+                datasets.insert(*dataset);
+            }
+        }
+        Ok(datasets)
     }
 }
 

@@ -108,8 +108,13 @@ fn combined_filters(
     };
     let filters = specifications.iter().take(COMBINED_MAX).filter_map(|specification| {
         let definition = &specification.definition;
-        let mapping = Some(definition.mapping(table)).filter(|it| it.is_usable(definition))?;
-        let column = mapping.matched.into_iter().find(|it| it.column == found.column)?.term;
+        let mapping = definition.mapping(table);
+        if !mapping.is_usable(definition) {
+            return None;
+        }
+
+        let column =
+            mapping.matched.into_iter().find(|matched| matched.column == found.column)?.term;
         let value = combined_value(definition, &column, &found.value)?;
         Some(CombinedFilter { specification: Arc::clone(specification), column, value })
     });
@@ -124,8 +129,10 @@ fn combined_value(definition: &Definition, column: &str, cell: &str) -> Option<S
     let lower = cell.to_lowercase();
     let is_cell = |text: &&String| text.to_lowercase() == lower;
     let aliases = term.value_aliases.spellings.iter().chain(&definition.value_aliases.spellings);
-    let mut aliased = aliases.filter(|(_, spellings)| spellings.iter().any(|it| is_cell(&it)));
-    let known = term.allowed.iter().find(is_cell).or_else(|| aliased.next().map(|it| it.0));
+    let mut aliased = aliases.filter(|(_, spellings)| spellings.iter().any(|text| is_cell(&text)));
+    let known =
+        term.allowed.iter().find(is_cell).or_else(|| aliased.next().map(|(value, _)| value));
+
     let is_free_text = term.allowed.is_empty()
         && term.value_aliases.patterns.is_empty()
         && !term.missing_values.iter().any(|missing| missing == cell);

@@ -159,7 +159,9 @@ impl Ledger {
 
         for source in sources {
             let account = self.accounts.entry(source.account()).or_default();
-            if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {
+            if account.files < FILES_OF_AGENCY_MAX
+                && files.iter().all(|(listed, _)| *listed != source)
+            {
                 account.files += 1;
                 let is_stored = self.folder.join(source.file_name()).is_file();
                 let due = Instant::now();
@@ -238,14 +240,17 @@ impl Ledger {
         let waiting = || {
             self.files().filter_map(|(source, state)| match *state {
                 State::Waiting { failures, due, is_stored, .. } => {
-                    let busy = self.accounts.get(&source.account()).map(|it| it.busy);
+                    let busy = self.accounts.get(&source.account()).map(|account| account.busy);
                     Some((due, (!is_stored, busy, failures, source.bytes), source))
                 }
                 State::Indexed { .. } => None,
             })
         };
         let first = waiting().filter(|(due, ..)| *due <= now).min_by_key(|(_, order, _)| *order);
-        first.map(|(.., source)| source.clone()).ok_or_else(|| waiting().map(|it| it.0).min())
+        match first {
+            Some((.., source)) => Ok(source.clone()),
+            None => Err(waiting().map(|(due, ..)| due).min()),
+        }
     }
 
     /// Returns an account's remaining budget, and the remaining total.

@@ -116,8 +116,11 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
     let budget_bytes = shared.ledger().file_budget_bytes(source.account());
     let budget_bytes = budget_bytes.ok_or_else(|| io::Error::other("the budget is used up"))?;
     let files = servable_editions(index, named).unwrap_or_default();
-    let newest = files.iter().find(|it| it.name == source.name).and_then(|it| it.newest());
-    let edition = newest.filter(|it| it.file == *file).ok_or(io::ErrorKind::NotFound)?.clone();
+    let shared_file = files.iter().find(|shared_file| shared_file.name == source.name);
+    let newest = shared_file.and_then(|shared_file| shared_file.newest());
+    let edition =
+        newest.filter(|edition| edition.file == *file).ok_or(io::ErrorKind::NotFound)?.clone();
+
     let folders = [&shared.own, shared.cache.files()];
     for folder in folders {
         if let Some(tables) = open_tables(&edition, |at| folder.peek_table(file, &source.key, at))?

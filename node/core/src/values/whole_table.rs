@@ -57,8 +57,11 @@ fn in_parts(
         parts.iter().enumerate().filter(is_sampled).map(|(_, file)| *file).collect();
     let layout = layout_of(index, named, &sample, &table.renamed)?;
 
-    let own = sample.iter().position(|file| file.name == found.file);
-    let sheets: Vec<_> = own.into_iter().flat_map(|own| included_sheets(&layout, own)).collect();
+    let matched_file = sample.iter().position(|file| file.name == found.file);
+    let sheets: Vec<_> = matched_file
+        .into_iter()
+        .flat_map(|matched_file| included_sheets(&layout, matched_file))
+        .collect();
     let sheet = sheets.iter().filter(|(index, _)| *index == found.table);
     let mut names = sheet.flat_map(|(_, sheet)| sheet.names());
     let Some((column, _)) = names.find(|(_, in_file)| *in_file == found.column) else {

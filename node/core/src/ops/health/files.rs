@@ -37,19 +37,20 @@ pub(crate) fn observe(
 }
 
 fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
-    let all = check.editions;
+    let total = check.editions;
     let unchecked = check.unchecked;
     let bad = check.bad.len();
     if bad > 0 {
-        let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
+        let names: Vec<String> =
+            check.bad.iter().take(NAMED_MAX).map(|file| name(file, say)).collect();
         let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
         let text = say.of(
-            format!("Publicerade filer som saknas eller är skadade: {bad} av {all}. {names}."),
-            format!("Shared files that are missing or damaged: {bad} of {all}. {names}."),
+            format!("Publicerade filer som saknas eller är skadade: {bad} av {total}. {names}."),
+            format!("Shared files that are missing or damaged: {bad} of {total}. {names}."),
         );
         let (recovery, hint) = recovery(&check.bad, is_recovering, say);
         let text = format!("{text}{recovery}");
-        let is_urgent = check.bad.iter().any(|it| it.is_newest);
+        let is_urgent = check.bad.iter().any(|file| file.is_newest);
         return if is_urgent {
             Observation::Urgent(text, hint)
         } else {
@@ -65,19 +66,19 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation 
     }
     if unchecked > 0 {
         return say.unknown(
-            format!("{unchecked} av {all} publicerade filer är inte kontrollerade än."),
-            format!("{unchecked} of {all} shared files have not been checked yet."),
+            format!("{unchecked} av {total} publicerade filer är inte kontrollerade än."),
+            format!("{unchecked} of {total} shared files have not been checked yet."),
         );
     }
 
-    let text = if all == 0 {
+    let text = if total == 0 {
         say.of("Organisationen delar inga filer.", "The agency shares no files.")
     } else {
         say.of(
             format!(
-                "Alla publicerade filer stämmer med sina signerade kontrollsummor. Utgåvor: {all}."
+                "Alla publicerade filer stämmer med sina signerade kontrollsummor. Utgåvor: {total}."
             ),
-            format!("All shared files match their signed hashes. Editions: {all}."),
+            format!("All shared files match their signed hashes. Editions: {total}."),
         )
     };
     Observation::Good(text, None)

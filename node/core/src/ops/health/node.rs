@@ -403,11 +403,11 @@ impl Examined<'_> {
     }
 
     fn version(&self, say: Localiser) -> Observation {
-        let own = version_numbers(&self.status.version);
-        let newer = self.peers.iter().filter_map(|peer| peer.software.as_deref());
-        let newer =
-            newer.filter_map(|software| software.strip_prefix("dela/")).map(version_numbers);
-        let newer = newer.filter(|other| *other > own).count();
+        let own_version = version_numbers(&self.status.version);
+        let software = self.peers.iter().filter_map(|peer| peer.software.as_deref());
+        let peer_versions =
+            software.filter_map(|name| name.strip_prefix("dela/")).map(version_numbers);
+        let newer = peer_versions.filter(|version| *version > own_version).count();
 
         let version = &self.status.version;
         if newer == 0 {

@@ -133,10 +133,14 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Obser
         let share = if *files == short { String::new() } else { format!(" ({files})") };
         sentences.push(format!("{sentence}{share}."));
     }
+
     let reasons = || figures.shortfalls.iter().map(|(shortfall, _)| *shortfall);
-    let is_attainable = usize::try_from(figures.offers).map_or(true, |it| it >= REPLICAS_TARGET);
-    let is_expected = |it: Shortfall| matches!(it, Shortfall::InProgress | Shortfall::TooFewOffers);
-    let mut hints: Vec<&str> = reasons().filter_map(remedy).map(|it| it.text(say.0)).collect();
+    let is_attainable =
+        usize::try_from(figures.offers).map_or(true, |offers| offers >= REPLICAS_TARGET);
+    let is_expected =
+        |shortfall: Shortfall| matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
+
+    let mut hints: Vec<&str> = reasons().filter_map(remedy).map(|hint| hint.text(say.0)).collect();
     let list = words(
         "`dela replicas shortfalls` visar filerna.",
         "`dela replicas shortfalls` lists the files.",
@@ -145,7 +149,7 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Obser
 
     let text = sentences.join(" ");
     let hint = hints.join(" ");
-    if reasons().all(|it| it == Shortfall::TooFewOffers) {
+    if reasons().all(|shortfall| shortfall == Shortfall::TooFewOffers) {
         Observation::Good(text, Some(hint))
     } else if !is_attainable || reasons().all(is_expected) {
         Observation::Unknown(text, Some(hint))

@@ -94,7 +94,11 @@ impl Digest {
                 sections.push(format!("{heading}\n\n{}", items.join("\n")));
             }
         }
-        (!sections.is_empty()).then(|| Self {
+
+        if sections.is_empty() {
+            return None;
+        }
+        Some(Self {
             subject: format!("Dela: {}", counts.join(", ")),
             text: format!("{}\n-- \n{site}/share\n", sections.join("\n")),
             reported,

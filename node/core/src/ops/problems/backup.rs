@@ -58,22 +58,25 @@ pub(crate) fn find(
 ) -> Vec<Problem> {
     let local = identity::stated(folder).ok();
     let agency = local.iter().chain(known).max_by(|one, other| one.preferred(other));
-    let mut found = of_destinations(folder, now, say);
+    let mut problems = of_destinations(folder, now, say);
 
     let Some(made_at) = backup::made_at(folder) else {
-        let founded = agency.and_then(|agency| Some(agency.history().next()?.0.issued_at));
-        let due = founded.map(|at| at.after(FIRST_BACKUP_WITHIN)).filter(|due| now > *due);
-        let problem = |due| Problem::new(KIND, "missing", never(say), remedy(say)).since(due);
-        found.extend(due.map(problem));
-        return found;
+        let first_statement = agency.and_then(|agency| agency.history().next());
+        if let Some((statement, ..)) = first_statement {
+            let due = statement.issued_at.after(FIRST_BACKUP_WITHIN);
+            if now > due {
+                problems.push(Problem::new(KIND, "missing", never(say), remedy(say)).since(due));
+            }
+        }
+        return problems;
     };
 
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
-    found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
+    problems.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
     let interval = receipt.as_ref().and_then(BackupReceipt::interval);
     let age_max = interval.map_or(AGE_MAX, |interval| backup::grace(interval).min(AGE_MAX));
-    found.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
-    found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
+    problems.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
+    problems.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
 
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
@@ -91,16 +94,17 @@ pub(crate) fn find(
             ),
         );
         let detail = marked.err().map(|error| format!("cannot record the wrong date: {error}"));
-        found.push(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail));
+        problems.push(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail));
     } else if now.since(made_at) > age_max {
         let ago = say.ago(now.since(made_at));
         let cause = say.of(
             format!("Den senaste säkerhetskopian gjordes för {ago} sedan."),
             format!("The latest backup was made {ago} ago."),
         );
-        found.push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(age_max)));
+        problems
+            .push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(age_max)));
     }
-    found
+    problems
 }
 
 /// Returns the problems of the places to which backups are written.

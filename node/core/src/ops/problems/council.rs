@@ -134,35 +134,40 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
         }
         Problem::new(KIND, subject, cause, say.of(remedy[0], remedy[1]))
     };
-    let when = |holds: bool, texts| holds.then(|| naming(texts, &[]));
 
     let terms = charter.statement();
     let outdated = index.outdated_members();
     let differs = !outdated.is_empty() && federation.differs_from_earlier_rules();
     // A later charter shows that the council has settled on one of the rivals.
     let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));
-    let is_split = rivals.any(|it| Some(it.council.id()) == terms.previous);
+    let is_split = rivals.any(|motion| Some(motion.council.id()) == terms.previous);
 
     let left_out = federation.members().filter(|(agency, member)| {
         let head = || index.reader().catalogue(agency)?.head.clone();
         matches!(member.standing, Standing::Revoked { .. })
             && **agency != index.own()
-            && head().is_some_and(|it| federation.is_left_out(&it))
+            && head().is_some_and(|head| federation.is_left_out(&head))
     });
-    let left_out: Vec<String> = left_out.map(|(_, it)| it.card.statement().name.clone()).collect();
+    let left_out: Vec<String> =
+        left_out.map(|(_, member)| member.card.statement().name.clone()).collect();
 
-    let mut found = vec![
-        (!left_out.is_empty()).then(|| naming(LEFT_OUT, &left_out).urgent()),
-        when(is_split, RIVALS).map(Problem::urgent),
-        differs.then(|| naming(OUTDATED, &outdated)),
-    ];
+    let mut problems = Vec::new();
+    if !left_out.is_empty() {
+        problems.push(naming(LEFT_OUT, &left_out).urgent());
+    }
+    if is_split {
+        problems.push(naming(RIVALS, &[]).urgent());
+    }
+    if differs {
+        problems.push(naming(OUTDATED, &outdated));
+    }
 
     if terms.seats.iter().any(|seat| seat.agency == index.own()) {
         let members =
-            federation.members().filter(|(_, it)| it.standing == Standing::Member).count();
+            federation.members().filter(|(_, member)| member.standing == Standing::Member).count();
         let is_uneven = terms.thresholds.admit < terms.thresholds.revoke;
         let awaited: Vec<String> =
-            federation.awaited_closings().iter().map(|it| it.name.clone()).collect();
+            federation.awaited_closings().iter().map(|closing| closing.name.clone()).collect();
 
         let is_absent = |seat: &&Seat| {
             let standing = federation.member(&seat.agency).map(|member| &member.standing);
@@ -170,21 +175,28 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
                 || index.has_lost_key(seat)
         };
         let absent: Vec<String> =
-            terms.seats.iter().filter(is_absent).map(|it| it.name.clone()).collect();
+            terms.seats.iter().filter(is_absent).map(|seat| seat.name.clone()).collect();
         let voting = terms.seats.len() - absent.len();
         let needed = usize::from(terms.thresholds.amend);
         let is_fragile = !federation.survives_a_lost_seat() || voting <= needed;
 
-        found.extend([
-            (members > 1 && !absent.is_empty())
-                .then(|| naming(ABSENT, &absent).urgent_if(voting < needed)),
-            when(!has_seat_key, LOST_KEY).map(|it| it.urgent_if(members > 1)),
-            when(members >= ROBUST_FROM && is_fragile, FRAGILE),
-            when(is_uneven && !federation.has_lasting_rules(charter), OLD_RULES),
-            (members > 1 && !awaited.is_empty()).then(|| naming(UNCLOSED, &awaited)),
-        ]);
+        if members > 1 && !absent.is_empty() {
+            problems.push(naming(ABSENT, &absent).urgent_if(voting < needed));
+        }
+        if !has_seat_key {
+            problems.push(naming(LOST_KEY, &[]).urgent_if(members > 1));
+        }
+        if members >= ROBUST_FROM && is_fragile {
+            problems.push(naming(FRAGILE, &[]));
+        }
+        if is_uneven && !federation.has_lasting_rules(charter) {
+            problems.push(naming(OLD_RULES, &[]));
+        }
+        if members > 1 && !awaited.is_empty() {
+            problems.push(naming(UNCLOSED, &awaited));
+        }
     }
-    found.into_iter().flatten().collect()
+    problems
 }
 
 /// Returns the problem of a member whose listed card has a council key that its node lacks.

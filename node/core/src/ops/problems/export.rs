@@ -56,12 +56,15 @@ pub(crate) fn find(
         return Ok(None);
     }
 
-    let missing = [
-        export.number.is_none().then(|| say.of("organisationsnummer", "organisation number")),
-        export.agency.kind.is_none().then(|| say.of("typ av organisation", "type of organisation")),
-    ];
-    let missing = missing.into_iter().flatten().collect::<Vec<_>>().join(", ");
-    if !missing.is_empty() {
+    let mut missing_details = Vec::new();
+    if export.number.is_none() {
+        missing_details.push(say.of("organisationsnummer", "organisation number"));
+    }
+    if export.agency.kind.is_none() {
+        missing_details.push(say.of("typ av organisation", "type of organisation"));
+    }
+    if !missing_details.is_empty() {
+        let missing = missing_details.join(", ");
         let cause = say.of(
             format!("Uppgifter för dataportal.se saknas: {missing}."),
             format!("Details for dataportal.se are missing: {missing}."),
@@ -76,16 +79,16 @@ pub(crate) fn find(
     let mut last = last.lock();
     let position = index.own_position()?;
     let begun = Instant::now();
-    if !last
-        .as_ref()
-        .is_some_and(|it| it.export == export && (it.position == position || begun < it.kept_until))
-    {
+    let is_current = last.as_ref().is_some_and(|checked| {
+        checked.export == export && (checked.position == position || begun < checked.kept_until)
+    });
+    if !is_current {
         let error = first_error(index, &export)?;
         let kept_until = begun + begun.elapsed().saturating_sub(QUICK) * 100;
         *last = Some(Checked { export, position, kept_until, error });
     }
 
-    Ok(last.as_ref().and_then(|it| it.error.clone()).map(|error| {
+    Ok(last.as_ref().and_then(|checked| checked.error.clone()).map(|error| {
         let cause = say.of(
             "Exporten till dataportal.se följer inte DCAT-AP-SE.",
             "The export for dataportal.se is not valid DCAT-AP-SE.",
@@ -101,16 +104,20 @@ pub(crate) fn find(
 /// Writes the export, and validates it as a portal would read it.
 fn first_error(index: &Index, export: &Export) -> Result<Option<String>, IndexError> {
     let (mut descriptions, files) = national::entries(index, &export.agency.id)?;
-    Ok(descriptions.chunks_mut(BATCH).zip(files.chunks(BATCH)).find_map(|(descriptions, files)| {
+    for (descriptions, files) in descriptions.chunks_mut(BATCH).zip(files.chunks(BATCH)) {
         let bytes = export.catalogue(descriptions, files).write(Format::NTriples);
         let entries = match import::read(&bytes, &ImportOptions::default(), &export.agency.id) {
             Ok(read) => read.entries,
-            Err(error) => return Some(error.to_string()),
+            Err(error) => return Ok(Some(error.to_string())),
         };
-        let mut findings = entries
-            .iter()
-            .flat_map(|it| check::description(it.kind, &it.description, CheckOptions::default()));
-        let error = findings.find(|it| it.severity == Severity::Error)?;
-        Some(format!("{}: {}; {}", quoted(&error.subject), error.message, error.remedy))
-    }))
+
+        let mut findings = entries.iter().flat_map(|entry| {
+            check::description(entry.kind, &entry.description, CheckOptions::default())
+        });
+        if let Some(error) = findings.find(|finding| finding.severity == Severity::Error) {
+            let subject = quoted(&error.subject);
+            return Ok(Some(format!("{subject}: {}; {}", error.message, error.remedy)));
+        }
+    }
+    Ok(None)
 }

@@ -49,12 +49,14 @@ pub(crate) fn find(
     unplaced: u64,
     say: Localiser,
 ) -> Vec<Problem> {
-    let has = roles.hub_hosts;
+    let running = roles.hub_hosts;
     let wanted = roles.hub_hosts_wanted;
-    let too_few = (roles.lacks_hubs() && can_add_hubs(index)).then(|| {
+
+    let mut problems = Vec::new();
+    if roles.lacks_hubs() && can_add_hubs(index) {
         let count = say.of(
-            format!("Igång: {has} av {wanted} som behövs."),
-            format!("Running: {has} of the {wanted} needed."),
+            format!("Igång: {running} av {wanted} som behövs."),
+            format!("Running: {running} of the {wanted} needed."),
         );
         let remedy = say.of(
             "Be fler medlemmar ta emot anslutningar på port 443, på skilda maskiner. `dela peers` \
@@ -62,10 +64,11 @@ pub(crate) fn find(
             "Ask more members to accept connections on port 443, on separate hosts. `dela peers` \
              lists the hubs.",
         );
-        Problem::new(KIND, "too-few", format!("{} {count}", TOO_FEW.text(say.0)), remedy)
-    });
+        let cause = format!("{} {count}", TOO_FEW.text(say.0));
+        problems.push(Problem::new(KIND, "too-few", cause, remedy));
+    }
 
-    let no_room = (unplaced > 0 && roles.role.as_deref() == Some("leaf")).then(|| {
+    if unplaced > 0 && roles.role.as_deref() == Some("leaf") {
         let cause = say.of(
             format!(
                 "Filer som inget nav har plats för: {unplaced}. De går bara att hämta när \
@@ -82,9 +85,9 @@ pub(crate) fn find(
             "Ask a hub for more room, or remove old editions. `dela replicas shortfalls` lists \
              the files.",
         );
-        Problem::new(KIND, "no-room", cause, remedy)
-    });
-    too_few.into_iter().chain(no_room).collect()
+        problems.push(Problem::new(KIND, "no-room", cause, remedy));
+    }
+    problems
 }
 
 /// Returns the problem of a node that peers cannot reach at its `external_addresses`.

@@ -21,29 +21,26 @@ pub(crate) fn find(
 ) -> Result<Vec<Problem>, IndexError> {
     let mut claims = index.claims_on_own()?;
     claims.sort_by_key(|claim| !claim.is_likely);
-    let mut found: Vec<_> =
+    let mut problems: Vec<_> =
         claims.iter().take(CLAIMS_MAX).map(|claim| unanswered(claim, say)).collect();
 
     for (lister, marks) in index.listers()?.iter().filter(|(lister, _)| !index.has_left(lister)) {
         let claims = index.open_claims((lister, marks), &index.own())?;
         let datasets: u64 = claims.iter().map(|(_, count)| count).sum();
         if let Some((listed, _)) = claims.iter().max_by_key(|(_, count)| *count) {
-            let names = (quoted(&index.profile(lister)?.name), quoted(listed.top().0));
-            found.push(also_listed(&lister.to_string(), names, datasets, say));
+            let (listed_name, _) = listed.top();
+            let names = (quoted(&index.profile(lister)?.name), quoted(listed_name));
+            problems.push(also_listed(&lister.to_string(), names, datasets, say));
         }
         let unclaimed = index.unclaimed_listings((lister, marks), &index.own())?;
         if unclaimed > 0 {
             let name = quoted(&index.profile(lister)?.name);
-            found.push(listed_for_you(&lister.to_string(), &name, unclaimed, say));
+            problems.push(listed_for_you(&lister.to_string(), &name, unclaimed, say));
         }
         let waiting = index.waiting_claims((lister, marks), &index.own())?;
         if waiting > 0 {
-            found.push(still_listed(
-                &lister.to_string(),
-                &quoted(&index.profile(lister)?.name),
-                waiting,
-                say,
-            ));
+            let name = quoted(&index.profile(lister)?.name);
+            problems.push(still_listed(&lister.to_string(), &name, waiting, say));
         }
     }
 
@@ -53,11 +50,15 @@ pub(crate) fn find(
         .entries()
         .filter(|(mark, _)| mark.is_dataset && !managed.contains(&mark.entry))
         .count();
-    found.extend((orphans > 0).then(|| without_source(orphans, say)));
+    if orphans > 0 {
+        problems.push(without_source(orphans, say));
+    }
 
     let no_room = index.links().listed_files(now()).no_room;
-    found.extend((no_room > 0).then(|| full(no_room, say)));
-    Ok(found)
+    if no_room > 0 {
+        problems.push(full(no_room, say));
+    }
+    Ok(problems)
 }
 
 fn unanswered(claim: &MemberClaim, say: Localiser) -> Problem {

@@ -85,18 +85,21 @@ pub(crate) fn find(
     let time = index.clock().bounds(now);
     let checks = SourceChecks::gather(index, jobs, now);
 
-    let shown = datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id));
-    let problems = shown.filter_map(|dataset| {
+    let mut problems = Vec::new();
+    for dataset in datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id)) {
         if time.is_future(dataset.edition_at) {
-            Some(misdated(dataset, say))
-        } else {
-            let checked_at =
-                dataset.leading_file.as_ref().and_then(|file| checks.get(dataset.id, file));
-            let deadline = checked_at.map_or(dataset.deadline, |at| dataset.deadline.renewed(at));
-            deadline.is_missed(now).then(|| problem(dataset, deadline, say))
+            problems.push(misdated(dataset, say));
+            continue;
         }
-    });
-    Ok(problems.collect())
+
+        let checked_at =
+            dataset.leading_file.as_ref().and_then(|file| checks.get(dataset.id, file));
+        let deadline = checked_at.map_or(dataset.deadline, |at| dataset.deadline.renewed(at));
+        if deadline.is_missed(now) {
+            problems.push(problem(dataset, deadline, say));
+        }
+    }
+    Ok(problems)
 }
 
 fn title_of(dataset: &ScheduledDataset, say: Localiser) -> String {

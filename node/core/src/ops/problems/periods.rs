@@ -76,7 +76,7 @@ fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>
                 names,
                 may_be_snapshots: false,
             };
-            if proposed.as_ref().is_some_and(|it| it.has_snapshots) {
+            if proposed.as_ref().is_some_and(|proposal| proposal.has_snapshots) {
                 found.push(Fault { may_be_snapshots: true, ..fault((None, Vec::new())) });
             }
             let faults = by_state.into_iter().filter(|(_, names)| !names.is_empty());
@@ -90,7 +90,8 @@ fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>
 fn faulty_periods(calendar: &Calendar, today: i64) -> Vec<(Option<PeriodState>, Vec<String>)> {
     let needs_person = |period: &&CalendarPeriod<'_>| {
         let mut short = period.parts.iter().filter(|part| part.is_short());
-        let is_unseen = short.any(|it| !it.is_confirmed && it.period.last + EXPORT_DAYS < today);
+        let is_unseen =
+            short.any(|part| !part.is_confirmed && part.period.last + EXPORT_DAYS < today);
         match period.state {
             PeriodState::Whole => false,
             // A short part may lack whole periods, as the year to date does.
@@ -100,8 +101,9 @@ fn faulty_periods(calendar: &Calendar, today: i64) -> Vec<(Option<PeriodState>, 
     };
     let periods = calendar.periods();
     let of_state = |state| {
-        let own = periods.iter().rev().filter(needs_person).filter(|it| it.state == state);
-        (Some(state), own.map(|period| period_label(period.days)).collect())
+        let faulty =
+            periods.iter().rev().filter(needs_person).filter(|period| period.state == state);
+        (Some(state), faulty.map(|period| period_label(period.days)).collect())
     };
     [PeriodState::Missing, PeriodState::Partial, PeriodState::Doubled].map(of_state).into()
 }

@@ -88,15 +88,17 @@ fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
             }
             let Some(main) = main_schema(index, named, file)? else { continue };
             let is_confirmed = main.status == Status::Confirmed;
-            if is_part && !is_confirmed && main.warnings.iter().any(|it| it.is_any_of(&MISREADINGS))
-            {
+            let is_misreading =
+                || main.warnings.iter().any(|warning| warning.is_any_of(&MISREADINGS));
+            if is_part && !is_confirmed && is_misreading() {
                 misread.push(file.name.clone());
             }
             // Whoever has confirmed a lone file has seen the warning, and can see the row.
             if has_total(&main) && (is_part || !is_confirmed) {
-                let table = tables.iter().find(|table| table.has(&file.name));
-                let address =
-                    table.map_or_else(|| groups.address_of(&file.name), |it| it.address.clone());
+                let address = match tables.iter().find(|table| table.has(&file.name)) {
+                    Some(table) => table.address.clone(),
+                    None => groups.address_of(&file.name),
+                };
                 with_totals.entry(address).or_default().push(file.name.clone());
             }
         }

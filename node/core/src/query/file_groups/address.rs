@@ -68,18 +68,22 @@ impl<'a> FileGroups<'a> {
             return None;
         }
 
-        let is_it = |digest: &Digest| address_text(digest) == address;
+        let is_address = |digest: &Digest| address_text(digest) == address;
         let mut detailed = self.details.tables.iter();
-        let heir = detailed.find(|table| table.address.as_ref().is_some_and(is_it));
+        let heir = detailed.find(|table| table.address.as_ref().is_some_and(is_address));
         if let Some(found) = heir.and_then(|heir| table(&heir.name)) {
             return Some(found);
         }
 
         // A table remembers the parts that were removed, so their addresses still lead to it.
-        let had_it = |file: &Digest| is_it(&self.own_address(*file));
-        match self.grouping.tables.iter().find(|stated| stated.parts.iter().any(had_it)) {
+        let had_address = |file: &Digest| is_address(&self.own_address(*file));
+        match self.grouping.tables.iter().find(|stated| stated.parts.iter().any(had_address)) {
             Some(stated) => table(&stated.name),
-            None => self.files.iter().find(|it| had_it(&name_hash(&it.name))).map(Addressed::File),
+            None => self
+                .files
+                .iter()
+                .find(|file| had_address(&name_hash(&file.name)))
+                .map(Addressed::File),
         }
     }
 }

@@ -171,23 +171,28 @@ impl<'a> FileGroups<'a> {
         let sum = sum_of(parts);
         self.files.iter().find_map(|file| {
             let is_other = |(other, _): &&Part<'_>| other.name != file.name;
-            let own = parts.iter().find(|part| !is_other(part));
-            let others = own.map_or(sum, |(_, edition)| sum.without(edition.file));
+            let present_part = parts.iter().find(|part| !is_other(part));
+            let sum_of_others = present_part.map_or(sum, |(_, edition)| sum.without(edition.file));
 
             let is_part = table.has(&file.name);
             let edition = file.editions.iter().find(|edition| {
                 (is_part || edition.issued_at <= citation.at)
-                    && others.with(edition.file) == citation.editions
+                    && sum_of_others.with(edition.file) == citation.editions
             });
-            (edition.is_some() || others == citation.editions).then(|| {
-                parts.iter().filter(is_other).copied().chain(edition.map(|it| (file, it))).collect()
-            })
+            if edition.is_none() && sum_of_others != citation.editions {
+                return None;
+            }
+
+            let unchanged = parts.iter().filter(is_other).copied();
+            let changed = edition.map(|edition| (file, edition));
+            Some(unchanged.chain(changed).collect())
         })
     }
 
     /// Returns the table `name` with these parts. That is its present state, if it has the same.
     fn state_with(&self, name: &str, parts: &[Part<'a>]) -> Option<MultiFileTable> {
-        let editions: HashMap<_, _> = parts.iter().map(|(file, it)| (&file.name, *it)).collect();
+        let editions: HashMap<_, _> =
+            parts.iter().map(|(file, edition)| (&file.name, *edition)).collect();
         let files = self.files.iter().filter_map(|file| {
             let edition = *editions.get(&file.name)?;
             Some(DataFile { name: file.name.clone(), editions: vec![edition.clone()] })
@@ -209,7 +214,8 @@ impl<'a> FileGroups<'a> {
         // The calendar states the days of the newest editions, which a replaced one may have lacked.
         let is_newest = |(file, edition): &Part<'_>| file.editions[0].file == edition.file;
         let calendar = self.calendar_of(&state);
-        state.calendar = calendar.filter(|it| it.has_snapshots || parts.iter().all(is_newest));
+        state.calendar =
+            calendar.filter(|calendar| calendar.has_snapshots || parts.iter().all(is_newest));
         Some(state)
     }
 }

@@ -41,7 +41,8 @@ impl Index {
     ) -> Option<AgencyId> {
         let confirmed = publisher.confirmed().find(|member| self.is_present(member));
         let mut alike = members.iter().filter(|(member, identity)| {
-            publisher.decision(member).is_none() && publisher.top().1.is(identity)
+            let (_, organisation) = publisher.top();
+            publisher.decision(member).is_none() && organisation.is(identity)
         });
         confirmed.copied().or_else(|| alike.next().map(|(member, _)| *member))
     }
@@ -58,42 +59,47 @@ impl Index {
     }
 
     fn count_publishers(&self) -> Result<Vec<CountedPublisher>, IndexError> {
-        let mut found: Vec<(AgencyId, Arc<ListedPublisher>, u64)> = Vec::new();
+        let mut listings: Vec<(AgencyId, Arc<ListedPublisher>, u64)> = Vec::new();
         for (lister, marks) in self.listers()?.iter().filter(|(lister, _)| !self.has_left(lister)) {
             let mut counts: BTreeMap<&str, (&Arc<ListedPublisher>, u64)> = BTreeMap::new();
             for (_, publisher) in marks.entries().filter(|(mark, _)| mark.is_dataset) {
-                counts.entry(&publisher.name).or_insert((publisher, 0)).1 += 1;
+                let (_, count) = counts.entry(&publisher.name).or_insert((publisher, 0));
+                *count += 1;
             }
-            found
-                .extend(counts.into_values().map(|(one, count)| (*lister, Arc::clone(one), count)));
+            for (publisher, count) in counts.into_values() {
+                listings.push((*lister, Arc::clone(publisher), count));
+            }
         }
-        if found.is_empty() {
+        if listings.is_empty() {
             return Ok(Vec::new());
         }
 
         // The first of a group gives it its name.
-        found.sort_by_key(|(_, one, _)| {
-            (one.organisation.is_department, one.top().1.number.is_none())
+        listings.sort_by_key(|(_, publisher, _)| {
+            let (_, identity) = publisher.top();
+            (publisher.organisation.is_department, identity.number.is_none())
         });
-        let identities: Vec<&Organisation> = found.iter().map(|(_, one, _)| one.top().1).collect();
+        let tops = listings.iter().map(|(_, publisher, _)| publisher.top());
+        let identities: Vec<&Organisation> = tops.map(|(_, identity)| identity).collect();
         let groups = Organisation::group(&identities);
         let members = self.member_identities()?;
 
         let mut counted: BTreeMap<usize, CountedPublisher> = BTreeMap::new();
-        for ((lister, publisher, count), group) in found.into_iter().zip(groups) {
+        for ((lister, publisher, count), group) in listings.into_iter().zip(groups) {
             let member = self.member_behind(&publisher, &members);
-            let one = counted.entry(group).or_insert(CountedPublisher {
+            let entry = counted.entry(group).or_insert(CountedPublisher {
                 publisher,
                 datasets: BTreeMap::new(),
                 member,
             });
-            *one.datasets.entry(lister).or_default() += count;
-            one.member = one.member.or(member);
+            *entry.datasets.entry(lister).or_default() += count;
+            entry.member = entry.member.or(member);
         }
 
         let mut counted: Vec<_> = counted.into_values().collect();
-        counted.sort_by_cached_key(|one| {
-            (Reverse(one.most_datasets()), one.publisher.top().0.to_owned())
+        counted.sort_by_cached_key(|entry| {
+            let (name, _) = entry.publisher.top();
+            (Reverse(entry.most_datasets()), name.to_owned())
         });
         Ok(counted)
     }

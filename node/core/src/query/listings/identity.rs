@@ -68,7 +68,7 @@ impl DatasetKeys {
 
         let identifier_key = |text: &str| {
             let is_serial =
-                text.len() <= SERIAL_DIGITS_MAX && text.bytes().all(|it| it.is_ascii_digit());
+                text.len() <= SERIAL_DIGITS_MAX && text.bytes().all(|byte| byte.is_ascii_digit());
             if is_serial {
                 key("serial", format!("{text} {title}"))
             } else {
@@ -82,7 +82,8 @@ impl DatasetKeys {
         let urls = distributions
             .filter_map(Object::as_node)
             .flat_map(|node| texts(description.objects(&node, term::DCAT_DOWNLOAD_URL)))
-            .filter_map(|url| Some(key("url", url.split_once("://")?.1)));
+            .filter_map(|url| url.split_once("://"))
+            .map(|(_, without_scheme)| key("url", without_scheme));
         let urls = urls.take(KEYS_MAX).collect();
         Self { title: key("title", &title), identifiers, urls, files: BTreeSet::new() }
     }

@@ -131,58 +131,65 @@ impl ListedPublisher {
 }
 
 /// Gives each publisher that has an alias the name and the identity of its main name.
-fn apply_aliases(all: &mut [ListedPublisher], aliases: &Aliases) {
+fn apply_aliases(publishers: &mut [ListedPublisher], aliases: &Aliases) {
     if aliases.0.is_empty() {
         return;
     }
-    let named = all
-        .iter()
-        .flat_map(|one| [&one.qualified_name(), &one.name].map(|name| (fold(name), one.clone())));
-    let named: BTreeMap<String, ListedPublisher> = named.collect();
+    let by_name = publishers.iter().flat_map(|publisher| {
+        [&publisher.qualified_name(), &publisher.name].map(|name| (fold(name), publisher.clone()))
+    });
+    let by_name: BTreeMap<String, ListedPublisher> = by_name.collect();
 
-    for one in all {
-        let party = &one.origin.publisher;
-        let Some(main) = aliases.main_name([one.qualified_name().as_str(), &party.name]) else {
+    for publisher in publishers {
+        let party = &publisher.origin.publisher;
+        let Some(main) = aliases.main_name([publisher.qualified_name().as_str(), &party.name])
+        else {
             continue;
         };
-        let identity = named.get(&fold(main)).map_or_else(
-            || Organisation::identify(main, party.number.as_deref(), party.kind.as_deref()),
-            |target| target.organisation.clone(),
-        );
-        one.organisation = identity.with_names([party.name.as_str()]);
-        one.name.clone_from(main);
-        one.parent = None;
+        let identity = match by_name.get(&fold(main)) {
+            Some(target) => target.organisation.clone(),
+            None => Organisation::identify(main, party.number.as_deref(), party.kind.as_deref()),
+        };
+        publisher.organisation = identity.with_names([party.name.as_str()]);
+        publisher.name.clone_from(main);
+        publisher.parent = None;
     }
 }
 
 /// Gives each organisation one name and one set of decisions, and different ones different names.
-fn unify(all: &mut [ListedPublisher]) {
-    let mut ordered: Vec<&mut ListedPublisher> = all.iter_mut().collect();
-    ordered.sort_by_cached_key(|one| {
-        let identity = &one.organisation;
-        (identity.is_department, identity.number.is_none(), one.name.len(), one.origin.clone())
+fn unify(publishers: &mut [ListedPublisher]) {
+    let mut ordered: Vec<&mut ListedPublisher> = publishers.iter_mut().collect();
+    ordered.sort_by_cached_key(|publisher| {
+        let identity = &publisher.organisation;
+        (
+            identity.is_department,
+            identity.number.is_none(),
+            publisher.name.len(),
+            publisher.origin.clone(),
+        )
     });
-    let identities: Vec<&Organisation> = ordered.iter().map(|one| &one.organisation).collect();
+    let identities: Vec<&Organisation> =
+        ordered.iter().map(|publisher| &publisher.organisation).collect();
     let groups = Organisation::group(&identities);
 
     let mut firsts: BTreeMap<usize, ListedPublisher> = BTreeMap::new();
     let mut namesakes: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
-    for (one, group) in ordered.iter().zip(&groups) {
-        let first = firsts.entry(*group).or_insert_with(|| (**one).clone());
-        first.decisions.extend(&one.decisions);
+    for (publisher, group) in ordered.iter().zip(&groups) {
+        let first = firsts.entry(*group).or_insert_with(|| (**publisher).clone());
+        first.decisions.extend(&publisher.decisions);
         namesakes.entry(fold(&first.name)).or_default().insert(*group);
     }
 
-    for (one, group) in ordered.into_iter().zip(&groups) {
+    for (publisher, group) in ordered.into_iter().zip(&groups) {
         let Some(first) = firsts.get(group) else { continue };
-        one.decisions.clone_from(&first.decisions);
-        if one.organisation.is_department {
+        publisher.decisions.clone_from(&first.decisions);
+        if publisher.organisation.is_department {
             continue;
         }
         let is_ambiguous = namesakes.get(&fold(&first.name)).is_some_and(|groups| groups.len() > 1);
-        one.name = if is_ambiguous { first.qualified_name() } else { first.name.clone() };
-        one.organisation =
-            first.organisation.clone().with_names([one.origin.publisher.name.as_str()]);
+        publisher.name = if is_ambiguous { first.qualified_name() } else { first.name.clone() };
+        publisher.organisation =
+            first.organisation.clone().with_names([publisher.origin.publisher.name.as_str()]);
     }
 }
 

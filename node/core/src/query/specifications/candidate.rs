@@ -85,10 +85,12 @@ impl Index {
     ) -> Result<Candidate, IndexError> {
         let resource = Resource::of(description);
         let attribution = self.attribution(&named.agency, &resource)?;
-        let licences = vocabulary::licences_of(&resource).into_iter().map(|one| one.key).collect();
+        let licences =
+            vocabulary::licences_of(&resource).into_iter().map(|licence| licence.key).collect();
         let texts = resource.title.iter().chain(&resource.description);
-        let units =
-            texts.flat_map(|it| dela_tables::specification::mentioned_units(&it.text)).collect();
+        let units = texts
+            .flat_map(|literal| dela_tables::specification::mentioned_units(&literal.text))
+            .collect();
 
         let mut links = links(&resource);
         links.truncate(LINKS_MAX);

@@ -79,12 +79,16 @@ impl Directory {
                 }
             };
             let Some(specification) = decoded else { continue };
-            if let Some(name) = names.get(&agency).filter(|it| **it != specification.agency_name) {
+            if let Some(name) = names.get(&agency)
+                && *name != specification.agency_name
+            {
                 Arc::make_mut(specification).agency_name.clone_from(name);
             }
             list.push(Arc::clone(specification));
         }
-        list.sort_by_cached_key(|one| (one.title.to_lowercase(), one.id));
+        list.sort_by_cached_key(|specification| {
+            (specification.title.to_lowercase(), specification.id)
+        });
         Ok(list)
     }
 }
@@ -107,7 +111,7 @@ fn select(
     }
     ranked.sort_by_key(|(round, (.., label))| (*round, label.bytes));
     let mut bytes = 0_usize;
-    let ranked = ranked.into_iter().map(|(_, one)| one).take(SPECIFICATIONS_MAX);
+    let ranked = ranked.into_iter().map(|(_, record)| record).take(SPECIFICATIONS_MAX);
     let fitting = ranked.take_while(|(.., label)| {
         bytes += label.bytes;
         bytes <= SPECIFICATIONS_BYTES_MAX

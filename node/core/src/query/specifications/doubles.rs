@@ -37,11 +37,11 @@ fn by_organisation(identities: &[&Organisation]) -> Vec<Vec<usize>> {
 impl Index {
     /// Joins the groups of entrants that are one dataset. Each group has the entrants with one IRI.
     pub(super) fn join_doubles(&self, groups: &mut [Vec<Entrant>]) -> Result<(), IndexError> {
-        if groups.iter().flatten().all(|one| !one.participant.is_listed) {
+        if groups.iter().flatten().all(|entrant| !entrant.participant.is_listed) {
             return Ok(());
         }
         for group in &mut *groups {
-            group.sort_by_key(|one| !one.participant.is_listed);
+            group.sort_by_key(|entrant| !entrant.participant.is_listed);
         }
         // A member's dataset may continue a listing, so the listings come first.
         groups.sort_by_key(|group| !group[0].participant.is_listed);
@@ -72,7 +72,7 @@ impl Index {
         groups: &mut [Vec<Entrant>],
         positions: &[usize],
     ) -> Result<(), IndexError> {
-        let mut all = Vec::new();
+        let mut keys_by_agency = Vec::new();
         for entrant in positions.iter().map(|position| &groups[*position][0]) {
             let DatasetKey { agency, dataset } = entrant.participant.named;
             let keys = entrant
@@ -80,12 +80,13 @@ impl Index {
                 .identity
                 .clone()
                 .with_files(&self.public_files(&agency, &dataset)?);
-            all.push((agency, keys));
+            keys_by_agency.push((agency, keys));
         }
 
         let mut joined_to: Vec<usize> = positions.to_vec();
-        let all: Vec<_> = all.iter().map(|(agency, keys)| (agency, keys)).collect();
-        for pair in pairs(&all) {
+        let keys_by_agency: Vec<_> =
+            keys_by_agency.iter().map(|(agency, keys)| (agency, keys)).collect();
+        for pair in pairs(&keys_by_agency) {
             let first = joined_to[pair.first];
             let second = joined_to[pair.second];
             let (Some(listing), Some(other)) = (groups[first].first(), groups[second].first())
@@ -94,8 +95,8 @@ impl Index {
             };
             let Some(listed) = &listing.candidate.listed else { continue };
             let is_member = !other.participant.is_listed;
-            let least = if is_member { Likeness::Continued } else { Likeness::Same };
-            if first == second || pair.likeness < least {
+            let required_likeness = if is_member { Likeness::Continued } else { Likeness::Same };
+            if first == second || pair.likeness < required_likeness {
                 continue;
             }
 
@@ -107,11 +108,15 @@ impl Index {
                     (&other.agency, &other.dataset),
                 )?;
             if has_given_way {
-                groups[first].retain(|one| one.participant.named != listing);
+                groups[first].retain(|entrant| entrant.participant.named != listing);
             }
             let moved = core::mem::take(&mut groups[second]);
             groups[first].extend(moved);
-            joined_to.iter_mut().filter(|group| **group == second).for_each(|group| *group = first);
+            for group in &mut joined_to {
+                if *group == second {
+                    *group = first;
+                }
+            }
         }
         Ok(())
     }
@@ -124,26 +129,33 @@ impl Index {
         agency: &AgencyId,
     ) -> Result<Vec<SuspectedDouble>, IndexError> {
         let participants = self.participants(specification)?;
-        let identities: Vec<_> = participants.iter().map(|one| &one.organisation).collect();
+        let identities: Vec<_> =
+            participants.iter().map(|participant| &participant.organisation).collect();
 
-        let mut found = Vec::new();
+        let mut doubles = Vec::new();
         for positions in by_organisation(&identities) {
             let group = || positions.iter().map(|position| &participants[*position]);
-            if !group().any(|one| one.is_listed) || !group().any(|one| one.named.agency == *agency)
+            if !group().any(|participant| participant.is_listed)
+                || !group().any(|participant| participant.named.agency == *agency)
             {
                 continue;
             }
             let mut with_files = Vec::new();
-            for one in group().filter(|one| one.rival.is_none()) {
-                let files = self.public_files(&one.named.agency, &one.named.dataset)?;
-                with_files.extend((!files.is_empty()).then_some((one, files)));
+            for participant in group().filter(|participant| participant.rival.is_none()) {
+                let files =
+                    self.public_files(&participant.named.agency, &participant.named.dataset)?;
+                if !files.is_empty() {
+                    with_files.push((participant, files));
+                }
             }
-            for (listing, files) in with_files.iter().filter(|(one, _)| one.is_listed) {
-                found.extend(self.double_of((listing, files), &with_files, specification)?);
+            for (listing, files) in
+                with_files.iter().filter(|(participant, _)| participant.is_listed)
+            {
+                doubles.extend(self.double_of((listing, files), &with_files, specification)?);
             }
         }
-        found.retain(|double| [double.listing.agency, double.other.agency].contains(agency));
-        Ok(found)
+        doubles.retain(|double| [double.listing.agency, double.other.agency].contains(agency));
+        Ok(doubles)
     }
 
     fn double_of(
@@ -154,11 +166,12 @@ impl Index {
     ) -> Result<Option<SuspectedDouble>, IndexError> {
         let named = listing.named;
         let listed = self.marks(&named.agency)?.publisher(&named.dataset).cloned();
-        let mut found: Option<SuspectedDouble> = None;
+        let mut double: Option<SuspectedDouble> = None;
         for (other, other_files) in others.iter().filter(|(other, _)| other.named != named) {
             let hash = |file: &DataFile| file.newest().map(|edition| edition.file);
-            let shared =
-                files.iter().filter(|file| other_files.iter().any(|it| hash(it) == hash(file)));
+            let shared = files
+                .iter()
+                .filter(|file| other_files.iter().any(|theirs| hash(theirs) == hash(file)));
 
             // A shared code list is no part of the table.
             let mut shares_file = false;
@@ -170,11 +183,12 @@ impl Index {
             }
 
             // A new export of the same rows has other bytes.
-            let is_denied =
-                listed.as_ref().is_some_and(|it| it.decision(&other.named.agency) == Some(false));
+            let decision =
+                listed.as_ref().and_then(|publisher| publisher.decision(&other.named.agency));
+            let is_denied = decision == Some(false);
             let is_own_export = !other.is_listed && other.is_agency && !is_denied;
-            if shares_file && !is_denied || is_own_export && found.is_none() {
-                found = Some(SuspectedDouble {
+            if shares_file && !is_denied || is_own_export && double.is_none() {
+                double = Some(SuspectedDouble {
                     publisher: listing.publisher.clone(),
                     listing: named,
                     other: other.named,
@@ -183,6 +197,6 @@ impl Index {
                 });
             }
         }
-        Ok(found)
+        Ok(double)
     }
 }

@@ -78,32 +78,34 @@ impl Index {
             return Ok(twins);
         }
         let (listings, mut owned): (Vec<_>, Vec<_>) =
-            twins.into_iter().partition(|one| one.participant.is_listed);
+            twins.into_iter().partition(|entrant| entrant.participant.is_listed);
         let mut ranked = Vec::new();
         for listing in listings {
             let DatasetKey { agency, dataset } = listing.participant.named;
             let rank = self.parts.reader.rank(&agency, &dataset, self.has_left(&agency))?;
-            ranked.extend(rank.map(|rank| (rank, listing)));
+            if let Some(rank) = rank {
+                ranked.push((rank, listing));
+            }
         }
         ranked.sort_by_key(|(rank, _)| *rank);
 
         let mut listings = ranked.into_iter().map(|(_, listing)| listing);
         let Some(mut first) = listings.next() else { return Ok(owned) };
         let files = self.newest_editions(first.participant.named)?;
-        for later in listings.filter(|one| !self.has_left(&one.participant.named.agency)) {
+        for later in listings.filter(|entrant| !self.has_left(&entrant.participant.named.agency)) {
             let others = self.newest_editions(later.participant.named)?;
             first.participant.has_other_copy |= !others.is_subset(&files);
         }
 
-        let decision = |one: &Entrant| {
-            first.candidate.listed.as_ref()?.decision(&one.participant.named.agency)
+        let decision = |entrant: &Entrant| {
+            first.candidate.listed.as_ref()?.decision(&entrant.participant.named.agency)
         };
         // The listing has returned after that member left.
-        owned.retain(|one| decision(one) != Some(true));
-        let mut rivals = owned.iter_mut().filter(|one| decision(one).is_none()).peekable();
-        let rival = rivals.peek().map(|one| one.participant.named.dataset);
-        for one in rivals {
-            one.participant.rival = Some(first.participant.named.dataset);
+        owned.retain(|entrant| decision(entrant) != Some(true));
+        let mut rivals = owned.iter_mut().filter(|entrant| decision(entrant).is_none()).peekable();
+        let rival = rivals.peek().map(|entrant| entrant.participant.named.dataset);
+        for entrant in rivals {
+            entrant.participant.rival = Some(first.participant.named.dataset);
         }
         first.participant.rival = rival;
 
@@ -121,39 +123,43 @@ impl Index {
         for Entrant { participant, candidate } in &mut entrants {
             let mut confirmed = candidate.listed.iter().flat_map(|listed| listed.confirmed());
             if let Some(member) = confirmed.find(|member| self.is_present(member))
-                && candidate.listed.as_ref().is_some_and(|it| it.top().0 == it.name)
+                && candidate.listed.as_ref().is_some_and(|listed| listed.top().0 == listed.name)
                 && !participant.organisation.is_department
             {
                 participant.publisher = self.profile(member)?.name;
                 participant.organisation = self.organisation(member)?;
             }
         }
-        entrants.sort_by_cached_key(|Entrant { participant: one, .. }| {
+
+        // The first of a group gives it its identity.
+        entrants.sort_by_cached_key(|Entrant { participant, .. }| {
             (
-                one.organisation.is_department,
-                one.is_listed,
-                one.publisher != one.agency_name,
-                one.publisher.clone(),
-                one.named,
+                participant.organisation.is_department,
+                participant.is_listed,
+                participant.publisher != participant.agency_name,
+                participant.publisher.clone(),
+                participant.named,
             )
         });
         let identities: Vec<&Organisation> =
-            entrants.iter().map(|one| &one.participant.organisation).collect();
+            entrants.iter().map(|entrant| &entrant.participant.organisation).collect();
         let groups = Organisation::group(&identities);
 
         let mut firsts: BTreeMap<usize, Participant> = BTreeMap::new();
         let mut names = BTreeMap::new();
         let mut namesakes: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
-        for (Entrant { participant: one, .. }, group) in entrants.iter_mut().zip(&groups) {
-            let first = firsts.entry(*group).or_insert_with(|| one.clone());
-            if !one.organisation.is_department {
+        for (Entrant { participant, .. }, group) in entrants.iter_mut().zip(&groups) {
+            let first = firsts.entry(*group).or_insert_with(|| participant.clone());
+            if !participant.organisation.is_department {
                 let by_agency = names
-                    .entry((*group, one.named.agency))
-                    .or_insert_with(|| one.publisher.clone());
-                one.publisher.clone_from(if one.is_listed { &first.publisher } else { by_agency });
-                one.organisation.clone_from(&first.organisation);
+                    .entry((*group, participant.named.agency))
+                    .or_insert_with(|| participant.publisher.clone());
+                let name: &String =
+                    if participant.is_listed { &first.publisher } else { by_agency };
+                participant.publisher.clone_from(name);
+                participant.organisation.clone_from(&first.organisation);
             }
-            namesakes.entry(one.publisher.clone()).or_default().insert(*group);
+            namesakes.entry(participant.publisher.clone()).or_default().insert(*group);
         }
 
         let mut qualifiers = BTreeMap::new();

@@ -88,7 +88,8 @@ impl Index {
         &self,
     ) -> Result<BTreeMap<EntityId, Succession>, IndexError> {
         let shown = self.specifications()?;
-        let shown_ids: BTreeSet<EntityId> = shown.iter().map(|it| it.id).collect();
+        let shown_ids: BTreeSet<EntityId> =
+            shown.iter().map(|specification| specification.id).collect();
         let council = self.live_federation();
         let leavers = council.members().filter(|(_, member)| is_gone(&member.standing));
         let leavers: Vec<AgencyId> = leavers.map(|(id, _)| *id).collect();

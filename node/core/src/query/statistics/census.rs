@@ -47,8 +47,8 @@ impl Index {
         let mut totals = BTreeMap::new();
         let mut notes = Vec::new();
         let mut add = |entry: &Facts, is_waiting| {
-            let own = totals.entry(entry.agency).or_insert(Totals::ZERO);
-            for (count, (figure, _)) in own.figures.iter_mut().flatten().zip(&Figure::ALL) {
+            let of_agency = totals.entry(entry.agency).or_insert(Totals::ZERO);
+            for (count, (figure, _)) in of_agency.figures.iter_mut().flatten().zip(&Figure::ALL) {
                 *count += u32::from(figure.counts(entry, is_waiting, at));
             }
         };
@@ -72,10 +72,12 @@ impl Index {
         let by_member = || request_notes.chunk_by(|one, next| one.agency == next.agency);
         let requests = self.caches.census.requests.get((at, version.finalize()), (), || {
             let mut requests = Requests::new();
-            for note in
-                by_member().flat_map(|requests| requests.iter().rev().take(REQUESTS_PER_MEMBER_MAX))
-            {
-                requests.extend(self.is_waiting(&note.id)?.map(|is_waiting| (note.id, is_waiting)));
+            for of_member in by_member() {
+                for note in of_member.iter().rev().take(REQUESTS_PER_MEMBER_MAX) {
+                    if let Some(is_waiting) = self.is_waiting(&note.id)? {
+                        requests.insert(note.id, is_waiting);
+                    }
+                }
             }
             Ok::<_, IndexError>(Arc::new(requests))
         })?;
@@ -85,8 +87,8 @@ impl Index {
 
         for specification in self.specifications()? {
             for (agency, _) in self.sharing_rows(&specification)? {
-                let own = totals.entry(agency).or_insert(Totals::ZERO);
-                let counts = own.specifications.get_or_insert_default();
+                let of_agency = totals.entry(agency).or_insert(Totals::ZERO);
+                let counts = of_agency.specifications.get_or_insert_default();
                 *counts.entry(specification.id).or_default() += 1;
             }
         }

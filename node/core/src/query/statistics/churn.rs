@@ -58,28 +58,31 @@ impl Index {
 
         // Counting restarts if the position belongs to another log, or the log has pruned changes
         // that were not counted.
-        let since = since.filter(|since| since.origin == counted.origin);
-        let since = since.filter(|since| since.through <= through);
         let first = self.parts.reader.first_change()?;
-        let since = since.filter(|since| since.through.saturating_add(1) >= first);
+        let since = since.filter(|since| {
+            let is_in_this_log = since.origin == counted.origin && since.through <= through;
+            let is_pruned = since.through.saturating_add(1) < first;
+            is_in_this_log && !is_pruned
+        });
         let seen = match since {
             Some(since) => self.count_changed(since.through, through, held)?,
             None => BTreeMap::new(),
         };
 
-        let mut all = since.map(|_| Churn::default());
+        let mut total_churn = since.map(|_| Churn::default());
         let mut points = Vec::with_capacity(catalogues.len() + 1);
         for catalogue in &catalogues {
             let id = catalogue.id();
-            let churn = since.and_then(|_| {
-                if !is_whole(catalogue) {
-                    return None;
-                }
-                let before = held.get(&id)?;
+            let churn = if since.is_some()
+                && is_whole(catalogue)
+                && let Some(before) = held.get(&id)
+            {
                 let seen = seen.get(&id).copied().unwrap_or_default();
                 Some(churn_of(*before, catalogue.live_count, seen))
-            });
-            all = all.map(|all| all.and(churn.unwrap_or_default()));
+            } else {
+                None
+            };
+            total_churn = total_churn.map(|total_churn| total_churn.and(churn.unwrap_or_default()));
             let state = HistoryPoint {
                 records: is_whole(catalogue).then_some(catalogue.live_count),
                 ..point(date, &self.tally(Some(&id))?)
@@ -92,7 +95,7 @@ impl Index {
             records: Some(catalogues.iter().map(|catalogue| catalogue.live_count).sum()),
             ..point(date, &self.tally(None)?)
         };
-        points.insert(0, (None, with_churn(federation, all)));
+        points.insert(0, (None, with_churn(federation, total_churn)));
         Ok(Today { counted, points })
     }
 

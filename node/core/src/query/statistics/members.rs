@@ -125,7 +125,10 @@ impl Index {
         let mut steps = steps_of_all(council);
         let mut members = Vec::new();
         for (id, admitted) in council.members() {
-            let profile = self.shown_catalogue(id).map(|it| self.profile_of(&it)).transpose()?;
+            let profile = match self.shown_catalogue(id) {
+                Some(catalogue) => Some(self.profile_of(&catalogue)?),
+                None => None,
+            };
             let name = match profile {
                 Some(profile) if !profile.names.is_empty() => profile.name,
                 _ => admitted.card.statement().name.clone(),

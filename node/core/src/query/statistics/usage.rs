@@ -92,16 +92,13 @@ struct MonthTotals {
 impl MonthTotals {
     fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> UsageTotals {
         let Some(agency) = agency else { return self.all };
-        let own = self.datasets.get(agency);
-        match dataset {
-            Some(dataset) => own.and_then(|own| own.get(dataset)).copied().unwrap_or_default(),
-            None => own
-                .into_iter()
-                .flatten()
-                .filter(|(dataset, _)| !self.listed.contains(dataset))
-                .map(|(_, used)| *used)
-                .fold(UsageTotals::default(), UsageTotals::and),
+        let Some(by_dataset) = self.datasets.get(agency) else { return UsageTotals::default() };
+        if let Some(dataset) = dataset {
+            return by_dataset.get(dataset).copied().unwrap_or_default();
         }
+
+        let unlisted = by_dataset.iter().filter(|(dataset, _)| !self.listed.contains(dataset));
+        unlisted.map(|(_, used)| *used).fold(UsageTotals::default(), UsageTotals::and)
     }
 }
 
@@ -134,16 +131,16 @@ impl Index {
         let months = self.months(today)?;
         let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
         for (_, month) in &months {
-            let own = month
-                .datasets
-                .iter()
-                .filter(|(publisher, _)| agency.is_none_or(|one| one == *publisher));
-            let own = own.flat_map(|(_, datasets)| datasets);
-            for (dataset, used) in
-                own.filter(|(id, _)| agency.is_none() || !month.listed.contains(id))
-            {
-                let sum = by_dataset.entry(*dataset).or_default();
-                *sum = sum.and(*used);
+            for (publisher, datasets) in &month.datasets {
+                if agency.is_some_and(|wanted| wanted != publisher) {
+                    continue;
+                }
+                for (dataset, used) in datasets {
+                    if agency.is_none() || !month.listed.contains(dataset) {
+                        let sum = by_dataset.entry(*dataset).or_default();
+                        *sum = sum.and(*used);
+                    }
+                }
             }
         }
 
@@ -306,11 +303,13 @@ impl Index {
             let Some(last) = changes.last() else { return Ok((through, changed)) };
             through = last.number;
             for change in changes {
-                let of = |month: &String| EntityId::of(&change.agency, &Counts::iri(month));
-                let own = entities.entry(change.agency);
-                let own = own.or_insert_with(|| names.iter().map(of).collect());
-                let place = own.iter().position(|entity| *entity == change.entity);
-                changed.extend(place.and_then(|place| names.get(place)).cloned());
+                let entity_of = |month: &String| EntityId::of(&change.agency, &Counts::iri(month));
+                let by_month = entities
+                    .entry(change.agency)
+                    .or_insert_with(|| names.iter().map(entity_of).collect());
+                if let Some(place) = by_month.iter().position(|entity| *entity == change.entity) {
+                    changed.insert(names[place].clone());
+                }
             }
         }
     }

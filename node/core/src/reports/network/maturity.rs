@@ -17,14 +17,14 @@ pub(super) fn evidence(sections: &[ReportSection], language: Language) -> Maturi
         let mut question = MaturityQuestion::default();
         question.number = number.into();
         question.subject = words(swedish, english).text(language).into();
+
+        let is_evidence = |figure_name: &str| names.split(' ').any(|name| name == figure_name);
         let figures = sections.iter().flat_map(|section| &section.figures);
-        question.figures = figures
-            .filter(|figure| names.split(' ').any(|name| name == figure.name))
-            .cloned()
-            .collect();
+        question.figures = figures.filter(|figure| is_evidence(&figure.name)).cloned().collect();
         question.page = (!page.is_empty()).then(|| page.to_owned());
         Some(question)
     };
+
     let mut evidence = MaturityEvidence::default();
     evidence.edition = EDITION.into();
     evidence.caveat = CAVEAT.text(language).into();

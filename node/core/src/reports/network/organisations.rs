@@ -99,17 +99,18 @@ impl Organisations {
         specification: &KeptSpecification,
         only_municipalities: bool,
     ) -> (u64, u64) {
-        let keys = |all: &BTreeMap<String, CountedOrganisation>| -> BTreeSet<String> {
-            let with_rows = all
-                .values()
-                .filter(|one| one.specifications.iter().any(|id| specification.has_id(id)));
+        let keys = |organisations: &BTreeMap<String, CountedOrganisation>| -> BTreeSet<String> {
+            let with_rows = organisations.values().filter(|organisation| {
+                organisation.specifications.iter().any(|id| specification.has_id(id))
+            });
             with_rows
-                .filter(|one| one.is_municipality || !only_municipalities)
-                .map(|one| one.key.clone())
+                .filter(|organisation| organisation.is_municipality || !only_municipalities)
+                .map(|organisation| organisation.key.clone())
                 .collect()
         };
         let participants = keys(&self.participants);
-        (participants.len() as u64, keys(&self.listed).difference(&participants).count() as u64)
+        let only_listed = keys(&self.listed).difference(&participants).count();
+        (participants.len() as u64, only_listed as u64)
     }
 
     fn listed_datasets(&self) -> u64 {
@@ -168,7 +169,8 @@ impl Comparison<'_> {
 
     /// Counts the listed organisations that are not members, if there are any.
     fn listed(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
-        let Some(found) = self.organisations.as_ref().filter(|found| !found.listed.is_empty())
+        let Some(current) =
+            self.organisations.as_ref().filter(|current| !current.listed.is_empty())
         else {
             return Ok(Vec::new());
         };
@@ -176,9 +178,10 @@ impl Comparison<'_> {
         let before =
             Organisations::at(index, &self.sources, &self.before, self.period.first.before(1))?;
         let figure = |name: &str, label: String, value: &dyn Fn(&Organisations) -> u64| {
-            let mut row = row(name, &label, Some(value(found)));
-            row.change =
-                before.as_ref().and_then(|before| value(found).checked_signed_diff(value(before)));
+            let mut row = row(name, &label, Some(value(current)));
+            row.change = before
+                .as_ref()
+                .and_then(|before| value(current).checked_signed_diff(value(before)));
             row.page = self.page("/organisations".to_owned());
             row
         };
@@ -199,9 +202,12 @@ impl Comparison<'_> {
             let title = &specification.title;
             let label = say.of(format!("Med rader i {title}"), format!("With rows in {title}"));
             let row = figure(&format!("listed_{}", specification.id), label, &|all| {
-                all.with_rows(specification, false).1
+                let (_, only_listed) = all.with_rows(specification, false);
+                only_listed
             });
-            rows.extend((row.value > Some(0)).then_some(row));
+            if row.value > Some(0) {
+                rows.push(row);
+            }
         }
         Ok(rows)
     }

@@ -92,14 +92,20 @@ impl<'a> Sources<'a> {
         &self,
         month: Month,
     ) -> Result<Vec<KeptSpecification>, IndexError> {
-        let mut all: Vec<_> = if month == self.this_month {
-            self.index.specifications_to_report()?.into_iter().map(|(it, _)| it).collect()
+        let mut reported: Vec<_> = if month == self.this_month {
+            self.index
+                .specifications_to_report()?
+                .into_iter()
+                .map(|(specification, _)| specification)
+                .collect()
         } else {
             self.finished.get(&month).map_or_default(|month| month.specifications.clone())
         };
-        all.retain(|specification| !self.index.hidden().hides(&specification.id));
-        all.sort_by_cached_key(|it| (it.title.to_lowercase(), it.id));
-        Ok(all)
+        reported.retain(|specification| !self.index.hidden().hides(&specification.id));
+        reported.sort_by_cached_key(|specification| {
+            (specification.title.to_lowercase(), specification.id)
+        });
+        Ok(reported)
     }
 
     /// Returns a member's summary of a finished month, or else its last one before that.
@@ -149,8 +155,9 @@ impl<'a> Sources<'a> {
             };
             self.members.iter().map(of_member).collect()
         };
-        let has_signed =
-            |member: &Member| self.summary(&member.id, month).is_some_and(|it| it.month == month);
+        let has_signed = |member: &Member| {
+            self.summary(&member.id, month).is_some_and(|summary| summary.month == month)
+        };
 
         let (basis, totals) = if month == self.this_month {
             let counted = &self.census.totals;
@@ -161,7 +168,8 @@ impl<'a> Sources<'a> {
             let date = month.last_day().to_string();
             ("local", read(&|id| self.index.local_totals(*id, &date)))
         };
-        (if totals.iter().any(Option::is_some) { basis } else { "unknown" }, totals)
+        let has_figures = totals.iter().any(Option::is_some);
+        (if has_figures { basis } else { "unknown" }, totals)
     }
 }
 

@@ -240,7 +240,13 @@ impl ReplicaReporter<'_> {
             Scope::Dataset(_) if rule.is_none() && is_publisher_excluded => Some(AGENCY_EXCLUDED),
             _ => None,
         };
-        (is_pin && rules.room_bytes == 0).then_some(NO_ROOM).into_iter().chain(of_scope).collect()
+
+        let mut warnings = Vec::new();
+        if is_pin && rules.room_bytes == 0 {
+            warnings.push(NO_ROOM);
+        }
+        warnings.extend(of_scope);
+        warnings
     }
 }
 
@@ -264,7 +270,9 @@ impl RulePlan {
             let is_held_for_other = remaining.iter().any(|copy| {
                 files.contains(&copy.key.file) && scope != Scope::Agency(copy.key.agency)
             });
-            self.warnings.extend(is_held_for_other.then_some(SAME_BYTES));
+            if is_held_for_other {
+                self.warnings.push(SAME_BYTES);
+            }
         }
 
         let mut report = ReplicaRuleReport::default();

@@ -47,7 +47,9 @@ impl Figures {
         let time = source.specification.definition.time_column();
         let extent = self.basis.periods.all().extent();
         let (Some(time), Some(extent)) = (time, extent) else {
-            self.all.iter_mut().for_each(|figure| figure.value = None);
+            for figure in &mut self.all {
+                figure.value = None;
+            }
             return Ok(self);
         };
 
@@ -75,14 +77,16 @@ impl Figures {
         let mut later = totals_within(&later_days)?;
         later.add_zeros(&earlier, request);
         for figure in &mut later.all {
-            let before = earlier.all.iter().find(|other| other.publisher == figure.publisher);
-            let before = before.and_then(|other| other.total).filter(|total| *total > 0.0);
-            figure.value =
-                figure.total.zip(before).map(|(now, before)| 100.0 * (now - before) / before);
+            let earlier_figure =
+                earlier.all.iter().find(|other| other.publisher == figure.publisher);
+            figure.value = match (earlier_figure.and_then(|other| other.total), figure.total) {
+                (Some(before), Some(now)) if before > 0.0 => Some(100.0 * (now - before) / before),
+                _ => None,
+            };
         }
-        for own in &mut later.basis.publishers {
-            let days = own.publisher.as_ref().and_then(|name| later_days.get(name));
-            own.days = days.map_or_default(intervals);
+        for publisher_basis in &mut later.basis.publishers {
+            let days = publisher_basis.publisher.as_ref().and_then(|name| later_days.get(name));
+            publisher_basis.days = days.map_or_default(intervals);
         }
 
         let selected = self.all.iter().map(|figure| &figure.publisher);

@@ -184,14 +184,17 @@ fn foreign_cells<'a>(
         population.areas.iter().map(|(listed, _)| listed).find(|listed| listed.is(area))
     };
     let foreign = codes.iter().filter_map(|(publisher, cells)| {
-        let own =
-            listed(areas.get(&**publisher)?).filter(|own| own.level == Level::Municipality)?;
+        let municipality = listed(areas.get(&**publisher)?)
+            .filter(|municipality| municipality.level == Level::Municipality)?;
         // One code that names no known place says nothing against the publisher's name.
         if only_area(codes, publisher).is_some_and(|only| listed(only).is_none()) {
             return None;
         }
-        let others: Vec<&str> =
-            cells.iter().filter(|(_, area)| !area.is(own)).map(|(cell, _)| &**cell).collect();
+        let others: Vec<&str> = cells
+            .iter()
+            .filter(|(_, area)| !area.is(municipality))
+            .map(|(cell, _)| &**cell)
+            .collect();
         (!others.is_empty()).then_some((&**publisher, others))
     });
     foreign.collect()

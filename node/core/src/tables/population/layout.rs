@@ -159,8 +159,10 @@ impl Layout {
             )
         })?;
 
-        let periods =
-            time.map(|key| table.values(key, VALUES_MAX)).transpose()?.unwrap_or_default();
+        let periods = match time {
+            Some(key) => table.values(key, VALUES_MAX)?,
+            None => Vec::new(),
+        };
         let stated = time.and_then(|key| chosen.filters.get(key)).map(String::as_str);
         let period = stated.or_else(|| closest(periods.iter().map(String::as_str), year));
 

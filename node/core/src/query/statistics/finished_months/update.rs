@@ -131,8 +131,9 @@ impl<'a> Update<'a> {
         };
 
         // A leaver's last summary may be known only from the month before.
-        let carried = previous.members.get(&member.id).and_then(|it| it.summary.as_ref());
-        if carried.map(|it| it.month) > entry.summary.as_ref().map(|it| it.month) {
+        let carried = previous.members.get(&member.id).and_then(|earlier| earlier.summary.as_ref());
+        let carried_month = carried.map(|summary| summary.month);
+        if carried_month > entry.summary.as_ref().map(|summary| summary.month) {
             entry.summary = carried.cloned();
         }
         if let Some(signed) = self.summaries.get(&member.id) {
@@ -218,15 +219,21 @@ impl<'a> Update<'a> {
         let mut followed: BTreeSet<EntityId> = BTreeSet::new();
         for summary in summaries {
             followed.extend(summary.specifications.keys());
-            followed.extend(summary.organisations.iter().flat_map(|it| &it.specifications));
+            followed.extend(
+                summary.organisations.iter().flat_map(|organisation| &organisation.specifications),
+            );
         }
 
         // One whose author has left may be known only from the month before.
-        let earlier = previous.specifications.iter().map(|it| (it, false));
-        let current = self.specifications.iter().map(|(it, at)| (it, *at < month.end()));
+        let earlier = previous.specifications.iter().map(|specification| (specification, false));
+        let current = self
+            .specifications
+            .iter()
+            .map(|(specification, since)| (specification, *since < month.end()));
         for (specification, existed) in current.chain(earlier) {
             let is_known = |id: &&EntityId| {
-                followed.contains(*id) || previous.specifications.iter().any(|it| it.has_id(id))
+                followed.contains(*id)
+                    || previous.specifications.iter().any(|known| known.has_id(id))
             };
             let known_ids: Vec<EntityId> = specification.ids().filter(is_known).copied().collect();
             let is_followed = specification.ids().any(|id| followed.contains(id));
@@ -275,7 +282,8 @@ impl<'a> Update<'a> {
 
 /// Returns whether a member's part of a month has changed after a report, or has been replaced.
 fn is_revised(month: Month, id: &AgencyId, kept: &FinishedMonth, next: &FinishedMonth) -> bool {
-    let summary = |figures: &FinishedMonth| figures.members.get(id).map(|it| it.summary.clone());
+    let summary =
+        |figures: &FinishedMonth| figures.members.get(id).map(|member| member.summary.clone());
     let uses = |figures: &FinishedMonth| {
         figures.uses.get(id).map(|uses| (uses.all, uses.by_publisher.clone()))
     };
