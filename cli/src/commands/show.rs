@@ -11,6 +11,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::api::{EntryListing, Extended};
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
+use dela_protocol::edition::DataFile;
 
 use super::tables;
 use crate::args::Global;
@@ -139,11 +140,7 @@ fn show(
 }
 
 /// Prints a shared file with the outlines of its newest edition.
-fn show_file(
-    file: &dela_protocol::api::DataFile,
-    listed: &[ListedFile],
-    output: &mut Output,
-) -> Result<(), Error> {
+fn show_file(file: &DataFile, listed: &[ListedFile], output: &mut Output) -> Result<(), Error> {
     output.field("file", &clean(&file.name))?;
     let listed = listed.iter().find(|listed| listed.name == file.name);
     if let Some(edition) = file.newest() {
