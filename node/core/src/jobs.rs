@@ -137,11 +137,12 @@ impl Jobs {
     /// Lists the jobs, and the sources that the operator has defined. Reads the disk.
     pub fn list(&self) -> JobList {
         let mut list = JobList::default();
-        let all: Vec<_> =
+        let snapshots: Vec<_> =
             self.0.entries.lock().values().map(|entry| self.snapshot(entry)).collect();
-        list.jobs = all.into_iter().map(|snapshot| self.view(snapshot)).collect();
+        list.jobs = snapshots.into_iter().map(|snapshot| self.view(snapshot)).collect();
         list.jobs.sort_by_cached_key(|job| {
-            (!job.known_state().is_some_and(JobState::needs_attention), job.title.clone())
+            let needs_attention = job.known_state().is_some_and(JobState::needs_attention);
+            (!needs_attention, job.title.clone())
         });
         list.sources = self.sources();
         list
@@ -219,7 +220,8 @@ impl Jobs {
     ) -> Result<Option<String>, JobError> {
         let files = dataset.map(|dataset| self.known_files(dataset));
         let publishes = |job: &JobEntry, name: &str| {
-            Some(job.dataset) == dataset && files.as_ref().is_some_and(|it| job.publishes(it, name))
+            Some(job.dataset) == dataset
+                && files.as_ref().is_some_and(|files| job.publishes(files, name))
         };
         let is_replaced = |job: &JobEntry| {
             job.series.is_none() && former.is_some_and(|name| publishes(job, name))
@@ -273,11 +275,13 @@ impl Jobs {
                 Reason::Dataset.because("the dataset is not public, so it cannot have files")
             );
         }
+
         let jobs = self.clone();
         blocking(move || {
             let _saving = jobs.0.saving.lock();
             let publisher = &jobs.0.publisher;
             let replaced = jobs.check_in_place_of(&new, Some(dataset), former.as_deref())?;
+
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
             entry.id = replaced.unwrap_or(entry.id);
             entry.next_at = now();

@@ -198,8 +198,9 @@ impl Links {
         let mut list = self.list_where(|_| false);
         let mut state = self.state();
         let fetches_own = state.fetches_own();
+
         let State { entries, resting, .. } = &mut *state;
-        for entry in entries.values_mut().filter(|it| it.is_fetched(fetches_own)) {
+        for entry in entries.values_mut().filter(|entry| entry.is_fetched(fetches_own)) {
             if is_meant(entry.wanted.dataset, &entry.wanted.address) {
                 list.links.push(entry.view());
                 resting.remove(entry.host());
@@ -316,7 +317,7 @@ impl Links {
         let surplus = wanted.len().saturating_sub(LINKS_MAX);
         wanted.sort_by_key(|link| link.listed.map(|listed| listed.priority));
         let mut wanted: BTreeMap<String, DeclaredLink> =
-            wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();
+            wanted.into_iter().take(LINKS_MAX).map(|link| (link.id(), link)).collect();
 
         let mut state = self.state();
         state.surplus = surplus;
@@ -359,14 +360,20 @@ impl Links {
         let gone_ids: BTreeSet<&str> = gone.iter().map(|entry| entry.id.as_str()).collect();
         let state = self.state();
         let current = || state.entries.values().filter(|entry| !gone_ids.contains(&*entry.id));
-        let needed = current().filter_map(|it| Some((it.wanted.dataset, it.file()?.name)));
+
+        let needed = current().filter_map(|entry| Some((entry.wanted.dataset, entry.file()?.name)));
         let needed: BTreeSet<(EntityId, String)> = needed.collect();
-        // A crash may have kept a link from noting that it had shared its file.
-        let own = gone.iter().map(|it| {
-            (it.wanted.dataset, FormerFile { name: it.wanted.file_name.clone(), continues: true })
+
+        // A crash may have kept a link from noting that entry had shared its file.
+        let own = gone.iter().map(|entry| {
+            (
+                entry.wanted.dataset,
+                FormerFile { name: entry.wanted.file_name.clone(), continues: true },
+            )
         });
         let former = gone.iter().chain(current());
-        let former = former.filter_map(|it| Some((it.wanted.dataset, it.former.clone()?)));
+        let former = former.filter_map(|entry| Some((entry.wanted.dataset, entry.former.clone()?)));
+
         let is_obsolete = |(dataset, file): &(EntityId, FormerFile)| {
             !needed.contains(&(*dataset, file.name.clone()))
         };
@@ -410,10 +417,13 @@ impl Links {
         name: &str,
         update: impl FnOnce(&mut LinkEntry),
     ) -> io::Result<()> {
-        let delivers =
-            |it: &&LinkEntry| it.wanted.dataset == *dataset && it.file_names().any(|it| it == name);
+        let delivers = |entry: &&LinkEntry| {
+            entry.wanted.dataset == *dataset
+                && entry.file_names().any(|file_name| file_name == name)
+        };
         let id = self.state().entries.values().find(delivers).map(|entry| entry.id.clone());
-        id.map_or(Ok(()), |id| self.update(&id, update))
+        let Some(id) = id else { return Ok(()) };
+        self.update(&id, update)
     }
 }
 

@@ -149,7 +149,8 @@ impl Outbound {
             peers.proxy = peer_proxy;
         }
 
-        let credentials = settings.credentials.iter().map(|one| read_credential(one, data));
+        let credentials =
+            settings.credentials.iter().map(|credential| read_credential(credential, data));
         let credentials = credentials.collect::<Result<Vec<_>, _>>().map_err(at("credentials"))?;
         Ok(Self { web: Arc::new(web), credentials: Arc::new(credentials), peers: Arc::new(peers) })
     }

@@ -14,22 +14,23 @@ pub const RECOVERY: &str = "recovery";
 /// Returns the paths, relative to the data folder, of all files that hold a key of the agency.
 /// They include the keys of an unfinished change, and copies such as `agency.key.old`.
 pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
-    let mut found = key_file::names(folder)?;
-    found.retain(|name| name != NODE_KEY);
-    for inside in ["", RECOVERY, key_file::COMING] {
-        let entries = fs::read_dir(folder.join(inside)).into_iter().flatten().flatten();
+    let mut files = key_file::names(folder)?;
+    files.retain(|name| name != NODE_KEY);
+    for subfolder in ["", RECOVERY, key_file::COMING] {
+        let entries = fs::read_dir(folder.join(subfolder)).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
         for name in names.filter(|name| is_copy(name)) {
-            let name = if inside.is_empty() { name } else { format!("{inside}/{name}") };
+            let name = if subfolder.is_empty() { name } else { format!("{subfolder}/{name}") };
             let path = folder.join(&name);
             let is_key = || key_file::is_locked(&path) || key_file::read_plain(&path).is_some();
-            if !found.contains(&name) && is_key() {
-                found.push(name);
+            if !files.contains(&name) && is_key() {
+                files.push(name);
             }
         }
     }
-    found.sort();
-    Ok(found)
+
+    files.sort();
+    Ok(files)
 }
 
 fn is_copy(name: &str) -> bool {

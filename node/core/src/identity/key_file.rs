@@ -204,10 +204,12 @@ fn parse(
 ) -> Result<SecretKey, KeyFileError> {
     let no_key = || KeyFileError::Content { path: path.to_owned(), what: KEY_DESCRIPTION };
     if !text.contains("-----BEGIN ") {
-        let bytes = HEX.decode(text.as_bytes()).map(Zeroizing::new).ok();
-        let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes.as_slice()).ok());
-        return bytes.map(Zeroizing::new).map(|it| SecretKey::from_bytes(&it)).ok_or_else(no_key);
+        let decoded = HEX.decode(text.as_bytes()).map(Zeroizing::new).map_err(|_| no_key())?;
+        let bytes =
+            <[u8; 32]>::try_from(decoded.as_slice()).map(Zeroizing::new).map_err(|_| no_key())?;
+        return Ok(SecretKey::from_bytes(&bytes));
     }
+
     let (label, document) = SecretDocument::from_pem(text).map_err(|_| no_key())?;
     match label {
         LABEL_PLAIN => from_pkcs8(document.as_bytes()).ok_or_else(no_key),
@@ -232,16 +234,18 @@ fn ensure_moderate_cost(scheme: &EncryptionScheme, path: &Path) -> Result<(), Ke
         path: path.to_owned(),
         what: "a key with a supported encryption scheme (PBES2 with scrypt or PBKDF2)",
     })?;
+
     let is_moderate = match &parameters.kdf {
-        Kdf::Scrypt(asked) => {
-            let blocks = asked.cost_parameter.checked_mul(u64::from(asked.block_size));
-            let work = blocks.and_then(|it| it.checked_mul(u64::from(asked.parallelization)));
-            asked.cost_parameter.is_power_of_two()
+        Kdf::Scrypt(scrypt) => {
+            let blocks = scrypt.cost_parameter.checked_mul(u64::from(scrypt.block_size));
+            let work =
+                blocks.and_then(|blocks| blocks.checked_mul(u64::from(scrypt.parallelization)));
+            scrypt.cost_parameter.is_power_of_two()
                 && blocks.is_some_and(|blocks| blocks <= SCRYPT_BLOCKS_MAX)
                 && work.is_some_and(|work| work <= SCRYPT_WORK_MAX)
         }
-        Kdf::Pbkdf2(asked) => {
-            asked.iteration_count <= PBKDF2_ROUNDS_MAX && asked.prf != Pbkdf2Prf::HmacWithSha1
+        Kdf::Pbkdf2(pbkdf2) => {
+            pbkdf2.iteration_count <= PBKDF2_ROUNDS_MAX && pbkdf2.prf != Pbkdf2Prf::HmacWithSha1
         }
         _ => false,
     };
@@ -343,6 +347,7 @@ fn read_text(
     if is_exposed(&file.metadata().map_err(at(path))?) {
         return Err(KeyFileError::Exposed { path: path.to_owned() });
     }
+
     let mut text = Zeroizing::new(String::new());
     match file.take(FILE_BYTES_MAX).read_to_string(&mut text) {
         Err(error) if error.kind() == io::ErrorKind::InvalidData => {

@@ -40,7 +40,9 @@ pub fn read(
     };
     let all = FILE.read(&folder.join(NAME))?.present().unwrap_or_default();
     let relevant = all.into_iter().filter(is_relevant);
-    Ok(relevant.map(|it| (it.key_index, Retirement::new(it.position, it.head))).collect())
+    Ok(relevant
+        .map(|retired| (retired.key_index, Retirement::new(retired.position, retired.head)))
+        .collect())
 }
 
 /// Replaces the retirements for a federation, and keeps those for others.
@@ -51,13 +53,21 @@ pub fn write(
     retirements: &BTreeMap<u32, Retirement>,
 ) -> io::Result<()> {
     let path = folder.join(NAME);
-    let mut all = FILE.read(&path)?.present().unwrap_or_default();
-    all.retain(|retired| retired.federation != federation);
-    all.extend(retirements.iter().filter_map(|(&key_index, last)| {
-        let key = agency.key(key_index)?.to_string();
-        Some(RetiredKey { federation, key_index, key, position: last.position, head: last.head })
-    }));
-    disk::with_reserve(folder, || FILE.write(&path, &all))
+    let mut retired_keys = FILE.read(&path)?.present().unwrap_or_default();
+    retired_keys.retain(|retired| retired.federation != federation);
+
+    for (&key_index, last) in retirements {
+        let Some(key) = agency.key(key_index) else { continue };
+        let key = key.to_string();
+        retired_keys.push(RetiredKey {
+            federation,
+            key_index,
+            key,
+            position: last.position,
+            head: last.head,
+        });
+    }
+    disk::with_reserve(folder, || FILE.write(&path, &retired_keys))
 }
 
 #[cfg(test)]

@@ -164,8 +164,11 @@ impl Tokens {
         let file = data.join(data_folder::TOKENS);
         let stored: Vec<StoredToken> =
             policy::read_list(file.clone(), "to revoke all tokens except the operator's")?;
-        let all = |_| stored.iter().map(|one| one.name.clone()).collect();
-        let disabled = WentBack::read(data).map_or_else(all, |flag| flag.disabled_tokens);
+        let disabled = match WentBack::read(data) {
+            Ok(flag) => flag.disabled_tokens,
+            Err(_) => stored.iter().map(|token| token.name.clone()).collect(),
+        };
+
         let inner = Inner {
             file: Some(file),
             stored: RwLock::new(stored),
@@ -338,7 +341,7 @@ impl Tokens {
         let named = self.change(|stored| {
             // The creator's token may have been revoked since the request began.
             if let Actor::Token(own) = creator
-                && !stored.iter().any(|one| one.name == own)
+                && !stored.iter().any(|other| other.name == own)
             {
                 return Err(TokenFault::NotFound(own.to_owned()));
             }
@@ -347,7 +350,7 @@ impl Tokens {
             let made =
                 StoredToken { name, role: new.role, made_at: now, until, made_by, dataset, hash };
             let named = made.named(now);
-            if stored.iter().any(|one| one.name == made.name) {
+            if stored.iter().any(|other| other.name == made.name) {
                 return Err(TokenFault::Known(made.name));
             }
             if stored.len() >= TOKENS_MAX {
@@ -366,12 +369,14 @@ impl Tokens {
     /// Fails if no token has that name. If the file cannot be written, the token stays valid.
     pub fn revoke(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
         self.change(|stored| {
-            let found = stored.iter().position(|one| one.name == name);
-            let place = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+            let position = stored.iter().position(|token| token.name == name);
+            let place = position.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+
             // The name can be used again, so the tokens that it created pass to its work account.
             let account =
                 work_account(stored, Actor::Token(name)).map(|account| account.to_string());
-            for created in stored.iter_mut().filter(|one| one.made_by.as_deref() == Some(name)) {
+            for created in stored.iter_mut().filter(|token| token.made_by.as_deref() == Some(name))
+            {
                 created.made_by.clone_from(&account);
             }
             Ok(stored.remove(place).named(now))
@@ -398,9 +403,11 @@ impl Tokens {
             })?;
         }
 
-        log_unsaved_use(self.inner.uses.retain(|name| stored.iter().any(|one| one.name == name)));
+        log_unsaved_use(
+            self.inner.uses.retain(|name| stored.iter().any(|token| token.name == name)),
+        );
         let mut gone = self.inner.disabled.read().clone();
-        gone.retain(|name| stored.iter().all(|one| one.name != *name));
+        gone.retain(|name| stored.iter().all(|token| token.name != *name));
         *self.inner.stored.write() = stored;
         gone.iter().try_for_each(|name| self.release(name))?;
         Ok(changed)

@@ -143,9 +143,9 @@ impl Jobs {
         let publisher = &self.0.publisher;
         let dataset = job.dataset;
         publisher.refuse_while_recovering().map_err(PublishError::from)?;
-        if publisher.own_dataset(DatasetName::Id(dataset)).await.is_err()
-            || publisher.is_restricted(dataset).await?
-        {
+
+        let is_missing = publisher.own_dataset(DatasetName::Id(dataset)).await.is_err();
+        if is_missing || publisher.is_restricted(dataset).await? {
             return Err(Reason::Dataset.because("the dataset is withdrawn or not public"));
         }
         Ok(())
@@ -292,9 +292,9 @@ impl Jobs {
         }
 
         let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
-        let is_older = match period(&fetched.name).zip(period(&last.name)) {
-            Some((new, old)) if new.is_before(&old) => true,
-            Some((new, old)) if old.is_before(&new) => false,
+        let is_older = match (period(&fetched.name), period(&last.name)) {
+            (Some(new), Some(old)) if new.is_before(&old) => true,
+            (Some(new), Some(old)) if old.is_before(&new) => false,
             _ => {
                 let is_other_file = last.name.is_some() && fetched.name != last.name;
                 let repeats_edition = is_other_file && hash != last.same_as && is_listed;

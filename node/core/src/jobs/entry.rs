@@ -55,17 +55,19 @@ pub(super) struct JobEntry {
 /// Returns a job's interval and its time of day, in minutes.
 pub(super) fn schedule(job: &NewJob) -> Result<(u32, Option<u32>), JobError> {
     let every = job.every_minutes.unwrap_or(DAY_MINUTES);
-    let minute = |at: &str| {
+    let minute_of_day = |at: &str| {
         let (hour, minute) = at.trim().split_once([':', '.'])?;
         let hour: u32 = hour.parse().ok()?;
         let minute: u32 = minute.parse().ok()?;
         (hour < 24 && minute < 60 && every.is_multiple_of(DAY_MINUTES)).then(|| hour * 60 + minute)
     };
-    let at = job.at.as_deref().map(minute);
-    if at == Some(None) || !(1..=366 * DAY_MINUTES).contains(&every) {
+
+    let at = job.at.as_deref().and_then(minute_of_day);
+    let has_invalid_time = job.at.is_some() && at.is_none();
+    if has_invalid_time || !(1..=366 * DAY_MINUTES).contains(&every) {
         return Err(Reason::Schedule.because("the interval or the time of day is invalid"));
     }
-    Ok((every, at.flatten()))
+    Ok((every, at))
 }
 
 impl JobEntry {
@@ -208,8 +210,8 @@ impl JobEntry {
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;
-            self.single.last_fetch.take_if(|_| has_new_source);
             if has_new_source {
+                self.single.last_fetch = None;
                 self.rhythm = Rhythm::default();
             }
             self.next_at = now;

@@ -50,10 +50,16 @@ impl Jobs {
                 .filter(|removal| removal.is_personal_data && removal.dataset == entry.dataset)
                 .map(|removal| removal.removed_at)
                 .max();
+
             let members = entry.series.iter_mut().flat_map(|series| series.members.values_mut());
             let runs = members.filter_map(|member| member.last_run.as_mut()).chain(&mut entry.runs);
             let earlier = runs.filter(|run| Some(run.started_at) <= removed_at);
-            if earlier.filter_map(|run| run.message.take()).count() > 0 {
+            let mut has_erased = false;
+            for run in earlier {
+                has_erased |= run.message.take().is_some();
+            }
+
+            if has_erased {
                 let path = self.0.folder.join(&entry.id);
                 disk::with_reserve(&self.0.access.data, || JOB.write(&path, &entry))?;
                 self.insert(entry);

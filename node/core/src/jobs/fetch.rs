@@ -197,6 +197,7 @@ impl Jobs {
             let fetching = run.stop.run_until_cancelled(work(jobs, run.clone()));
             runtime.block_on(fetching).ok_or_else(cancelled)?
         });
+
         let ended = tokio::time::timeout(self.timeout(), outer.run_until_cancelled(thread)).await;
         let seconds = self.timeout().as_secs();
         let late = |_| {

@@ -25,15 +25,13 @@ pub(super) fn require_fitting_name(name: &str, path: &Path) -> Result<(), JobErr
         }
         _ => ("text", &["csv", "tsv"]),
     };
+
     let is_promise =
         ["csv", "tsv", "json", "geojson", "xlsx", "ods", "parquet"].contains(&&*extension);
     let may_be_json = text.starts_with(['{', '[']) && extension.ends_with("json");
+    let is_fitting = extensions.contains(&&*extension) || may_be_json;
     // A failed export is reported as that when it is reviewed.
-    if !is_promise
-        || extensions.contains(&&*extension)
-        || may_be_json
-        || ContentKind::from_file(path)?.is_failure()
-    {
+    if !is_promise || is_fitting || ContentKind::from_file(path)?.is_failure() {
         return Ok(());
     }
     Err(Reason::FileName

@@ -82,6 +82,7 @@ impl Folder {
         let root = readable(self.root.canonicalize())?;
         let folder = root.join(self.pattern.parent().unwrap_or(&self.pattern));
         let real = readable(folder.join(name).canonicalize())?;
+
         let is_hidden = access.hidden()?.iter().any(|secret| real.starts_with(secret));
         let inside = if is_hidden { None } else { real.strip_prefix(&root).ok() };
         let inside = inside.map(Path::to_owned).ok_or_else(|| {
@@ -95,6 +96,7 @@ impl Folder {
         let (root, inside) = self.resolve(".".as_ref(), access)?;
         let pattern = Pattern::new(&self.pattern.file_name().unwrap_or_default().to_string_lossy());
         let pattern = pattern.map_err(|error| Reason::Folder.because(error.to_string()))?;
+
         let mut listing = Listing { pattern, files: Vec::new() };
         for entry in readable(root.join(inside).read_dir())? {
             let entry = readable(entry)?;
@@ -104,12 +106,13 @@ impl Folder {
                 continue;
             }
             let modified = match entry.path().metadata() {
-                Ok(found) if !found.is_file() => continue,
-                Ok(found) => Some(found.modified()?),
+                Ok(metadata) if !metadata.is_file() => continue,
+                Ok(metadata) => Some(metadata.modified()?),
                 Err(_) => None,
             };
             listing.files.push(ListedFile { name, stored_name, modified });
         }
+
         listing
             .files
             .sort_by_cached_key(|file| (file.modified.is_none(), file.modified, file.name.clone()));

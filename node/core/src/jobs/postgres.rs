@@ -45,6 +45,7 @@ impl From<tokio_postgres::Error> for JobError {
             let cause = error.source().map_or_default(|cause| format!(": {cause}"));
             return Reason::Database.because(format!("{error}{cause}"));
         };
+
         let code = error.code().code();
         let message = error.message();
         // A message about bad data quotes the cell, which may not be public.
@@ -54,6 +55,7 @@ impl From<tokio_postgres::Error> for JobError {
         } else {
             message
         };
+
         let is_query = ["0A", "21", "22", "25", "42"].iter().any(|class| code.starts_with(class));
         let reason = if is_query { Reason::Query } else { Reason::Database };
         reason.because(format!("PostgreSQL error {code}: {message}"))
@@ -70,8 +72,8 @@ pub(super) async fn connect(
         database.url.parse().map_err(|error| Reason::Source.because(error))?;
     let mut addresses: Vec<SocketAddr> = Vec::new();
     if let Some(Host::Tcp(host)) = config.get_hosts().first() {
-        let found = tokio::net::lookup_host((&**host, 0)).await;
-        addresses.extend(found.map_err(|error| Reason::Database.because(error.to_string()))?);
+        let resolved = tokio::net::lookup_host((&**host, 0)).await;
+        addresses.extend(resolved.map_err(|error| Reason::Database.because(error.to_string()))?);
     }
 
     if !is_defined {
@@ -191,6 +193,7 @@ pub(super) async fn copy(
     let progress = spool.progress.clone();
     let mut writer = RowWriter::new(format, spool);
     names.iter().try_for_each(|name| writer.column(name).map(drop))?;
+
     while let Some(row) = rows.try_next().await? {
         let texts: Option<Vec<Option<&str>>> = row.try_get(0)?;
         let texts = texts
@@ -221,6 +224,7 @@ fn declared(table: &Collected, mut columns: Vec<(&str, Kind)>) -> TableSchema {
             None => columns.push(("geometry", Kind::Text)),
         }
     }
+
     schema.columns.extend(columns.into_iter().map(|(name, kind)| {
         let mut column = ColumnSchema::default();
         column.name = name.into();

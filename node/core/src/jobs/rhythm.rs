@@ -190,7 +190,7 @@ impl Rhythm {
             // A source that has not changed since it was set up may never change.
             let is_expected = days.shows_rhythm() || (stated > 0 && days.0.len() > 1);
             let interval = interval_min.max(stated).max(days_in(expected.every));
-            is_expected.then(|| days.missing_since(interval, self.looked_at)).flatten()
+            if is_expected { days.missing_since(interval, self.looked_at) } else { None }
         };
 
         let export = if expected.is_pattern && !self.exports.shows_rhythm() {

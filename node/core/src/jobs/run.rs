@@ -42,9 +42,8 @@ impl Jobs {
         blocking(move || jobs.update(&key, request)).await?;
 
         let is_running = || {
-            let is_requested = self.read(id, |entry| entry.requests > 0);
-            is_requested
-                .is_ok_and(|is_requested| is_requested || self.0.running.lock().contains_key(id))
+            let Ok(is_requested) = self.read(id, |entry| entry.requests > 0) else { return false };
+            is_requested || self.0.running.lock().contains_key(id)
         };
         let ended = async { while is_running() && changes.changed().await.is_ok() {} };
         self.0.tasks.token().run_until_cancelled(timeout(wait, ended)).await;
@@ -121,6 +120,7 @@ impl Jobs {
             self.0.tasks.monitor().reporter(&SAVING).record(saved);
             self.insert(entry);
         }
+
         self.0.running.lock().remove(&job.id);
         self.0.changed.send_replace(());
     }

@@ -260,10 +260,13 @@ fn follow_listing(
         return Err(Reason::Full.because(format!("more than {MATCHES_MAX} files match")));
     }
 
-    series.members.values_mut().for_each(|member| member.is_present = false);
+    for member in series.members.values_mut() {
+        member.is_present = false;
+    }
     for file in &listing.files {
         series.members.entry(file.name.clone()).or_default().is_present = true;
     }
+
     series.members.retain(|name, member| {
         let has_trace = |file: JobFile| file.feed.delivered.is_some() || file.has_hold;
         member.is_present || has_trace(files.file(job, name))
@@ -290,8 +293,11 @@ fn summarise(
             Some(message) => format!("{name}: {message}"),
             None => (*name).to_owned(),
         });
+        let mut texts: Vec<_> = named.collect();
         let rest = having(outcome).count().saturating_sub(FILES_LOGGED);
-        let texts: Vec<_> = named.chain((rest > 0).then(|| format!("and {rest} more"))).collect();
+        if rest > 0 {
+            texts.push(format!("and {rest} more"));
+        }
         texts.join(if outcome == JobOutcome::Published { ", " } else { "; " })
     };
 

@@ -86,12 +86,8 @@ impl JobAccess {
         let is_plain = |name: &str| {
             name.chars().all(|character| character.is_alphanumeric() || "-_".contains(character))
         };
-        if let Some(name) = databases
-            .keys()
-            .chain(folders.keys())
-            .chain(commands.keys())
-            .find(|name| !is_plain(name))
-        {
+        let mut names = databases.keys().chain(folders.keys()).chain(commands.keys());
+        if let Some(name) = names.find(|name| !is_plain(name)) {
             return Err(format!("the name \"{name}\" may have only letters, digits, - and _"));
         }
 

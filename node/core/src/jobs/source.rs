@@ -82,8 +82,9 @@ impl Source {
         }
 
         let unknown = || {
-            let names = Some(access.names().join(", ")).filter(|names| !names.is_empty());
-            let names = names.as_deref().unwrap_or("nothing under `[jobs]`");
+            let defined = access.names().join(", ");
+            let names =
+                if defined.is_empty() { "nothing under `[jobs]`" } else { defined.as_str() };
             Reason::Source.because(format!(
                 "the source is no HTTP or PostgreSQL URL, and the operator has defined {names}"
             ))
@@ -207,16 +208,19 @@ pub fn suggested_name(job: &NewJob) -> String {
         .trim_end_matches('/')
         .trim_end_matches("/items");
 
-    let last =
-        words.nth(1).map_or(place.rsplit(['/', ':']).next(), |table| table.rsplit('.').next());
-    let last =
-        form_urlencoded::parse(last.unwrap_or_default().as_bytes()).next().unwrap_or_default().0;
-    let last = last
+    let encoded_name = match words.nth(1) {
+        Some(table) => table.rsplit('.').next(),
+        None => place.rsplit(['/', ':']).next(),
+    };
+    let (decoded_name, _) = form_urlencoded::parse(encoded_name.unwrap_or_default().as_bytes())
+        .next()
+        .unwrap_or_default();
+    let name = decoded_name
         .replace(|character: char| !character.is_alphanumeric() && !"._- ".contains(character), "");
 
     let is_extension = |end: &str| !end.is_empty() && !end.contains(' ');
     let (stem, end) =
-        last.rsplit_once('.').filter(|(_, end)| is_extension(end)).unwrap_or((&last, "csv"));
+        name.rsplit_once('.').filter(|(_, end)| is_extension(end)).unwrap_or((&name, "csv"));
     let end =
         if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };
 

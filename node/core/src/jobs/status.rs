@@ -107,11 +107,12 @@ impl Jobs {
             JobState::Removed
         } else if entry.is_scheduled() {
             let has_hold =
-                entry.targets().iter().any(|it| files.file_of(it).feed.withheld.is_some());
+                entry.targets().iter().any(|target| files.file_of(target).feed.withheld.is_some());
             idle_state(entry.runs.first(), has_hold)
         } else {
             JobState::Paused
         };
+
         let mut job = Job::default();
         job.state = state.as_str().into();
         job.next_at = (entry.is_scheduled() && !is_stopped).then_some(entry.next_at);
@@ -123,6 +124,7 @@ impl Jobs {
             let present = present_files(&entry).into_iter();
             job.files = present.map(|(target, run)| file_view(target, &files, run)).collect();
         }
+
         job.id = entry.id;
         job.title = entry.title;
         job.definition = entry.definition;
@@ -167,7 +169,8 @@ impl Jobs {
             job.runs.first().filter(|run| !is_explained_by_file(run)).and_then(Fault::of_run);
 
         // The first export of a new year comes weeks after its job was added.
-        let is_early = job.rhythm.awaits_first_export() && all.iter().any(|it| job.succeeds(it));
+        let is_early =
+            job.rhythm.awaits_first_export() && all.iter().any(|earlier| job.succeeds(earlier));
         if is_early {
             failure.take_if(|fault| fault.reason == Reason::Folder);
             present.retain(|(_, run)| run.and_then(Reason::of_run) != Some(Reason::Folder));
@@ -210,6 +213,7 @@ impl Jobs {
         if !may_be_late || all.iter().any(|later| !later.is_paused && later.succeeds(job)) {
             return Ok(None);
         }
+
         match self.0.index.described(&DatasetName::Id(job.dataset)) {
             Ok(dataset) => {
                 let stated = stated_interval(&Resource::of(&dataset.description));

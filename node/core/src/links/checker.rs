@@ -249,6 +249,7 @@ impl LinkChecker {
         let obsolete = self.links.obsolete_files(&gone);
         let linked = obsolete.iter().map(|(dataset, file)| (*dataset, file.name.clone()));
         self.publisher.retire_linked(linked.collect()).await?;
+
         let retired: Vec<_> = obsolete.into_iter().map(|(_, file)| file).collect();
         let links = self.links.clone();
         blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
@@ -446,6 +447,7 @@ impl LinkChecker {
         } else {
             entry.known(now, known_for).cloned()
         };
+
         let address = entry.wanted.address.clone();
         let LinkAccess { networks, limits, pause, contact } = &*self.access;
         let networks = networks.clone();
@@ -454,6 +456,7 @@ impl LinkChecker {
         let deadline = Instant::now() + limits.document;
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
+
         let entry = entry.clone();
         let links = self.links.clone();
         let pause = *pause;
@@ -471,6 +474,7 @@ impl LinkChecker {
             now,
             downloaded,
         };
+
         let content = visit.fetch(self.publisher.readers()).await;
         // A table that is joined from the pages of an API counts with its own size.
         if let Ok(Ok(LinkContent::File(file))) = &content {

@@ -8,10 +8,12 @@ pub(crate) fn is_paged(address: &str) -> bool {
     let place = address.split('?').next().unwrap_or_default();
     let path: Vec<&str> = place.split('/').skip(3).filter(|part| !part.is_empty()).collect();
     let last = path.last().and_then(|last| last.split('.').next()).unwrap_or_default();
-    let is_paged_route = last == "items" && path.contains(&"collections")
-        || last != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"])
-        || last.starts_with("datastore_search");
-    is_paged_route || PageParameter::is_in(&address)
+
+    let is_ogc_features = last == "items" && path.contains(&"collections");
+    let is_rowstore =
+        last != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"]);
+    let is_ckan_datastore = last.starts_with("datastore_search");
+    is_ogc_features || is_rowstore || is_ckan_datastore || PageParameter::is_in(&address)
 }
 
 /// Returns the format in which a link's pages are joined, unless its file's name promises another.

@@ -61,17 +61,19 @@ impl State {
             if !is_ahead(at) || self.busy.contains(entry.host()) {
                 continue;
             }
+
             at = self.resting.get(entry.host()).map_or(at, |until| at.max(*until));
-            if entry.is_listed()
+            let waits_for_traffic = entry.is_listed()
                 && !entry.has_file()
-                && self.budget.allowance(usage, entry).traffic_bytes == 0
-            {
+                && self.budget.allowance(usage, entry).traffic_bytes == 0;
+            if waits_for_traffic {
                 at = at.max(now.after(TRAFFIC_WAIT));
             }
             if is_ahead(at) {
                 next = Some((at, entry));
             }
         }
+
         match next {
             Some((at, entry)) if at <= now => Ok(entry),
             Some((at, _)) => Err(at.since(now)),

@@ -33,13 +33,18 @@ pub(super) fn hand_over(gone: &[LinkEntry], new: &mut [LinkEntry]) {
         let mut groups: BTreeMap<_, (Vec<&LinkEntry>, Vec<&mut LinkEntry>)> = BTreeMap::new();
         let group = |entry: &LinkEntry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
         for entry in left.drain(..) {
-            groups.entry(group(entry)).or_default().0.push(entry);
+            let (predecessors, _) = groups.entry(group(entry)).or_default();
+            predecessors.push(entry);
         }
-        let is_free =
-            |it: &LinkEntry| it.is_checked() && !it.wanted.is_beside_mark && it.former.is_none();
+
+        let is_free = |entry: &LinkEntry| {
+            entry.is_checked() && !entry.wanted.is_beside_mark && entry.former.is_none()
+        };
         for entry in new.iter_mut().filter(|entry| is_free(entry)) {
-            groups.entry(group(entry)).or_default().1.push(entry);
+            let (_, successors) = groups.entry(group(entry)).or_default();
+            successors.push(entry);
         }
+
         for (mut old, successors) in groups.into_values() {
             if !must_be_unique || (old.len(), successors.len()) == (1, 1) {
                 for successor in successors {

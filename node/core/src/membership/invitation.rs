@@ -75,7 +75,7 @@ pub enum Reach {
 impl Reach {
     /// Returns the widest reach among multiaddresses, judged by their form alone.
     pub fn of(peers: &[String]) -> Self {
-        let of_one = |peer: &String| {
+        let reach_of = |peer: &String| {
             let host = peer.split('/').nth(2).unwrap_or_default();
             let is_public_name = || {
                 let top = host.trim_end_matches('.').rsplit_once('.');
@@ -89,7 +89,7 @@ impl Reach {
                 Self::Network
             }
         };
-        peers.iter().map(of_one).max().unwrap_or(Self::Nowhere)
+        peers.iter().map(reach_of).max().unwrap_or(Self::Nowhere)
     }
 }
 

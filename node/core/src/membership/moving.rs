@@ -77,7 +77,9 @@ pub fn ask(
             CurrentFederation { federation: home.federation, peers }.write(&folder.join(MOVING))
         }
         Some(_) => {
-            if let Some(pending) = Carry::pending(folder)?.filter(|it| it.from != to.federation) {
+            if let Some(pending) = Carry::pending(folder)?
+                && pending.from != to.federation
+            {
                 return Err(MembershipError::Carrying(pending.from));
             }
             to.write(&folder.join(MOVING))
@@ -246,7 +248,9 @@ impl Carry {
         let profile = profile_iri(&agency);
         let mut statements = Vec::new();
         for record in there.records(&agency) {
-            let Some(statement) = carried_statement(&record?).filter(|it| it.iri != profile) else {
+            let Some(statement) =
+                carried_statement(&record?).filter(|carried| carried.iri != profile)
+            else {
                 continue;
             };
             let newest = here.newest(&EntityId::of(&agency, &statement.iri))?;
@@ -257,12 +261,14 @@ impl Carry {
 
         for record in here.records(&agency) {
             let record = record?;
-            let Some(statement) = carried_statement(&record).filter(|it| it.iri != profile) else {
+            let Some(statement) =
+                carried_statement(&record).filter(|carried| carried.iri != profile)
+            else {
                 continue;
             };
-            let there = there.newest(&EntityId::of(&agency, &statement.iri))?;
+            let newest_there = there.newest(&EntityId::of(&agency, &statement.iri))?;
             // Absence there proves nothing, because the record may never have been carried there.
-            if record.position() <= since && there.is_some_and(|newest| !is_live(&newest)) {
+            if record.position() <= since && newest_there.is_some_and(|newest| !is_live(&newest)) {
                 statements.push(Statement::withdraw(&statement.iri, ""));
             }
         }

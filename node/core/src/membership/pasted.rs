@@ -39,6 +39,7 @@ pub(super) fn find(text: &str) -> Result<Invitation, InvitationError> {
     if text.len() > TEXT_BYTES_MAX {
         return Err(InvitationError::Missing);
     }
+
     let text = unescape(text);
     let bare = text.trim().strip_prefix(SCHEME).filter(|rest| {
         !rest.contains(char::is_whitespace) && rest.ends_with(char::is_alphanumeric)
@@ -46,6 +47,7 @@ pub(super) fn find(text: &str) -> Result<Invitation, InvitationError> {
     if let Some(rest) = bare {
         return Invitation::decode(rest);
     }
+
     match Joined::new(&text).search() {
         Err(InvitationError::Missing) => Joined::new(&url_parameters(&text)).search(),
         found => found,
@@ -128,14 +130,14 @@ impl Joined {
             Some(error) => return Err(error),
             None => possible,
         };
-        if found
-            .iter()
-            .zip(found.iter().skip(1))
-            .any(|(a, b)| a.home.federation != b.home.federation)
-        {
+        let mut neighbours = found.iter().zip(found.iter().skip(1));
+        if neighbours.any(|(first, next)| first.home.federation != next.home.federation) {
             return Err(InvitationError::Several);
         }
-        found.into_iter().max_by_key(|it| it.home.peers.len()).ok_or(InvitationError::Missing)
+        found
+            .into_iter()
+            .max_by_key(|invitation| invitation.home.peers.len())
+            .ok_or(InvitationError::Missing)
     }
 
     /// Returns whether the scheme begins a word and is attached to the next one. In Swedish prose,
@@ -189,6 +191,7 @@ impl Joined {
             let is_in_id = is_hexadecimal(so_far) && is_hexadecimal(word);
             next - from <= BYTES_MAX && (is_in_id || (is_whole_line && !is_prose))
         };
+
         let mut ends = ends.iter().copied().filter(|end| *end >= least);
         let mut end = ends.next().unwrap_or(least);
         for next in ends {

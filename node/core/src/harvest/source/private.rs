@@ -50,7 +50,11 @@ pub(super) fn refused<'a>(
     let missing: Vec<_> = missing.collect();
     let Some((_, (site, _))) = missing.first() else { return Vec::new() };
     let listed = present.find_map(|iri| package(source, iri));
-    if listed.map_or_else(|| ask(site, "status_show"), show).is_err() {
+    let probe = match listed {
+        Some(package) => show(package),
+        None => ask(site, "status_show"),
+    };
+    if probe.is_err() {
         return Vec::new();
     }
 

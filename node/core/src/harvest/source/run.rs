@@ -269,10 +269,12 @@ impl Attempt<'_> {
         let stop = self.begun.stop.clone();
         let web = self.access.web(&source, self.outbound, private::TIMEOUT, stop);
         let checked = on_thread(move || {
-            let named =
-                missing.into_iter().filter_map(|id| Some((id, publisher.dataset_iri(&id)?)));
+            let with_iris: Vec<_> = missing
+                .into_iter()
+                .filter_map(|id| Some((id, publisher.dataset_iri(&id)?)))
+                .collect();
             let present = reading.statements.iter().map(|statement| statement.iri.as_str());
-            let refused = private::refused(&web, &source, &named.collect::<Vec<_>>(), present);
+            let refused = private::refused(&web, &source, &with_iris, present);
             reading.account.add_private(refused);
             reading
         });
@@ -339,7 +341,9 @@ impl Attempt<'_> {
                 let mut reading = Arc::unwrap_or_clone(reading);
                 // The earlier version of an entry is better than a part of it, unless that closes it.
                 let own = publisher.index().own();
-                reading.statements.retain(|it| !unread.contains(&it.entity(&own)) || is_marked(it));
+                reading.statements.retain(|statement| {
+                    !unread.contains(&statement.entity(&own)) || is_marked(statement)
+                });
 
                 let selector = Selector {
                     publisher,
@@ -353,8 +357,9 @@ impl Attempt<'_> {
                 let mut selection = selector.select(&mut reading.statements)?;
                 selection.publishers.undescribed = unread.len() as u64;
                 if let Some(counts) = &mut selection.publishers.listing {
-                    let is_selected =
-                        |name: &String| settings.publishers.iter().flatten().any(|one| one == name);
+                    let is_selected = |name: &String| {
+                        settings.publishers.iter().flatten().any(|selected| selected == name)
+                    };
                     counts
                         .unmatched
                         .retain(|name| is_selected(name) || !excluded_elsewhere.contains(name));
@@ -423,7 +428,7 @@ impl Attempt<'_> {
         let mut planned = locked.plan(held.clone(), reading.clone(), part, self.dry_run).await?;
         // A listing that stays published, as for its uploaded files, keeps its mark.
         let withdrawn: BTreeSet<_> =
-            planned.statements.iter().map(|it| it.entity(&self.own)).collect();
+            planned.statements.iter().map(|statement| statement.entity(&self.own)).collect();
         marks.yielded.retain(|entity, _| held.kind(entity).is_none() || withdrawn.contains(entity));
         planned.marks = marks;
         let moved_attachments = selection.moved_attachments();
@@ -536,6 +541,7 @@ impl Attempt<'_> {
             .publisher
             .blocking(move |_| Ok(identity_numbers::warnings(&reading.statements, language)))
             .await?;
+
         if report.created + report.changed > 0 {
             for warning in &warnings {
                 tracing::warn!(
@@ -638,7 +644,7 @@ impl Attempt<'_> {
         };
 
         let counted = applied.report.as_ref();
-        let count = |of: fn(&ImportReport) -> u64| counted.map_or(0, of);
+        let count = |field: fn(&ImportReport) -> u64| counted.map_or(0, field);
         let run = SourceRun {
             started_at: self.begun.started_at,
             took_ms,
@@ -730,6 +736,7 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
     entry.meanings.retain(|name, _| names.into_iter().flatten().any(|list| list.contains(name)));
     entry.publishers = applied.listing.more;
     entry.incomplete = applied.is_incomplete;
+
     let kept = applied.files.kept_for_files;
     for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
         tracing::warn!(
@@ -738,12 +745,14 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
         );
     }
     entry.kept_for_files = kept;
+
     // Someone may have accepted earlier withdrawals during the run.
     let agreed = core::mem::take(&mut entry.memory.missing);
     entry.memory = applied.memory;
     for (id, missing) in &mut entry.memory.missing {
         missing.agreed |= agreed.get(id).is_some_and(|before| before.agreed);
     }
+
     entry.waiting = applied.waiting;
     entry.validators = applied
         .validators
@@ -763,6 +772,7 @@ fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
         tracing::warn!(source = id, reason = error.reason, hint, "{message}");
         return;
     }
+
     match waiting.filter(|waiting| waiting.suspicion.is_some()) {
         Some(waiting) => tracing::warn!(
             source = id,

@@ -123,9 +123,9 @@ fn judge(
     for id in answer.kept.keys().filter(|id| !answer.entries.contains_key(id)) {
         let known = memory.missing.get(id);
         let first = MissingEntry { since: now, answers: 0, agreed: false };
-        let mut one = known.copied().unwrap_or(first);
-        one.answers = one.answers.saturating_add(1);
-        missing.insert(*id, one);
+        let mut entry = known.copied().unwrap_or(first);
+        entry.answers = entry.answers.saturating_add(1);
+        missing.insert(*id, entry);
     }
 
     let suspicion = suspicion(answer, &missing);
@@ -136,20 +136,19 @@ fn judge(
     });
     let has_repeated = has_repeated && suspicion != Some(Suspicion::Emptied);
 
-    let is_due = |one: &MissingEntry| {
-        let waited = one.answers >= RESPONSES_MIN && now.since(one.since) >= grace;
-        one.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
+    let is_due = |entry: &MissingEntry| {
+        let waited = entry.answers >= RESPONSES_MIN && now.since(entry.since) >= grace;
+        entry.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
     };
     let withdraw: BTreeSet<EntityId> =
-        missing.iter().filter(|(_, one)| is_due(one)).map(|(id, _)| *id).collect();
+        missing.iter().filter(|(_, entry)| is_due(entry)).map(|(id, _)| *id).collect();
     missing.retain(|id, _| !withdraw.contains(id));
 
-    let suspicion = if has_repeated { None } else { suspicion };
-    let suspect = if has_repeated { None } else { suspect };
+    let (suspicion, suspect) = if has_repeated { (None, None) } else { (suspicion, suspect) };
     let until = match (suspicion, &suspect) {
         (Some(Suspicion::Emptied), _) => None,
         (Some(_), Some(suspect)) => Some(suspect.since.after(hold)),
-        _ => missing.values().map(|one| one.since.after(grace)).min(),
+        _ => missing.values().map(|entry| entry.since.after(grace)).min(),
     };
     Verdict {
         withdraw,
@@ -164,7 +163,7 @@ fn suspicion(
     answer: &HarvestedEntries<'_>,
     missing: &BTreeMap<EntityId, MissingEntry>,
 ) -> Option<Suspicion> {
-    let doubted = missing.iter().filter(|(_, one)| !one.agreed);
+    let doubted = missing.iter().filter(|(_, entry)| !entry.agreed);
     let doubted: Vec<EntityId> = doubted.map(|(id, _)| *id).collect();
     if doubted.is_empty() {
         return None;
@@ -191,10 +190,11 @@ fn suspect(
     now: Timestamp,
 ) -> SuspectedLoss {
     let mut hasher = blake3::Hasher::new();
-    for (id, _) in missing.iter().filter(|(_, one)| !one.agreed) {
+    for (id, _) in missing.iter().filter(|(_, entry)| !entry.agreed) {
         hasher.update(id.as_bytes());
     }
     let set = hasher.finalize().to_hex().to_string();
+
     match known.filter(|known| known.set == set) {
         Some(known) => SuspectedLoss { answers: known.answers.saturating_add(1), ..known.clone() },
         None => SuspectedLoss { set, since: now, answers: 1 },
@@ -207,7 +207,7 @@ fn waiting(
     suspicion: Option<Suspicion>,
     until: Option<Timestamp>,
 ) -> Option<Waiting> {
-    let since = missing.values().map(|one| one.since).min()?;
+    let since = missing.values().map(|entry| entry.since).min()?;
     Some(Waiting {
         records: missing.len() as u64,
         datasets: datasets(missing.keys().filter_map(|id| answer.kept.get(id))),

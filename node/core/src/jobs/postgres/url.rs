@@ -37,7 +37,7 @@ impl DatabaseUrl {
         let (place, query) = text.split_once('?').unwrap_or((&text, ""));
 
         let mut trust = Trust { roots: None, checks_name: true };
-        let mut kept = Vec::new();
+        let mut options = Vec::new();
         for option in query.split('&').filter(|option| !option.is_empty()) {
             let (name, value) =
                 form_urlencoded::parse(option.as_bytes()).next().unwrap_or_default();
@@ -45,26 +45,29 @@ impl DatabaseUrl {
                 ("sslrootcert", path) => {
                     trust.roots = (path != "system").then(|| PathBuf::from(path));
                     // A later `sslmode` takes precedence.
-                    kept.insert(0, "sslmode=require");
+                    options.insert(0, "sslmode=require");
                 }
                 ("sslmode", "verify-ca") => {
                     trust.checks_name = false;
-                    kept.push("sslmode=require");
+                    options.push("sslmode=require");
                 }
                 _ if ["options", "hostaddr"].contains(&&*name)
                     || format!("postgres://?{option}").parse::<Config>().is_err() =>
                 {
                     return Err(format!("the option `{name:.30}`, or its value, is not supported"));
                 }
-                _ => kept.push(option),
+                _ => options.push(option),
             }
         }
         if !trust.checks_name && trust.roots.is_none() {
             return Err("`sslmode=verify-ca` needs a file in `sslrootcert`".to_owned());
         }
 
-        let text =
-            if kept.is_empty() { place.to_owned() } else { format!("{place}?{}", kept.join("&")) };
+        let text = if options.is_empty() {
+            place.to_owned()
+        } else {
+            format!("{place}?{}", options.join("&"))
+        };
         let config: Config = text.parse().map_err(|_| INVALID)?;
         if config.get_password().is_some() {
             return Err(

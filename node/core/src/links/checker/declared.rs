@@ -86,18 +86,19 @@ fn links_of(
     let held = marks.held_links(description);
     let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
 
-    let mut all: Vec<DeclaredLink> = Vec::new();
+    let mut declared: Vec<DeclaredLink> = Vec::new();
     for link in links(resource) {
         let hold = held.get(&link.address);
         if hold.is_some_and(Hold::is_explicit) {
             continue;
         }
+
         let names = |raw: &[String]| {
             u64::from(raw.iter().any(|raw| web_address(raw).as_deref() == Some(&*link.address)))
         };
         let access = names(&link.distribution.access_url);
         let download = names(&link.distribution.download_url);
-        if let Some(known) = all.iter_mut().find(|one| one.address == link.address) {
+        if let Some(known) = declared.iter_mut().find(|other| other.address == link.address) {
             known.access += access;
             known.download += download;
             continue;
@@ -111,7 +112,7 @@ fn links_of(
             listed.priority = listed.priority.min(Priority::Table);
         }
         let is_table = joinable(&link.address, &link.file_name).is_some();
-        all.push(DeclaredLink {
+        declared.push(DeclaredLink {
             dataset,
             title: title.chars().take(TITLE_CHARS_MAX).collect(),
             address: link.address,
@@ -126,5 +127,5 @@ fn links_of(
             listed,
         });
     }
-    all
+    declared
 }

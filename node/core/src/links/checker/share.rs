@@ -109,6 +109,7 @@ async fn continued_file(
     if entry.shared_at.is_some() || !former.continues || former.name == entry.wanted.file_name {
         return Ok(None);
     }
+
     let earlier = publisher.linked_file(entry.wanted.dataset, &former.name, None).await?;
     // A held first file has already made the earlier file its own.
     let has_no_other = own.owner == FileOwner::Nobody || own.name == earlier.name;
@@ -122,7 +123,8 @@ pub(super) fn not_shared(
 ) -> Result<CheckOutcome, CommitError> {
     Ok(match error {
         CommitError::Held { findings, .. } => {
-            let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+            let reasons: Vec<&str> =
+                findings.iter().map(|finding| finding.message.as_str()).collect();
             CheckOutcome::Other(LinkState::Sensitive, Some(reasons.join(" ")), validators)
         }
         CommitError::Publish(PublishError::Sensitive { findings, .. }) => {
@@ -130,7 +132,8 @@ pub(super) fn not_shared(
             CheckOutcome::Other(LinkState::Refused, reason, validators)
         }
         CommitError::Refused { findings, .. } | CommitError::NotRedacted { findings, .. } => {
-            let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+            let reasons: Vec<&str> =
+                findings.iter().map(|finding| finding.message.as_str()).collect();
             CheckOutcome::Other(LinkState::Refused, Some(reasons.join(" ")), validators)
         }
         CommitError::Publish(PublishError::OtherFile) => {

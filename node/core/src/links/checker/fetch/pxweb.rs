@@ -104,10 +104,12 @@ impl<'a> PxWebClient<'a> {
         let keys = ["\"variables\"", "\"dataset\"", "\"dimension\""];
         let is_small = usize::try_from(file.path().metadata()?.len())
             .is_ok_and(|bytes| bytes <= METADATA_BYTES_MAX);
-        if !is_small || !beginning.starts_with('{') || !keys.iter().any(|it| beginning.contains(it))
-        {
+        let resembles_description =
+            beginning.starts_with('{') && keys.iter().any(|key| beginning.contains(key));
+        if !is_small || !resembles_description {
             return Ok(false);
         }
+
         let parsed = self.parse::<bool>(StatisticsTask::IsDescription, &[file.path()]).await?;
         Ok(parsed.unwrap_or_default())
     }
@@ -191,7 +193,7 @@ impl<'a> PxWebClient<'a> {
             .parse::<u64>(StatisticsTask::Cells(selection.clone()), &[description.path()])
             .await?;
         let divisible = cells_max + 1..=CELLS_MAX.min(cells_max * u64::from(BLOCKS_MAX));
-        if cells.is_some_and(|it| divisible.contains(&it)) && self.interval <= PAUSE_MAX {
+        if cells.is_some_and(|cells| divisible.contains(&cells)) && self.interval <= PAUSE_MAX {
             let task = pxweb_task(&self.visit.address, BLOCKS_MAX.into(), None);
             match self.visit.collect(task, self.readers).await? {
                 Ok(LinkContent::File(file)) => return Ok(Ok(content(file.received))),
@@ -227,15 +229,19 @@ impl<'a> PxWebClient<'a> {
                 Ok(response) => {
                     let task = StatisticsTask::File(selection, self.visit.address.clone());
                     let file = self.run(task, &[description.path(), response.path()]).await?;
-                    return on_detached_thread(move || file.map(Files::received).transpose())
-                        .await
-                        .map(Ok);
+                    let received =
+                        on_detached_thread(move || file.map(Files::received).transpose());
+                    return Ok(Ok(received.await?));
                 }
                 Err(error) if self.is_too_much(&error, cells_max) => refused = Some((query, error)),
                 Err(error) => return Ok(Err(error)),
             }
         }
-        Ok(refused.map_or(Ok(None), |(_, error)| Err(error)))
+
+        match refused {
+            Some((_, error)) => Ok(Err(error)),
+            None => Ok(Ok(None)),
+        }
     }
 
     /// Returns whether an error means that a query for up to `cells` selected too many.
@@ -283,6 +289,7 @@ impl<'a> PxWebClient<'a> {
             tokio::time::sleep(self.visit.pause.max(self.interval.min(PAUSE_MAX))).await;
         }
         self.requests += 1;
+
         let visit = Arc::clone(&self.visit);
         let address = address.to_owned();
         on_detached_thread(move || {
@@ -322,6 +329,7 @@ impl<'a> PxWebClient<'a> {
             }
             usize::try_from(first_bytes.unwrap_or_default()).map_err(io::Error::other)
         });
+
         let documents = (input.path(), first_bytes.await?);
         let has_result = self.readers.statistics(documents, task, output.path()).await;
         Ok(has_result.map_err(io::Error::other)?.then_some(output))

@@ -50,10 +50,11 @@ pub(super) async fn record_if_closed(
 
     let empty = visit.files.draft();
     drop(File::create(empty.path())?);
-    let last = visit.delivered.and_then(|file| visit.files.find(&file));
+    let stored = visit.delivered.and_then(|file| visit.files.find(&file));
     let files = visit.files.clone();
-    let last = crate::tasks::blocking(move || last.map(|path| files.plain_copy(&path)).transpose())
-        .await?;
+    let last =
+        crate::tasks::blocking(move || stored.map(|path| files.plain_copy(&path)).transpose())
+            .await?;
 
     let wanted = &visit.entry.wanted;
     let mut ids = wanted.identifiers.clone();
@@ -101,7 +102,8 @@ impl Search<'_, '_> {
     async fn on_server(&mut self, root: &str) -> io::Result<()> {
         let visit = Arc::clone(&self.client.visit);
         let config = format!("{root}/config");
-        let is_absent = visit.links.server(&config, visit.now).is_some_and(|it| it.is_absent);
+        let is_absent =
+            visit.links.server(&config, visit.now).is_some_and(|server| server.is_absent);
         if self.is_over() || is_absent {
             return Ok(());
         }
