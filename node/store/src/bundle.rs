@@ -132,24 +132,30 @@ impl Bundle {
         thread_local! {
             /// The last bundle that this thread decompressed. A peer may request thousands of
             /// records one by one, and they are usually neighbours.
-            static LAST: RefCell<(u8, sled::IVec, UnpackedBytes)> = RefCell::default();
+            static LAST: RefCell<DecompressedBundle> = RefCell::default();
         }
 
         if let Some(bytes) = self.unpacked.get() {
             return Ok(bytes);
         }
 
-        let cached = LAST.with_borrow(|(codec, packed, bytes)| {
-            (*codec == self.codec && *packed == self.packed).then(|| Arc::clone(bytes))
+        let cached = LAST.with_borrow(|last| {
+            let is_same = last.codec == self.codec && last.packed == self.packed;
+            is_same.then(|| Arc::clone(&last.bytes))
         });
-        let bytes = cached
-            .map_or_else(|| compression::unpack(self.codec, &self.packed).map(Arc::new), Ok)
-            .map_err(|error| {
+        let bytes = match cached {
+            Some(bytes) => bytes,
+            None => Arc::new(compression::unpack(self.codec, &self.packed).map_err(|error| {
                 TableError::Damaged(format!("a record cannot be decompressed: {error}"))
-            })?;
+            })?),
+        };
 
         if bytes.len() <= BYTES_MAX {
-            LAST.set((self.codec, self.packed.clone(), Arc::clone(&bytes)));
+            LAST.set(DecompressedBundle {
+                codec: self.codec,
+                packed: self.packed.clone(),
+                bytes: Arc::clone(&bytes),
+            });
         }
         Ok(self.unpacked.get_or_init(|| bytes))
     }
@@ -204,6 +210,14 @@ pub(crate) struct Bundler<'a> {
     /// The header and length of each record in the open bundle.
     headers: Vec<(RecordHeader, usize)>,
     records: Vec<u8>,
+}
+
+/// A bundle's stored bytes with their decompressed form.
+#[derive(Default)]
+struct DecompressedBundle {
+    codec: u8,
+    packed: sled::IVec,
+    bytes: UnpackedBytes,
 }
 
 /// Encoded bundles, each with the position of its last record, which is its key.

@@ -63,11 +63,9 @@ pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let deep = arguments.next().is_some_and(|word| word == DEEP);
     // Errors are ignored here. The node runs into the same error and reports it.
     drop(Folder::locked_by_parent(dir.into()).and_then(|folder| {
-        let (tables, ..) = attempt(&folder, &federation, Options::default(), deep)?;
-        tables
-            .trees()
-            .and_then(|trees| Ok(trees.db.flush()?))
-            .map_err(|error| error.of(folder.dir()))
+        let tables = attempt(&folder, &federation, Options::default(), deep)?.tables;
+        let flushed = tables.trees().and_then(|trees| Ok(trees.db.flush()?));
+        flushed.map_err(|error| error.of(folder.dir()))
     }));
     ExitCode::SUCCESS
 }

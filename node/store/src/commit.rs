@@ -221,7 +221,9 @@ fn bundles(
         }
 
         contents.sort_unstable_by_key(|(header, _)| header.position);
-        writes.extend(end.map(|end| (tables::record_key(number, end), None)));
+        if let Some(end) = end {
+            writes.insert(tables::record_key(number, end), None);
+        }
         for (header, bytes) in contents {
             writes.extend(bundler.add(header, bytes).map(to_write));
         }

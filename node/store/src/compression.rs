@@ -72,7 +72,12 @@ impl Packer {
 /// level. `dela-testnet bench` compares the size of a store with this.
 pub fn packed_bytes(records: &[Record]) -> io::Result<usize> {
     let mut packer = Packer::for_compaction()?;
-    Ok(records.iter().map(|record| packer.pack(record.bytes()).1.len()).sum())
+    let mut total_bytes = 0;
+    for record in records {
+        let (_codec, packed) = packer.pack(record.bytes());
+        total_bytes += packed.len();
+    }
+    Ok(total_bytes)
 }
 
 /// Decompresses a stored value. The output is limited to the maximum size of a record, whatever

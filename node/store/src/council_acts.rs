@@ -59,10 +59,11 @@ impl Acts {
     fn append(&self, acts: &[Vec<u8>]) -> io::Result<()> {
         let Some(bytes) = unless_missing(fs::read(&self.path))? else { return self.replace(acts) };
         // Truncate a partly written act, which would otherwise hide all later ones.
-        let kept = split(&bytes).map_or(0, |kept| length(&kept));
+        let intact_bytes = split(&bytes).map_or(0, |stored| length(&stored));
         let mut file = OpenOptions::new().append(true).open(&self.path)?;
-        file.set_len(kept)?;
-        file.write_all(&joined(acts)).inspect_err(|_| drop(file.set_len(kept)))?;
+        file.set_len(intact_bytes)?;
+
+        file.write_all(&joined(acts)).inspect_err(|_| drop(file.set_len(intact_bytes)))?;
         file.sync_all()?;
         sync_folder(folder_of(&self.path))
     }

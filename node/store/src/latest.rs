@@ -99,9 +99,9 @@ impl LatestPositions {
             }
         }
 
-        let value =
+        let encode_unless_empty =
             |row: BTreeSet<Cell>| (!row.is_empty()).then(|| row.into_iter().flatten().collect());
-        Ok(changed.into_iter().map(|(key, row)| (key, value(row))).collect())
+        Ok(changed.into_iter().map(|(key, row)| (key, encode_unless_empty(row))).collect())
     }
 
     /// Applies `moves` to the index, after their rows have been written.

@@ -157,7 +157,7 @@ impl SledStore {
 
         let (loaded, set_aside) = open_or_set_aside(&folder, &federation, options)?;
         folder.end()?;
-        let (tables, directory, origin) = loaded;
+        let LoadedTables { tables, directory, origin } = loaded;
 
         let event_numbers =
             EventNumbers::open(&tables, directory.last_change).map_err(|error| error.of(dir))?;
@@ -228,9 +228,10 @@ impl SledStore {
 
     fn make_durable(&self) -> Result<(), StoreError> {
         let shared = &self.shared;
-        let last =
-            shared.check_damage(shared.tables.last_commit())?.map_or(0, |commit| commit.last());
+        let last_commit = shared.check_damage(shared.tables.last_commit())?;
+        let last_change = last_commit.map_or(0, |commit| commit.last());
         let failed = |error| StoreError::io(shared.folder.dir(), error);
+
         let mut files = self.files.lock();
         self.has_unflushed_commits.store(false, Ordering::Relaxed);
         let blobs = files.blobs().map_err(failed)?;
@@ -238,7 +239,7 @@ impl SledStore {
         // Sync before the flush marker and the high-water mark are written, since they must never
         // be ahead of the disk.
         files.sync(blobs).map_err(failed)?;
-        shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change: last })
+        shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change })
     }
 
     /// Logs a change for an entry whose visibility has changed although its record has not, so that
@@ -289,7 +290,13 @@ const UNLOCK_TIMEOUT: Duration = Duration::from_secs(5);
 /// The polling interval while waiting for the unlock.
 const UNLOCK_POLL: Duration = Duration::from_millis(5);
 
-type LoadedTables = (Tables, Directory, u64);
+/// The opened tables, with the values that are read from them at startup.
+struct LoadedTables {
+    tables: Tables,
+    directory: Directory,
+    /// The store's random id.
+    origin: u64,
+}
 
 /// Opens the tables. If they are damaged, retries without the engine's snapshots, and as a last
 /// resort moves the folder aside and starts an empty store.
@@ -352,7 +359,7 @@ fn attempt(
         let mut directory = tables.directory()?;
         tables.check(&mut directory, federation, deep)?;
         let origin = origin(&tables, folder)?;
-        Ok((tables, directory, origin))
+        Ok(LoadedTables { tables, directory, origin })
     };
     panic::catch_unwind(AssertUnwindSafe(open))
         .unwrap_or_else(|_| Err(tables::damaged("the storage engine panicked while opening it")))

@@ -138,12 +138,14 @@ impl Reader {
     fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
         let Some(number) = self.shared.number(&newest.agency()) else { return Ok(Vec::new()) };
         let key = tables::entity_key(&newest.entity(), number);
-        let value = self.shared.tables.trees()?.versions.get(key)?;
-        let mut found =
-            value.map(|value| versions::decode(&value)).transpose()?.unwrap_or_default();
-        found.retain(|version| version.position < newest.position());
-        found.reverse();
-        Ok(found)
+        let Some(value) = self.shared.tables.trees()?.versions.get(key)? else {
+            return Ok(Vec::new());
+        };
+
+        let mut earlier = versions::decode(&value)?;
+        earlier.retain(|version| version.position < newest.position());
+        earlier.reverse();
+        Ok(earlier)
     }
 
     /// Returns an agency's visible records in order of position. Iteration ends after an error.
@@ -166,7 +168,7 @@ impl Reader {
         kind: Option<RecordKind>,
     ) -> impl Iterator<Item = Result<Record, StoreError>> {
         let shared = &*self.shared;
-        let mut all = shared.number(agency).into_iter().flat_map(move |number| {
+        let mut records = shared.number(agency).into_iter().flat_map(move |number| {
             shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
                 let is_shown = |packed: &PackedRecord| {
                     kind.is_none_or(|kind| kind.number() == packed.header.kind)
@@ -181,9 +183,9 @@ impl Reader {
             })
         });
 
-        let all = core::iter::from_fn(move || OnPanic::Abort.run(|| all.next()));
+        let records = core::iter::from_fn(move || OnPanic::Abort.run(|| records.next()));
         // The iterator ends after its first error.
-        all.scan(false, |has_failed, record| {
+        records.scan(false, |has_failed, record| {
             let follows_error = core::mem::replace(has_failed, record.is_err());
             (!follows_error).then(|| shared.check_damage(record))
         })
@@ -234,7 +236,7 @@ impl Reader {
 
         // The commit that holds the next change may begin before it.
         let begin = match log.range(..=next).next_back() {
-            Some(entry) => entry?.0,
+            Some(entry) => entry.map(|(key, _)| key)?,
             None => sled::IVec::from(&next),
         };
 
@@ -327,9 +329,9 @@ impl Reader {
         position: Position,
     ) -> Result<Option<Record>, StoreError> {
         let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let found = self.shared.read(|| self.shared.tables.record(number, position))?;
-        let shown = found.filter(|(_, at)| self.shared.is_shown(number, position, *at));
-        Ok(shown.map(|(record, _)| record))
+        let stored = self.shared.read(|| self.shared.tables.record(number, position))?;
+        let Some((record, standing)) = stored else { return Ok(None) };
+        Ok(self.shared.is_shown(number, position, standing).then_some(record))
     }
 }
 

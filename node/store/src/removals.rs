@@ -55,9 +55,16 @@ pub struct Removals {
 
 type Digests = BTreeMap<Kind, Digest>;
 
+/// An agency's removals, with the digest of each kind of statement in them.
+#[derive(Debug)]
+struct StoredSet {
+    set: Arc<RemovalSet>,
+    digests: Digests,
+}
+
 #[derive(Debug, Default)]
 struct State {
-    sets: BTreeMap<AgencyId, (Arc<RemovalSet>, Digests)>,
+    sets: BTreeMap<AgencyId, StoredSet>,
     /// The datasets whose files are no longer retracted, until they are announced.
     narrowed: BTreeSet<(AgencyId, EntityId)>,
     unsaved: BTreeSet<AgencyId>,
@@ -121,7 +128,7 @@ impl Removals {
 
     /// Returns an agency's removals, if it has any.
     pub fn of(&self, agency: &AgencyId) -> Option<Arc<RemovalSet>> {
-        self.state.lock().sets.get(agency).map(|(set, _)| Arc::clone(set))
+        self.state.lock().sets.get(agency).map(|stored| Arc::clone(&stored.set))
     }
 
     /// Returns the agencies that have a set.
@@ -135,7 +142,7 @@ impl Removals {
         state
             .sets
             .iter()
-            .filter_map(|(id, (_, digests))| Some((*id, *digests.get(&kind)?)))
+            .filter_map(|(id, stored)| Some((*id, *stored.digests.get(&kind)?)))
             .collect()
     }
 
@@ -154,7 +161,7 @@ impl Removals {
         let state = self.state.lock();
         let sets = state.sets.values();
         let total: usize =
-            sets.map(|(set, _)| set.removals().len() + set.retractions().len()).sum();
+            sets.map(|StoredSet { set, .. }| set.removals().len() + set.retractions().len()).sum();
         // One slot is reserved for the node's own agency.
         state.sets.len() + 1 < REMOVAL_AGENCIES_MAX && total < REMOVALS_MAX
     }
@@ -181,9 +188,9 @@ impl Removals {
 
             let mut state = self.state.lock();
             // `change` ran without the lock, so it is retried if the set has changed meanwhile.
-            let is_unchanged = state.sets.get(&id).map(|(set, _)| set) == before.as_ref();
+            let is_unchanged = state.sets.get(&id).map(|stored| &stored.set) == before.as_ref();
             if is_unchanged {
-                state.sets.insert(id, (Arc::new(set), digests));
+                state.sets.insert(id, StoredSet { set: Arc::new(set), digests });
                 state.narrowed.extend(narrowed.into_iter().map(|dataset| (id, dataset)));
                 state.unsaved.insert(id);
                 state.revision += 1;
@@ -257,7 +264,7 @@ impl Removals {
             let (id, set, urgency) = {
                 let mut state = self.state.lock();
                 let Some(id) = state.unsaved.pop_first() else { return Ok(()) };
-                let set = state.sets.get(&id).map(|(set, _)| Arc::clone(set));
+                let set = state.sets.get(&id).map(|stored| Arc::clone(&stored.set));
                 (id, set, state.urgency(&id))
             };
 
@@ -391,6 +398,7 @@ fn digests_of(set: &RemovalSet) -> Digests {
     Kind::ALL.into_iter().filter_map(|kind| Some((kind, set.digest_of(kind)?))).collect()
 }
 
+/// Loads the sets and markers in `folder`, and sets damaged files aside.
 fn read(folder: &Path) -> io::Result<State> {
     let mut state = State::default();
     let mut paths = atomic_file::list_folder(folder)?;
@@ -406,7 +414,7 @@ fn read(folder: &Path) -> io::Result<State> {
             state.note_change(agency);
             continue;
         } else if let Some(agency) = agency_before(RETRACTIONS) {
-            let removals = state.sets.get(&agency).map(|(set, _)| &**set);
+            let removals = state.sets.get(&agency).map(|stored| &*stored.set);
             read_checked(&path)?
                 .and_then(|body| RemovalSet::decode_retractions(&body, removals).ok())
         } else if agency_before("").is_some() {
@@ -417,7 +425,7 @@ fn read(folder: &Path) -> io::Result<State> {
 
         if let Some(set) = set {
             let digests = digests_of(&set);
-            state.sets.insert(set.agency().id(), (Arc::new(set), digests));
+            state.sets.insert(set.agency().id(), StoredSet { set: Arc::new(set), digests });
         } else {
             damage::set_aside(&path, &"it is not an intact file of removals");
         }

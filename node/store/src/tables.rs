@@ -320,9 +320,12 @@ impl Tables {
         if begin == Bound::Excluded(end) {
             return Ok(None);
         }
-        let first =
-            self.trees()?.records.range((begin, Bound::Included(end))).next().transpose()?;
-        first.map(|(key, value)| Bundle::read(&key, &value)).transpose()
+
+        let Some(entry) = self.trees()?.records.range((begin, Bound::Included(end))).next() else {
+            return Ok(None);
+        };
+        let (key, value) = entry?;
+        Bundle::read(&key, &value).map(Some)
     }
 
     /// Iterates over an agency's bundles with the records after a position. Iteration ends after an
@@ -350,12 +353,16 @@ impl Tables {
         number: u32,
         position: Position,
     ) -> Result<Option<(Record, Standing)>, TableError> {
-        if let Some(found) = self.recent.lock().take(number, position) {
-            return Ok(Some(found));
+        if let Some(cached) = self.recent.lock().take(number, position) {
+            return Ok(Some(cached));
         }
+
         let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
-        let packed = bundle.records().find(|packed| packed.header.position == position);
-        packed.map(|packed| Ok((packed.unpack()?, packed.header.standing))).transpose()
+        let Some(packed) = bundle.records().find(|packed| packed.header.position == position)
+        else {
+            return Ok(None);
+        };
+        Ok(Some((packed.unpack()?, packed.header.standing)))
     }
 
     /// Reads each agency's newest record about an entity, for the agency numbers that pass
@@ -368,12 +375,13 @@ impl Tables {
         let mut previous_number = None;
         core::iter::from_fn(move || {
             let newest = self.newest.read();
-            let mut candidates = newest.onwards(*entity).take_while(|(found, ..)| found == entity);
+            let mut candidates = newest.onwards(*entity).take_while(|(id, ..)| id == entity);
             let (_, number, position) = candidates
                 .find(|(_, number, _)| Some(*number) > previous_number && is_wanted(*number))?;
             previous_number = Some(number);
-            let found = self.record(number, position).and_then(|found| found.ok_or_else(missing));
-            Some(found.map(|(record, standing)| (number, record, standing)))
+            let stored =
+                self.record(number, position).and_then(|stored| stored.ok_or_else(missing));
+            Some(stored.map(|(record, standing)| (number, record, standing)))
         })
     }
 
@@ -417,7 +425,11 @@ impl Commit {
         let (agency, rest) = rest.split_first_chunk::<4>()?;
         let (entities, []) = rest.as_chunks::<{ EntityId::BYTES }>() else { return None };
         let first = array(key).map(u64::from_be_bytes).filter(|first| *first > 0)?;
-        (!entities.is_empty()).then(|| Self {
+        if entities.is_empty() {
+            return None;
+        }
+
+        Some(Self {
             first,
             at: Timestamp::from_millis(u64::from_be_bytes(*at)),
             agency: u32::from_be_bytes(*agency),

@@ -56,7 +56,7 @@ impl Reader {
         dataset: &EntityId,
     ) -> Result<Option<CoveredRecords>, StoreError> {
         let agency = set.agency().id();
-        let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
+        let newest_about = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
 
         let mut records = Vec::new();
         let (mut remaining, signed_at) = match self.record_or_remainder(&agency, dataset)? {
@@ -81,7 +81,8 @@ impl Reader {
             editions.map(|(file, _)| file).any(|file| exposure.files.contains(&file))
         };
         for file in before.iter().filter(|file| !remaining.files.contains(file)) {
-            records.extend(newest(FileSchemas::iri(dataset, &file.name))?.filter(is_exposed));
+            let schemas = newest_about(FileSchemas::iri(dataset, &file.name))?;
+            records.extend(schemas.filter(is_exposed));
         }
         Ok(Some(CoveredRecords { remaining, signed_at, records, exposure }))
     }

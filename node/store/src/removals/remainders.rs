@@ -75,7 +75,7 @@ impl Reader {
             value.map(|value| decode(*dataset, &value).ok_or_else(invalid)).transpose()
         })?;
         // A new record may have replaced the remainder since the first lookup.
-        remainder.map_or_else(signed, |remainder| Ok(Some(remainder)))
+        if remainder.is_some() { Ok(remainder) } else { signed() }
     }
 
     fn list_record(
