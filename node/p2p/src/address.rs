@@ -96,8 +96,9 @@ fn suggestion(text: &str, kind: TransportKind) -> Option<String> {
     }
     let (host, port) = text.rsplit_once(':')?;
     let port: u16 = port.parse().ok()?;
-    let plain = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
-    (!host.is_empty() && host.chars().all(plain)).then(|| format!("/dns/{host}/tcp/{port}"))
+    let is_name_character = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
+    (!host.is_empty() && host.chars().all(is_name_character))
+        .then(|| format!("/dns/{host}/tcp/{port}"))
 }
 
 /// Returns whether the transport supports an address of this form.
@@ -287,7 +288,7 @@ pub(crate) fn read(texts: &[String]) -> Vec<Multiaddr> {
 /// can use the public addresses too.
 pub(crate) fn widest(own: impl Iterator<Item = Multiaddr>) -> Vec<String> {
     let mut places: Vec<Multiaddr> = Vec::new();
-    for place in own.map(|place| split(place).0).filter(is_specific) {
+    for place in own.map(without_peer).filter(is_specific) {
         if !places.contains(&place) && place.to_string().len() <= NODE_ADDRESS_BYTES_MAX {
             places.push(place);
         }
@@ -324,6 +325,12 @@ pub(crate) fn split(mut address: Multiaddr) -> (Multiaddr, Option<PeerId>) {
         }
         _ => (address, None),
     }
+}
+
+/// Returns an address without the `/p2p/<id>` at its end.
+pub(crate) fn without_peer(address: Multiaddr) -> Multiaddr {
+    let (place, _) = split(address);
+    place
 }
 
 /// Returns the node id in a peer id. Node ids are Ed25519 keys, which a peer id embeds unhashed.

@@ -280,7 +280,7 @@ impl AddressBook {
             |place: &Multiaddr| address::has_form(place, kind) && address::is_specific(place);
         let claimed: Vec<_> = addresses
             .iter()
-            .map(|learnt| address::split(learnt.clone()).0)
+            .map(|learnt| address::without_peer(learnt.clone()))
             .filter(is_usable)
             .collect();
 
@@ -309,9 +309,9 @@ impl AddressBook {
     /// Records an unverified address of a node, found by multicast or by dialling another node
     /// there.
     pub(crate) fn saw(&mut self, peer: PeerId, place: Multiaddr, now: Timestamp) {
-        let known = self.entries.contains_key(&peer);
+        let has_entry = self.entries.contains_key(&peer);
         if self.is_usable(&peer, &place)
-            && (known || self.make_room(&Source::Multicast, |_| false, now))
+            && (has_entry || self.make_room(&Source::Multicast, |_| false, now))
         {
             let entry =
                 self.entries.entry(peer).or_insert_with(|| BookEntry::new(Source::Multicast));
@@ -406,9 +406,9 @@ impl AddressBook {
     /// Records a successful dial. Failures are reset only once a connection lasts, because nodes
     /// that are full or reject this node also accept the dial.
     pub(crate) fn reached(&mut self, peer: PeerId, place: &Multiaddr, now: Timestamp) {
-        let known = self.entries.contains_key(&peer);
+        let has_entry = self.entries.contains_key(&peer);
         if !self.is_usable(&peer, place)
-            || !(known || self.make_room(&Source::Ours, |_| false, now))
+            || !(has_entry || self.make_room(&Source::Ours, |_| false, now))
         {
             return;
         }
@@ -491,14 +491,14 @@ impl AddressBook {
         rng: &mut Rng,
         now: Instant,
     ) -> Option<(PeerId, Vec<Multiaddr>)> {
-        let due = self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer));
+        let mut due: Vec<_> =
+            self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer)).collect();
         let prefers_unreached = rng.below(2) == 1;
         let rank = |entry: &BookEntry| {
             let is_near = entry.group.as_ref().is_some_and(|group| near.contains(group));
             (is_near, entry.reached_at.is_none() != prefers_unreached)
         };
 
-        let mut due: Vec<_> = due.collect();
         let best = due.iter().map(|(_, entry)| rank(entry)).min()?;
         due.retain(|(_, entry)| rank(entry) == best);
         let (peer, entry) = due.get(rng.below(due.len()))?;

@@ -101,7 +101,8 @@ impl BookFile {
     /// Starts saving the book if it has changed and the last save was at least `every` ago.
     fn save(&mut self, book: &AddressBook, every: Duration, now: Instant) {
         let busy = self.writing.as_ref().is_some_and(|writing| !writing.is_finished());
-        if busy || book.revision() == self.revision || now.duration_since(self.at) < every {
+        let is_too_soon = now.duration_since(self.at) < every;
+        if busy || book.revision() == self.revision || is_too_soon {
             return;
         }
         let Some(path) = self.path.clone() else { return };

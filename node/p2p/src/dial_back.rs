@@ -80,18 +80,15 @@ impl DialBacks {
 
     fn start(&mut self, peer: PeerId, places: Vec<Multiaddr>) {
         let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
-        let dials =
-            places.iter().filter_map(|place| self.transport.dial(place.clone(), options).ok());
-        let dials: FuturesUnordered<_> = dials.collect();
+        let dial = |place: &Multiaddr| self.transport.dial(place.clone(), options).ok();
+        let dials: FuturesUnordered<_> = places.iter().filter_map(dial).collect();
         let reached = dials
             .any(move |dial| core::future::ready(dial.is_ok_and(|(remote, _)| remote == peer)));
         self.running.push(reached.map(move |has_reached| (peer, has_reached)).boxed());
+
         let has_reached = self.has_reached(&peer);
-        let failures = self
-            .tests
-            .get(&peer)
-            .filter(|test| test.places == places)
-            .map_or(0, |test| test.failures);
+        let previous_test = self.tests.get(&peer).filter(|test| test.places == places);
+        let failures = previous_test.map_or(0, |test| test.failures);
         self.tests.insert(peer, Test { at: Instant::now(), places, has_reached, failures });
     }
 }

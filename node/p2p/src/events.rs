@@ -21,7 +21,7 @@ use crate::behaviour::BehaviourEvent;
 use crate::codec::{Malformed, SyncCodec};
 use crate::connection_manager::BookDial;
 use crate::outbox::{Lane, Outgoing};
-use crate::pending::{PendingAnnouncement, PushOutcome};
+use crate::pending::{PendingAnnouncement, PushOutcome, ReleasedRequest};
 use crate::roles::PeerRole;
 use crate::serving::Incoming;
 use crate::{Link, Network, NetworkEvent, address, codec};
@@ -94,7 +94,7 @@ impl Network {
             BehaviourEvent::Mdns(mdns::Event::Discovered(found)) => {
                 let now = self.now().wall;
                 for (peer, place) in found {
-                    self.book.saw(peer, address::split(place).0, now);
+                    self.book.saw(peer, address::without_peer(place), now);
                 }
                 self.dial_from_book();
             }
@@ -105,7 +105,9 @@ impl Network {
     fn on_connected(&mut self, peer: PeerId, connection: ConnectionId, endpoint: &ConnectedPoint) {
         let now = self.now();
         let (place, outbound) = match endpoint {
-            ConnectedPoint::Dialer { address, .. } => (address::split(address.clone()).0, true),
+            ConnectedPoint::Dialer { address, .. } => {
+                (address::without_peer(address.clone()), true)
+            }
             ConnectedPoint::Listener { send_back_addr, .. } => (send_back_addr.clone(), false),
         };
         let Some(node) = address::node_of(&peer) else {
@@ -214,7 +216,7 @@ impl Network {
             self.book.failed(&peer, &mut self.rng, now);
             if let DialError::WrongPeerId { obtained, address: place } = error {
                 // The node may have lost its data folder, and with it its key and its peers.
-                self.book.saw(*obtained, address::split(place.clone()).0, now.wall);
+                self.book.saw(*obtained, address::without_peer(place.clone()), now.wall);
             }
             self.dial_from_book();
             return;
@@ -325,7 +327,7 @@ impl Network {
             }
             request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
                 if let Some(id) = self.end_request(&peer, request_id) {
-                    let (malformed, reason) = failure(&error);
+                    let RequestFailure { malformed, reason } = failure(&error);
                     self.dropped.malformed += u64::from(malformed);
                     self.events.push_back(NetworkEvent::Failed { id, malformed, reason });
                 }
@@ -333,7 +335,9 @@ impl Network {
             request_response::Event::InboundFailure { request_id, .. }
             | request_response::Event::ResponseSent { request_id, .. } => {
                 self.questions.ended(request_id);
-                while let Some((peer, token, request)) = self.questions.next_held() {
+                while let Some(ReleasedRequest { peer, token, request }) =
+                    self.questions.next_held()
+                {
                     if let Some(from) = self.node_of(&peer) {
                         self.events.push_back(NetworkEvent::Requested { from, token, request });
                     }
@@ -396,24 +400,32 @@ pub(crate) type EventOf<C> = request_response::Event<
     <C as request_response::Codec>::Response,
 >;
 
-/// Returns whether a failed request is the peer's fault, and the reason.
-fn failure(error: &OutboundFailure) -> (bool, String) {
-    match error {
+struct RequestFailure {
+    /// Whether the peer sent a malformed response, and is therefore at fault.
+    malformed: bool,
+    reason: String,
+}
+
+fn failure(error: &OutboundFailure) -> RequestFailure {
+    let reason = match error {
         OutboundFailure::Io(error) => match codec::blame(error) {
-            Some(malformed) => (true, malformed.to_string()),
-            None if error.kind() == io::ErrorKind::UnexpectedEof => {
-                (false, "the node closed the stream without a response".to_owned())
+            Some(malformed) => {
+                return RequestFailure { malformed: true, reason: malformed.to_string() };
             }
-            None => (false, error.to_string()),
+            None if error.kind() == io::ErrorKind::UnexpectedEof => {
+                "the node closed the stream without a response".to_owned()
+            }
+            None => error.to_string(),
         },
         OutboundFailure::UnsupportedProtocols => {
-            (false, "the node does not support this federation's protocol".to_owned())
+            "the node does not support this federation's protocol".to_owned()
         }
-        OutboundFailure::Timeout => (false, "the request timed out".to_owned()),
+        OutboundFailure::Timeout => "the request timed out".to_owned(),
         OutboundFailure::ConnectionClosed | OutboundFailure::DialFailure => {
-            (false, "the connection closed before the response arrived".to_owned())
+            "the connection closed before the response arrived".to_owned()
         }
-    }
+    };
+    RequestFailure { malformed: false, reason }
 }
 
 fn dial_reason(error: &DialError) -> String {

@@ -68,11 +68,12 @@ impl PendingHandshakes {
 
     fn abort_oldest(&mut self) {
         let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
-        for one in &self.all {
-            *counts.entry(one.network).or_default() += 1;
+        for pending in &self.all {
+            *counts.entry(pending.network).or_default() += 1;
         }
-        let most = counts.into_iter().max_by_key(|(_, count)| *count).map(|(network, _)| network);
-        let oldest = self.all.iter().position(|pending| Some(pending.network) == most);
+        let busiest_network =
+            counts.into_iter().max_by_key(|(_, count)| *count).map(|(network, _)| network);
+        let oldest = self.all.iter().position(|pending| Some(pending.network) == busiest_network);
         if let Some(oldest) = oldest.and_then(|oldest| self.all.remove(oldest)) {
             oldest.abort.abort();
         }

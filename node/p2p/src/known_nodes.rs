@@ -47,8 +47,9 @@ impl Network {
 
         self.publish_topology();
         let now = self.now();
+        let (_, connected) = &seen;
         let nodes = self.book.nodes().map(|(peer, entry)| {
-            entry.to_known_node(peer, self.dialler.wants(peer), seen.1.contains(peer), now)
+            entry.to_known_node(peer, self.dialler.wants(peer), connected.contains(peer), now)
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|known| known.node);

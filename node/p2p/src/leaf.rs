@@ -41,7 +41,7 @@ impl Network {
     #[doc(hidden)]
     pub fn use_for_bootstrap(&mut self, addresses: &[String]) {
         for place in address::read(addresses) {
-            self.dialler.mark_bootstrap(&address::split(place).0);
+            self.dialler.mark_bootstrap(&address::without_peer(place));
         }
     }
 
@@ -59,10 +59,8 @@ impl Network {
     /// Returns the members' nodes that may be hubs, and are neither failing nor unproven.
     fn hub_candidates(&self, now: Instant) -> Vec<NodeId> {
         let is_member = |agency: AgencyId| {
-            self.role
-                .council
-                .as_ref()
-                .is_some_and(|council| council.admittance(&agency) == Admittance::Full)
+            let council = self.role.council.as_ref();
+            council.is_some_and(|council| council.admittance(&agency) == Admittance::Full)
         };
         let is_untried = |peer: &PeerId| {
             self.links.get(peer).is_none_or(|link| {

@@ -396,16 +396,18 @@ impl Network {
         let peer = key.public().to_peer_id();
         let own = address::node_of(&peer)
             .ok_or_else(|| NetworkError::Setup("the node key has no node id".to_owned()))?;
+
         let behaviour = Behaviour::new(&config, &key)?;
         let traffic = Traffic::default();
         let (mut swarm, caller) = transport::swarm(&config, policy, &key, behaviour, &traffic)?;
         let listeners = listen
             .into_iter()
-            .map(|place| listeners::open(&mut swarm, address::split(place).0))
+            .map(|place| listeners::open(&mut swarm, address::without_peer(place)))
             .collect::<Result<_, _>>()?;
         for place in external {
-            swarm.add_external_address(address::split(place).0);
+            swarm.add_external_address(address::without_peer(place));
         }
+
         let mut book = AddressBook::new(peer, kind);
         let book_file = BookFile::open(config.book.clone(), &mut book, &config.federation);
         let mut network = Self {

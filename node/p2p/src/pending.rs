@@ -90,6 +90,14 @@ impl Announcements {
     }
 }
 
+/// A request that was held, and to which the driver must now respond.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct ReleasedRequest {
+    pub(crate) peer: PeerId,
+    pub(crate) token: u64,
+    pub(crate) request: Request,
+}
+
 /// The result of adding a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum PushOutcome {
@@ -141,8 +149,8 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         let waiting = self.waiting.values();
         let from_peer = waiting.filter(|question| question.peer == peer).count()
             + self.held.iter().filter(|(question, _)| question.peer == peer).count();
-        let all = self.waiting.len() + self.held.len();
-        if from_peer >= QUESTIONS_PER_PEER_MAX || all >= QUESTIONS_MAX {
+        let total = self.waiting.len() + self.held.len();
+        if from_peer >= QUESTIONS_PER_PEER_MAX || total >= QUESTIONS_MAX {
             return PushOutcome::Dropped;
         }
 
@@ -171,13 +179,13 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
     }
 
     /// Releases the next held request for which there is room.
-    pub(crate) fn next_held(&mut self) -> Option<(PeerId, u64, Request)> {
+    pub(crate) fn next_held(&mut self) -> Option<ReleasedRequest> {
         let index =
             self.held.iter().position(|(question, _)| self.has_room_for_page(&question.peer))?;
         let (question, request) = self.held.remove(index)?;
         let peer = question.peer;
         self.pages.insert(question.id, peer);
-        Some((peer, self.wait(question), request))
+        Some(ReleasedRequest { peer, token: self.wait(question), request })
     }
 
     fn wait(&mut self, question: PendingRequest<I, C>) -> u64 {
@@ -307,7 +315,7 @@ mod tests {
         assert_eq!(table.next_held(), None);
         table.ended(0);
         table.ended(2); // has waited too long
-        let (peer, token, request) = table.next_held().unwrap();
+        let ReleasedRequest { peer, token, request } = table.next_held().unwrap();
         assert_eq!((peer, request), (slow, since()));
         assert_eq!(table.next_held(), None);
         assert_eq!(table.take(token), Some(()));

@@ -90,18 +90,26 @@ impl Presences {
 impl Network {
     /// Returns how peers see this node.
     pub fn reflection(&self) -> Reflection {
-        let last = self.presences.last.iter().filter(|(_, last)| last.reflection.clock.is_some());
-        let is_chosen = |peer| self.links.get(peer).is_some_and(Link::is_chosen);
-        let (chosen, others): (Vec<_>, Vec<_>) = last
-            .map(|(peer, last)| (is_chosen(peer), last.reflection))
-            .partition(|(chosen, _)| *chosen);
+        let mut chosen = Vec::new();
+        let mut others = Vec::new();
+        for (peer, last) in &self.presences.last {
+            if last.reflection.clock.is_none() {
+                continue;
+            }
+            if self.links.get(peer).is_some_and(Link::is_chosen) {
+                chosen.push(last.reflection);
+            } else {
+                others.push(last.reflection);
+            }
+        }
+
         let reports = match (chosen.len(), others.len()) {
             (0, REPORTS_MIN..) => others,
             _ => chosen,
         };
         Reflection {
-            clock: Clock::median(reports.iter().filter_map(|(_, last)| last.clock)),
-            is_double: reports.iter().any(|(_, last)| last.is_double),
+            clock: Clock::median(reports.iter().filter_map(|report| report.clock)),
+            is_double: reports.iter().any(|report| report.is_double),
         }
     }
 
@@ -118,6 +126,7 @@ impl Network {
         let own = Presence { at: now.wall, life: self.presences.life, is_double };
         let id = self.swarm.behaviour_mut().presence.send_request(&peer, Ok(own));
         self.presences.open.insert(id, OpenRequest { peer, sent_at: now, is_probe });
+
         let last = self.presences.last.entry(peer);
         let unknown =
             LastPresence { sent_at: now.instant, reflection: Reflection::default(), life: None };

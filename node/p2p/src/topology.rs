@@ -83,8 +83,8 @@ pub fn web_origin(address: &str) -> Option<String> {
     let Protocol::Tcp(port) = parts.next()? else { return None };
     let is_name = host.chars().all(|c| c.is_ascii_alphanumeric() || "-.".contains(c));
     let port = if port == 443 { String::new() } else { format!(":{port}") };
-    (is_name && matches!(parts.next()?, Protocol::Wss(_) | Protocol::Tls))
-        .then(|| format!("https://{host}{port}"))
+    let is_secure = matches!(parts.next()?, Protocol::Wss(_) | Protocol::Tls);
+    (is_name && is_secure).then(|| format!("https://{host}{port}"))
 }
 
 impl Network {
@@ -97,7 +97,7 @@ impl Network {
     fn view_of(&self, peer: &PeerId, entry: &BookEntry) -> NodeView {
         let link = self.links.get(peer);
         let is_dialled = link.is_some_and(|link| link.outbound);
-        let has_reached = is_dialled.then_some(true).or(self.dial_backs.has_reached(peer));
+        let has_reached = if is_dialled { Some(true) } else { self.dial_backs.has_reached(peer) };
 
         let mut view = NodeView::default();
         if has_reached != Some(false) && !link.is_some_and(|link| link.role.is_leaf()) {
@@ -105,8 +105,8 @@ impl Network {
             let report = link.and_then(|link| link.role.report.as_ref());
             places.extend(report.iter().flat_map(|report| address::read(&report.addresses)));
             places.retain(|place| {
-                address::has_form(place, self.transport)
-                    && address::split(place.clone()).1.is_none()
+                let (_, named_peer) = address::split(place.clone());
+                address::has_form(place, self.transport) && named_peer.is_none()
             });
             view = located(*peer, &places, entry.machine);
             if view.host.is_none() && link.is_some() && !self.discover {

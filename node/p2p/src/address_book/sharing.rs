@@ -88,12 +88,14 @@ impl AddressBook {
         now: Timestamp,
     ) -> Vec<u8> {
         let ours = self.digests(listener, now);
-        let differ = theirs.iter().zip(&ours).zip(0..=u8::MAX);
-        // Skip the buckets that are empty at the peer.
-        differ
-            .filter(|((theirs, ours), _)| theirs != ours && **theirs != [0; 8])
-            .map(|(_, bucket)| bucket)
-            .collect()
+        let mut buckets = Vec::new();
+        for (bucket, (theirs, ours)) in (0..=u8::MAX).zip(theirs.iter().zip(&ours)) {
+            let is_empty_at_peer = *theirs == [0; 8];
+            if theirs != ours && !is_empty_at_peer {
+                buckets.push(bucket);
+            }
+        }
+        buckets
     }
 
     /// Builds the request for newer records in these buckets. Expired records are listed as known
