@@ -208,10 +208,11 @@ impl TallyOfSegment {
         let AgencySums { tally, high_value } = &mut **slot.get_or_insert_default();
 
         let kind = first_ordinal(self.kind.as_ref(), doc);
-        let [dataset, service, series] = self.kinds.map(|known| kind.is_some() && kind == known);
-        tally.data_services += u64::from(service);
-        tally.dataset_series += u64::from(series);
-        if !dataset {
+        let [is_dataset, is_service, is_series] =
+            self.kinds.map(|ordinal| kind.is_some() && kind == ordinal);
+        tally.data_services += u64::from(is_service);
+        tally.dataset_series += u64::from(is_series);
+        if !is_dataset {
             return;
         }
 
@@ -282,10 +283,16 @@ impl Tally {
         self.dataset_series += other.dataset_series;
         self.without_licence += other.without_licence;
         self.without_format += other.without_format;
-        let sums = self.of_datasets.iter_mut().zip(&other.of_datasets);
-        let sums = sums.chain(self.of_distributions.iter_mut().zip(&other.of_distributions));
-        let sums = sums.chain(self.ratings.iter_mut().zip(&other.ratings));
-        sums.for_each(|(sum, part)| *sum += part);
+
+        let add_counts = |sums: &mut [u64], parts: &[u64]| {
+            for (sum, part) in sums.iter_mut().zip(parts) {
+                *sum += part;
+            }
+        };
+        add_counts(&mut self.of_datasets, &other.of_datasets);
+        add_counts(&mut self.of_distributions, &other.of_distributions);
+        add_counts(&mut self.ratings, &other.ratings);
+
         for (code, count) in &other.high_value {
             *self.high_value.entry(code.clone()).or_default() += count;
         }

@@ -45,10 +45,10 @@ impl Baseline {
     pub fn of(search: &Search) -> Result<Self, SearchError> {
         let inner = &search.inner;
         let fields = inner.fields;
-        let word_fields = [fields.title, fields.keyword, fields.body];
-        let word_fields = word_fields.iter().flat_map(|field| [field.swedish, field.english]);
+        let texts = [fields.title, fields.keyword, fields.body];
+        let stem_fields = texts.iter().flat_map(|field| [field.swedish, field.english]);
         let word_fields =
-            word_fields.chain([fields.title_words, fields.name_words, fields.body_words]);
+            stem_fields.chain([fields.title_words, fields.name_words, fields.body_words]);
         let mut parser =
             QueryParser::new(inner.index.schema(), word_fields.collect(), analysis::analyzers());
         parser.set_conjunction_by_default();

@@ -52,17 +52,19 @@ impl Bits {
 
     /// Iterates over the members from `first` on.
     pub(crate) fn onwards(&self, first: u32) -> impl Iterator<Item = u32> {
-        let mut at = first / u64::BITS;
-        let mut bits =
-            self.0.get(at as usize).map_or(0, |bits| bits & u64::MAX << (first % u64::BITS));
+        let mut word = first / u64::BITS;
+        let from_first = u64::MAX << (first % u64::BITS);
+        let mut bits = self.0.get(word as usize).map_or(0, |bits| bits & from_first);
+
         core::iter::from_fn(move || {
             while bits == 0 {
-                at += 1;
-                bits = *self.0.get(at as usize)?;
+                word += 1;
+                bits = *self.0.get(word as usize)?;
             }
             let lowest = bits.trailing_zeros();
+            // This clears the lowest set bit.
             bits &= bits - 1;
-            Some(at * u64::BITS + lowest)
+            Some(word * u64::BITS + lowest)
         })
     }
 }

@@ -110,7 +110,7 @@ impl<'a> Bm25f<'a> {
 
     /// Returns the entries that have all these words. This is much faster than scoring them.
     pub(crate) fn having(&self, words: &[Terms]) -> tantivy::Result<Bits> {
-        let mut all: Option<Bits> = None;
+        let mut with_all_words: Option<Bits> = None;
         for terms in words {
             let mut with_word = Bits::below(self.entries());
             for (first, segment) in segments(self.searcher) {
@@ -122,12 +122,12 @@ impl<'a> Bm25f<'a> {
                     })?;
                 }
             }
-            if let Some(all) = &all {
-                with_word.intersect(all);
+            if let Some(with_all_words) = &with_all_words {
+                with_word.intersect(with_all_words);
             }
-            all = Some(with_word);
+            with_all_words = Some(with_word);
         }
-        Ok(all.unwrap_or_default())
+        Ok(with_all_words.unwrap_or_default())
     }
 
     /// Returns the entries of some matches.
@@ -146,8 +146,8 @@ impl<'a> Bm25f<'a> {
         let mut weakest: Option<Vec<f32>> = None;
         for terms in words {
             let mut frequencies = self.frequencies(terms, list)?;
-            for (own, other) in frequencies.iter_mut().zip(weakest.iter().flatten()) {
-                *own = own.min(*other);
+            for (frequency, lowest) in frequencies.iter_mut().zip(weakest.iter().flatten()) {
+                *frequency = frequency.min(*lowest);
             }
             weakest = Some(frequencies);
         }

@@ -73,11 +73,12 @@ impl Search {
     fn divide(&self, agency: Option<&str>) -> Result<Division, SearchError> {
         let kind = schema::kind_name(DatasetKind::Dataset).to_owned();
         let listed = Condition::Is(Term::Refers, crate::LISTED_BY.to_owned());
-        let mut all = vec![Condition::Is(Term::Kind, kind), Condition::Not(Box::new(listed))];
-        all.extend(agency.map(|id| Condition::Is(Term::Agency, id.to_owned())));
+        let mut conditions =
+            vec![Condition::Is(Term::Kind, kind), Condition::Not(Box::new(listed))];
+        conditions.extend(agency.map(|id| Condition::Is(Term::Agency, id.to_owned())));
 
         let selection = Selection {
-            condition: Condition::All(all),
+            condition: Condition::All(conditions),
             order: Vec::new(),
             offset: 0,
             limit: 0,

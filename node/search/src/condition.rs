@@ -94,7 +94,7 @@ impl Condition {
             }
             Self::All(all) => all_of(all, fields)?,
             Self::Any(any) => {
-                let any = any.iter().map(|one| one.query(fields));
+                let any = any.iter().map(|condition| condition.query(fields));
                 Box::new(BooleanQuery::union(any.collect::<Result<_, _>>()?))
             }
             Self::Not(not) => all_of(&[Self::Not(not.clone())], fields)?,

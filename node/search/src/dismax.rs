@@ -187,7 +187,7 @@ impl Weight for BlockDisMaxWeight {
         let mut any = self.scorer(segment, 1.0)?;
         // Reading whole windows saves three dynamic calls for each hit.
         while let Some(scorer) =
-            any.downcast_mut::<BlockDisMaxScorer>().filter(|it| it.doc != TERMINATED)
+            any.downcast_mut::<BlockDisMaxScorer>().filter(|scorer| scorer.doc != TERMINATED)
         {
             for offset in scorer.found.onwards(0) {
                 visit(scorer.first + offset, scorer.score_at(offset));

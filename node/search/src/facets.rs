@@ -155,11 +155,11 @@ impl NumberingCache {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
         let mut cached = self.0.lock();
-        let State { generation: of, numberings, combined } = &mut *cached;
-        if *of != generation {
+        let State { generation: cached_generation, numberings, combined } = &mut *cached;
+        if *cached_generation != generation {
             numberings.clear();
             combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
-            *of = generation;
+            *cached_generation = generation;
         }
         if let Some(numbering) = numberings.get(&term) {
             return Ok(Arc::clone(numbering));
@@ -216,22 +216,24 @@ impl BrowseCountCache {
         facets: &Facets,
         searcher: &Searcher,
     ) -> tantivy::Result<Counts> {
-        let all = || self.0.lock();
-        let before =
-            all().iter().find(|(of, _)| of == filters).map(|(_, cached)| Arc::clone(cached));
+        let previous = {
+            let entries = self.0.lock();
+            entries.iter().find(|(key, _)| key == filters).map(|(_, cached)| Arc::clone(cached))
+        };
 
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
-        let cached = before.unwrap_or_default();
+        let cached = previous.unwrap_or_default();
         let segments = cached.values(searcher, |ordinal, segment| {
-            Ok(facets.collect_segment(&*weight, ordinal, segment)?.1)
+            let (_, counts) = facets.collect_segment(&*weight, ordinal, segment)?;
+            Ok(counts)
         })?;
-        let segments = (0..).zip(segments.into_iter().map(Arc::unwrap_or_clone));
-        let counts = facets.merge_fruits(segments.collect());
+        let numbered = (0..).zip(segments.into_iter().map(Arc::unwrap_or_clone));
+        let counts = facets.merge_fruits(numbered.collect());
 
-        let mut all = all();
-        all.retain(|(of, _)| of != filters);
-        all.push_front((filters.clone(), cached));
-        all.truncate(BROWSED_MAX);
+        let mut entries = self.0.lock();
+        entries.retain(|(key, _)| key != filters);
+        entries.push_front((filters.clone(), cached));
+        entries.truncate(BROWSED_MAX);
         counts
     }
 }
@@ -260,11 +262,11 @@ impl Collector for Facets<'_> {
 
     fn merge_fruits(&self, segments: Vec<SegmentCounts>) -> tantivy::Result<Counts> {
         let numberings = || self.terms.iter().map(|(_, numbering)| numbering);
-        let mut all: Counts =
+        let mut totals: Counts =
             numberings().map(|numbering| vec![0; numbering.values.len()]).collect();
         for (ordinal, counted) in segments {
             let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
-            for ((sums, numbering), counts) in all.iter_mut().zip(numberings()).zip(counted) {
+            for ((sums, numbering), counts) in totals.iter_mut().zip(numberings()).zip(counted) {
                 let numbers = numbering.of_segments.get(segment).into_iter().flatten();
                 for (number, count) in numbers.zip(counts) {
                     if let Some(sum) = sums.get_mut(*number) {
@@ -273,7 +275,7 @@ impl Collector for Facets<'_> {
                 }
             }
         }
-        Ok(all)
+        Ok(totals)
     }
 }
 
@@ -310,8 +312,13 @@ impl AllowedValues {
                 values.extend(column.dictionary().term_ord(value.as_bytes())?);
             }
         }
-        let each = combinations.values().iter();
-        let combinations = each.map(|its| its.iter().any(|value| values.contains(value))).collect();
+
+        let is_allowed = |value: &u64| values.contains(value);
+        let combinations = combinations
+            .values()
+            .iter()
+            .map(|combination| combination.iter().any(is_allowed))
+            .collect();
         Ok(Self { values, combinations })
     }
 }
@@ -320,11 +327,14 @@ impl FacetCounter {
     fn of(numbering: &Numbering, segment: usize, filter: &[String]) -> tantivy::Result<Self> {
         let column = numbering.column(segment);
         let combinations = numbering.combinations.get(segment).cloned().unwrap_or_default();
-        let allowed =
-            (!filter.is_empty()).then(|| AllowedValues::of(filter, column, &combinations));
+        let allowed = if filter.is_empty() {
+            None
+        } else {
+            Some(AllowedValues::of(filter, column, &combinations)?)
+        };
         Ok(Self {
             column: column.map(|column| column.ords().clone()),
-            allowed: allowed.transpose()?,
+            allowed,
             by_combination: vec![0; combinations.values().len()],
             by_value: vec![0; column.map_or(0, |column| column.num_terms())],
             combinations,
@@ -396,17 +406,25 @@ pub(crate) struct FacetsOfSegment {
 impl FacetsOfSegment {
     fn count(&mut self) {
         if self.is_narrowed {
-            let mut stopped = vec![Vec::new(); self.columns.len()];
+            // A facet ignores its own filter, so it also counts the hits that only it rejects.
+            let mut rejected = vec![Vec::new(); self.columns.len()];
             self.hits.retain(|hit| {
-                let each = self.columns.iter().zip(&mut stopped);
-                let mut stopping = each.filter(|(column, _)| !column.passes_filter(*hit));
-                let Some((_, by_it)) = stopping.next() else { return true };
-                by_it.extend(stopping.next().is_none().then_some(*hit));
+                let columns = self.columns.iter().zip(&mut rejected);
+                let mut rejecting = columns.filter(|(column, _)| !column.passes_filter(*hit));
+                let Some((_, rejected_hits)) = rejecting.next() else { return true };
+                if rejecting.next().is_none() {
+                    rejected_hits.push(*hit);
+                }
                 false
             });
-            self.columns.iter_mut().zip(stopped).for_each(|(column, hits)| column.count(&hits));
+            for (column, hits) in self.columns.iter_mut().zip(rejected) {
+                column.count(&hits);
+            }
         }
-        self.columns.iter_mut().for_each(|column| column.count(&self.hits));
+
+        for column in &mut self.columns {
+            column.count(&self.hits);
+        }
         self.hits.clear();
     }
 }
@@ -439,7 +457,8 @@ pub(crate) fn facets(counts: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
         let values = counts.into_iter().filter_map(|(value, count)| {
             // Two facets share one field, and each takes its own value.
             let value = match filter {
-                Filter::HasTable => (value == TABLE).then(|| YES.to_owned())?,
+                Filter::HasTable if value != TABLE => return None,
+                Filter::HasTable => YES.to_owned(),
                 Filter::Term(Term::Api) if value == TABLE => return None,
                 Filter::Term(_) => value,
             };

@@ -105,7 +105,7 @@ impl<T: Copy> Parsed<T> {
     ) -> tantivy::Result<Self> {
         let column = segment.fast_fields().str(term.name())?;
         let mut values = Vec::new();
-        for ordinal in 0..column.as_ref().map_or(0, |it| it.num_terms() as u64) {
+        for ordinal in 0..column.as_ref().map_or(0, |column| column.num_terms() as u64) {
             values.push(text_at(column.as_ref(), ordinal)?.as_deref().and_then(parse));
         }
         Ok(Self(column, values))
@@ -118,11 +118,11 @@ impl<T: Copy> Parsed<T> {
 }
 
 fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tantivy::Result<()> {
-    let agencies = Parsed::new(segment, Term::Agency, |it| it.parse().ok())?;
+    let agencies = Parsed::new(segment, Term::Agency, |text| text.parse().ok())?;
     let kinds = Parsed::new(segment, Term::Kind, schema::kind_named)?;
     let notes = Parsed::new(segment, Term::Note, note_named)?;
-    let categories = Parsed::new(segment, Term::HighValue, |it| {
-        vocabulary::high_value_category(it)?.annex_section()
+    let categories = Parsed::new(segment, Term::HighValue, |text| {
+        vocabulary::high_value_category(text)?.annex_section()
     })?;
 
     let columns = segment.fast_fields();
@@ -136,7 +136,8 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
 
     for doc in segment.doc_ids_alive() {
         let note = notes.of(doc).next();
-        if (note.is_some() || kinds.of(doc).next() == Some(DatasetKind::Dataset))
+        let is_wanted = note.is_some() || kinds.of(doc).next() == Some(DatasetKind::Dataset);
+        if is_wanted
             && let Some(agency) = agencies.of(doc).next()
             && let Some(id) = high.first(doc).zip(low.first(doc))
         {
@@ -146,9 +147,11 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
                 note,
                 signed_at: Timestamp::from_millis(signed.first(doc).unwrap_or_default()),
                 marks: marks.first(doc).unwrap_or_default(),
-                distribution_marks: of_forms.values_for_doc(doc).fold(0, |all, it| all | it),
+                distribution_marks: of_forms
+                    .values_for_doc(doc)
+                    .fold(0, |bits, marks| bits | marks),
                 has_licence: first_ordinal(licences.as_ref(), doc).is_some(),
-                categories: categories.of(doc).fold(0, |all, it| all | 1 << it),
+                categories: categories.of(doc).fold(0, |bits, section| bits | 1 << section),
                 overdue_at: overdue.first(doc).map(Timestamp::from_millis),
             });
         }

@@ -57,18 +57,18 @@ impl Search {
             let mut indexed = None;
             let mut values = Vec::new();
             for value in typed {
-                let mut meant: Vec<String> = known_key(term, value).into_iter().collect();
-                if meant.is_empty() && (is_family(term, value) || !self.has_value(term, value)?) {
+                let mut keys: Vec<String> = known_key(term, value).into_iter().collect();
+                if keys.is_empty() && (is_family(term, value) || !self.has_value(term, value)?) {
                     if indexed.is_none() {
                         indexed = Some(self.comparable_values(term)?);
                     }
-                    meant = self.spelled_like(term, value, indexed.as_deref().unwrap_or(&[]))?;
+                    keys = self.spelled_like(term, value, indexed.as_deref().unwrap_or(&[]))?;
                 }
-                if meant.is_empty() {
-                    meant.push(value.clone());
+                if keys.is_empty() {
+                    keys.push(value.clone());
                 }
-                meant.retain(|one| !values.contains(one));
-                values.extend(meant);
+                keys.retain(|key| !values.contains(key));
+                values.extend(keys);
             }
             resolved = resolved.with(term, values);
         }
@@ -88,7 +88,8 @@ impl Search {
 
             let indexed = self.indexed_values(self.inner.fields.term(term))?;
             let named = indexed.iter().flat_map(|key| {
-                let labels = [Language::Swedish, Language::English].map(|it| term.label(key, it));
+                let labels = [Language::Swedish, Language::English]
+                    .map(|language| term.label(key, language));
                 labels.into_iter().chain([key.clone()]).map(move |name| (name, key))
             });
             let mut suggestions = Vec::new();

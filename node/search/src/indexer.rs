@@ -543,7 +543,8 @@ impl Notifier {
         };
         if !self.wait_until(timeout, |indexed| indexed.read >= change) {
             let mut state = self.shared.state.lock();
-            state.stalled_at = Some(before).filter(|before| *before == state.indexed.read);
+            let has_stalled = state.indexed.read == before;
+            state.stalled_at = has_stalled.then_some(before);
         }
     }
 

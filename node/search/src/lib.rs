@@ -331,6 +331,7 @@ impl Search {
         let limit = query.limit.min(LIMIT_MAX);
         let home = if query.matching == Matching::Most { inner.home.get().copied() } else { None };
         let page = Page { sort, home, after: after.transpose()?, limit: limit + 1 };
+
         let has_words = found.is_some();
         let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
         let hits = filtered(&*found, &query.filters, &inner.fields);
@@ -339,29 +340,33 @@ impl Search {
             let hits = inner.check_damage(searcher.search(&hits, &page))?;
             return Ok(hits_of(hits, limit, fingerprint, Vec::new()));
         }
+
         // Facets know only keys, so the query applies the filters that name a published spelling.
         let spelled = inner.check_damage(spelled(&query.filters, searcher, &inner.fields))?;
         let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
         let terms = facets::counted(&by_key);
         let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
         let facets = inner.check_damage(Facets::new(terms, &inner.numberings, searcher))?;
-        let both = (page, facets);
+        let collectors = (page, facets);
+        let (page, facets) = &collectors;
+
         let (hits, counts) = if is_narrowed || !has_words {
             // The facet collector applies these filters itself, since each facet ignores its own.
             let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
             let others = others.fold(query.filters.clone(), Filters::without).with_table(false);
             let counted = filtered(&*found, &others, &inner.fields);
-            let hits = inner.check_damage(searcher.search(&hits, &both.0))?;
+            let hits = inner.check_damage(searcher.search(&hits, page))?;
             let counts = if has_words || !spelled.is_empty() {
-                searcher.search(&counted, &both.1)
+                searcher.search(&counted, facets)
             } else {
-                inner.browsed.count(&query.filters, &counted, &both.1, searcher)
+                inner.browsed.count(&query.filters, &counted, facets, searcher)
             };
             (hits, inner.check_damage(counts)?)
         } else {
-            inner.check_damage(searcher.search(&hits, &both))?
+            inner.check_damage(searcher.search(&hits, &collectors))?
         };
-        let counted = both.1.most_frequent(&counts, facets::VALUES_MAX);
+
+        let counted = facets.most_frequent(&counts, facets::VALUES_MAX);
         let facets = facets::facets(inner.check_damage(counted)?);
         Ok(hits_of(hits, limit, fingerprint, facets))
     }
@@ -480,8 +485,8 @@ fn create_empty(dir: &Path) -> Result<Search, SearchError> {
             entries.map(|entry| entry.map(|entry| entry.file_name())).collect::<Result<Vec<_>, _>>()
         });
         let names = names.map_err(io)?;
-        let ours = names.iter().any(|name| name == "meta.json" || name == VERSION_FILE);
-        if ours || names.is_empty() {
+        let is_index = names.iter().any(|name| name == "meta.json" || name == VERSION_FILE);
+        if is_index || names.is_empty() {
             fs::remove_dir_all(dir).map_err(io)?;
         } else {
             let aside = (1..1_000)

@@ -142,16 +142,16 @@ impl Collector for Page {
         &self,
         segments: Vec<tantivy::Result<CollectedPage>>,
     ) -> tantivy::Result<CollectedPage> {
-        let mut all = CollectedPage { total: 0, with_all_words: 0, places: Vec::new() };
+        let mut merged = CollectedPage { total: 0, with_all_words: 0, places: Vec::new() };
         for segment in segments {
             let segment = segment?;
-            all.total += segment.total;
-            all.with_all_words += segment.with_all_words;
-            all.places.extend(segment.places);
+            merged.total += segment.total;
+            merged.with_all_words += segment.with_all_words;
+            merged.places.extend(segment.places);
         }
-        all.places.sort_unstable();
-        all.places.truncate(self.limit);
-        Ok(all)
+        merged.places.sort_unstable();
+        merged.places.truncate(self.limit);
+        Ok(merged)
     }
 }
 
@@ -225,7 +225,7 @@ impl SegmentCollector for PageOfSegment {
         let key = self.order.key(doc, score);
         // Reject by key first, to avoid reading the id.
         let worst = if self.best.len() < self.limit { None } else { self.best.peek() };
-        if worst.is_some_and(|worst| key > worst.0) || self.limit == 0 {
+        if worst.is_some_and(|(worst_key, _)| key > *worst_key) || self.limit == 0 {
             return;
         }
         let id = self.ids.id(doc);

@@ -75,15 +75,15 @@ fn key_of_name(name: &str) -> Option<String> {
     if let Some(real) = municipalities::named_in(name) {
         return Some(key(&words(real.name)));
     }
-    let all = words(name);
-    let is = |word: &String, wanted: &[&str]| wanted.contains(&word.as_str());
-    let (name, is_county) = match all.as_slice() {
-        [name @ .., last] if is(last, &MUNICIPAL) => (name, false),
-        [name @ .., last] if is(last, &COUNTY) => (name, true),
-        [first, name @ ..] if is(first, &["region", "länsstyrelsen"]) => (name, true),
+    let name_words = words(name);
+    let is_one_of = |word: &String, wanted: &[&str]| wanted.contains(&word.as_str());
+    let (name, is_county) = match name_words.as_slice() {
+        [name @ .., last] if is_one_of(last, &MUNICIPAL) => (name, false),
+        [name @ .., last] if is_one_of(last, &COUNTY) => (name, true),
+        [first, name @ ..] if is_one_of(first, &["region", "länsstyrelsen"]) => (name, true),
         _ => return None,
     };
-    let skipped = name.iter().take_while(|word| is(word, &["länsstyrelsen", "i"])).count();
+    let skipped = name.iter().take_while(|word| is_one_of(word, &["länsstyrelsen", "i"])).count();
     let name = name.get(skipped..).filter(|name| (1..=NAME_WORDS_MAX).contains(&name.len()))?;
     Some(if is_county { county_key(name) } else { key(name) })
 }
@@ -176,15 +176,16 @@ impl Place {
         name: Range<usize>,
         vocabulary: &Vocabulary<'_>,
     ) -> tantivy::Result<Option<Self>> {
-        let Some(all @ [.., last]) = question.get(name.clone()) else { return Ok(None) };
-        let typed: Vec<String> = all.iter().map(|word| word.text.clone()).collect();
+        let Some(name_words @ [.., last]) = question.get(name.clone()) else { return Ok(None) };
+        let typed: Vec<String> = name_words.iter().map(|word| word.text.clone()).collect();
 
-        let is = |at: Option<usize>, wanted: &[&str]| {
-            at.and_then(|at| question.get(at)).is_some_and(|it| wanted.contains(&it.text.as_str()))
+        let has_word_at = |at: Option<usize>, wanted: &[&str]| {
+            at.and_then(|at| question.get(at))
+                .is_some_and(|word| wanted.contains(&word.text.as_str()))
         };
-        let is_municipal = is(Some(name.end), &MUNICIPAL);
-        let is_county = is(Some(name.end), &COUNTY);
-        let is_region = is(name.start.checked_sub(1), &["region"]);
+        let is_municipal = has_word_at(Some(name.end), &MUNICIPAL);
+        let is_county = has_word_at(Some(name.end), &COUNTY);
+        let is_region = has_word_at(name.start.checked_sub(1), &["region"]);
         let is_marked = is_municipal || (last.is_capitalised && name.start > 0);
 
         let own_key = key(&typed);
@@ -217,13 +218,13 @@ impl Place {
         };
 
         if has_wider && (is_county || is_region || !has_own) {
-            let members = municipalities::all().iter().filter(|one| Some(one.county) == code);
+            let members = municipalities::all().iter().filter(|member| Some(member.county) == code);
             place.key = wider_key;
             place.members = members.collect();
         } else if let Some(real) = real {
             let county = COUNTIES.iter().find(|(_, code)| *code == real.county);
             place.key = key(&words(real.name));
-            place.county = county.map(|it| it.0.as_str());
+            place.county = county.map(|(key, _)| key.as_str());
             place.spellings.insert(words(real.name));
         }
         Ok((has_own || has_wider).then_some(place))
@@ -262,7 +263,7 @@ impl Place {
         let term = |key: &str| Term::from_field_text(fields.place, key);
         let stems = ["region", "kommun", "län"].map(|word| vocabulary.analysis.swedish(word));
         let stems =
-            stems.iter().flatten().map(|it| Term::from_field_text(fields.title.swedish, it));
+            stems.iter().flatten().map(|stem| Term::from_field_text(fields.title.swedish, stem));
         let national: Box<dyn Query> = Box::new(BooleanQuery::new(vec![
             (Occur::Must, any_of(stems, WIDER)),
             (Occur::MustNot, any_of([term(LOCAL)], 0.0)),

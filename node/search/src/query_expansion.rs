@@ -83,8 +83,8 @@ impl QueryExpander<'_> {
     /// Shortens a question to the most words that are searched for. It keeps the rarest, in their order.
     fn rarest_words(&mut self, typed: &str) -> tantivy::Result<String> {
         let mut tokens = self.vocabulary.analysis.tokens(typed);
-        tokens.sort_by(|one, other| one.0.cmp(&other.0));
-        tokens.dedup_by(|later, first| later.0 == first.0);
+        tokens.sort_by(|(word, _), (other, _)| word.cmp(other));
+        tokens.dedup_by(|(later, _), (first, _)| later == first);
 
         let mut words = Vec::new();
         for (word, range) in tokens {
@@ -142,10 +142,10 @@ impl QueryExpander<'_> {
                 exact.push(BlockDisMax::of(ways));
 
                 if place.is_none() || !reading.has_topic {
-                    let mut own = self.forms(&text, word, place)?;
-                    own.related.push(Form::Fixed(Box::new(BlockDisMax::of(in_values()))));
-                    own.related.extend(name.map(|name| Form::Fixed(name.box_clone())));
-                    forms.push(own);
+                    let mut word_forms = self.forms(&text, word, place)?;
+                    word_forms.related.push(Form::Fixed(Box::new(BlockDisMax::of(in_values()))));
+                    word_forms.related.extend(name.map(|name| Form::Fixed(name.box_clone())));
+                    forms.push(word_forms);
                     topic.push(text);
                 }
             }
@@ -163,9 +163,9 @@ impl QueryExpander<'_> {
 
     fn read(&mut self, typed: &str, values: &ValueIndex) -> tantivy::Result<Reading> {
         let tokens = self.vocabulary.analysis.tokens(typed);
-        let all: Vec<&str> = tokens.iter().map(|(word, _)| word.as_str()).collect();
+        let question: Vec<&str> = tokens.iter().map(|(word, _)| word.as_str()).collect();
         let forms: Vec<Forms> =
-            all.iter().map(|word| Forms::of(word, &mut self.vocabulary.analysis)).collect();
+            question.iter().map(|word| Forms::of(word, &mut self.vocabulary.analysis)).collect();
 
         let mut words = Vec::new();
         for ((text, range), meant) in tokens.iter().zip(Synonyms::known().meant(&forms)) {
@@ -173,7 +173,7 @@ impl QueryExpander<'_> {
             words.push(Word {
                 text: text.clone(),
                 meant,
-                is_wanted: !self.is_question_word(text, &all),
+                is_wanted: !self.is_question_word(text, &question),
                 is_capitalised: written.starts_with(char::is_uppercase),
                 is_place: false,
             });

@@ -80,9 +80,9 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
         if count > WORDS_MAX {
             return Err(SearchError::TooManyWords);
         }
-        let stop = matches!(&parts[..], [word] if builder.is_stop_word(word));
+        let is_stop_word = matches!(&parts[..], [word] if builder.is_stop_word(word));
         match builder.chunk(chunk, &parts) {
-            Some(clause) if stop => optional.push(clause),
+            Some(clause) if is_stop_word => optional.push(clause),
             Some(clause) => required.push(clause),
             None => {}
         }
@@ -201,12 +201,12 @@ impl<'a> Builder<'a> {
     fn title_word(&mut self, word: &str) -> Clause {
         let Fields { title, title_words, .. } = *self.fields;
         let mut ways = vec![Alternative::term(title_words, word, 1.0)];
-        ways.extend(
-            self.analysis.swedish(word).map(|stem| Alternative::term(title.swedish, &stem, 1.0)),
-        );
-        ways.extend(
-            self.analysis.english(word).map(|stem| Alternative::term(title.english, &stem, 1.0)),
-        );
+        if let Some(stem) = self.analysis.swedish(word) {
+            ways.push(Alternative::term(title.swedish, &stem, 1.0));
+        }
+        if let Some(stem) = self.analysis.english(word) {
+            ways.push(Alternative::term(title.english, &stem, 1.0));
+        }
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
             ways.push(Alternative::term(title_words, &folded, FOLDED_BOOST));
@@ -258,9 +258,9 @@ impl<'a> Builder<'a> {
             let is_prefix = letters >= PRESENT_CHARS_MIN || is_unfinished;
             let reach = if is_prefix { Reach::Prefix } else { Reach::Itself };
             terms.push((Term::from_field_text(field, word), reach));
-            terms.extend(
-                singular.iter().map(|it| (Term::from_field_text(field, it), Reach::Itself)),
-            );
+            if let Some(singular) = &singular {
+                terms.push((Term::from_field_text(field, singular), Reach::Itself));
+            }
         }
         Alternative::Present(terms, 0.0)
     }

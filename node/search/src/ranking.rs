@@ -78,11 +78,14 @@ impl<'a> Ranking<'a> {
         rivals: Option<&dyn Query>,
         fills_page: bool,
     ) -> tantivy::Result<RankedHits> {
-        let rivals = rivals.map(|query| self.index.of_query(query)).transpose()?;
-        let rivals = rivals.map(|matches| self.index.entries_of(&matches));
+        let rivals = match rivals {
+            Some(query) => Some(self.index.entries_of(&self.index.of_query(query)?)),
+            None => None,
+        };
         let cut_of = |candidates: &[Candidate]| {
-            let is_rival =
-                |it: &&Candidate| rivals.as_ref().is_none_or(|all| all.contains(it.entry));
+            let is_rival = |candidate: &&Candidate| {
+                rivals.as_ref().is_none_or(|rivals| rivals.contains(candidate.entry))
+            };
             Cut::among(candidates.iter().filter(is_rival), fills_page)
         };
 

@@ -283,8 +283,8 @@ impl DocumentBuilder {
             [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
         {
             for value in texts {
-                endings
-                    .push_str(&self.text(&mut filled, &value.text, words, stems.of(value)).endings);
+                let analysed = self.text(&mut filled, &value.text, words, stems.of(value));
+                endings.push_str(&analysed.endings);
             }
         }
 
@@ -297,7 +297,8 @@ impl DocumentBuilder {
         }
 
         for table in &document.tables {
-            let columns = table.columns.iter().flat_map(|one| [&one.name, &one.description]);
+            let columns =
+                table.columns.iter().flat_map(|column| [&column.name, &column.description]);
             for value in columns.chain([&table.title]).filter(|value| !value.is_empty()) {
                 self.text(&mut filled, value, body_words, [body.swedish, body.english].map(Some));
             }
@@ -307,10 +308,10 @@ impl DocumentBuilder {
         }
 
         let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
-        let names: BTreeSet<&str> = publishers
-            .map(|name| name.text.as_str())
-            .chain((!is_listed).then_some(document.agency_name.as_str()))
-            .collect();
+        let mut names: BTreeSet<&str> = publishers.map(|name| name.text.as_str()).collect();
+        if !is_listed {
+            names.insert(document.agency_name.as_str());
+        }
         for name in names {
             self.text(&mut filled, name, name_words, [None; 2]);
         }
@@ -433,8 +434,10 @@ impl DocumentBuilder {
         let Fields { publisher_spelling, exact, .. } = self.fields;
         let keys = publishers_of(resource);
         for publisher in &resource.publisher {
-            let all = publisher.name.iter().map(|name| name.text.trim());
-            for name in all.filter(|name| !keys.contains(name) && name.len() <= FILTER_BYTES_MAX) {
+            let trimmed = publisher.name.iter().map(|name| name.text.trim());
+            for name in
+                trimmed.filter(|name| !keys.contains(name) && name.len() <= FILTER_BYTES_MAX)
+            {
                 filled.add_text(publisher_spelling, name);
             }
             if let Some(number) = publisher.iri.as_deref().and_then(names::organisation_number) {
@@ -499,11 +502,12 @@ pub fn publishers_of(resource: &Resource) -> Vec<&str> {
 /// Returns the distinct words in the URLs of an entry's files and services.
 fn address_words(resource: &Resource) -> Vec<&str> {
     let forms = resource.distribution.iter();
-    let forms = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
+    let file_urls = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
     // Uploaded files have placeholder URLs, which are relative.
-    let forms = forms.filter(|address| !address.starts_with('/'));
-    let all = forms.chain(&resource.endpoint_url).chain(&resource.landing_page);
-    let words = all.flat_map(|address| address.split(|c: char| !c.is_alphanumeric()));
+    let absolute = file_urls.filter(|address| !address.starts_with('/'));
+    let urls = absolute.chain(&resource.endpoint_url).chain(&resource.landing_page);
+
+    let words = urls.flat_map(|address| address.split(|c: char| !c.is_alphanumeric()));
     let words = words.filter(|word| word.len() >= 2 && word.len() <= FILTER_BYTES_MAX);
     let mut words: Vec<&str> = words.take(ADDRESS_WORDS_MAX).collect();
     words.sort_unstable_by_key(|word| (word.len(), *word));

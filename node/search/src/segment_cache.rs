@@ -25,8 +25,11 @@ impl<T> SegmentCache<T> {
         let mut values = Vec::new();
         for (ordinal, segment) in (0..).zip(searcher.segment_readers()) {
             let version = (segment.segment_id(), segment.num_deleted_docs());
-            let known = self.0.lock().get(&version).cloned();
-            let value = known.map_or_else(|| compute(ordinal, segment).map(Arc::new), Ok)?;
+            let cached = self.0.lock().get(&version).cloned();
+            let value = match cached {
+                Some(value) => value,
+                None => Arc::new(compute(ordinal, segment)?),
+            };
             current.insert(version, Arc::clone(&value));
             values.push(value);
         }

@@ -184,10 +184,8 @@ impl RankingOfSegment {
     fn row(&self, (numbers, (high, low)): SegmentSortKey) -> tantivy::Result<Row> {
         let mut keys = Vec::with_capacity(self.keys.len());
         for ((source, descending), number) in self.keys.iter().zip(numbers) {
-            keys.push(DirectedKey::new(
-                source.bytes(inverted_if(number, *descending))?,
-                *descending,
-            ));
+            let bytes = source.bytes(inverted_if(number, *descending))?;
+            keys.push(DirectedKey::new(bytes, *descending));
         }
         let mut id = inverted_if(high, self.id_descends).to_be_bytes().to_vec();
         id.extend(inverted_if(low, self.id_descends).to_be_bytes());
@@ -209,7 +207,7 @@ impl SegmentCollector for RankingOfSegment {
         }
         let is_full = self.best.len() >= self.kept;
         // Reject by key first, to avoid reading the id.
-        if is_full && self.best.peek().is_some_and(|worst| numbers > worst.0) {
+        if is_full && self.best.peek().is_some_and(|(worst, _)| numbers > *worst) {
             return;
         }
         let (high, low) = self.ids.id(doc);

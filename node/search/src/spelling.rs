@@ -295,7 +295,9 @@ fn nearest_beginning(word: &str, longer: &str) -> String {
         previous_row = row;
         last = Some(letter);
     }
-    longer.chars().take(best.1).collect()
+
+    let (_, best_length) = best;
+    longer.chars().take(best_length).collect()
 }
 
 #[cfg(test)]

@@ -86,7 +86,7 @@ impl Synonyms {
 
     fn read(list: &str) -> Self {
         let mut analysis = Analysis::new();
-        let mut all = Self::default();
+        let mut synonyms = Self::default();
         let mut question_words = 0;
 
         for line in list.lines().filter(|line| !line.starts_with('#')) {
@@ -96,7 +96,7 @@ impl Synonyms {
             match typed.trim() {
                 "-" => {
                     // One line for each language, Swedish first.
-                    if let Some(words) = all.question_words.get_mut(question_words) {
+                    if let Some(words) = synonyms.question_words.get_mut(question_words) {
                         words.extend(phrases.into_iter().flatten());
                     }
                     question_words += 1;
@@ -106,26 +106,27 @@ impl Synonyms {
                         let others =
                             phrases.iter().enumerate().filter(|(other, _)| *other != place);
                         let others = others.map(|(_, words)| words.clone()).collect();
-                        all.add(phrase, others, Kinship::Same, &mut analysis);
+                        synonyms.add(phrase, others, Kinship::Same, &mut analysis);
                     }
                 }
                 typed => {
                     for phrase in typed.split(',') {
                         let phrase = analysis.words(phrase);
-                        all.add(&phrase, phrases.clone(), Kinship::Related, &mut analysis);
+                        synonyms.add(&phrase, phrases.clone(), Kinship::Related, &mut analysis);
                     }
                 }
             }
         }
-        all
+        synonyms
     }
 
     fn with_glossary(mut self, glossary: &str) -> Self {
         let mut analysis = Analysis::new();
         for line in glossary.lines().filter(|line| !line.starts_with('#')) {
-            let Some(sides) = line.split_once('\t') else { continue };
-            let [english, swedish] = <[&str; 2]>::from(sides)
-                .map(|side| side.split(',').map(|it| analysis.words(it)).collect::<Vec<_>>());
+            let Some((english, swedish)) = line.split_once('\t') else { continue };
+            let english: Vec<_> = english.split(',').map(|phrase| analysis.words(phrase)).collect();
+            let swedish: Vec<_> = swedish.split(',').map(|phrase| analysis.words(phrase)).collect();
+
             for phrase in &english {
                 self.add(phrase, swedish.clone(), Kinship::InSwedish, &mut analysis);
             }
@@ -187,9 +188,9 @@ impl Synonyms {
             }
         }
 
-        let limited = meant.into_iter().map(|all| {
+        let limited = meant.into_iter().map(|of_word| {
             let (synonyms, translations): (Vec<&Synonym>, Vec<&Synonym>) =
-                all.into_iter().partition(|it| it.kinship <= Kinship::Related);
+                of_word.into_iter().partition(|synonym| synonym.kinship <= Kinship::Related);
             let translations = translations.into_iter().take(TRANSLATIONS_MAX);
             synonyms.into_iter().take(SYNONYMS_MAX).chain(translations).collect()
         });

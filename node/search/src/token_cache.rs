@@ -102,8 +102,8 @@ impl TokenCache {
     pub(crate) fn forms(&mut self, text: &str) -> &Forms {
         self.of_text.each().into_iter().for_each(String::clear);
         // Unicode table lookups are slow, and this range covers most non-ASCII letters.
-        let parts = |c: char| !(matches!(c, 'à'..='ö') || c.is_alphanumeric());
-        for word in text.split(parts).filter(|word| !word.is_empty()) {
+        let is_separator = |c: char| !(matches!(c, 'à'..='ö') || c.is_alphanumeric());
+        for word in text.split(is_separator).filter(|word| !word.is_empty()) {
             if word.len() >= WORD_BYTES_MAX {
                 self.of_text.words.push(' ');
             } else if let Some(bounds) = self.known.get(word) {

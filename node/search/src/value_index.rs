@@ -247,7 +247,12 @@ pub(crate) struct Overlap {
 }
 
 impl Overlap {
-    fn of(dataset: EntityId, file: &Arc<FileValues>, value: usize, all: &[Probe]) -> Option<Self> {
+    fn of(
+        dataset: EntityId,
+        file: &Arc<FileValues>,
+        value: usize,
+        probes: &[Probe],
+    ) -> Option<Self> {
         let mut extent = Extent::Exact;
         let mut words = 0;
         let mut names = 0;
@@ -256,8 +261,8 @@ impl Overlap {
         for (position, word) in line.split(' ').enumerate() {
             // Statistics put a code before a name: `2480 Umeå`.
             let is_code = position == 0 && word.bytes().all(|byte| byte.is_ascii_digit());
-            let fits = (0..u64::BITS).zip(all);
-            let fits = fits.filter_map(|(at, it)| Some((it.fit(word)?, at, it.is_wanted)));
+            let fits = (0..u64::BITS).zip(probes);
+            let fits = fits.filter_map(|(at, probe)| Some((probe.fit(word)?, at, probe.is_wanted)));
             let best = fits.min();
             words |= best.map_or(0, |(_, at, _)| 1_u64 << at);
             if is_code || OPTIONAL.contains(&word) {
@@ -374,15 +379,17 @@ impl ValueIndex {
             }
         }
 
-        let mut all = Vec::new();
+        let mut overlaps = Vec::new();
         for ((dataset, _), file) in &*self.0.read() {
             let values: BTreeSet<usize> =
                 prefixes.iter().flat_map(|prefix| file.candidates(prefix)).collect();
             let overlap = |value| Overlap::of(*dataset, file, value, question);
-            let mut found: Vec<Overlap> = values.into_iter().filter_map(overlap).collect();
-            found.sort_by_key(|it| (it.extent, it.names.count_zeros(), u32::MAX - it.rows));
-            all.extend(found.into_iter().take(MATCHES_MAX));
+            let mut of_file: Vec<Overlap> = values.into_iter().filter_map(overlap).collect();
+            of_file.sort_by_key(|overlap| {
+                (overlap.extent, overlap.names.count_zeros(), u32::MAX - overlap.rows)
+            });
+            overlaps.extend(of_file.into_iter().take(MATCHES_MAX));
         }
-        all
+        overlaps
     }
 }

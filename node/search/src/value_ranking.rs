@@ -54,27 +54,28 @@ impl RankedValues {
             Probe::new(&word.text, word.is_wanted, number == words.len(), &mut vocabulary.analysis)
         };
         let mut overlaps = index.overlaps(&(1..).zip(words).map(probe).collect::<Vec<_>>());
-        overlaps.sort_by_key(|it| (it.extent, it.names.count_zeros()));
+        overlaps.sort_by_key(|overlap| (overlap.extent, overlap.names.count_zeros()));
 
         let wanted = words.iter().filter(|word| word.is_wanted).count();
-        let mut known: BTreeMap<u64, Familiarity> = BTreeMap::new();
+        let mut familiarities: BTreeMap<u64, Familiarity> = BTreeMap::new();
         for overlap in overlaps {
             let names =
                 (0..u64::BITS).zip(words).filter(|(at, _)| overlap.names & (1_u64 << at) != 0);
             let names: Vec<&Word> = names.map(|(_, word)| word).collect();
-            if known.len() < SETS_MAX && !known.contains_key(&overlap.names) {
-                known.insert(overlap.names, vocabulary.familiarity(&names)?);
+            if familiarities.len() < SETS_MAX && !familiarities.contains_key(&overlap.names) {
+                familiarities.insert(overlap.names, vocabulary.familiarity(&names)?);
             }
-            let familiarity = known.get(&overlap.names).copied().unwrap_or(Familiarity::Ordinary);
+            let familiarity =
+                familiarities.get(&overlap.names).copied().unwrap_or(Familiarity::Ordinary);
             if let Some(score) = score(overlap.extent, &names, familiarity, wanted == 1) {
                 ranked.0.entry(overlap.dataset).or_default().push((score, overlap));
             }
         }
 
         for matches in ranked.0.values_mut() {
-            matches.sort_by_key(|(score, it)| {
-                let total = (u32::from(*score) + 1) * it.names.count_ones();
-                (u32::MAX - total, it.extent, u32::MAX - it.rows)
+            matches.sort_by_key(|(score, overlap)| {
+                let total = (u32::from(*score) + 1) * overlap.names.count_ones();
+                (u32::MAX - total, overlap.extent, u32::MAX - overlap.rows)
             });
         }
         Ok(ranked)
@@ -91,7 +92,7 @@ impl RankedValues {
         let bit = if position < 64 { 1_u64 << position } else { 0 };
         let mut by_score: BTreeMap<u8, Vec<Term>> = BTreeMap::new();
         for (dataset, matches) in &self.0 {
-            let scores = matches.iter().filter(|(_, it)| it.words & bit != 0);
+            let scores = matches.iter().filter(|(_, overlap)| overlap.words & bit != 0);
             if let Some(score) = scores.map(|(score, _)| *score).max() {
                 by_score.entry(score).or_default().push(id_term(dataset, fields));
             }
@@ -112,13 +113,16 @@ impl RankedValues {
     pub(crate) fn of(&self, dataset: &EntityId) -> Vec<ValueMatch> {
         let matches = self.0.get(dataset).into_iter().flatten().map(|(_, overlap)| overlap);
         let mut better: BTreeSet<(u64, Extent)> = BTreeSet::new();
-        let shown = matches.filter(|it| {
-            let own = (it.names, it.extent);
-            let is_redundant = better.iter().any(|other| *other != own && own.0 & !other.0 == 0);
-            !is_redundant && {
-                better.insert(own);
-                true
+        let shown = matches.filter(|overlap| {
+            let key = (overlap.names, overlap.extent);
+            let is_redundant = better.iter().any(|&(names, extent)| {
+                let has_same_names_or_more = overlap.names & !names == 0;
+                (names, extent) != key && has_same_names_or_more
+            });
+            if !is_redundant {
+                better.insert(key);
             }
+            !is_redundant
         });
 
         // The files of one table have the same values, which must not displace the others.

@@ -57,7 +57,9 @@ impl Vocabulary<'_> {
             (title.swedish, self.analysis.swedish(word)),
             (title.english, self.analysis.english(word)),
         ] {
-            if stem.map_or(Ok(false), |stem| self.has_term(field, &stem))? {
+            if let Some(stem) = stem
+                && self.has_term(field, &stem)?
+            {
                 return Ok(true);
             }
         }
@@ -67,23 +69,27 @@ impl Vocabulary<'_> {
     /// Estimates how many entries have a word, in any inflection.
     pub(crate) fn frequency(&mut self, word: &str) -> tantivy::Result<u64> {
         let Fields { title, keyword, body, name_words, .. } = *self.fields;
-        let terms = [
+        let swedish = self.analysis.swedish(word);
+        let english = self.analysis.english(word);
+        let forms = [
             terms(
                 &[title.swedish, keyword.swedish, body.swedish],
-                self.analysis.swedish(word).as_deref(),
+                swedish.as_deref(),
                 Reach::Itself,
             ),
             terms(
                 &[title.english, keyword.english, body.english],
-                self.analysis.english(word).as_deref(),
+                english.as_deref(),
                 Reach::Itself,
             ),
             terms(&[name_words], Some(word), Reach::Itself),
         ];
-        terms
-            .iter()
-            .flatten()
-            .try_fold(0, |most, (term, _)| Ok(self.searcher.doc_freq(term)?.max(most)))
+
+        let mut highest = 0;
+        for (term, _) in forms.iter().flatten() {
+            highest = self.searcher.doc_freq(term)?.max(highest);
+        }
+        Ok(highest)
     }
 
     /// Returns whether a term of a field begins with `prefix`.

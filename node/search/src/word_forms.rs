@@ -109,13 +109,11 @@ fn synonym(other: &Synonym, weight: f32, vocabulary: &mut Vocabulary<'_>) -> Vec
 
     let stems = other.words.iter().map(|word| {
         let fields = if is_translation { &swedish_fields[..] } else { &swedish_fields[..2] };
-        let mut all = terms(fields, swedish(word, analysis).as_deref(), Reach::Itself);
-        all.extend(terms(
-            &[title.english, keyword.english],
-            english(word, analysis).as_deref(),
-            Reach::Itself,
-        ));
-        all
+        let mut word_terms = terms(fields, swedish(word, analysis).as_deref(), Reach::Itself);
+        let english_stem = english(word, analysis);
+        let english_fields = [title.english, keyword.english];
+        word_terms.extend(terms(&english_fields, english_stem.as_deref(), Reach::Itself));
+        word_terms
     });
     let mut forms = vec![Form::Text(stems.collect(), weight)];
 
@@ -125,11 +123,8 @@ fn synonym(other: &Synonym, weight: f32, vocabulary: &mut Vocabulary<'_>) -> Vec
     {
         let mut within = terms(&[title_words], Some(&stem), Reach::Prefix);
         if is_translation {
-            within.extend(terms(
-                &[endings],
-                analysis.ending(only).filter(is_long).as_deref(),
-                Reach::Prefix,
-            ));
+            let ending = analysis.ending(only).filter(is_long);
+            within.extend(terms(&[endings], ending.as_deref(), Reach::Prefix));
         }
         forms.push(Form::word(within, weight * WITHIN));
     }

@@ -253,7 +253,8 @@ impl Writer {
         let inner = &self.search.inner;
         let engine = self.engine.as_mut().ok_or_else(earlier_failure)?;
         let segments = inner.index.searchable_segment_metas()?.into_iter();
-        let ids: Vec<_> = segments.filter(SegmentMeta::has_deletes).map(|it| it.id()).collect();
+        let ids: Vec<_> =
+            segments.filter(SegmentMeta::has_deletes).map(|segment| segment.id()).collect();
         if !ids.is_empty() {
             engine.merge(&ids).wait()?;
         }
