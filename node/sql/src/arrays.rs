@@ -69,28 +69,28 @@ impl StoredColumn {
     pub(crate) fn read(&self, rows: &[u32]) -> Result<ArrayRef> {
         if let Some(amounts) = self.reader.amounts(rows).map_err(external)? {
             if self.data_type == DataType::Int64 {
-                return Ok(Arc::new(
-                    amounts.into_iter().map(|it| i64::try_from(it).ok()).collect::<Int64Array>(),
-                ));
+                let integers = amounts.into_iter().map(|amount| i64::try_from(amount).ok());
+                return Ok(Arc::new(integers.collect::<Int64Array>()));
             }
-            let nulls = amounts
-                .contains(&i128::MIN)
-                .then(|| amounts.iter().map(|it| *it != i128::MIN).collect());
-            return Ok(Arc::new(
-                Decimal128Array::new(amounts.into(), nulls).with_data_type(self.data_type.clone()),
-            ));
+            let has_nulls = amounts.contains(&i128::MIN);
+            let nulls =
+                has_nulls.then(|| amounts.iter().map(|amount| *amount != i128::MIN).collect());
+            let decimals = Decimal128Array::new(amounts.into(), nulls);
+            return Ok(Arc::new(decimals.with_data_type(self.data_type.clone())));
         }
 
         let (values, bytes, is_in_row_order) = self.reader.dictionary_size();
         let read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
-        if is_in_row_order
-            || read < values as usize / LOOKUP_COST
-            || bytes + 16 * values as usize > DICTIONARY_BYTES_MAX
-        {
+        let is_rarely_read = read < values as usize / LOOKUP_COST;
+        let is_too_large = bytes + 16 * values as usize > DICTIONARY_BYTES_MAX;
+        if is_in_row_order || is_rarely_read || is_too_large {
             return self.build(&|visit| self.reader.values(rows, visit));
         }
 
-        let loaded = self.dictionary.get().cloned().map_or_else(|| self.values(0..values), Ok)?;
+        let loaded = match self.dictionary.get() {
+            Some(dictionary) => Arc::clone(dictionary),
+            None => self.values(0..values)?,
+        };
         let codes = UInt32Array::from(self.reader.codes(rows).map_err(external)?);
         Ok(take(self.dictionary.get_or_init(|| loaded), &codes, None)?)
     }
@@ -113,17 +113,17 @@ impl StoredColumn {
             }};
         }
 
-        let own = self.data_type.clone();
+        let data_type = self.data_type.clone();
         let array: ArrayRef = match self.reader.column.value_type {
             ValueType::Integer => array!(Int64Builder::new(), Integer),
             ValueType::Decimal { .. } => {
-                array!(Decimal128Builder::new().with_data_type(own), Decimal)
+                array!(Decimal128Builder::new().with_data_type(data_type), Decimal)
             }
             ValueType::Float => array!(Float64Builder::new(), Float),
             ValueType::Boolean => array!(BooleanBuilder::new(), Boolean),
             ValueType::Day => array!(Date32Builder::new(), Day),
             ValueType::Moment { .. } => {
-                array!(TimestampMicrosecondBuilder::new().with_data_type(own), Moment)
+                array!(TimestampMicrosecondBuilder::new().with_data_type(data_type), Moment)
             }
             _ => array!(StringViewBuilder::new(), Text),
         };

@@ -116,7 +116,7 @@ pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -
     let text = match root {
         DataFusionError::External(cause) => {
             match (cause.downcast_ref::<SqlError>(), cause.downcast_ref()) {
-                (Some(own), _) => return own.clone(),
+                (Some(explained), _) => return explained.clone(),
                 (_, Some(QueryError::Refused(refusal))) => return refusal.clone().into(),
                 _ => cause.to_string(),
             }
@@ -128,11 +128,11 @@ pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -
         other => other.message().into_owned(),
     };
 
-    let (text, stated) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
-    let stated = stated
+    let (text, location) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
+    let stated = location
         .split_once(", Column: ")
         .and_then(|(line, column)| line.parse().ok().zip(column.parse().ok()));
-    let start = error.diagnostic().and_then(|it| it.span).map(|span| span.start);
+    let start = error.diagnostic().and_then(|diagnostic| diagnostic.span).map(|span| span.start);
 
     let mut explained = about_form(text).unwrap_or_else(|| describe(root, text, tables));
     explained.place =
@@ -145,7 +145,7 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         && let SchemaError::FieldNotFound { field, valid_fields } = &**error
     {
         let name = field.flat_name();
-        let all = listed(valid_fields.iter().map(|it| &it.name));
+        let all = listed(valid_fields.iter().map(|field| &field.name));
         return SqlError::new(
             [&format!("Det finns ingen kolumn ”{name}”."), &format!("there is no column “{name}”")],
             [
@@ -155,11 +155,12 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         );
     }
 
-    if let Some(name) =
-        text.strip_prefix("table ").and_then(|it| it.strip_suffix("' not found")?.split_once('\''))
+    if let Some(rest) = text.strip_prefix("table ")
+        && let Some(rest) = rest.strip_suffix("' not found")
+        && let Some((_, qualified_name)) = rest.split_once('\'')
     {
-        let name = name.1.trim_start_matches("datafusion.public.");
-        let all = listed(tables.iter().map(|it| &it.0));
+        let name = qualified_name.trim_start_matches("datafusion.public.");
+        let all = listed(tables.iter().map(|(name, _)| name));
         return SqlError::new(
             [&format!("Det finns ingen tabell ”{name}”."), &format!("there is no table “{name}”")],
             [
@@ -171,7 +172,8 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
 
     if let Some((_, call)) =
         text.split_once("No function matches the given name and argument types '")
-        && let Some((name, types)) = call.split(")'").next().and_then(|it| it.split_once('('))
+        && let Some((name, types)) =
+            call.split(")'").next().and_then(|signature| signature.split_once('('))
     {
         return wrong_types(name, types);
     }

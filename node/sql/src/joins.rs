@@ -33,10 +33,9 @@ pub(crate) async fn warnings(
 ) -> Result<Vec<Warning>> {
     let mut warnings = Vec::from_iter(repeats::check(plan, state).await?);
     for [left, right] in misspelt {
-        warnings.extend(about_spellings(
-            &rows_by_key(left, state).await?,
-            &rows_by_key(right, state).await?,
-        ));
+        let left_rows = rows_by_key(left, state).await?;
+        let right_rows = rows_by_key(right, state).await?;
+        warnings.extend(about_spellings(&left_rows, &right_rows));
     }
     for lookup in lookups {
         if !warnings.iter().any(|warning| warning.is(WarningCode::JoinLosesRows)) {
@@ -109,7 +108,9 @@ pub(crate) fn may_be_misspelt(left: &[String], right: &[String]) -> bool {
 fn about_spellings(left: &BTreeMap<String, i64>, right: &BTreeMap<String, i64>) -> Option<Warning> {
     let sides = [(left, right), (right, left)].into_iter().filter_map(|(own, others)| {
         let lost = misspelt(own.keys(), others.keys());
-        Some((lost.iter().map(|(code, _)| own[*code]).sum::<i64>(), *lost.first()?))
+        let lost_rows: i64 = lost.iter().map(|(code, _)| own[*code]).sum();
+        let example = *lost.first()?;
+        Some((lost_rows, example))
     });
     let (rows, (one, other)) = sides.max()?;
     Some(warning(

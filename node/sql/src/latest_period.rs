@@ -31,7 +31,10 @@ pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<L
     }
 
     let replace = |part: Expr| {
-        Ok(values.get(&part).cloned().map_or_else(|| Transformed::no(part), Transformed::yes))
+        Ok(match values.get(&part) {
+            Some(value) => Transformed::yes(value.clone()),
+            None => Transformed::no(part),
+        })
     };
     let plan = plan.transform_up(|step| match step {
         LogicalPlan::Filter(_) => step.map_expressions(|filter| filter.transform_up(replace)),

@@ -63,11 +63,13 @@ async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Re
         (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
         (planned, _) => planned?,
     };
+
     let plan = latest_period::resolve(plan, &state).await?;
     let usage = usage::examine(&plan, &state)?;
-    for (heading, own) in headings.iter_mut().zip(usage.headings) {
-        *heading = heading.take().or(own);
+    for (heading, stored_heading) in headings.iter_mut().zip(usage.headings) {
+        *heading = heading.take().or(stored_heading);
     }
+
     let physical = state.query_planner().create_physical_plan(&plan, &state).await?;
     let table = collect(execute_stream(physical, state.task_ctx())?, &headings).await?;
     let checks = move || {

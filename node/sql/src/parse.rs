@@ -64,7 +64,7 @@ impl Names {
 pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
     let mut tokens =
         Tokenizer::new(&GenericDialect, sql).tokenize_with_location().map_err(ParserError::from)?;
-    tokens.retain(|one| !matches!(one.token, Token::Whitespace(_)));
+    tokens.retain(|located| !matches!(located.token, Token::Whitespace(_)));
     let begins_query = |token: &Token| {
         ["select", "with", "from", "values", "("].contains(&&*token.to_string().to_lowercase())
     };

@@ -210,10 +210,10 @@ impl TableProvider for StoredTable {
             Ok(matches!(part, Expr::ScalarSubquery(_) | Expr::InSubquery(_) | Expr::Exists(_)))
         };
         let support = |filter: &&Expr| {
-            let is_own = filter.any_column_refs()
+            let uses_only_this_table = filter.any_column_refs()
                 && !filter.contains_outer()
                 && !filter.exists(is_nested)?;
-            Ok(if is_own && !filter.is_volatile() { Exact } else { Unsupported })
+            Ok(if uses_only_this_table && !filter.is_volatile() { Exact } else { Unsupported })
         };
         filters.iter().map(support).collect()
     }
@@ -260,8 +260,8 @@ impl Iterator for Scan {
         self.count = self.count - rows.len();
         let options = RecordBatchOptions::new().with_row_count(Some(rows.len()));
         let arrays: Result<_> = self.columns.iter().map(|column| column.read(&rows)).collect();
-        Some(arrays.and_then(|it| {
-            Ok(RecordBatch::try_new_with_options(Arc::clone(&self.schema), it, &options)?)
+        Some(arrays.and_then(|arrays| {
+            Ok(RecordBatch::try_new_with_options(Arc::clone(&self.schema), arrays, &options)?)
         }))
     }
 }

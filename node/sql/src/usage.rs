@@ -86,15 +86,15 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             let mut computed = request.clone();
             // Only a count of snapshots can mislead.
             if !table.fields().iter().any(Field::names_snapshots) {
-                computed.aggregates.retain(|one| one.function != Function::Count);
+                computed.aggregates.retain(|aggregate| aggregate.function != Function::Count);
             }
             if !computed.aggregates.is_empty() {
                 warnings.extend(cautions(table, &computed, &scanned.rows).map_err(external)?);
             }
 
-            report
-                .warnings
-                .extend(warnings.into_iter().map(|warning| (Some(scanned.stored.index), warning)));
+            for warning in warnings {
+                report.warnings.push((Some(scanned.stored.index), warning));
+            }
             if listing.is_none() || table.field(FILE).is_some() {
                 report.tallies.push((scanned.stored.index, tally));
             }
@@ -102,8 +102,8 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
     }
 
     let headings = output.columns.iter().map(|(column, sources)| {
-        let own = sources.iter().find(|source| source.name == column.name)?;
-        Some(walk.scans[own.scan].stored.column(&own.name)?.reader.column.name.clone())
+        let source = sources.iter().find(|source| source.name == column.name)?;
+        Some(walk.scans[source.scan].stored.column(&source.name)?.reader.column.name.clone())
     });
     Ok(Usage {
         report,
@@ -159,7 +159,7 @@ impl Walk<'_> {
             LogicalPlan::SubqueryAlias(_) | LogicalPlan::Union(_) => {
                 let at = |index| input.columns.iter().skip(index).step_by(names.len());
                 sources = (0..names.len())
-                    .map(|index| at(index).flat_map(|(_, own)| own.clone()).collect())
+                    .map(|index| at(index).flat_map(|(_, inner)| inner.clone()).collect())
                     .collect();
                 rows = if plan.inputs().len() == 1 { input.rows } else { 1 };
             }
@@ -217,9 +217,8 @@ impl Walk<'_> {
         for value in values {
             value.apply(|part| {
                 if let Expr::Case(case) = part {
-                    for condition in
-                        case.when_then_expr.iter().map(|(when, _)| when).chain(&case.expr)
-                    {
+                    let whens = case.when_then_expr.iter().map(|(when, _)| when);
+                    for condition in whens.chain(&case.expr) {
                         self.test(input, condition)?;
                     }
                 }
@@ -264,9 +263,9 @@ impl Walk<'_> {
         let weight = |key: &Source| {
             let scan = &self.scans[key.scan];
             let has = |function| {
-                scan.requests
-                    .iter()
-                    .chain(scan.conditional.iter().map(|(_, request)| request))
+                let conditional = scan.conditional.iter().map(|(_, request)| request);
+                let requests = scan.requests.iter().chain(conditional);
+                requests
                     .flat_map(|request| &request.aggregates)
                     .any(|call| call.function == function)
             };
@@ -289,12 +288,10 @@ impl Walk<'_> {
             let is_narrowed = [&join.right, &join.left][side]
                 .exists(|step| Ok(matches!(step, LogicalPlan::Join(_) | LogicalPlan::Filter(_))))?
                 || keys[1 - side].iter().any(|key| self.scans[key.scan].has_one_year());
+            let is_unmatched = |code: &String| code.is_empty() || !known.contains(code);
             if is_narrowed
                 || join.on.len() != 1
-                || self
-                    .codes(&keys[side])?
-                    .iter()
-                    .any(|code| code.is_empty() || !known.contains(code))
+                || self.codes(&keys[side])?.iter().any(is_unmatched)
             {
                 lookups.push(Lookup { join: join.clone(), side });
             }
@@ -312,16 +309,10 @@ impl Walk<'_> {
 
     fn codes(&self, sources: &Sources) -> Result<Vec<String>> {
         let mut codes = Vec::new();
-        for (source, field) in
-            sources.iter().filter_map(|source| Some((source, self.field(source)?)))
-        {
-            codes.extend(
-                self.scans[source.scan]
-                    .stored
-                    .table
-                    .values(field.key(), CODES_MAX)
-                    .map_err(external)?,
-            );
+        for source in sources {
+            let Some(field) = self.field(source) else { continue };
+            let table = &self.scans[source.scan].stored.table;
+            codes.extend(table.values(field.key(), CODES_MAX).map_err(external)?);
         }
         Ok(codes)
     }
@@ -365,11 +356,9 @@ impl Walk<'_> {
             };
 
             for index in first..self.scans.len() {
-                let own = values
-                    .iter()
-                    .filter(|source| source.scan == index)
-                    .filter_map(|source| self.field(source));
-                let own = own.filter(|field| match function {
+                let scanned = values.iter().filter(|source| source.scan == index);
+                let fields = scanned.filter_map(|source| self.field(source));
+                let applicable = fields.filter(|field| match function {
                     Function::Count => true,
                     Function::Min | Function::Max => {
                         matches!(field.column().kind(), Kind::Number | Kind::Date)
@@ -377,7 +366,7 @@ impl Walk<'_> {
                     _ => field.column().kind() == Kind::Number,
                 });
                 let mut aggregates: Vec<_> =
-                    own.map(|field| Aggregate::new(field.key(), applied(field))).collect();
+                    applicable.map(|field| Aggregate::new(field.key(), applied(field))).collect();
                 if aggregates.is_empty() && matches!(function, Function::Count | Function::Sum) {
                     aggregates.push(Aggregate::new("", Function::Count));
                 }
@@ -425,8 +414,8 @@ impl Walk<'_> {
             group.scan == key.scan && (group.name == key.name || !is_time(group) && !is_time(key))
         };
         let pairs = self.joined.iter().flat_map(|[left, right]| [(left, right), (right, left)]);
-        let grouped = pairs.filter(|(own, _)| {
-            own.iter().any(|key| groups.iter().any(|group| stands_for(group, key)))
+        let grouped = pairs.filter(|(keys, _)| {
+            keys.iter().any(|key| groups.iter().any(|group| stands_for(group, key)))
         });
         grouped.flat_map(|(_, other)| other.clone()).collect()
     }

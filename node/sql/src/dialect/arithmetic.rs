@@ -19,7 +19,8 @@ impl ExprPlanner for Arithmetic {
         raw: RawBinaryExpr,
         schema: &DFSchema,
     ) -> Result<PlannerResult<RawBinaryExpr>> {
-        let is_temporal = |side: &Expr| side.get_type(schema).is_ok_and(|own| own.is_temporal());
+        let is_temporal =
+            |side: &Expr| side.get_type(schema).is_ok_and(|data_type| data_type.is_temporal());
         let has_times = || is_temporal(&raw.right) || is_temporal(&raw.left);
         let name = match raw.op {
             BinaryOperator::Divide => "divide",

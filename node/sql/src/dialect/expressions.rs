@@ -118,7 +118,10 @@ pub(super) fn before_parts(expression: &mut Expr) -> Result<()> {
         Expr::Function(function)
             if ["min", "max"].contains(&&*function.name.to_string().to_lowercase()) =>
         {
-            let is_collated = arguments(function).next().map_or(Ok(false), collate_key)?;
+            let is_collated = match arguments(function).next() {
+                Some(argument) => collate_key(argument)?,
+                None => false,
+            };
             if is_collated {
                 wrap(expression, "sorted_text", []);
             }
@@ -217,13 +220,15 @@ fn compare_rows(left: &[Expr], operator: &BinaryOperator, right: &[Expr]) -> Opt
     use BinaryOperator::{And, Eq, Gt, GtEq, Lt, LtEq, NotEq, Or};
     let binary =
         |left, op, right| Expr::BinaryOp { left: Box::new(left), op, right: Box::new(right) };
-    let (one, left) = left.split_first()?;
-    let (other, right) = right.split_first()?;
-    let first = |operator| binary(one.clone(), operator, other.clone());
-    if left.is_empty() && right.is_empty() {
+
+    let (left_first, left_rest) = left.split_first()?;
+    let (right_first, right_rest) = right.split_first()?;
+    let first = |operator| binary(left_first.clone(), operator, right_first.clone());
+    if left_rest.is_empty() && right_rest.is_empty() {
         return Some(first(operator.clone()));
     }
-    let rest = compare_rows(left, operator, right)?;
+
+    let rest = compare_rows(left_rest, operator, right_rest)?;
     Some(match operator {
         Eq => binary(first(Eq), And, rest),
         NotEq => binary(first(NotEq), Or, rest),

@@ -55,25 +55,25 @@ fn pieces(pattern: &str) -> Result<Vec<Piece<'_>>> {
     let mut rest = pattern;
     while let Some(first) = rest.chars().next() {
         let is_padded = !begins(rest, "FM");
-        let field = rest.split_at(if is_padded { 0 } else { 2 }).1;
+        let (_, field) = rest.split_at(if is_padded { 0 } else { "FM".len() });
         let known = FIELDS.into_iter().find(|(name, _)| begins(field, name));
-        let own;
-        if let Some(known) = known
+        let written;
+        if let Some(known @ (field_name, _)) = known
             && !COMPOUND.iter().any(|name| begins(field, name))
         {
-            (own, rest) = field.split_at(known.0.len());
-            pieces.push(Piece::Field(own, known, is_padded));
+            (written, rest) = field.split_at(field_name.len());
+            pieces.push(Piece::Field(written, known, is_padded));
         } else if let Some(quoted) = rest.strip_prefix('"') {
-            (own, rest) = quoted.split_once('"').unwrap_or((quoted, ""));
-            pieces.push(Piece::Text(own));
+            (written, rest) = quoted.split_once('"').unwrap_or((quoted, ""));
+            pieces.push(Piece::Text(written));
         } else if first.is_ascii_alphabetic() || first == '\\' {
             return Err(unsupported(
                 &format!("'{rest:.20}'"),
                 "YYYY, Q, MM, Mon, IW, DD, Dy, HH24, MI, SS, \"text\"",
             ));
         } else {
-            (own, rest) = rest.split_at(first.len_utf8());
-            pieces.push(Piece::Text(own));
+            (written, rest) = rest.split_at(first.len_utf8());
+            pieces.push(Piece::Text(written));
         }
     }
     Ok(pieces)
@@ -161,11 +161,9 @@ pub(super) fn write_number(number: &str, pattern: &str) -> Result<String> {
         return Err(refused());
     }
 
-    let scaled = format!("{before}{after:.*}", fraction.len() + 1)
-        .parse::<u128>()
-        .map_err(|_| refused())?
-        .saturating_add(5)
-        / 10;
+    // One more decimal than the pattern has is read, to round half up.
+    let unrounded = format!("{before}{after:.*}", fraction.len() + 1);
+    let scaled = unrounded.parse::<u128>().map_err(|_| refused())?.saturating_add(5) / 10;
     let rounded = format!("{scaled:00$}", fraction.len());
     let (before, after) = rounded.split_at(rounded.len() - fraction.len());
 

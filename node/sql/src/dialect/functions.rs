@@ -51,9 +51,8 @@ pub(super) fn all() -> Vec<Arc<ScalarUDF>> {
             Ok(formats::write_number(row.text(0), row.text(1))?.into())
         }),
         define("parse_time", &[Utf8, Utf8], TIMESTAMP, |row| {
-            Ok(timestamp(Some(
-                formats::read_time(row.text(0), row.text(1))?.and_utc().timestamp_micros(),
-            )))
+            let time = formats::read_time(row.text(0), row.text(1))?;
+            Ok(timestamp(Some(time.and_utc().timestamp_micros())))
         }),
         define(
             "period_start",
@@ -71,32 +70,25 @@ pub(super) fn all() -> Vec<Arc<ScalarUDF>> {
             Ok(collation_key(row.text(0), row.is_true(1)).into())
         }),
         define("sort_key", &[Utf8, Boolean], Utf8, |row| {
-            Ok(format!("{}{KEY_END}{}", collation_key(row.text(0), row.is_true(1)), row.text(0))
-                .into())
+            let text = row.text(0);
+            let key = collation_key(text, row.is_true(1));
+            Ok(format!("{key}{KEY_END}{text}").into())
         }),
         define("sorted_text", &[Utf8], Utf8, |row| {
             Ok(row.text(0).split_once(KEY_END).map(|(_, text)| text).into())
         }),
         define("first_element", &[GENERIC], GENERIC, |row| Ok(or_null(row.list()?.first()))),
         define("sorted_mode", &[GENERIC], GENERIC, |row| {
-            Ok(or_null(
-                row.list()?
-                    .chunk_by(ScalarValue::eq)
-                    .rev()
-                    .max_by_key(|equal| equal.len())
-                    .and_then(<[_]>::first),
-            ))
+            let values = row.list()?;
+            let longest_run = values.chunk_by(ScalarValue::eq).rev().max_by_key(|run| run.len());
+            Ok(or_null(longest_run.and_then(<[_]>::first)))
         }),
         define("sorted_percentile_cont", &[GENERIC, Float64], Float64, interpolate),
         define("sorted_percentile_disc", &[GENERIC, Float64], GENERIC, |row| {
             let values = row.list()?;
             let wanted = row.number(1) * f64::from(u32::try_from(values.len()).unwrap_or(u32::MAX));
-            Ok(or_null(
-                (1_u32..)
-                    .zip(&values)
-                    .find(|(rank, _)| f64::from(*rank) >= wanted)
-                    .map(|(_, value)| value),
-            ))
+            let ranked = (1_u32..).zip(&values).find(|(rank, _)| f64::from(*rank) >= wanted);
+            Ok(or_null(ranked.map(|(_, value)| value)))
         }),
     ]
 }
@@ -107,8 +99,9 @@ fn interpolate(row: Row<'_>) -> Result<ScalarValue> {
         return plan_err!("a percentile is between 0 and 1");
     }
     let values = row.list()?;
-    let wanted = row.number(1)
-        * f64::from(u32::try_from(values.len().saturating_sub(1)).unwrap_or(u32::MAX));
+    let last_index = u32::try_from(values.len().saturating_sub(1)).unwrap_or(u32::MAX);
+    let wanted = row.number(1) * f64::from(last_index);
+
     let number = |place: f64| {
         let (_, value) = (0_u32..).zip(&values).find(|(index, _)| f64::from(*index) >= place)?;
         f64::try_from(value.cast_to(&DataType::Float64).ok()?).ok()
@@ -229,13 +222,11 @@ impl ScalarUDFImpl for RowFunction {
         if given.len() != self.parameters.len() {
             return plan_err!("{} takes {} arguments", self.name, self.parameters.len());
         }
-        Ok(self
-            .parameters
-            .iter()
-            .zip(given)
-            .map(|(wanted, own)| if *wanted == GENERIC { own } else { wanted })
-            .cloned()
-            .collect())
+
+        let pairs = self.parameters.iter().zip(given);
+        let coerced =
+            pairs.map(|(wanted, actual)| if *wanted == GENERIC { actual } else { wanted });
+        Ok(coerced.cloned().collect())
     }
 
     fn return_type(&self, given: &[DataType]) -> Result<DataType> {

@@ -32,13 +32,15 @@ pub(super) struct Macro {
 
 pub(super) fn all(engine: &Arc<SessionState>) -> Macros {
     let mut by_name = BTreeMap::<_, Vec<Definition>>::new();
-    for line in
-        include_str!("macros.txt").lines().filter(|line| line.starts_with(char::is_alphabetic))
-    {
+    let lines = include_str!("macros.txt").lines();
+    for line in lines.filter(|line| line.starts_with(char::is_alphabetic)) {
         let (names, rest) = line.split_once('(').expect("a macro has patterns");
         let definition = rest.split_once(") = ").expect("a macro has an expression");
-        names.split(' ').for_each(|name| by_name.entry(name).or_default().push(definition));
+        for name in names.split(' ') {
+            by_name.entry(name).or_default().push(definition);
+        }
     }
+
     let macros = by_name.into_iter().map(|(name, definitions)| {
         let signature = Signature::variadic_any(Volatility::Immutable);
         (name, Arc::new(Macro { name, definitions, signature, engine: Arc::clone(engine) }.into()))
@@ -54,22 +56,22 @@ struct Argument {
 
 impl Argument {
     fn fits(&self, pattern: &str) -> bool {
-        let own = &self.data_type;
+        let data_type = &self.data_type;
         let literal = self.value.as_literal();
         let text = literal.and_then(ScalarValue::try_as_str).flatten();
         match pattern {
             "any" => true,
-            "boolean" => *own == DataType::Boolean,
-            "number" => own.is_numeric(),
-            "integer" => own.is_integer(),
-            "float" => own.is_floating(),
-            "decimal" => own.is_decimal(),
-            "text" => own.is_string(),
-            "date" => matches!(own, DataType::Date32 | DataType::Date64),
-            "time" => matches!(own, DataType::Time32(_) | DataType::Time64(_)),
-            "timestamp" => matches!(own, DataType::Timestamp(..)),
-            "interval" => matches!(own, DataType::Interval(_)),
-            "duration" => matches!(own, DataType::Duration(_)),
+            "boolean" => *data_type == DataType::Boolean,
+            "number" => data_type.is_numeric(),
+            "integer" => data_type.is_integer(),
+            "float" => data_type.is_floating(),
+            "decimal" => data_type.is_decimal(),
+            "text" => data_type.is_string(),
+            "date" => matches!(data_type, DataType::Date32 | DataType::Date64),
+            "time" => matches!(data_type, DataType::Time32(_) | DataType::Time64(_)),
+            "timestamp" => matches!(data_type, DataType::Timestamp(..)),
+            "interval" => matches!(data_type, DataType::Interval(_)),
+            "duration" => matches!(data_type, DataType::Duration(_)),
             // The others are literals.
             "scale" => matches!(literal, Some(ScalarValue::Int64(Some(0..=15)))),
             "days" => {
@@ -108,9 +110,11 @@ impl Macro {
         let types = arguments.iter().map(|argument| &argument.data_type);
         let Some((_, expression)) = self.definitions.iter().find(fits) else {
             let types = types.map(DataType::to_string).collect::<Vec<_>>().join(", ");
-            let own =
+            let built_in =
                 self.engine.udf(self.name).map_err(|_| external(wrong_types(self.name, &types)))?;
-            return Ok(own.call(arguments.into_iter().map(|argument| argument.value).collect()));
+            return Ok(
+                built_in.call(arguments.into_iter().map(|argument| argument.value).collect())
+            );
         };
 
         // Only the pattern `scale` is followed by `{b}`, so this inserts nothing but digits.

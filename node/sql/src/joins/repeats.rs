@@ -49,15 +49,15 @@ impl Call {
     fn of(call: &Expr, input: &Arc<LogicalPlan>, groups: &[&Expr]) -> Option<Vec<Self>> {
         let call = call.clone().unalias_nested().data;
         let function =
-            function(&call).filter(|own| !matches!(own, Function::Min | Function::Max))?;
+            function(&call).filter(|kind| !matches!(kind, Function::Min | Function::Max))?;
         let columns = value_columns(&call);
 
         let (values, filter, groups) = match call {
-            Expr::AggregateFunction(own) if !own.params.distinct => {
-                (own.params.args, own.params.filter, groups.iter().copied().cloned().collect())
+            Expr::AggregateFunction(call) if !call.params.distinct => {
+                (call.params.args, call.params.filter, groups.iter().copied().cloned().collect())
             }
-            Expr::WindowFunction(own) => {
-                (own.params.args, own.params.filter, own.params.partition_by)
+            Expr::WindowFunction(call) => {
+                (call.params.args, call.params.filter, call.params.partition_by)
             }
             _ => return None,
         };
@@ -71,7 +71,10 @@ impl Call {
         } else {
             value.is_not_null()
         };
-        let contributes = filter.into_iter().fold(has_value, |own, filter| own.and(*filter));
+        let contributes = match filter {
+            Some(filter) => has_value.and(*filter),
+            None => has_value,
+        };
 
         let whole = Self {
             input: Arc::clone(input),
@@ -101,21 +104,22 @@ fn terms(value: &Expr) -> Vec<Vec<Column>> {
 pub(super) async fn check(plan: &LogicalPlan, state: &SessionState) -> Result<Option<Warning>> {
     let mut calls = Vec::new();
     plan.apply_with_subqueries(|step| {
-        let (own, input, groups) = match step {
+        let (expressions, input, groups) = match step {
             LogicalPlan::Aggregate(step) => {
                 (&step.aggr_expr, &step.input, grouping_set_to_exprlist(&step.group_expr)?)
             }
             LogicalPlan::Window(step) => (&step.window_expr, &step.input, Vec::new()),
             _ => return Ok(TreeNodeRecursion::Continue),
         };
-        calls.extend(own.iter().filter_map(|call| Call::of(call, input, &groups)).flatten());
+        calls
+            .extend(expressions.iter().filter_map(|call| Call::of(call, input, &groups)).flatten());
         Ok(TreeNodeRecursion::Continue)
     })?;
 
     let mut checker = Checker { state, has_repeated_keys: HashMap::new() };
     for call in calls {
-        if let Some(found) = checker.check(&call).await? {
-            return Ok(Some(found));
+        if let Some(warning) = checker.check(&call).await? {
+            return Ok(Some(warning));
         }
     }
     Ok(None)
@@ -132,12 +136,10 @@ impl Checker<'_> {
         let totals = counted(plan, keys)?
             .aggregate(Vec::<Expr>::new(), [sum(ident(ROWS)), count(ident(ROWS))])?;
         let batches = run(totals, self.state).await?;
-        let cell = |index| match batches
-            .first()
-            .map(|batch| ScalarValue::try_from_array(batch.column(index), 0))
-            .transpose()?
-        {
-            Some(ScalarValue::Int64(Some(count))) => Result::<_>::Ok(count),
+        let Some(batch) = batches.first() else { return Ok([0, 0]) };
+
+        let cell = |index| match ScalarValue::try_from_array(batch.column(index), 0)? {
+            ScalarValue::Int64(Some(count)) => Result::<_>::Ok(count),
             _ => Ok(0),
         };
         Ok([cell(0)?, cell(1)?])
@@ -150,10 +152,8 @@ impl Checker<'_> {
         let (side, keys) = counterpart.clone();
         let examined = LogicalPlanBuilder::from(side).limit(0, Some(EXAMINED_MAX as usize))?;
         let [rows, distinct] = self.count(examined, keys).await?;
-        Ok(*self
-            .has_repeated_keys
-            .entry(counterpart)
-            .or_insert(rows > distinct || rows == i64::from(EXAMINED_MAX)))
+        let may_repeat = rows > distinct || rows == i64::from(EXAMINED_MAX);
+        Ok(*self.has_repeated_keys.entry(counterpart).or_insert(may_repeat))
     }
 
     /// Checks the rows that a call's columns come from. A count, or a product of several
@@ -271,16 +271,17 @@ fn number_rows(
             }
         }
         LogicalPlan::Join(join) => {
-            if let Some(own) = kept_sides(join, sides & 1)
+            if let Some(side) = kept_sides(join, sides & 1)
                 .into_iter()
-                .find(|own| columns.is_empty() || !within(&inputs[*own]).is_empty())
+                .find(|side| columns.is_empty() || !within(&inputs[*side]).is_empty())
             {
                 if join.join_type == JoinType::Inner || join.join_type.is_outer() {
-                    let keys = join.on.iter().map(|(left, right)| [right, left][own].clone());
-                    counterparts.push((Arc::clone([&join.right, &join.left][own]), keys.collect()));
+                    let keys = join.on.iter().map(|(left, right)| [right, left][side].clone());
+                    counterparts
+                        .push((Arc::clone([&join.right, &join.left][side]), keys.collect()));
                 }
-                inputs[own] =
-                    number_rows(&inputs[own], &within(&inputs[own]), sides >> 1, counterparts)?;
+                inputs[side] =
+                    number_rows(&inputs[side], &within(&inputs[side]), sides >> 1, counterparts)?;
                 return plan.with_new_exprs(plan.expressions(), inputs);
             }
         }

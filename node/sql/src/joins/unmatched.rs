@@ -92,9 +92,9 @@ fn conditions(join: &Join, side: usize) -> Result<Vec<Expr>> {
         let others = keys(join, 1 - side).into_iter().enumerate();
         return Ok(others.map(|(index, key)| grouped(index).eq(key)).collect());
     };
-    let own = keys(join, side);
+    let side_keys = keys(join, side);
     let filter = filter.transform_up(|part| {
-        Ok(match own.iter().position(|key| *key == part) {
+        Ok(match side_keys.iter().position(|key| *key == part) {
             Some(index) => Transformed::yes(grouped(index)),
             None => Transformed::no(part),
         })

@@ -60,7 +60,9 @@ pub(super) fn strict_groups(groups: &[Expr]) -> Result<Vec<Expr>> {
     };
     let mut strict = Vec::new();
     for group in groups {
-        strict.extend((!group.exists(joins_values)?).then(|| group.clone()));
+        if !group.exists(joins_values)? {
+            strict.push(group.clone());
+        }
     }
     Ok(strict)
 }
@@ -86,13 +88,10 @@ fn parts(expression: &Expr) -> Vec<&Expr> {
 /// Returns the parts of an expression without conditions and divisors, which a sum does not add.
 fn value_parts(expression: &Expr) -> Vec<&Expr> {
     match expression {
-        Expr::Case(case) => case
-            .when_then_expr
-            .iter()
-            .map(|(_, value)| value)
-            .chain(&case.else_expr)
-            .map(Box::as_ref)
-            .collect(),
+        Expr::Case(case) => {
+            let results = case.when_then_expr.iter().map(|(_, value)| value);
+            results.chain(&case.else_expr).map(Box::as_ref).collect()
+        }
         Expr::BinaryExpr(binary) if binary.op == Operator::Divide => vec![&binary.left],
         Expr::BinaryExpr(binary) if binary.op.negate().is_some() => Vec::new(),
         Expr::AggregateFunction(call) if call.func.name() == "count" => Vec::new(),
@@ -154,13 +153,13 @@ fn drops_year(expression: &Expr) -> bool {
 
 impl Output {
     pub(super) fn of(&self, column: &Column) -> Sources {
-        let is_it = |own: &Column| {
-            own.name == column.name
-                && (column.relation.is_none() || own.relation == column.relation)
+        let is_same = |other: &Column| {
+            other.name == column.name
+                && (column.relation.is_none() || other.relation == column.relation)
         };
         self.columns
             .iter()
-            .filter(|(own, _)| is_it(own))
+            .filter(|(other, _)| is_same(other))
             .flat_map(|(_, sources)| sources.clone())
             .collect()
     }
@@ -179,7 +178,7 @@ impl Output {
             return self.of(column);
         }
 
-        let own = period_of(expression);
+        let reduced_to = period_of(expression);
         let names_period = match expression {
             Expr::ScalarFunction(call) => NAMING_PERIODS.contains(&call.name()),
             _ => false,
@@ -187,8 +186,8 @@ impl Output {
 
         let sources = parts(expression).into_iter().flat_map(|part| self.trace(part, parts));
         let reduced = sources.map(|source| match source.period {
-            None | Some(Period::Day) => Source { period: own.or(source.period), ..source },
-            Some(_) if names_period => Source { period: own.min(source.period), ..source },
+            None | Some(Period::Day) => Source { period: reduced_to.or(source.period), ..source },
+            Some(_) if names_period => Source { period: reduced_to.min(source.period), ..source },
             Some(_) => source,
         });
         let drops_year = drops_year(expression);

@@ -146,11 +146,9 @@ impl Scanned {
             ));
         }
 
-        let mut tally = self
-            .stored
-            .table
-            .tally_rows(request, &self.rows, conditions, scope)
-            .map_err(external)?;
+        let table = &self.stored.table;
+        let mut tally =
+            table.tally_rows(request, &self.rows, conditions, scope).map_err(external)?;
         tally.pools_years = self.pools_years;
         let projected = self.projected.iter().filter_map(|name| self.stored.field(name));
         tally.columns.extend(projected.map(|field| field.key().to_owned()));
@@ -216,8 +214,12 @@ impl Scanned {
 
         let passes = test.passes(vec![cast(&calendar, &column.data_type)?])?;
         // The days at the ends stand for all time before and after.
-        days.first_mut().into_iter().for_each(|day| day.first = DayRange::ALL.first);
-        days.last_mut().into_iter().for_each(|day| day.last = DayRange::ALL.last);
+        if let Some(earliest) = days.first_mut() {
+            earliest.first = DayRange::ALL.first;
+        }
+        if let Some(latest) = days.last_mut() {
+            latest.last = DayRange::ALL.last;
+        }
         Ok(passes.set_indices().map(|index| days[index]).collect())
     }
 
