@@ -81,9 +81,9 @@ impl Disk {
         for folder in self.folders() {
             let Ok((free, total)) = space(&folder) else { continue };
             let path = folder.join(RESERVE);
-            let kept = fs::metadata(&path).map_or(0, |kept| kept.len());
-            let wanted = reserve_of(total).min(kept.saturating_add(free));
-            if kept < wanted
+            let reserved = fs::metadata(&path).map_or(0, |metadata| metadata.len());
+            let wanted = reserve_of(total).min(reserved.saturating_add(free));
+            if reserved < wanted
                 && let Err(error) = allocate(&path, wanted)
             {
                 tracing::debug!(%error, "cannot reserve disk space for the next start");

@@ -57,8 +57,11 @@ pub fn repair_log(path: &Path) {
             return Ok(());
         }
         tracing::error!(path = %path.display(), "a log is damaged; see `dela doctor`");
-        let intact = lines().filter(|line| is_json_line(line));
-        let intact: Vec<u8> = intact.flat_map(|line| [line, b"\n"]).flatten().copied().collect();
+        let mut intact: Vec<u8> = Vec::new();
+        for line in lines().filter(|line| is_json_line(line)) {
+            intact.extend_from_slice(line);
+            intact.push(b'\n');
+        }
         atomic_file::replace_private(&with_suffix(path, DAMAGED), &bytes)?;
         atomic_file::replace_private(path, &intact)
     };
@@ -180,9 +183,9 @@ pub fn missing_editions(data: &Path) -> io::Result<Vec<PathBuf>> {
     let journals = paths
         .iter()
         .filter(|path| path.extension().is_none())
-        .filter_map(|it| JOURNAL.peek(it).ok());
-    for entry in journals.filter(|it| it.cleanup.is_empty()).flat_map(|journal| journal.state.trash)
-    {
+        .filter_map(|path| JOURNAL.peek(path).ok());
+    let settled = journals.filter(|journal| journal.cleanup.is_empty());
+    for entry in settled.flat_map(|journal| journal.state.trash) {
         if let Some(editions) = expected.get_mut(&entry.id) {
             editions.extend(entry.editions.iter().map(|edition| edition.hash));
         }

@@ -68,20 +68,20 @@ impl Declaration {
     /// Returns the existing paths that this entry governs, relative to `data` and sorted. They
     /// include the files that are set aside and the markers of release 0.4.0.
     pub fn paths(&self, data: &Path) -> io::Result<Vec<PathBuf>> {
-        let mut found = vec![PathBuf::new()];
+        let mut matches = vec![PathBuf::new()];
         for part in self.pattern.split('/') {
             let mut below = Vec::new();
-            for folder in found.iter().filter(|folder| data.join(folder).is_dir()) {
+            for folder in matches.iter().filter(|folder| data.join(folder).is_dir()) {
                 below.extend(matching(&data.join(folder), part)?.map(|name| folder.join(name)));
             }
-            found = below;
+            matches = below;
         }
-        found.retain(|path| {
+        matches.retain(|path| {
             declaration_of(path).is_some_and(|entry| entry.pattern == self.pattern)
                 && !is_unfinished(path)
         });
-        found.sort();
-        Ok(found)
+        matches.sort();
+        Ok(matches)
     }
 }
 
