@@ -160,12 +160,18 @@ impl Transport for ProxyTransport {
         // The first output begins with the whole request line.
         let head = &self.inner.buffers().output()[..amount];
         let after = |wanted: u8| head.iter().position(|byte| *byte == wanted).map(|at| at + 1);
-        let ends = after(b' ').zip(after(b'\n')).filter(|(method, line)| method < line);
-        let (method, line) = ends.ok_or(ureq::Error::ConnectionFailed)?;
-        let origin = origin.as_bytes();
-        let header = header.as_bytes();
-        let head = [&head[..method], origin, &head[method..line], header, &head[line..]].concat();
-        send(&mut *self.inner, &head, timeout)
+        let path_start = after(b' ').ok_or(ureq::Error::ConnectionFailed)?;
+        let line_end = after(b'\n').ok_or(ureq::Error::ConnectionFailed)?;
+        if path_start >= line_end {
+            return Err(ureq::Error::ConnectionFailed);
+        }
+
+        let method = &head[..path_start];
+        let rest_of_line = &head[path_start..line_end];
+        let rewritten =
+            [method, origin.as_bytes(), rest_of_line, header.as_bytes(), &head[line_end..]]
+                .concat();
+        send(&mut *self.inner, &rewritten, timeout)
     }
 
     fn await_input(&mut self, timeout: NextTimeout) -> Result<bool, ureq::Error> {

@@ -64,12 +64,15 @@ impl Proxy {
         if !is_bare || !matches!(parsed.scheme(), "http" | "https") {
             return Err(invalid());
         }
-        let (host, port) =
-            parsed.host_str().zip(parsed.port_or_known_default()).ok_or_else(invalid)?;
+
+        let host = parsed.host_str().ok_or_else(invalid)?;
+        let port = parsed.port_or_known_default().ok_or_else(invalid)?;
         let uri = format!("{}://{host}:{port}", parsed.scheme()).parse().map_err(|_| invalid())?;
         let credentials = credentials.map(|credentials| {
             let mut bytes: Vec<u8> = percent_decode_str(credentials).collect();
-            bytes.extend((!credentials.contains(':')).then_some(b':'));
+            if !credentials.contains(':') {
+                bytes.push(b':');
+            }
             BASE64.encode(&bytes)
         });
         Ok(Self { uri, credentials, exceptions: NoProxy::default() })
@@ -92,11 +95,13 @@ impl Proxy {
         if is_https {
             names.reverse();
         }
-        let mut found: Vec<_> =
+
+        let mut candidates: Vec<_> =
             names.into_iter().filter_map(value).map(|url| Self::parse(&url)).collect();
-        found.sort_by_key(Result::is_err);
+        candidates.sort_by_key(Result::is_err);
         let exceptions = NoProxy::from_variable(&value("no_proxy").unwrap_or_default());
-        Ok(found.into_iter().next().transpose()?.map(|proxy| proxy.with_exceptions(exceptions)))
+        let Some(best) = candidates.into_iter().next() else { return Ok(None) };
+        Ok(Some(best?.with_exceptions(exceptions)))
     }
 
     /// Sets the credentials, from a line of the form `user:password`.

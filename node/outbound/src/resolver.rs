@@ -57,8 +57,8 @@ impl Resolver for GuardedResolver {
         if is_delegated {
             timeout.after = (*timeout.after).min(DELEGATED_LOOKUP_TIMEOUT).into();
         }
-        let found = match self.dns.resolve(uri, config, timeout) {
-            Ok(found) => found,
+        let resolved = match self.dns.resolve(uri, config, timeout) {
+            Ok(resolved) => resolved,
             Err(_) if is_delegated && !host.starts_with('[') && host.parse::<IpAddr>().is_err() => {
                 return Ok(self.empty());
             }
@@ -68,7 +68,7 @@ impl Resolver for GuardedResolver {
 
         let mut accepted = self.empty();
         let mut refusal = None;
-        for address in &found {
+        for address in &resolved {
             match guard(&host, address.ip()) {
                 Ok(()) => accepted.push(*address),
                 Err(reason) => refusal = Some(reason),

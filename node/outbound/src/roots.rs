@@ -61,8 +61,9 @@ impl Roots {
             // A machine without a readable store, such as a container, still has Mozilla's roots.
             let system = rustls_native_certs::load_native_certs().certs;
             let mozilla = webpki_root_certs::TLS_SERVER_ROOT_CERTS;
-            let all = system.iter().chain(mozilla).map(|der| Certificate::from_der(der).to_owned());
-            let mut all: Vec<_> = all.chain(self.extra.iter().cloned()).collect();
+            let defaults =
+                system.iter().chain(mozilla).map(|der| Certificate::from_der(der).to_owned());
+            let mut all: Vec<_> = defaults.chain(self.extra.iter().cloned()).collect();
             all.sort_by(|a, b| a.der().cmp(b.der()));
             all.dedup_by(|a, b| a.der() == b.der());
             Arc::new(all)
@@ -85,7 +86,10 @@ fn parse(bytes: &[u8]) -> Option<Vec<Certificate<'static>>> {
     let mut certificates = Vec::new();
     for item in parse_pem(&text) {
         if let PemItem::Certificate(certificate) = item.ok()? {
-            certificates.push(is_certificate(certificate.der()).then_some(certificate)?);
+            if !is_certificate(certificate.der()) {
+                return None;
+            }
+            certificates.push(certificate);
         }
     }
     (!certificates.is_empty()).then_some(certificates)
