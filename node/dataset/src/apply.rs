@@ -126,11 +126,13 @@ impl Change<'_> {
         let Context { removals, now, .. } = self.context;
         let before: BTreeMap<_, _> = before.files.iter().map(|file| (file.key, file)).collect();
         for file in &mut self.state.files {
-            let old = before.get(&file.key).filter(|old| old.name == file.name);
-            let old = old.map_or(&[][..], |old| &old.editions);
+            let old_file = before.get(&file.key).filter(|old| old.name == file.name);
+            let old_editions = old_file.map_or(&[][..], |old| &old.editions);
             for edition in &mut file.editions {
                 let identity = (edition.hash, edition.issued_at);
-                if !old.iter().any(|old| (old.hash, old.issued_at) == identity) {
+                let was_listed =
+                    old_editions.iter().any(|old| (old.hash, old.issued_at) == identity);
+                if !was_listed {
                     edition.issued_at = removals.time_to_list(&file.name, edition, *now);
                 }
             }

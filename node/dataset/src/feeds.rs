@@ -171,18 +171,19 @@ impl State {
     ///
     /// If no file knows the job, that is the public file that has or had the name.
     pub fn job_file(&self, job: &str, name: &str, removals: &Removals) -> JobFile {
-        let known = self.files.iter().find(|file| file.feed(job, name).is_some());
-        let renamed =
-            || self.public_files().find(|file| file.former_names.iter().any(|it| it == name));
-        let file = known.or(self.public_file(name)).or_else(renamed).or(self.file(name));
+        let fed_file = self.files.iter().find(|file| file.feed(job, name).is_some());
+        let renamed = || {
+            self.public_files().find(|file| file.former_names.iter().any(|former| former == name))
+        };
+        let file = fed_file.or(self.public_file(name)).or_else(renamed).or(self.file(name));
 
         let name_now = file.map(|file| file.name.as_str()).filter(|name| !name.is_empty());
-        let feed = known.and_then(|file| file.feed(job, name).cloned());
+        let feed = fed_file.and_then(|file| file.feed(job, name).cloned());
         JobFile {
             name: name_now.unwrap_or(name).to_owned(),
             editions: file.map_or_default(|file| file.editions.clone()),
             has_hold: file.is_some_and(|file| file.hold.is_some()),
-            is_known: known.is_some(),
+            is_known: fed_file.is_some(),
             feed: feed.unwrap_or_else(|| new_feed(job, name, file, removals)),
         }
     }

@@ -93,12 +93,14 @@ impl<P> Journal<P> {
 
     /// Applies an event that has no decisive effect. It also holds if a proposal is committed.
     pub fn note(&mut self, event: Event, context: &Context) -> Result<(), Refusal> {
-        let again = self.proposal.is_some().then(|| event.clone());
+        let event_for_proposal = self.proposal.is_some().then(|| event.clone());
         let effects = apply(&mut self.state, event, context)?;
         assert!(!effects.iter().any(Effect::is_decisive), "such an event must be proposed");
         add_new(&mut self.cleanup, effects);
 
-        if let Some((proposal, event)) = self.proposal.as_mut().zip(again) {
+        if let Some(proposal) = &mut self.proposal
+            && let Some(event) = event_for_proposal
+        {
             add_new(&mut proposal.effects, apply(&mut proposal.state, event, context)?);
         }
         Ok(())

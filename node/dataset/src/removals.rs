@@ -74,9 +74,9 @@ impl Removals {
             let list = if removal.name == mark { &mut self.marks } else { &mut self.of_files };
             let mut removal = *removal;
             if !is_fresh {
-                let key = |it: &Removal| (it.dataset, it.name, it.file);
+                let key = |other: &Removal| (other.dataset, other.name, other.file);
                 let wanted = key(&removal);
-                for earlier in list.extract_if(.., |it| key(it) == wanted) {
+                for earlier in list.extract_if(.., |other| key(other) == wanted) {
                     removal.through = removal.through.max(earlier.through);
                     removal.is_personal_data |= earlier.is_personal_data;
                 }
@@ -84,7 +84,9 @@ impl Removals {
             list.push(removal);
         }
 
-        for retraction in retractions.into_iter().filter(|it| it.dataset == self.dataset) {
+        for retraction in
+            retractions.into_iter().filter(|retraction| retraction.dataset == self.dataset)
+        {
             let held = self.retractions.iter_mut().find(|held| held.scope == retraction.scope);
             match held {
                 Some(held) if held.through < retraction.through => *held = *retraction,
@@ -179,9 +181,9 @@ impl Removals {
                 last = Some(removal);
             }
         }
-        last.map(
-            |last| if self.is_marked(last) { Fate::Trashed(last.removed_at) } else { Fate::Erased },
-        )
+
+        let last = last?;
+        Some(if self.is_marked(last) { Fate::Trashed(last.removed_at) } else { Fate::Erased })
     }
 
     /// Returns the fate of an edition in the trash.
@@ -197,7 +199,7 @@ impl Removals {
         match entry.reason {
             // Release 0.5.0 made no marks, so the removal that put it here looks like an erasure.
             TrashReason::Removed
-                if !self.live_marks().any(|it| it.removed_at == entry.trashed_at) =>
+                if !self.live_marks().any(|mark| mark.removed_at == entry.trashed_at) =>
             {
                 return None;
             }
@@ -209,7 +211,8 @@ impl Removals {
         }
 
         // The edition had expired when its file was removed, and a restore has brought it back.
-        let retraction = retractions().find(|it| it.stated_at < entry.trashed_at)?;
+        let retraction =
+            retractions().find(|retraction| retraction.stated_at < entry.trashed_at)?;
         let removal = self.removal_beside(retraction)?;
         if self.is_marked(removal) {
             return Some(Fate::Trashed(removal.removed_at));

@@ -202,22 +202,26 @@ impl State {
     pub(crate) fn detach_past(&mut self, key: FileKey) {
         let mut earlier = None;
         if self.trash.iter().any(|entry| entry.file == Some(key)) {
-            let mut new = key.next();
-            while self.files.iter().any(|it| it.key == new || it.name_hash == new.first_name()) {
-                new = new.next();
+            let mut new_key = key.next();
+            while self
+                .files
+                .iter()
+                .any(|file| file.key == new_key || file.name_hash == new_key.first_name())
+            {
+                new_key = new_key.next();
             }
-            let mut file = File::new(new, new.first_name(), None);
+            let mut file = File::new(new_key, new_key.first_name(), None);
             file.is_displaced = true;
-            if let Some(own) = self.file_by_key(key) {
-                let names = [&own.name].into_iter().chain(&own.former_names);
+            if let Some(original) = self.file_by_key(key) {
+                let names = [&original.name].into_iter().chain(&original.former_names);
                 file.former_names = names.filter(|name| !name.is_empty()).cloned().collect();
-                file.known_removal = own.known_removal;
+                file.known_removal = original.known_removal;
             }
             self.files.push(file);
 
             let rules = self.rules.clone();
-            self.rules.merge(new, &rules, key);
-            earlier = Some(new);
+            self.rules.merge(new_key, &rules, key);
+            earlier = Some(new_key);
         }
 
         let entries = self.trash.iter_mut().map(|entry| &mut entry.file);

@@ -102,16 +102,22 @@ impl Change<'_> {
     /// Deletes the closed periods whose editions are erased, or whose files are erased as personal data.
     pub(super) fn drop_removed_closed(&mut self, removals: &Removals) {
         let has_personal_data = |file: &&File| {
-            let mut own = removals.of_dataset().filter(|removal| removal.name == file.name_hash);
-            own.any(|it| it.is_personal_data && Some(it.removed_at) > file.known_removal)
+            let mut of_file =
+                removals.of_dataset().filter(|removal| removal.name == file.name_hash);
+            of_file.any(|removal| {
+                removal.is_personal_data && Some(removal.removed_at) > file.known_removal
+            })
         };
         let gone = self.state.files.iter().filter(|file| !file.is_public());
-        let erased: BTreeSet<FileKey> = gone.filter(has_personal_data).map(|it| it.key).collect();
+        let erased: BTreeSet<FileKey> =
+            gone.filter(has_personal_data).map(|file| file.key).collect();
 
         self.drop_closed(|from, hold| {
-            let mut own = removals.of_dataset().filter(|removal| removal.file == hold.hash);
+            let mut of_edition = removals.of_dataset().filter(|removal| removal.file == hold.hash);
             erased.contains(&from.file)
-                || own.any(|it| it.through >= from.issued_at && !removals.is_marked(it))
+                || of_edition.any(|removal| {
+                    removal.through >= from.issued_at && !removals.is_marked(removal)
+                })
         });
     }
 

@@ -45,10 +45,10 @@ impl Change<'_> {
         let earlier = file.hold.take();
         hold.since = earlier.as_ref().map_or(hold.since, |earlier| earlier.since);
         // Held bytes keep their origin, however they are submitted again.
-        let same =
+        let resubmitted =
             earlier.filter(|earlier| earlier.hash == hold.hash && supplier == Supplier::Upload);
-        hold.closed_from = same.as_ref().and_then(|earlier| earlier.closed_from);
-        hold.supplier = same.map_or(supplier, |earlier| earlier.supplier);
+        hold.closed_from = resubmitted.as_ref().and_then(|earlier| earlier.closed_from);
+        hold.supplier = resubmitted.map_or(supplier, |earlier| earlier.supplier);
 
         if let Origin::Job { interruption, .. } = origin
             && let Some(feed) = &mut file.job
@@ -84,8 +84,9 @@ impl Change<'_> {
     pub(super) fn move_hold(&mut self, from: &str, to: &str, name: String) -> Result<(), Refusal> {
         let outdated = || Refusal::Outdated(from.to_owned());
         let target = self.public_position(to)?;
-        let source = self.state.position(from).ok_or_else(outdated)?;
-        let source = &mut self.state.files[source];
+        let source_position = self.state.position(from).ok_or_else(outdated)?;
+
+        let source = &mut self.state.files[source_position];
         let is_public = source.is_public();
         let hold = source.hold.take_if(|_| !is_public).ok_or_else(outdated)?;
         let source_key = source.key;
@@ -253,19 +254,21 @@ impl Change<'_> {
         }
 
         let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        let owner = (Some(file.key), file.name.clone());
+        let key = file.key;
+        let name = file.name.clone();
         let Context { dataset, now, .. } = *self.context;
         private.reverse();
         for edition in private {
             let reason = TrashReason::Superseded;
-            self.state.add_to_trash(dataset, owner.clone(), vec![edition], reason, now);
+            let owner = (Some(key), name.clone());
+            self.state.add_to_trash(dataset, owner, vec![edition], reason, now);
         }
 
-        let surplus = self.state.superseded(&owner.1).into_iter().skip(EDITIONS_PER_FILE_MAX);
-        let surplus = surplus.filter(|entry| last_good.is_none_or(|hash| !entry.has(hash)));
-        let surplus: Vec<String> = surplus.map(|entry| entry.id.clone()).collect();
+        let surplus = self.state.superseded(&name).into_iter().skip(EDITIONS_PER_FILE_MAX);
+        let expendable = surplus.filter(|entry| last_good.is_none_or(|hash| !entry.has(hash)));
+        let ids: Vec<String> = expendable.map(|entry| entry.id.clone()).collect();
         let dropped: Vec<_> =
-            self.state.trash.extract_if(.., |entry| surplus.contains(&entry.id)).collect();
+            self.state.trash.extract_if(.., |entry| ids.contains(&entry.id)).collect();
         self.note_expired(position, dropped.into_iter().flat_map(|entry| entry.editions));
     }
 
@@ -277,7 +280,7 @@ impl Change<'_> {
         // A revert lists the same bytes twice. That entry gives way before the only copy of others does.
         if editions.len() > EDITIONS_PER_FILE_MAX {
             let is_repeated =
-                |at: &usize| editions[..*at].iter().any(|it| it.hash == editions[*at].hash);
+                |at: &usize| editions[..*at].iter().any(|newer| newer.hash == editions[*at].hash);
             if let Some(oldest) = (0..editions.len()).rfind(is_repeated) {
                 editions.remove(oldest);
             }

@@ -40,7 +40,7 @@ impl Change<'_> {
                 entry.file == Some(file.key) && !file.is_public() && !is_taken_down
             });
             kept.retain(|hash| {
-                file.edition(*hash).is_some() || closed.clone().any(|it| it.has(*hash))
+                file.edition(*hash).is_some() || closed.clone().any(|entry| entry.has(*hash))
             });
             file.kept = kept;
         }

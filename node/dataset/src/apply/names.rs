@@ -48,12 +48,15 @@ impl Change<'_> {
             };
             let former = core::mem::replace(&mut file.name, name.clone());
             let former_hash = core::mem::replace(&mut file.name_hash, name_hash(name));
-            file.former_names.retain(|it| it != name);
+            file.former_names.retain(|other| other != name);
             if core::mem::take(&mut file.is_displaced) || former_hash == file.name_hash {
                 continue;
             }
-            file.former_names.retain(|it| *it != former);
-            file.former_names.splice(..0, (!former.is_empty()).then_some(former));
+
+            file.former_names.retain(|other| *other != former);
+            if !former.is_empty() {
+                file.former_names.insert(0, former);
+            }
             file.former_names.truncate(EDITIONS_PER_FILE_MAX);
             given_up.push((*key, former_hash));
         }
@@ -72,7 +75,7 @@ impl Change<'_> {
         for (key, name) in names {
             let hash = name_hash(name);
             let other =
-                self.state.files.iter().position(|it| it.name_hash == hash && it.key != *key);
+                self.state.files.iter().position(|file| file.name_hash == hash && file.key != *key);
             if let Some(other) = other {
                 absorb(self.state, other, *key);
             }

@@ -103,7 +103,7 @@ impl Change<'_> {
             let file = &self.state.files[position];
             let listed = keys.iter().position(|key| *key == Some(file.key)).map(|at| &signed[at]);
             let is_lost = |old: &&OwnEdition| {
-                listed.is_none_or(|listed| listed.editions.iter().all(|it| it.hash != old.hash))
+                listed.is_none_or(|listed| listed.editions.iter().all(|new| new.hash != old.hash))
             };
             let lost: Vec<OwnEdition> = file.editions.iter().filter(is_lost).cloned().collect();
 
@@ -115,9 +115,9 @@ impl Change<'_> {
             self.keep_privately(position, lost, reason);
         }
 
-        let known = keys.iter().zip(&signed);
+        let identified = keys.iter().zip(&signed);
         let names: Vec<_> =
-            known.filter_map(|(key, file)| Some(((*key)?, file.name.clone()))).collect();
+            identified.filter_map(|(key, file)| Some(((*key)?, file.name.clone()))).collect();
         self.give_names(&names);
 
         for file in signed {
@@ -125,9 +125,9 @@ impl Change<'_> {
             let position = self.state.ensure_file(&file.name, None);
 
             // Names alone may have identified it wrongly, so it gets the rules of all that it has had.
-            let own = &self.state.files[position];
-            if !shares_edition(own, &file) {
-                let key = own.key;
+            let local = &self.state.files[position];
+            if !shares_edition(local, &file) {
+                let key = local.key;
                 let names = file.former_names.iter().chain([&file.name]);
                 for former in names.filter_map(|name| before.file(name)) {
                     self.state.rules.merge(key, &before.rules, former.key);
@@ -145,7 +145,8 @@ impl Change<'_> {
 
         // Without an edition to go by, a file whose newest is its link's has only the link's.
         let delivered = file.link.as_ref().and_then(|link| link.delivered);
-        let is_all_linked = !file.is_public() && editions.first().map(|it| it.hash) == delivered;
+        let is_all_linked =
+            !file.is_public() && editions.first().map(|newest| newest.hash) == delivered;
         let trashed = self.state.trash.iter().filter(|entry| entry.file == Some(file.key));
         let known = file.editions.iter().chain(trashed.flat_map(|entry| &entry.editions));
         for edition in &mut editions {
@@ -184,8 +185,10 @@ fn follow_new_editions(file: &mut File, before: &[OwnEdition]) {
     }
 
     let withheld = file.job.as_ref().and_then(|feed| feed.withheld);
-    let accepted = file.editions.iter().filter(is_new).find(|it| Some(it.hash) == withheld);
-    if let Some((feed, accepted)) = file.job.as_mut().zip(accepted) {
+    let mut new_editions = file.editions.iter().filter(is_new);
+    if let Some(accepted) = new_editions.find(|edition| Some(edition.hash) == withheld)
+        && let Some(feed) = &mut file.job
+    {
         feed.deliver(Delivery { fetched: accepted.hash, edition: accepted.hash });
     }
 }
@@ -212,16 +215,20 @@ fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
     // An edition that returns from the trash, or whose file is renamed, may get another time.
     let has_bytes = |file: &File, signed: &SignedFile| {
         let is_named = |name: &String| *name == signed.name || signed.former_names.contains(name);
-        let trashed = state.trash.iter().filter(|entry| entry.file == Some(file.key));
-        let trashed = trashed.map(|entry| (&entry.name, &entry.editions));
-        let all = trashed.chain([(&file.name, &file.editions)]).filter(|(name, _)| is_named(name));
-        let mut editions = all.flat_map(|(_, editions)| editions);
-        editions.any(|own| signed.editions.iter().any(|it| it.hash == own.hash))
+        let entries = state.trash.iter().filter(|entry| entry.file == Some(file.key));
+        let trashed = entries.map(|entry| (&entry.name, &entry.editions));
+        let lists = trashed.chain([(&file.name, &file.editions)]);
+        let mut editions =
+            lists.filter(|(name, _)| is_named(name)).flat_map(|(_, editions)| editions);
+        editions.any(|local| signed.editions.iter().any(|listed| listed.hash == local.hash))
     };
     // A hold in a backup may have been accepted since.
     let has_accepted_hold = |file: &File, signed: &SignedFile| {
         file.hold.as_ref().is_some_and(|hold| {
-            signed.editions.iter().any(|it| it.hash == hold.hash && it.issued_at >= hold.since)
+            signed
+                .editions
+                .iter()
+                .any(|listed| listed.hash == hold.hash && listed.issued_at >= hold.since)
         })
     };
     let evidence: [Evidence<'_>; 8] = [
@@ -239,8 +246,10 @@ fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
     for is_same in evidence {
         for (position, signed) in signed.iter().enumerate() {
             if keys[position].is_none() {
-                let mut free = state.files.iter().filter(|file| is_same(file, signed));
-                keys[position] = free.find(|file| !keys.contains(&Some(file.key))).map(|it| it.key);
+                let candidates = state.files.iter().filter(|file| is_same(file, signed));
+                let unclaimed =
+                    candidates.map(|file| file.key).find(|key| !keys.contains(&Some(*key)));
+                keys[position] = unclaimed;
             }
         }
     }

@@ -40,9 +40,10 @@ impl Change<'_> {
         let removed_at = known.next_time(*now);
         let is_personal_data = disposal == Disposal::PersonalData;
 
-        let retractions =
-            whole_file.map(|name| self.retractions_of(name, targets, is_personal_data));
-        let retractions = retractions.unwrap_or_default();
+        let retractions = match whole_file {
+            Some(name) => self.retractions_of(name, targets, is_personal_data),
+            None => Vec::new(),
+        };
         let mut removals = Vec::new();
         for target in targets {
             removals.extend(self.removals_of(target, &retractions, removed_at));
@@ -60,7 +61,7 @@ impl Change<'_> {
         for position in 0..self.state.files.len() {
             let file = &mut self.state.files[position];
             let is_target = |edition: &mut OwnEdition| {
-                targets.iter().any(|it| it.hash == edition.hash && it.name == file.name)
+                targets.iter().any(|target| target.hash == edition.hash && target.name == file.name)
             };
             let editions = file.editions.extract_if(.., is_target).collect();
             if targets.iter().all(|target| name_hash(&target.name) != file.name_hash) {
@@ -108,8 +109,9 @@ impl Change<'_> {
         let mut ranked = Vec::new();
         for entry in entries.iter().filter(|entry| entry.reason.is_with_dataset() && *is_complete) {
             let editions = entry.editions.iter().filter(|edition| !public.contains(&edition.hash));
-            let removal =
-                |it: &OwnEdition| known.removal(&entry.name, it.hash, it.issued_at, removed_at);
+            let removal = |edition: &OwnEdition| {
+                known.removal(&entry.name, edition.hash, edition.issued_at, removed_at)
+            };
             ranked.extend(editions.map(removal).enumerate());
         }
         ranked.sort_by_key(|(age, _)| *age);
@@ -137,13 +139,14 @@ impl Change<'_> {
         let mut emptied = Vec::new();
         for target in targets {
             let ids: Vec<String> =
-                self.state.trash_of(&target.name).map(|it| it.id.clone()).collect();
+                self.state.trash_of(&target.name).map(|entry| entry.id.clone()).collect();
             for entry in self.state.trash.iter_mut().filter(|entry| ids.contains(&entry.id)) {
-                let count = entry.editions.len();
-                entry
-                    .editions
-                    .retain(|it| (it.hash, it.issued_at) != (target.hash, target.issued_at));
-                if count > 0 && entry.editions.is_empty() && entry.reason == TrashReason::Removed {
+                let had_editions = !entry.editions.is_empty();
+                let identity = (target.hash, target.issued_at);
+                entry.editions.retain(|edition| (edition.hash, edition.issued_at) != identity);
+
+                let is_emptied = had_editions && entry.editions.is_empty();
+                if is_emptied && entry.reason == TrashReason::Removed {
                     emptied.push(entry.trashed_at);
                 }
             }
@@ -180,7 +183,9 @@ impl Change<'_> {
 
         let is_retracted = |name: &str| {
             let name = Some(name_hash(name));
-            retractions.iter().any(|it| it.name() == name && target.issued_at <= it.through)
+            retractions.iter().any(|retraction| {
+                retraction.name() == name && target.issued_at <= retraction.through
+            })
         };
         let mut removals = Vec::new();
         if let Some(file) = self.state.file(&target.name) {
@@ -190,10 +195,10 @@ impl Change<'_> {
 
         // This pauses the link, which would otherwise bring the edition back.
         let link = self.state.file(&target.name).and_then(|file| file.link.as_ref());
-        let mut own = removal(&target.name);
-        own.is_linked = file.is_some_and(|file| !file.has_upload())
+        let mut under_present_name = removal(&target.name);
+        under_present_name.is_linked = file.is_some_and(|file| !file.has_upload())
             || link.is_some_and(|link| link.delivered == Some(target.hash));
-        removals.push(own);
+        removals.push(under_present_name);
         removals
     }
 
@@ -209,7 +214,8 @@ impl Change<'_> {
         // A retraction that reaches into the future would cover the file's later uploads. An edition
         // that a fast clock has dated is removed by its hash instead.
         let is_retracted_ahead = removals.retracting(name, *horizon).next().is_some();
-        let times = targets.iter().filter(|it| it.name == name).map(|target| target.issued_at);
+        let times =
+            targets.iter().filter(|target| target.name == name).map(|target| target.issued_at);
         let newest =
             times.filter(|at| is_retracted_ahead || at <= horizon).fold(*present, Ord::max);
 
@@ -260,7 +266,8 @@ impl Change<'_> {
             // A restore can bring back the hold of a file that has since been removed.
             file.hold.take_if(|hold| {
                 let mut retractions = removals.retracting(&hold.name, hold.since);
-                hold.closed_from.is_none() && retractions.any(|it| it.stated_at >= hold.since)
+                hold.closed_from.is_none()
+                    && retractions.any(|retraction| retraction.stated_at >= hold.since)
             });
             for feed in file.job.iter_mut().chain(&mut file.replaced_jobs) {
                 feed.note_removals(&new, &file.editions);
@@ -285,8 +292,8 @@ impl Change<'_> {
                     None => entry.editions.push(edition),
                     Some(Fate::Erased) => {}
                     Some(Fate::Trashed(at)) => {
-                        match moved[start..].iter_mut().find(|it| it.1 == at) {
-                            Some((own, _)) => own.editions.push(edition),
+                        match moved[start..].iter_mut().find(|(_, trashed_at)| *trashed_at == at) {
+                            Some((new_entry, _)) => new_entry.editions.push(edition),
                             None => moved.push((
                                 TrashEntry { editions: vec![edition], ..entry.clone() },
                                 at,
@@ -308,7 +315,8 @@ impl State {
     /// Returns the removals of each file's editions. A restored state may know a file by an earlier name
     /// than a removal does, so the editions in its trash count too.
     fn removals_by_file<'a>(&self, removals: &'a Removals) -> BTreeMap<FileKey, Vec<&'a Removal>> {
-        let named: BTreeMap<_, _> = self.files.iter().map(|it| (it.name_hash, it.key)).collect();
+        let named: BTreeMap<_, _> =
+            self.files.iter().map(|file| (file.name_hash, file.key)).collect();
         let mut trashed: BTreeMap<_, Vec<FileKey>> = BTreeMap::new();
         for entry in &self.trash {
             for edition in &entry.editions {
@@ -340,16 +348,20 @@ impl State {
         let is_public = self.public_file(removed).is_some();
         let mut names = Vec::new();
         for file in self.public_files().filter(|file| file.name != removed) {
-            let oldest = file.editions.iter().map(|it| it.issued_at).min().unwrap_or_default();
+            let oldest =
+                file.editions.iter().map(|edition| edition.issued_at).min().unwrap_or_default();
             // The removed file took its name after this one gave it up, so it needs the retraction.
             let former_names =
                 file.former_names.iter().filter(|name| !is_public || *name != removed);
             names.extend(former_names.chain([&file.name]).map(|name| (name.as_str(), oldest)));
         }
 
-        let own: Vec<&str> = self.trash_of(removed).map(|entry| entry.id.as_str()).collect();
-        for entry in self.trash.iter().filter(|entry| !own.contains(&entry.id.as_str())) {
-            names.extend(entry.editions.iter().map(|it| (entry.name.as_str(), it.issued_at)));
+        let removed_ids: Vec<&str> =
+            self.trash_of(removed).map(|entry| entry.id.as_str()).collect();
+        for entry in self.trash.iter().filter(|entry| !removed_ids.contains(&entry.id.as_str())) {
+            names.extend(
+                entry.editions.iter().map(|edition| (entry.name.as_str(), edition.issued_at)),
+            );
         }
         names
     }

@@ -51,10 +51,10 @@ impl State {
         editions: &[OwnEdition],
     ) -> Result<WayBack, Refusal> {
         let owner =
-            entry.and_then(|entry| self.file_by_key(entry.file?)).filter(|it| it.is_public());
+            entry.and_then(|entry| self.file_by_key(entry.file?)).filter(|file| file.is_public());
         let former_name = entry.map(|entry| entry.name.as_str());
-        let name = chosen_name.or(owner.map(|file| file.name.as_str())).or(former_name);
-        let name = name.unwrap_or_default();
+        let owner_name = owner.map(|file| file.name.as_str());
+        let name = chosen_name.or(owner_name).or(former_name).unwrap_or_default();
         let Some(file) = self.public_file(name) else {
             return Ok(WayBack::AsFile(name.to_owned()));
         };
@@ -72,11 +72,8 @@ impl State {
         }
 
         let is_own = owner.is_some_and(|owner| owner.key == file.key);
-        if was_removed
-            && is_own
-            && editions.len() == 1
-            && file.editions.len() < EDITIONS_PER_FILE_MAX
-        {
+        let has_room = file.editions.len() < EDITIONS_PER_FILE_MAX;
+        if was_removed && is_own && editions.len() == 1 && has_room {
             return Ok(WayBack::AsEarlier(name.to_owned()));
         }
         Err(Refusal::NameTaken(name.to_owned()))
@@ -97,9 +94,9 @@ impl Change<'_> {
         let way = self.state.way_back(entry.as_ref(), name.as_deref(), &editions)?;
         let owner = entry.as_ref().and_then(|entry| entry.file);
 
-        self.effects.extend(
-            editions.iter().map(|it| Effect::Store { hash: it.hash, place: Place::Shared }),
-        );
+        for edition in &editions {
+            self.effects.push(Effect::Store { hash: edition.hash, place: Place::Shared });
+        }
         self.effects.push(Effect::SignList);
         self.state.trash.retain(|other| entry.as_ref().is_none_or(|entry| entry.id != other.id));
 
@@ -121,7 +118,8 @@ impl Change<'_> {
 
         // Under another name, the editions still follow the rules of the file that they came from.
         let file = &mut self.state.files[position];
-        if !owner.into_iter().chain([file.key]).all(|key| self.state.rules.allow(key, &rules)) {
+        let is_allowed = |key: FileKey| self.state.rules.allow(key, &rules);
+        if !(owner.is_none_or(is_allowed) && is_allowed(file.key)) {
             return Err(Refusal::NotRedacted(way.name().to_owned()));
         }
         if let Some(owner) = owner.filter(|owner| *owner != file.key) {
@@ -154,7 +152,8 @@ impl Change<'_> {
 
     /// Returns the position of the file that an entry becomes. That is its own, if it is not public.
     fn reopen_file(&mut self, owner: Option<FileKey>, name: &str) -> Result<usize, Refusal> {
-        let owner = owner.and_then(|key| self.state.file_by_key(key)).filter(|it| !it.is_public());
+        let owner =
+            owner.and_then(|key| self.state.file_by_key(key)).filter(|file| !file.is_public());
         if let Some(key) = owner.map(|file| file.key) {
             self.give_name(key, name);
             let position = self.file_named(name);

@@ -18,18 +18,18 @@ impl Change<'_> {
         match origin {
             Origin::Upload => Ok(Supplier::Upload),
             Origin::Job { job, name, .. } => {
-                let own = self.state.job_file(job, name, removals);
+                let job_file = self.state.job_file(job, name, removals);
                 // A person may have renamed or removed the file while the job fetched.
-                if own.is_known && !job.is_empty() && (own.name != file.name || own.feed.is_stopped)
-                {
+                let has_changed = job_file.name != file.name || job_file.feed.is_stopped;
+                if job_file.is_known && !job.is_empty() && has_changed {
                     return Err(Refusal::Outdated(file.name.clone()));
                 }
                 self.state.bind_job(position, (job, name), removals);
                 Ok(Supplier::Job)
             }
             Origin::Link { name } => {
-                let own = self.state.link_file(name).filter(|own| own.is_public());
-                if own.is_some_and(|own| own.key != file.key) {
+                let linked = self.state.link_file(name).filter(|linked| linked.is_public());
+                if linked.is_some_and(|linked| linked.key != file.key) {
                     return Err(Refusal::Outdated(file.name.clone()));
                 }
                 self.state.bind_link(position, name);
@@ -60,8 +60,8 @@ impl Change<'_> {
             }
             JobEvent::ChangeSource { name } => {
                 let position = self.job_position(job, &name);
-                self.state.bind_job(position, (job, &name), &self.context.removals).delivered =
-                    None;
+                let feed = self.state.bind_job(position, (job, &name), &self.context.removals);
+                feed.delivered = None;
             }
             JobEvent::Unchanged { name } => {
                 let position = self.job_position(job, &name);
@@ -139,7 +139,8 @@ impl Change<'_> {
                 continue;
             }
 
-            let through = file.editions.iter().map(|it| it.issued_at).max().unwrap_or_default();
+            let through =
+                file.editions.iter().map(|edition| edition.issued_at).max().unwrap_or_default();
             let former_names = self.state.former_names_at(file, through);
             for name in former_names.into_iter().chain([&file.name]) {
                 let mut retraction = Retraction::of_file(dataset, name, through, false);
@@ -147,12 +148,14 @@ impl Change<'_> {
                 retractions.push(retraction);
             }
 
-            let owner = (Some(file.key), file.name.clone());
-            let position = self.file_named(&owner.1);
+            let key = file.key;
+            let file_name = file.name.clone();
+            let position = self.file_named(&file_name);
             let file = &mut self.state.files[position];
             let editions = core::mem::take(&mut file.editions);
             file.link = None;
             if !is_listed {
+                let owner = (Some(key), file_name);
                 self.state.add_to_trash(dataset, owner, editions, TrashReason::Unlinked, now);
             }
         }

@@ -37,11 +37,11 @@ impl State {
         disposal: Disposal,
         removals: &Removals,
     ) -> Vec<Target> {
-        let is_meant = |hash: FileId| only.is_none_or(|only| only == hash);
+        let is_selected = |hash: FileId| only.is_none_or(|only| only == hash);
         let public = self.file(name).into_iter().flat_map(|file| &file.editions);
         let mut targets: Vec<Target> = public
-            .filter(|edition| is_meant(edition.hash))
-            .map(|it| Target::new(name, it))
+            .filter(|edition| is_selected(edition.hash))
+            .map(|edition| Target::new(name, edition))
             .collect();
         if disposal == Disposal::Trash {
             return targets;
@@ -52,14 +52,16 @@ impl State {
         let is_taken = |entry: &&TrashEntry| takes_all || entry.reason == TrashReason::Superseded;
         let trashed = self.trash_of(name).filter(is_taken).flat_map(|entry| &entry.editions);
         targets.extend(
-            trashed.filter(|edition| is_meant(edition.hash)).map(|it| Target::new(name, it)),
+            trashed
+                .filter(|edition| is_selected(edition.hash))
+                .map(|edition| Target::new(name, edition)),
         );
 
         // Personal data may be noticed after an ordinary removal, or after the edition has expired.
         if targets.is_empty() && disposal == Disposal::PersonalData {
             let hash = name_hash(name);
             let removed = removals.of_dataset().filter(|removal| {
-                !removal.is_personal_data && removal.name == hash && is_meant(removal.file)
+                !removal.is_personal_data && removal.name == hash && is_selected(removal.file)
             });
             targets.extend(removed.map(|removal| Target {
                 name: name.to_owned(),
@@ -89,8 +91,8 @@ impl State {
             let name = self.present_name(entry.file, &entry.name);
             entry.editions.iter().map(move |edition| Target::new(name, edition))
         });
-        let all = public.chain(trashed).chain(self.expired_targets());
-        all.filter(|target| hashes.contains(&target.hash)).collect()
+        let targets = public.chain(trashed).chain(self.expired_targets());
+        targets.filter(|target| hashes.contains(&target.hash)).collect()
     }
 
     fn expired_targets(&self) -> impl Iterator<Item = Target> {
