@@ -113,14 +113,18 @@ fn read_blocks(
     (start, end): (u64, u64),
     blocks: &mut Vec<u8>,
 ) -> io::Result<()> {
-    let first = start / BLOCK;
-    let end = end.next_multiple_of(BLOCK).min(content_bytes);
-    blocks.resize(usize::try_from(end - first * BLOCK).map_err(io::Error::other)?, 0);
-    raw(first * BLOCK, blocks)?;
+    let first_block = start / BLOCK;
+    let blocks_start = first_block * BLOCK;
+    let blocks_end = end.next_multiple_of(BLOCK).min(content_bytes);
+    blocks.resize(usize::try_from(blocks_end - blocks_start).map_err(io::Error::other)?, 0);
+    raw(blocks_start, blocks)?;
+
+    // The content is followed by a checksum of four bytes for each block.
     let mut checksums = vec![[0; 4]; blocks.len().div_ceil(BLOCK_BYTES)];
-    raw(content_bytes + 4 * first, checksums.as_flattened_mut())?;
-    let found = blocks.chunks(BLOCK_BYTES).map(|block| crc32fast::hash(block).to_le_bytes());
-    if found.eq(checksums) { Ok(()) } else { Err(Damaged::Content.into()) }
+    raw(content_bytes + 4 * first_block, checksums.as_flattened_mut())?;
+
+    let computed = blocks.chunks(BLOCK_BYTES).map(|block| crc32fast::hash(block).to_le_bytes());
+    if computed.eq(checksums) { Ok(()) } else { Err(Damaged::Content.into()) }
 }
 
 fn verify_all(raw: RawRead<'_>, content_bytes: u64) -> io::Result<()> {

@@ -33,13 +33,16 @@ impl Files {
     pub fn plain_copy(&self, path: &Path) -> io::Result<Draft> {
         let link = self.draft();
         link_or_copy(path, link.path())?;
-        let stored = hash_in_name(path).map(|hash| StoredFile::open(link.path(), &hash));
-        let Some(stored) = stored.transpose()?.filter(StoredFile::is_compressed) else {
+        let Some(hash) = hash_in_name(path) else { return Ok(link) };
+        let stored = StoredFile::open(link.path(), &hash)?;
+        if !stored.is_compressed() {
             return Ok(link);
-        };
+        }
+
         self.demand_room(stored.length() / 2)?;
         let plain = self.draft();
-        stored.copy_to(&mut File::create(plain.path())?).map(|()| plain)
+        stored.copy_to(&mut File::create(plain.path())?)?;
+        Ok(plain)
     }
 
     /// Like [`Self::plain_copy`], for a file in this folder.

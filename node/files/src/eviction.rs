@@ -100,21 +100,23 @@ impl Files {
     fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
         let used_at = |file: &FileId| {
             let path = self.place(file);
-            with_suffix(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?.modified().ok()
+            let metadata = with_suffix(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?;
+            metadata.modified().ok()
         };
-        let files = self.all()?.into_iter();
-        let mut files: Vec<_> =
-            files.map(|file| (used_at(&file), file, self.bytes_of(&file))).collect();
-        files.sort_unstable();
-        let mut total: u64 = files.iter().map(|(_, _, bytes)| bytes).sum();
-        let mut gone = BTreeSet::new();
-        for (_, file, bytes) in files {
-            if total > bytes_max && Some(&file) != spared {
-                total -= bytes;
-                gone.insert(file);
+        let stored = self.all()?.into_iter();
+        let mut by_last_use: Vec<_> =
+            stored.map(|file| (used_at(&file), file, self.bytes_of(&file))).collect();
+        by_last_use.sort_unstable();
+
+        let mut total_bytes: u64 = by_last_use.iter().map(|(_, _, bytes)| bytes).sum();
+        let mut evicted = BTreeSet::new();
+        for (_, file, bytes) in by_last_use {
+            if total_bytes > bytes_max && Some(&file) != spared {
+                total_bytes -= bytes;
+                evicted.insert(file);
             }
         }
-        self.remove(&gone)
+        self.remove(&evicted)
     }
 }
 

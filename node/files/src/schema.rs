@@ -70,7 +70,7 @@ impl EditionSchema {
                     signed.confirmed_with_range.push(index);
                 }
             }
-            if table.columns.iter().any(|it| it.meaning.convention.is_some()) {
+            if table.columns.iter().any(|column| column.meaning.convention.is_some()) {
                 table.warnings.insert(0, outdated_reader());
                 if table.status == Status::Confirmed {
                     table.status = Status::Inferred;
@@ -90,8 +90,12 @@ impl EditionSchema {
         let mut confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
         confirmed.append(&mut schema.confirmed_with_range);
         for (index, table) in schema.tables.iter_mut().enumerate() {
-            if table.columns.iter().all(|it| it.meaning.convention != Some(Convention::Unknown)) {
-                table.warnings.retain(|it| !it.is(WarningCode::OutdatedReader));
+            let knows_conventions = table
+                .columns
+                .iter()
+                .all(|column| column.meaning.convention != Some(Convention::Unknown));
+            if knows_conventions {
+                table.warnings.retain(|warning| !warning.is(WarningCode::OutdatedReader));
                 if confirmed.contains(&index) {
                     table.status = Status::Confirmed;
                 }

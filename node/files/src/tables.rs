@@ -64,11 +64,14 @@ impl TableCache {
 
     fn insert(&self, new: CachedTable) {
         let mut entries = self.entries();
-        entries.retain(|one| (one.file, &one.key, one.index) != (new.file, &new.key, new.index));
+        entries.retain(|entry| {
+            (entry.file, &entry.key, entry.index) != (new.file, &new.key, new.index)
+        });
         entries.push(new);
-        let bytes =
-            |all: &[CachedTable]| all.iter().map(|one| one.table.handle_bytes()).sum::<usize>();
-        while entries.len() > CACHED_MAX || bytes(&entries) > CACHE_BYTES_MAX {
+        let total_bytes = |cached: &[CachedTable]| {
+            cached.iter().map(|entry| entry.table.handle_bytes()).sum::<usize>()
+        };
+        while entries.len() > CACHED_MAX || total_bytes(&entries) > CACHE_BYTES_MAX {
             entries.remove(0);
         }
     }
@@ -178,8 +181,9 @@ fn find(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTa
     let Some(length) = contents.lengths.get(index) else {
         return Ok(StoredTable::Absent(contents.refusal));
     };
-    let before = contents.lengths.iter().copied().take(index);
-    let start = before.fold(reader.position(), u64::saturating_add);
+
+    let earlier_lengths = contents.lengths.iter().copied().take(index);
+    let start = earlier_lengths.fold(reader.position(), u64::saturating_add);
     let range = start..start.saturating_add(*length);
     if range.end > file.content_bytes() {
         return Err(Damaged::Content.into());
