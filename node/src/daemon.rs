@@ -424,9 +424,10 @@ fn print_outcome(result: Result<backup::Outcome, impl core::fmt::Display>) -> Ex
         Err(error) => return fail(EXIT_USAGE, &error, &[]),
     };
     let code = write_out(&outcome.text);
-    outcome
-        .failure
-        .map_or(code, |failure| fail(1, &failure, &["use an earlier backup, or make a new one"]))
+    match outcome.failure {
+        Some(failure) => fail(1, &failure, &["use an earlier backup, or make a new one"]),
+        None => code,
+    }
 }
 
 fn write_out(text: &str) -> ExitCode {

@@ -362,11 +362,15 @@ fn access(
 ) -> Result<Access, StartError> {
     let config = &full.base;
     // Peers that dial a WebSocket address send its host name.
-    let origins = config.external_addresses.iter().filter_map(|it| dela_p2p::web_origin(it));
-    let dialled =
-        origins.filter_map(|it| Some(it.strip_prefix("https://")?.split(':').next()?.to_owned()));
+    let origins =
+        config.external_addresses.iter().filter_map(|external| dela_p2p::web_origin(external));
+    let dialled = origins.filter_map(|origin| {
+        let authority = origin.strip_prefix("https://")?;
+        authority.split(':').next().map(str::to_owned)
+    });
     let hosts =
         config.hosts.iter().cloned().chain(dialled).chain([address.ip().to_string()]).collect();
+
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
     let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
@@ -420,12 +424,16 @@ fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
     let flag =
         went_back::WentBack::read(&config.data).and_then(|_| went_back::migrate(&config.data));
     flag.map_err(system("reading what waits after a restore"))?;
+
     let has_peers = !config.peers.is_empty();
     let home = CurrentFederation::settled(&config.data, config.federation.as_deref(), has_peers)?;
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
     let has_published = mark.published > Position::START;
     let identity = open_identity(config, has_published)?;
-    let home = home.map_or_else(|| found_alone(config, &identity), Ok)?;
+    let home = match home {
+        Some(home) => home,
+        None => found_alone(config, &identity)?,
+    };
     let provenance = record_provenance(&config.data)?;
     Ok(StartupIdentity { identity, home, has_published, provenance })
 }

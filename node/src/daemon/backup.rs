@@ -233,9 +233,7 @@ fn make(
     let mut folder = Generations::open(args, &label)?;
     let target = target_of(folder.as_ref(), args)?;
     let target = target.as_deref();
-    let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
-    let replaced = if replaces { target } else { None };
-    replaced.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
+    let replaced = backup_to_replace(target, data, agency)?;
 
     let newest = folder.as_ref().and_then(Generations::newest).map(Path::to_owned);
     let earlier = replaced.or(newest.as_deref());
@@ -252,9 +250,13 @@ fn make(
     }
 
     let records = exported.records.as_ref().ok();
-    let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
-    let read = read.map_err(at(data))?.unwrap_or_default();
-    replaced.map(|path| overwrite::check_records(path, &read, agency)).transpose()?;
+    let read = match records {
+        Some(file) => BackupRecords::read(file, agency).map_err(at(data))?,
+        None => BackupRecords::default(),
+    };
+    if let Some(path) = replaced {
+        overwrite::check_records(path, &read, agency)?;
+    }
     let supersedes = |path: &Path| overwrite::check_all(path, data, &read, agency);
     let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
     let editions = read.editions_without(removals.as_ref());
@@ -372,6 +374,20 @@ fn save_receipt(
     )
 }
 
+/// Returns `target` if it has an earlier backup. Fails if what it has must not be overwritten.
+fn backup_to_replace<'a>(
+    target: Option<&'a Path>,
+    data: &Path,
+    agency: &Agency,
+) -> Result<Option<&'a Path>, BackupError> {
+    let Some(path) = target else { return Ok(None) };
+    if !overwrite::check(path, agency)? {
+        return Ok(None);
+    }
+    overwrite::check_ancestry(path, data)?;
+    Ok(Some(path))
+}
+
 /// Exports the records and takes a snapshot of the data folder, with no publication in between. If
 /// the agency never pauses, the state may be a moment newer than the records.
 fn capture(
@@ -407,16 +423,18 @@ fn capture(
 fn passphrase_warnings(config: &Config, args: &BackupArgs) -> String {
     let files = config.passphrase_file.iter().chain(&args.new_passphrase_file);
     let data = config.data.canonicalize().unwrap_or_else(|_| config.data.clone());
-    let inside = files.filter(|file| file.canonicalize().is_ok_and(|it| it.starts_with(&data)));
-    inside.fold(String::new(), |mut text, file| {
+    let inside = files.filter(|file| file.canonicalize().is_ok_and(|path| path.starts_with(&data)));
+
+    let mut text = String::new();
+    for file in inside {
         let _ = writeln!(
             text,
             "warning: the passphrase file {} is in the data folder, so the backup contains it; \
              move it elsewhere",
             file.display()
         );
-        text
-    })
+    }
+    text
 }
 
 fn summary(
@@ -522,16 +540,18 @@ fn is_identity_file(name: &str) -> bool {
 
 /// Reads the keys and the key statements, followed by any further copies of keys.
 fn read_identity(data: &Path) -> Result<Files, BackupError> {
-    let mut all = names(data).map_err(at(data))?;
-    let mut files = Vec::new();
-    all.retain(|name| is_identity_file(name));
+    let mut identity_files = names(data).map_err(at(data))?;
+    identity_files.retain(|name| is_identity_file(name));
     let mut copies = key_check::key_files(data)?;
-    copies.retain(|name| !all.contains(name) && !is_left_out(Path::new(name)));
-    for name in all.into_iter().chain(copies) {
+    copies.retain(|name| !identity_files.contains(name) && !is_left_out(Path::new(name)));
+
+    let mut files = Vec::new();
+    for name in identity_files.into_iter().chain(copies) {
         let path = data.join(&name);
         // If a rotation has renamed the file, the next attempt finds it.
-        let content = unless_missing(fs::read(&path)).map_err(at(&path))?;
-        files.extend(content.map(|content| (name, content.into())));
+        if let Some(content) = unless_missing(fs::read(&path)).map_err(at(&path))? {
+            files.push((name, content.into()));
+        }
     }
     Ok(files)
 }

@@ -60,7 +60,7 @@ fn show(config: &Config) -> Result<String, CommandError> {
     let node = Some(identity::NODE_KEY.to_owned()).filter(|name| folder.join(name).exists());
     for name in key_check::key_files(folder)?.into_iter().chain(node) {
         let path = folder.join(&name);
-        let kept = if key_file::is_locked(&path) { "encrypted" } else { "not encrypted" };
+        let protection = if key_file::is_locked(&path) { "encrypted" } else { "not encrypted" };
         let public = match key_file::read(&path, passphrase.as_ref()) {
             Ok(key) => key.public().to_string(),
             Err(KeyFileError::Locked { .. }) if name == identity::AGENCY_KEY => {
@@ -70,7 +70,7 @@ fn show(config: &Config) -> Result<String, CommandError> {
             Err(KeyFileError::WrongPassphrase { .. }) => "wrong passphrase".to_owned(),
             Err(error) => error.to_string(),
         };
-        let _ = writeln!(text, "{name:<20} {kept:<13} {public}");
+        let _ = writeln!(text, "{name:<20} {protection:<13} {public}");
     }
 
     text.push_str(&statements(&agency));
@@ -157,11 +157,11 @@ fn rewrite(
     for name in names {
         let path = folder.join(name);
         let is_copy = path.extension().is_none_or(|extension| extension != "key");
-        let key =
-            match key_file::read_plain(&path).map_or_else(|| key_file::read(&path, before), Ok) {
-                Err(_) if is_copy => continue,
-                read => read?,
-            };
+        let opened = key_file::read_plain(&path).map_or_else(|| key_file::read(&path, before), Ok);
+        let key = match opened {
+            Err(_) if is_copy => continue,
+            read => read?,
+        };
 
         let (inside, name) = name.split_once('/').unwrap_or(("", name));
         sets.entry(inside)

@@ -143,7 +143,7 @@ impl Wiring<'_> {
             let app = app.clone();
             tasks.spawn_cancellable(
                 "mail",
-                mailer.follow(move |it| app.reporter().problems(it).ok()),
+                mailer.follow(move |language| app.reporter().problems(language).ok()),
             );
         }
 

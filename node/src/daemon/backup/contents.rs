@@ -214,8 +214,11 @@ impl BackupContents<'_> {
         }
 
         let mut warnings = String::new();
-        let rescued = self.earlier.map(|earlier| overwrite::rescue(earlier, &mut lost));
-        for RescuedEdition { hash, name, bytes } in rescued.transpose()?.unwrap_or_default() {
+        let rescued = match self.earlier {
+            Some(earlier) => overwrite::rescue(earlier, &mut lost)?,
+            None => Vec::new(),
+        };
+        for RescuedEdition { hash, name, bytes } in rescued {
             let shared = signed.contains(&hash).then(|| format!("{}/{hash}", data_folder::FILES));
             for place in shared.iter().chain(unshared.get(&hash)) {
                 archive.add_file(place, &bytes.reopen()?)?;
@@ -241,7 +244,9 @@ impl BackupContents<'_> {
         let mut warnings = String::new();
         for name in damaged {
             let copy = rescued.get(name);
-            copy.map(|bytes| archive.add(name, bytes, 0o600)).transpose()?;
+            if let Some(bytes) = copy {
+                archive.add(name, bytes, 0o600)?;
+            }
             let outcome = if copy.is_some() { KEPT } else { LOST };
             let _ = writeln!(warnings, "warning: {} is damaged; {outcome}", name.display());
         }

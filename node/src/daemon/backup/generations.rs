@@ -65,6 +65,7 @@ impl Generations {
                 delete_abandoned(&folder.join(&name)).map_err(at(&folder))?;
             }
         }
+
         numbered.sort_unstable_by(|one, other| other.cmp(one));
         let number = numbered.first().map_or(1, |(newest, _)| newest.saturating_add(1));
         let next = folder.join(format!("{prefix}{number:06}-{}.tar", Day::of(label.made_at)));
@@ -153,14 +154,11 @@ impl Generations {
             }
         }
 
-        let all = (0..).zip([&self.next].into_iter().chain(self.rotating()));
-        for (age, path) in all.filter(|(_, path)| path.exists()) {
+        let newest_first = (0..).zip([&self.next].into_iter().chain(self.rotating()));
+        for (age, path) in newest_first.filter(|(_, path)| path.exists()) {
             let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);
-            receipt.note_kept(
-                path,
-                overwrite::made_at(path).unwrap_or_else(dela_os::clock::now),
-                outlasts,
-            );
+            let made_at = overwrite::made_at(path).unwrap_or_else(dela_os::clock::now);
+            receipt.note_kept(path, made_at, outlasts);
         }
         Ok(warnings)
     }

@@ -111,8 +111,9 @@ impl Inspection {
         let malformed = malformed.map(|(name, _)| name.clone());
         changed.extend(malformed.filter(|name| !name.starts_with(data_folder::FILES)));
         let mut damage: Vec<String> = fault.into_iter().map(str::to_owned).collect();
-        damage
-            .extend(changed.iter().map(|it| format!("{} is damaged in the backup", it.display())));
+        for name in &changed {
+            damage.push(format!("{} is damaged in the backup", name.display()));
+        }
 
         if let Err(error) = key_check::verify(scratch.path(), None) {
             let error = error.to_string().replace(&format!("{}/", scratch.path().display()), "");

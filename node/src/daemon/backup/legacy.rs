@@ -67,7 +67,11 @@ fn with_blank_nodes(subjects: &BTreeMap<Node, Vec<Triple>>, iri: &str) -> Vec<Tr
     while let Some(subject) = next.pop() {
         for triple in subjects.get(&subject).into_iter().flatten() {
             let blank = triple.2.as_node().filter(|node| node.iri().is_none());
-            next.extend(blank.filter(|node| seen.insert(node.clone())));
+            if let Some(node) = blank
+                && seen.insert(node.clone())
+            {
+                next.push(node);
+            }
             triples.push(triple.clone());
         }
     }

@@ -64,15 +64,15 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
 /// Fails if the data folder was restored from an older backup than the one at `path`, and so does not
 /// continue it.
 pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError> {
-    let Some(own) = RestorePoint::read(data).map_err(at(data))? else { return Ok(()) };
+    let Some(restore_point) = RestorePoint::read(data).map_err(at(data))? else { return Ok(()) };
     let bytes_of = |name| {
         let mut bytes = Vec::new();
         read_entry(path, name, |entry| entry.take(ENTRY_BYTES_MAX).read_to_end(&mut bytes))?;
         Ok::<_, BackupError>(bytes)
     };
     let label = serde_json::from_slice::<BackupMetadata>(&bytes_of(LABEL)?);
-    let is_newer = label.is_ok_and(|label| label.made_at > own.state_at);
-    if is_newer && serde_json::from_slice(&bytes_of(RESTORED_FROM)?).ok() != Some(own) {
+    let is_newer = label.is_ok_and(|label| label.made_at > restore_point.state_at);
+    if is_newer && serde_json::from_slice(&bytes_of(RESTORED_FROM)?).ok() != Some(restore_point) {
         return Err(BackupError::NotRestored(path.to_owned()));
     }
     Ok(())

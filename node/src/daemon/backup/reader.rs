@@ -268,8 +268,8 @@ impl Reading<'_> {
         }
 
         if let Ok(listed) = serde_json::from_slice::<Hashes>(&text) {
-            let all = listed.keys().chain(self.found.keys());
-            let changed = all.filter(|name| listed.get(*name) != self.found.get(*name));
+            let paths = listed.keys().chain(self.found.keys());
+            let changed = paths.filter(|name| listed.get(*name) != self.found.get(*name));
             integrity.changed = changed.cloned().collect();
         }
         if integrity.changed.is_empty() {

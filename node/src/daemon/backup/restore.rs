@@ -107,7 +107,8 @@ fn prepare_draft(
     args: &RestoreArgs,
     data: &Path,
 ) -> Result<(Findings, String), ReadError> {
-    let archive_bytes = args.file.metadata().ok().filter(fs::Metadata::is_file).map(|it| it.len());
+    let archive = args.file.metadata().ok().filter(fs::Metadata::is_file);
+    let archive_bytes = archive.map(|metadata| metadata.len());
     let mut sink = DraftSink { draft, archive_bytes, inspection: Inspection::default() };
     let integrity = source.read(&mut sink)?;
     let findings = sink.inspection.finish(integrity)?;

@@ -50,8 +50,10 @@ fn backups_at(path: &Path, data: Option<&Path>) -> Result<Vec<PathBuf>, BackupEr
     }
 
     let mut newest = generations::newest_of_each_agency(path).map_err(at(path))?;
-    let own = data.and_then(|data| identity::stated(data).ok());
-    if let Some(backup) = own.and_then(|own| newest.remove(&own.id().short())) {
+    if let Some(data) = data
+        && let Ok(agency) = identity::stated(data)
+        && let Some(backup) = newest.remove(&agency.id().short())
+    {
         return Ok(vec![backup]);
     }
     if newest.is_empty() {

@@ -87,9 +87,9 @@ fn refuse_common_groups(
     folders: &Folders,
     name: &str,
 ) -> Result<(), HostError> {
-    let all = folders.all_settings();
-    for entry in fs::read_dir(&all).map_err(at(&all))? {
-        let other = entry.map_err(at(&all))?.file_name().to_string_lossy().into_owned();
+    let folder = folders.all_settings();
+    for entry in fs::read_dir(&folder).map_err(at(&folder))? {
+        let other = entry.map_err(at(&folder))?.file_name().to_string_lossy().into_owned();
         if other == name || !folders.agency_file(&other).exists() {
             continue;
         }

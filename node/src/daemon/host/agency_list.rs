@@ -125,9 +125,9 @@ fn derive_short_name(name: &str) -> String {
     // A final s may be a genitive, as in Sundsvalls, or belong to the name, as in Borås.
     let known = municipalities::of_publisher(&name).map(|found| found.name.to_lowercase());
     let place = known.filter(|known| stem.strip_suffix('s') == Some(known));
-    let folded: String = place
-        .as_deref()
-        .unwrap_or(stem)
+    let base = place.as_deref().unwrap_or(stem);
+
+    let folded: String = base
         .chars()
         .filter_map(|letter| match letter {
             'å' | 'ä' | 'á' | 'à' | 'æ' => Some('a'),

@@ -33,7 +33,9 @@ fn read_row(config: &Config) -> Result<String, Box<dyn Error>> {
 
 fn row(version: &str, backed_up_at: Option<Timestamp>, problems: &[NodeProblem]) -> String {
     // Backups are the host's own task, so they come first among equally urgent problems.
-    let first = problems.iter().min_by_key(|it| (it.state != HealthState::Bad, it.kind != BACKUP));
+    let first = problems
+        .iter()
+        .min_by_key(|problem| (problem.state != HealthState::Bad, problem.kind != BACKUP));
     let health = match first {
         Some(problem) if problem.state == HealthState::Bad => "bad",
         Some(_) => "warning",
