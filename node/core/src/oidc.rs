@@ -188,7 +188,8 @@ impl Provider {
         if self.settings.form_post {
             request = request.add_extra_param("response_mode", "form_post");
         }
-        Ok(request.url().0.into())
+        let (url, ..) = request.url();
+        Ok(url.into())
     }
 
     /// Completes a sign-in, and returns the person's name in the audit log and their role.
@@ -310,9 +311,11 @@ impl Provider {
                 discovery::send(http, request, REQUEST_TIMEOUT)
                     .inspect(|response| issued.set(Some(token_response::read(response))))
             };
+
             let request = client.exchange_code(AuthorizationCode::new(code));
             let request = request.map_err(|error| unavailable(&error))?;
             let request = request.set_pkce_verifier(PkceCodeVerifier::new(pkce_verifier));
+
             // The library's result matters only if there was no response.
             let failure = request.request(&send).err().map(|error| unavailable(&error));
             let issued = issued.take().or(failure.map(Err));
@@ -380,7 +383,9 @@ impl Provider {
         let task = spawn_blocking(move || {
             let result = discovery::discover(&http, &issuer, discovery_url).map(Arc::new);
             let previous = cache.as_ref().and_then(|(_, previous)| previous.as_ref().err());
-            if let Some(error) = result.as_ref().err().filter(|error| Some(*error) != previous) {
+            if let Err(error) = &result
+                && Some(error) != previous
+            {
                 tracing::warn!(%error, "single sign-on does not work; tokens still do");
             }
             *cache = Some((Instant::now(), result.clone()));

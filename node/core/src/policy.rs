@@ -58,14 +58,12 @@ pub(crate) fn read_list<T: Default + DeserializeOwned>(
 
 /// Saves one of the operator's lists, also on a full disk.
 pub(crate) fn write_list(path: PathBuf, list: &impl Serialize) -> Result<(), PolicyFileError> {
-    let bytes = serde_json::to_vec_pretty(list).map_err(io::Error::from);
-    bytes
-        .and_then(|bytes| {
-            disk::with_reserve(atomic_file::folder_of(&path), || {
-                atomic_file::replace(&path, &bytes)
-            })
-        })
-        .map_err(|error| PolicyFileError { path, reason: error.to_string() })
+    let save = || -> io::Result<()> {
+        let bytes = serde_json::to_vec_pretty(list)?;
+        disk::with_reserve(atomic_file::folder_of(&path), || atomic_file::replace(&path, &bytes))
+    };
+    let saved = save();
+    saved.map_err(|error| PolicyFileError { path, reason: error.to_string() })
 }
 
 /// Converts a policy from the API's form to the replica's.

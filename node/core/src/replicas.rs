@@ -341,7 +341,7 @@ impl Replicas {
                 // After a restart, no other node may be there to audit this one.
                 let needs_check = shared.state().planner.needs_check(&key);
                 if needs_check {
-                    shared.blocking(move |it| it.audit_own_copy(&key)).await;
+                    shared.blocking(move |shared| shared.audit_own_copy(&key)).await;
                 }
             }
 
@@ -404,6 +404,7 @@ impl Replicas {
             summary.is_erasure_pending =
                 index.reader().removals().urgency_of(own, &summary.file).is_some();
         }
+
         if let Some(set) = index.reader().removals().of(own) {
             for former in FormerHolder::all(data, &set) {
                 let undelivered = former.left.undelivered(&set);

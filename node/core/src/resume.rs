@@ -27,7 +27,7 @@ pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
 
     resumed.had_gone_back = flag.since.is_some();
     resumed.disabled_tokens.extend(flag.disabled_tokens);
-    resumed.silent_members = services.index.silent_members().map_or_default(|it| it.names);
+    resumed.silent_members = services.index.silent_members().map_or_default(|silent| silent.names);
     Ok(resumed)
 }
 
@@ -47,7 +47,7 @@ pub fn accept_loss(services: &HealthReporter<'_>) -> Result<Resumed, NoAnswer> {
         return Err(NoAnswer);
     }
 
-    resumed.silent_members = services.index.silent_members().map_or_default(|it| it.names);
+    resumed.silent_members = services.index.silent_members().map_or_default(|silent| silent.names);
     wait.accept();
     Ok(resumed)
 }

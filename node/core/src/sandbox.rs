@@ -315,6 +315,7 @@ impl WorkerPipe {
         self.statement_bytes += body.len();
         let iri = Description::validate(body).map_err(|_| unexpected())?.to_owned();
         let kind = RecordKind::from_number(*kind);
+
         let is_entry = matches!(
             kind,
             RecordKind::Dataset
@@ -342,6 +343,7 @@ impl WorkerPipe {
             })
         });
         let answer = answer.await.ok_or_else(unexpected)?;
+
         let (answered, body) = match answer {
             Ok((Answer::NotModified, _)) => (FetchResponse::NotModified, None),
             Ok((Answer::Found(mut document), links)) => {
@@ -350,6 +352,7 @@ impl WorkerPipe {
             }
             Err(error) => (FetchResponse::Failed(error), None),
         };
+
         self.send(FrameKind::Answer, &serde_json::to_vec(&answered)?).await?;
         match body {
             Some(body) => self.send(FrameKind::Body, &body).await,

@@ -392,6 +392,7 @@ fn image_media_type(bytes: &[u8]) -> Option<&'static str> {
     if bytes.starts_with(b"GIF87a") || bytes.starts_with(b"GIF89a") {
         return Some("image/gif");
     }
+
     // Drawing programs also write SVG in Latin-1. A saved web page often has an icon in it.
     let text = String::from_utf8_lossy(bytes);
     let (before, _) = text.trim_start_matches('\u{feff}').trim_start().split_once("<svg")?;
@@ -403,6 +404,7 @@ fn read_texts(folder: &Path) -> Result<Vec<OwnText>, SiteError> {
     let unreadable =
         |source| SiteError::Unreadable { setting: "texts", path: folder.to_owned(), source };
     fs::read_dir(folder).map_err(unreadable)?;
+
     let mut texts = Vec::new();
     for page in OwnPage::ALL {
         for language in [Language::Swedish, Language::English] {
@@ -494,6 +496,7 @@ impl Accent {
         if contrast < CONTRAST_MIN {
             return Err(SiteError::Pale { colour, contrast });
         }
+
         // Buttons have white text, so use the lightest shade that keeps it readable.
         let shades = || (0..=100).map(|percent| colour.lighter(percent));
         let button = shades().rev().find(|shade| shade.contrast(WHITE) >= CONTRAST_MIN);

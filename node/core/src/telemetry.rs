@@ -226,10 +226,11 @@ impl SourceGauges {
             family.clear();
         }
         for source in sources {
-            let of = [("source", source.id.clone())];
+            let labels = [("source", source.id.clone())];
             let set = |family: &Family<Label, Gauge>, value: u64| {
-                family.get_or_create(&of).set(i64::try_from(value).unwrap_or(i64::MAX));
+                family.get_or_create(&labels).set(i64::try_from(value).unwrap_or(i64::MAX));
             };
+
             let read_at = source.succeeded_at.unwrap_or(source.added_at);
             set(&self.age, now.since(read_at).as_secs());
             set(&self.failures, u64::from(source.failures));
@@ -243,25 +244,33 @@ impl SourceGauges {
 
 /// Returns the gauges of the node's status, which are all zero without one.
 fn status_gauges(status: Option<&Status>) -> [Sample; 9] {
-    let of = |value: fn(&Status) -> u64| status.map_or(0, value);
+    let read = |value: fn(&Status) -> u64| status.map_or(0, value);
     let is = |state| u64::from(status.is_some_and(|status| status.state == state));
-    let sequence = of(|it| it.position.map_or(0, |position| position.seq));
+    let sequence = read(|status| status.position.map_or(0, |position| position.seq));
     [
         ("ready", "1 if the node holds every record that has been announced", is(NodeState::Ready)),
         ("recovering", "1 if the node is recovering its own catalogue", is(NodeState::Recovering)),
-        ("agencies", "Agencies in the index", of(|it| it.agencies)),
-        ("datasets", "Datasets in the index, excluding withdrawn ones", of(|it| it.datasets)),
+        ("agencies", "Agencies in the index", read(|status| status.agencies)),
+        (
+            "datasets",
+            "Datasets in the index, excluding withdrawn ones",
+            read(|status| status.datasets),
+        ),
         (
             "records",
             "Records of all kinds in the index, excluding withdrawals",
-            of(|it| it.records),
+            read(|status| status.records),
         ),
-        ("peers", "Connected peers", of(|it| it.peers)),
-        ("behind", "Agencies with announced records that are not fetched yet", of(|it| it.behind)),
+        ("peers", "Connected peers", read(|status| status.peers)),
+        (
+            "behind",
+            "Agencies with announced records that are not fetched yet",
+            read(|status| status.behind),
+        ),
         (
             "search_behind",
             "Changes waiting to be added to the search index",
-            of(|it| it.search_behind),
+            read(|status| status.search_behind),
         ),
         ("own_sequence", "Sequence number of this agency's catalogue", sequence),
     ]

@@ -252,15 +252,16 @@ impl UsageCounter {
     /// Returns the counts of finished months that are not signed yet, oldest first.
     pub fn due(&self, now: Timestamp) -> Vec<Counts> {
         let earliest = self.inner.clock.as_ref().map_or(now, |clock| clock.bounds(now).earliest);
-        let this = month_of(Day::of(earliest));
+        let this_month = month_of(Day::of(earliest));
         let mut state = self.inner.state.lock();
         let State { stored, is_changed, .. } = &mut *state;
-        let over = stored.months.range_mut(..this);
-        over.map(|(name, month)| {
+
+        let mut due = Vec::new();
+        for (name, month) in stored.months.range_mut(..this_month) {
             *is_changed |= month.searches.discard_pending();
-            month.counts(name)
-        })
-        .collect()
+            due.push(month.counts(name));
+        }
+        due
     }
 
     /// Discards the counts of a month once they are signed.
@@ -366,11 +367,13 @@ impl MonthUsage {
         let used = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));
         let mut used: Vec<(EntityId, Uses)> = used.collect();
         used.sort_by_key(|(dataset, uses)| (core::cmp::Reverse(uses.total()), *dataset));
+
         let mut others = self.others;
         for (_, uses) in used.iter().skip(COUNTED_DATASETS_MAX) {
             others.add(*uses);
         }
         used.truncate(COUNTED_DATASETS_MAX);
+
         used.sort_by_key(|(dataset, _)| *dataset);
         let datasets = used.into_iter().map(|(dataset, uses)| DatasetCounts { dataset, uses });
         let searches = self.searches.named();

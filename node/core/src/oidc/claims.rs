@@ -55,6 +55,7 @@ pub(super) fn person(claims: &Claims, settings: &OidcSettings) -> Result<String,
     let subject = subject.ok_or_else(|| {
         SignInError::InvalidToken("its subject is not 1 to 255 ASCII characters".to_owned())
     })?;
+
     let sources = [settings.name_claim.as_str()].into_iter().chain(OTHER_NAME_CLAIMS);
     let name = sources.filter_map(text).map(clean_name).find(|name| !name.is_empty());
     Ok(Actor::Person { name: &name.unwrap_or_default(), subject }.to_string())
@@ -73,6 +74,7 @@ pub(super) fn role(claims: &Claims, settings: &OidcSettings) -> Result<Role, Str
             return Err(format!("the provider sent no claim `{claim}`; it sent {names}"));
         }
     };
+
     let is_member =
         |role: &Role| settings.groups(*role).iter().any(|group| groups.contains(&group.as_str()));
     Role::ALL.into_iter().rev().find(is_member).ok_or_else(|| {

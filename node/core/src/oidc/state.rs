@@ -71,7 +71,8 @@ impl States {
         let (body, mac) = state.rsplit_once('.').ok_or(SignInError::UnknownState)?;
         let expected = self.derive("state", browser, body);
         // Hashes are compared in constant time.
-        if browser.is_empty() || !blake3::Hash::from_hex(mac).is_ok_and(|mac| mac == expected) {
+        let is_authentic = blake3::Hash::from_hex(mac).is_ok_and(|mac| mac == expected);
+        if browser.is_empty() || !is_authentic {
             return Err(SignInError::UnknownState);
         }
 
@@ -81,7 +82,7 @@ impl States {
         }
 
         let mut used = self.used.lock();
-        if used.iter().any(|one| one.as_bytes() == expected.as_bytes()) {
+        if used.iter().any(|earlier| earlier.as_bytes() == expected.as_bytes()) {
             return Err(SignInError::UsedState);
         }
         if used.len() >= USED_MAX {

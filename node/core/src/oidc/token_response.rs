@@ -33,7 +33,8 @@ pub(super) fn read(response: &HttpResponse) -> Result<IssuedTokens, SignInError>
         (None, _) => format!("its token endpoint returned {status} and no tokens"),
     };
 
-    if status == StatusCode::UNAUTHORIZED || error.is_some_and(|one| CLIENT_ERRORS.contains(&one)) {
+    let is_client_error = error.is_some_and(|code| CLIENT_ERRORS.contains(&code));
+    if status == StatusCode::UNAUTHORIZED || is_client_error {
         return Err(SignInError::ClientRejected(reason));
     }
     if error.is_some() && !status.is_server_error() {

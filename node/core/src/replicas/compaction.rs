@@ -67,6 +67,7 @@ fn compact_all(shared: &Shared, done: &mut Done) -> io::Result<()> {
     let replicas = shared.storage.files();
     let cache = shared.cache.files();
     let is_stopping = || shared.stop.is_cancelled();
+
     let mut result = Ok(());
     for (files, done) in [shared.publisher.files(), replicas, cache].into_iter().zip(done) {
         let is_earlier = |file: &FileId| shared.state().planner.is_earlier_edition(file);
@@ -79,7 +80,9 @@ fn compact_all(shared: &Shared, done: &mut Done) -> io::Result<()> {
             } else {
                 files.compact(&file, &is_stopping)
             };
-            done.extend(compacted.is_ok().then_some(file));
+            if compacted.is_ok() {
+                done.insert(file);
+            }
             result = result.and(compacted);
         }
     }

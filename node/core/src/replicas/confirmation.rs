@@ -101,7 +101,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
             _ = inputs.changed() => {}
             () = tokio::time::sleep_until(wake_at) => {}
             Some(asked) = collector.questions.next() => collector.record(asked),
-            is_running = live.wait_for(|live| connected(live) != peers).map(|it| it.is_ok()) => {
+            is_running = live.wait_for(|live| connected(live) != peers).map(|waited| waited.is_ok()) => {
                 if !is_running {
                     return;
                 }
@@ -123,19 +123,23 @@ impl Collector {
 
         for (agency, offer) in offers.iter() {
             let (has_new, keeps) = ledger.outstanding(agency);
-            if has_returned(&offer.node) || !(has_new || keeps) {
+            let is_outstanding = has_new || keeps;
+            if has_returned(&offer.node) || !is_outstanding {
                 self.backoffs.remove(agency);
             }
-            if !(has_new || keeps) || self.in_flight.contains(agency) {
+            if !is_outstanding || self.in_flight.contains(agency) {
                 continue;
             }
 
             let backoff = self.backoffs.get(agency);
-            let retry_at = backoff.filter(|it| !(has_new && it.was_settled)).map(|it| it.retry_at);
-            if let Some(at) = retry_at.filter(|at| *at > Instant::now()) {
+            if let Some(schedule) = backoff
+                && !(has_new && schedule.was_settled)
+                && schedule.retry_at > Instant::now()
+            {
+                let at = schedule.retry_at;
                 next = Some(next.map_or(at, |next| next.min(at)));
             } else if self.in_flight.len() < QUESTIONS_AT_ONCE {
-                let after = backoff.map_or(0, |it| it.asked_through);
+                let after = backoff.map_or(0, |schedule| schedule.asked_through);
                 let question = ledger.question(self.shared.own, agency, after);
                 let Some((question, numbers)) = question else { continue };
                 let shared = Arc::clone(&self.shared);
@@ -151,12 +155,15 @@ impl Collector {
 
     fn record(&mut self, (agency, numbers, answer): QuestionResult) {
         self.in_flight.remove(&agency);
-        let answer = answer.filter(|it| it.agency == agency && it.replies.len() == numbers.len());
+        let answer = answer
+            .filter(|answer| answer.agency == agency && answer.replies.len() == numbers.len());
         let was_settled = answer.is_some_and(|answer| {
             self.shared.ledger().record(&agency, &numbers, &answer.replies, now())
         });
         self.shared.steps.send_replace(());
-        let before = self.backoffs.get(&agency).filter(|it| it.was_settled == was_settled);
+
+        let before =
+            self.backoffs.get(&agency).filter(|schedule| schedule.was_settled == was_settled);
         let repeats = before.map_or(1, |before| before.repeats.saturating_add(1));
         let wait = Backoff::new(RETRY_MIN, RETRY_MAX).pause(repeats);
         let retry_at = Instant::now() + wait;
@@ -173,7 +180,11 @@ pub(super) async fn persist(shared: Arc<Shared>) {
             shared.stop.run_until_cancelled(shared.ledger_changed.notified()).await.is_none();
         let begun = Instant::now();
         let Some(written) = shared.blocking(write).await else { return };
-        let retry = reporter.record(written).inspect(|_| shared.ledger_changed.notify_one());
+        let retry = reporter.record(written);
+        if retry.is_some() {
+            shared.ledger_changed.notify_one();
+        }
+
         let pause = retry.unwrap_or_else(|| (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY));
         if is_last {
             return;
@@ -191,6 +202,7 @@ fn write(shared: &Shared) -> io::Result<()> {
         }
         LEDGER.encode(&list)
     };
+
     let path = shared.data.join(data_folder::REMOVALS);
     let written = sealed.and_then(|bytes| atomic_file::replace_private(&path, &bytes));
     written.inspect_err(|_| shared.ledger().is_changed = true)

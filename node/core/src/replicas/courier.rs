@@ -56,7 +56,10 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
         let removals = index.reader().removals();
         let signed = removals.of(&index.own()).filter(|set| !set.needs_signing(set.agency()));
         let Some(set) = signed else { continue };
-        if tried.replace(Arc::clone(&set)).is_none_or(|tried| !Arc::ptr_eq(&tried, &set)) {
+
+        let has_changed =
+            tried.replace(Arc::clone(&set)).is_none_or(|tried| !Arc::ptr_eq(&tried, &set));
+        if has_changed {
             attempts = 0;
         } else if retry_at.is_none_or(|at| at > Instant::now()) {
             continue;
@@ -102,10 +105,12 @@ impl Delivery<'_> {
         let copy = self.left.folder.join(BOOK_COPY);
         config.book = config.book.and_then(|book| fs::copy(book, &copy).ok()).map(|_| copy.clone());
         config.discover = discover;
+
         let (mut network, _) = Network::start_with_policy(config, outbound.peers())?;
         let accepted = timeout(ATTEMPT, self.hand_over(&mut network)).await;
         network.shutdown().await;
         fs::remove_file(copy).ok();
+
         accepted.map_err(|_| "no node there has accepted them; will retry")??;
         tracing::info!(federation = %self.left.id, "delivered removals to a former federation");
         Ok(())

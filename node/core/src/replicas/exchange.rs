@@ -69,10 +69,12 @@ impl RemovalService for Exchange {
             }
             return Message::new(removals.digests(kind).into_iter().collect(), None);
         };
+
         let is_accepted = self.merge(kind, agency, theirs);
         let Some(set) = removals.of(agency) else { return Message::default() };
         let digest =
             if is_accepted { set.digest_of(kind).map(|digest| (*agency, digest)) } else { None };
+
         // A suspended member that has restored a backup may not read, but needs its own removals.
         let offer = signed_offer(&self.index, agency).ok().flatten();
         let may_read = may_read || offer.is_some_and(|offer| offer.node == from);
@@ -90,6 +92,7 @@ impl Exchange {
         if bundle.removals.is_empty() || !(is_own || reader.removals().has_room()) {
             return false;
         }
+
         let merged = reader.removals().change(&known.agency, |set| {
             set.rekey(&known.agency, is_own);
             set.merge_kind(kind, bundle, is_own)
@@ -113,6 +116,7 @@ impl Exchange {
             if seen.replace(state) != Some(state) {
                 news.send_replace(());
             }
+
             guards.retain(|(node, since), _| peers.get(node) == Some(since));
             for (node, since) in peers {
                 guards.entry((node, since)).or_insert_with(|| {
@@ -135,6 +139,7 @@ impl Exchange {
             for kind in Kind::ALL {
                 is_complete &= self.compare(node, kind).await.is_some();
             }
+
             failures = if is_complete { 0 } else { failures.saturating_add(1) };
             let retry = Backoff::new(RETRY_MIN, COMPARE_EVERY).pause(failures);
             let wait = if is_complete { COMPARE_EVERY } else { retry };
@@ -152,7 +157,9 @@ impl Exchange {
         let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
         // A peer shows no digests to a node that may not read.
-        agencies.extend(theirs.is_empty().then(|| self.index.own()));
+        if theirs.is_empty() {
+            agencies.insert(self.index.own());
+        }
 
         let mut signatures = 0;
         for agency in agencies {

@@ -203,6 +203,7 @@ impl Ledger {
         if self.shared.is_empty() && self.removed.is_empty() {
             return;
         }
+
         let before = self.agencies.len();
         self.agencies.retain(|agency, _| !is_out(agency));
         let remaining = self.agencies.len();
@@ -239,9 +240,10 @@ impl Ledger {
         let mut asked: Vec<_> = new.take(CHALLENGES_MAX).collect();
         if asked.is_empty() {
             let later = replies.still_kept().filter(|number| *number > after);
-            let kept = later.chain(replies.still_kept().filter(|number| *number <= after));
-            let kept = kept.filter_map(|number| self.removed.get_key_value(&number));
-            asked.extend(kept.take(CHALLENGES_MAX));
+            let earlier = replies.still_kept().filter(|number| *number <= after);
+            let still_kept =
+                later.chain(earlier).filter_map(|number| self.removed.get_key_value(&number));
+            asked.extend(still_kept.take(CHALLENGES_MAX));
         }
 
         let position = asked.iter().map(|(_, removed)| removed.position).max()?;

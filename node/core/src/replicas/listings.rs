@@ -91,9 +91,11 @@ impl Followers {
         let nodes = offers.iter().map(|(_, offer)| offer.node);
         let unknown = nodes.filter(|node| !topology.nodes.contains_key(node));
         let mut seen = self.unlocated.lock();
-        *seen =
-            unknown.map(|it| (it, seen.get(&it).copied().unwrap_or_else(Instant::now))).collect();
+        let first_seen_at = |node: NodeId| seen.get(&node).copied().unwrap_or_else(Instant::now);
+        let unlocated = unknown.map(|node| (node, first_seen_at(node))).collect();
+        *seen = unlocated;
         drop(seen);
+
         let awaited = self.awaited();
         offers.located(|node| topology.host_of(node).or(awaited.get(node).map(NodeId::to_string)))
     }
@@ -225,6 +227,7 @@ impl Follower {
         {
             return true;
         }
+
         self.failure = None;
         let is_current = self.catch_up(shared, version.is_own_whole).unwrap_or_else(|error| {
             self.failure = Some(error.to_string());
@@ -300,16 +303,17 @@ impl Follower {
         let index = &shared.index;
         let agency = catalogue.id();
         let before = self.agencies.get(&agency);
-        let is_same = before.is_some_and(|it| Arc::ptr_eq(&it.catalogue, catalogue));
+        let is_same = before.is_some_and(|before| Arc::ptr_eq(&before.catalogue, catalogue));
         let is_whole = match before {
             Some(before) if is_same => before.is_whole,
             _ => is_whole(catalogue) && !is_stale(shared, catalogue),
         };
         let is_served = is_served(index, &agency);
 
-        let has_gaps = before.is_some_and(|it| it.has_gaps);
-        let has_arrived = is_filled(catalogue) && before.is_none_or(|it| !is_filled(&it.catalogue));
-        let must_scan = before.is_none_or(|it| it.is_served != is_served)
+        let has_gaps = before.is_some_and(|before| before.has_gaps);
+        let has_arrived =
+            is_filled(catalogue) && before.is_none_or(|before| !is_filled(&before.catalogue));
+        let must_scan = before.is_none_or(|before| before.is_served != is_served)
             || (has_gaps && (is_whole || has_arrived));
         let looked_up = match changed {
             Some(changed) if !must_scan => changed_datasets(shared, catalogue, changed)?,
@@ -338,8 +342,10 @@ impl Follower {
             shared.state().planner.list(agency, *dataset, &listed, now());
         }
 
-        let is_current =
-            index.reader().catalogue(&agency).is_some_and(|it| Arc::ptr_eq(&it, catalogue));
+        let is_current = index
+            .reader()
+            .catalogue(&agency)
+            .is_some_and(|current| Arc::ptr_eq(&current, catalogue));
         if is_current && is_whole && is_served && !has_gaps && (is_own_whole || !self.is_own) {
             shared.state().complete.insert(agency);
         } else {
@@ -401,13 +407,14 @@ impl Follower {
         };
         let followed = || {
             let agencies = self.agencies.iter().filter(|(agency, _)| counts(agency));
-            agencies.filter_map(|(agency, it)| Some((agency, it.offer.as_ref()?)))
+            agencies.filter_map(|(agency, entry)| Some((agency, entry.offer.as_ref()?)))
         };
         let is_covered = |agency: &AgencyId| (*agency == shared.own) == self.is_own;
 
         let mut state = shared.state();
-        let all = state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
-        let offers: Offers = all.map(|(agency, offer)| (*agency, offer.clone())).collect();
+        let combined =
+            state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
+        let offers: Offers = combined.map(|(agency, offer)| (*agency, offer.clone())).collect();
         let offers = shared.followers.locate(offers, &shared.index.topology());
         if offers != *state.offers {
             let offers = Arc::new(offers);
@@ -418,7 +425,8 @@ impl Follower {
 
         let offers = Arc::clone(&state.offers);
         drop(state);
-        let offering = offers.iter().map(|(agency, _)| *agency).filter(|it| *it != shared.own);
+        let offering =
+            offers.iter().map(|(agency, _)| *agency).filter(|agency| *agency != shared.own);
         shared.ledger().set_agencies(offering, |agency| is_out(&shared.index, agency));
     }
 }
@@ -494,10 +502,13 @@ fn all_datasets(
     }
     if is_served {
         for record in shared.index.reader().records_of_kind(agency, RecordKind::Editions) {
-            datasets.extend(Editions::decode(record?.body()).ok().map(|it| it.dataset));
+            if let Ok(editions) = Editions::decode(record?.body()) {
+                datasets.insert(editions.dataset);
+            }
         }
         let remainders = shared.index.reader().remainders()?.into_iter();
-        datasets.extend(remainders.filter(|(of, _)| of == agency).map(|(_, dataset)| dataset));
+        datasets
+            .extend(remainders.filter(|(owner, _)| owner == agency).map(|(_, dataset)| dataset));
     }
     Ok(datasets)
 }
@@ -526,7 +537,9 @@ fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
                 && !is_stale(shared, catalogue)
                 && matches!(index.reader().file_list(agency, dataset), Ok(Some(_))));
         is_known
-            && index.public_files(agency, dataset).is_ok_and(|it| !hashes(&it).contains(&key.file))
+            && index
+                .public_files(agency, dataset)
+                .is_ok_and(|files| !hashes(&files).contains(&key.file))
     });
 }
 
@@ -539,9 +552,11 @@ pub(super) fn delete_unlisted(
 ) {
     let unlisted: Vec<FileKey> = {
         let state = shared.state();
-        let keys = state.planner.copies().filter(|it| it.dataset.is_none()).map(|it| it.key);
+        let keys =
+            state.planner.copies().filter(|copy| copy.dataset.is_none()).map(|copy| copy.key);
         keys.filter(|key| agency.is_none_or(|agency| key.agency == *agency)).collect()
     };
+
     for key in unlisted {
         let note = shared.storage.note(&key.file).unwrap_or_default();
         let is_due = note.get(&key.agency).is_some_and(|holding| must_go(&key, &holding.dataset));

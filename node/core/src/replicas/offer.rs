@@ -65,9 +65,11 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             continue;
         };
 
-        let repeated = signed.as_ref().filter(|signed| signed.offer == offer);
-        if let Some(at) = repeated.map(|it| it.retry_at).filter(|at| *at > Instant::now()) {
-            tokio::time::timeout_at(at, inputs.changed()).await.ok();
+        if let Some(last) = &signed
+            && last.offer == offer
+            && last.retry_at > Instant::now()
+        {
+            tokio::time::timeout_at(last.retry_at, inputs.changed()).await.ok();
             continue;
         }
 
@@ -108,6 +110,7 @@ fn unsigned_offer(shared: &Shared) -> Option<Offer> {
     if !live.is_whole() || !is_admitted(&shared.own) {
         return None;
     }
+
     let offer = shared.state().planner.rules().offer(live.node);
     let is_wanted = match listings::signed_offer(&shared.index, &shared.own).ok()? {
         Some(signed) => signed != offer,
@@ -115,9 +118,12 @@ fn unsigned_offer(shared: &Shared) -> Option<Offer> {
             let has_room =
                 offer.room_bytes > 0 && (offer.is_for_everyone || !offer.pins.is_empty());
             let catalogues = shared.index.reader().catalogues();
-            (has_room && catalogues.iter().any(|it| it.id() != shared.own)) || is_accepted(shared)
+            let has_others = catalogues.iter().any(|catalogue| catalogue.id() != shared.own);
+            (has_room && has_others) || is_accepted(shared)
         }
-        None => live.council.members().any(|(it, _)| *it != shared.own && is_admitted(it)),
+        None => {
+            live.council.members().any(|(agency, _)| *agency != shared.own && is_admitted(agency))
+        }
     };
     is_wanted.then_some(offer)
 }

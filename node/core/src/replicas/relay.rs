@@ -81,13 +81,12 @@ pub(super) fn start(
     let mut sources: Vec<Source> = Vec::new();
     for key in keys.into_iter().filter(|key| shared.is_servable(key)) {
         let (_, bytes) = shared.state().planner.listing(&key)?;
-        let offer = shared.state().offers.get(&key.agency).map(|offer| offer.node);
-        let is_publisher = |node: &NodeId| {
-            offer.map_or_else(
-                || topology.nodes.get(node).is_some_and(|it| it.agency == Some(key.agency)),
-                |it| it == *node,
-            )
+        let offering_node = shared.state().offers.get(&key.agency).map(|offer| offer.node);
+        let is_publisher = |node: &NodeId| match offering_node {
+            Some(offering_node) => offering_node == *node,
+            None => topology.nodes.get(node).is_some_and(|view| view.agency == Some(key.agency)),
         };
+
         let mut nodes = shared.cache.downloader().sources(&key);
         nodes.retain(|node| {
             *node != from
@@ -118,20 +117,24 @@ async fn fetch(
     let PieceQuestion::Piece(file, number) = question else {
         return Some(find_route(shared, &sources).await?.leaves.bytes());
     };
-    let is_usable =
-        |it: &&Arc<Route>| it.file == file && sources.iter().any(|(node, ..)| *node == it.source);
+
+    let is_usable = |route: &&Arc<Route>| {
+        route.file == file && sources.iter().any(|(node, ..)| *node == route.source)
+    };
     let mut known = shared.relay.routes.lock().iter().find(is_usable).cloned();
     loop {
         let route = match known.take() {
             Some(route) => route,
             None => find_route(shared, &sources).await?,
         };
-        let (_, key, _) = sources.remove(sources.iter().position(|it| it.0 == route.source)?);
+        let position = sources.iter().position(|(node, ..)| *node == route.source)?;
+        let (_, key, _) = sources.remove(position);
+
         let piece = shared.cache.downloader().ask(route.source, question).await;
         let verified = shared.blocking(move |shared| {
             // The file may have been removed meanwhile.
-            piece.filter(|it| {
-                route.leaves.has(number as usize, it, &file) && shared.is_servable(&key)
+            piece.filter(|bytes| {
+                route.leaves.has(number as usize, bytes, &file) && shared.is_servable(&key)
             })
         });
         if let Some(piece) = verified.await? {

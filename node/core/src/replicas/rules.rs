@@ -47,8 +47,10 @@ pub(super) fn read(path: &Path) -> io::Result<Rules> {
 /// Stores the pins and exclusions durably.
 pub(super) fn write(path: &Path, rules: &Rules) -> io::Result<()> {
     let pins = rules.pins.iter().map(|scope| (scope, Rule::Pin));
+    let exclusions = rules.exclusions.iter().map(|scope| (scope, Rule::Exclude));
+
     let mut stored = StoredRules::default();
-    for (scope, rule) in pins.chain(rules.exclusions.iter().map(|scope| (scope, Rule::Exclude))) {
+    for (scope, rule) in pins.chain(exclusions) {
         match scope {
             Scope::Agency(id) => stored.agencies.push((*id, rule)),
             Scope::Dataset(id) => stored.datasets.push((*id, rule)),

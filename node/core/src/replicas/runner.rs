@@ -141,7 +141,9 @@ impl Runner {
         for action in transfers {
             self.start(action);
         }
-        if !self.downloads.values().any(|(_, cancel)| cancel.is_cancelled()) {
+
+        let is_cancelling = self.downloads.values().any(|(_, cancel)| cancel.is_cancelled());
+        if !is_cancelling {
             for done in self.waiting.drain(..) {
                 done.send(()).ok();
             }
@@ -184,14 +186,16 @@ impl Runner {
                     let asked = shared.ask(node, Question::Audit(challenges));
                     shared.stop.run_until_cancelled(asked).await.flatten()
                 });
-                self.tasks
-                    .push(task.map(move |it| Finished::Audit(agency, it.ok().flatten())).boxed());
+                let finished =
+                    task.map(move |joined| Finished::Audit(agency, joined.ok().flatten()));
+                self.tasks.push(finished.boxed());
             }
             Action::Fetch { key, dataset, bytes, role } => {
                 let running = self.downloads.values().map(|(bytes, _)| *bytes);
                 let needed = running.fold(bytes, u64::saturating_add);
                 let cancel = shared.stop.child_token();
                 self.downloads.insert(key, (bytes, cancel.clone()));
+
                 let position = shared.index.reader().position_of(&key.agency);
                 let holding = Holding { role, dataset, position: position.unwrap_or_default() };
                 let (done, result) = oneshot::channel();
@@ -199,8 +203,8 @@ impl Runner {
                     let fetched = fetch(shared, key, (bytes, needed), holding, cancel).await;
                     done.send(outcome(&key, fetched)).ok();
                 });
-                let result = result.map(|it| it.unwrap_or(FetchOutcome::NoSource));
-                self.tasks.push(result.map(move |it| Finished::Fetch(key, it)).boxed());
+                let result = result.map(|received| received.unwrap_or(FetchOutcome::NoSource));
+                self.tasks.push(result.map(move |outcome| Finished::Fetch(key, outcome)).boxed());
             }
             Action::Delete { .. } | Action::Reassign { .. } => {}
         }
@@ -258,7 +262,8 @@ async fn fetch(
         Some(Err(_)) | None => return Ok(false),
     };
 
-    let kept = shared.blocking(move |it| it.storage.keep(&key, bytes, holding, &path, &leaves));
+    let kept =
+        shared.blocking(move |shared| shared.storage.keep(&key, bytes, holding, &path, &leaves));
     kept.await.unwrap_or(Ok(false))
 }
 

@@ -87,6 +87,7 @@ fn find_due(shared: &Shared) -> (Vec<FileId>, Duration) {
             None => due.push((age, file)),
         }
     }
+
     due.sort_unstable();
     due.dedup_by_key(|(_, file)| *file);
     (due.into_iter().map(|(_, file)| file).collect(), wait)

@@ -85,10 +85,13 @@ impl FileService for PeerService {
             if !shared.may_serve(place, file) {
                 return None;
             }
-            files
-                .read_verified(question)
-                .map_err(|error| shared.report(place, file, &error))
-                .ok()?
+            match files.read_verified(question) {
+                Ok(bytes) => bytes,
+                Err(error) => {
+                    shared.report(place, file, &error);
+                    None
+                }
+            }
         };
         Place::ALL.into_iter().find_map(read)
     }
@@ -106,6 +109,7 @@ impl FileService for PeerService {
             return Answer { agency: shared.own, replies: Vec::new() };
         };
         std::thread::sleep(delay);
+
         let replies = match question {
             Question::Audit(challenges) => shared.audit(&from, &challenges),
             Question::Removal { agency, position, files } => {
@@ -200,7 +204,10 @@ impl Shared {
             Question::Audit(challenges) => {
                 let state = self.state();
                 let size = |key: &FileKey| state.planner.listing(key).map_or(0, |(_, bytes)| bytes);
-                challenges.iter().map(|it| size(&it.key).clamp(LOOKUP_BYTES, PIECE_BYTES)).sum()
+                challenges
+                    .iter()
+                    .map(|challenge| size(&challenge.key).clamp(LOOKUP_BYTES, PIECE_BYTES))
+                    .sum()
             }
             Question::Removal { files, .. } => files.iter().map(|_| LOOKUP_BYTES).sum(),
         }
@@ -242,7 +249,8 @@ impl Shared {
 
         let place = if key.agency == self.own { Place::Own } else { Place::Replicas };
         let proof = self.files(place).piece(&key.file, Proof::piece_of(*chunk)).and_then(|piece| {
-            let proof = piece.and_then(|it| Proof::build(&it.leaves, bytes, *chunk, &it.bytes));
+            let proof =
+                piece.and_then(|piece| Proof::build(&piece.leaves, bytes, *chunk, &piece.bytes));
             let proof = proof.filter(|proof| proof.verify(&key.file, bytes, *chunk));
             proof.ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData))
         });
@@ -259,14 +267,17 @@ impl Shared {
     /// lists have. Returns `None` for another agency, or if the store cannot be read.
     fn frozen_editions(&self, agency: &AgencyId) -> Option<(Position, BTreeSet<FileId>)> {
         let council = self.index.live_federation();
-        council.member(agency).filter(|member| member.standing == Standing::Suspended)?;
+        if council.member(agency)?.standing != Standing::Suspended {
+            return None;
+        }
+
         let reader = self.index.reader();
         let catalogue = reader.catalogue(agency).filter(|catalogue| catalogue.is_checked())?;
         let mut listed = BTreeSet::new();
         for record in reader.records_of_kind(agency, RecordKind::Editions) {
             listed.extend(hashes(&Editions::decode(record.ok()?.body()).ok()?.files));
         }
-        for (_, dataset) in reader.remainders().ok()?.iter().filter(|(of, _)| of == agency) {
+        for (_, dataset) in reader.remainders().ok()?.iter().filter(|(owner, _)| owner == agency) {
             if let Some(FileList::Remainder(editions, _)) =
                 reader.file_list(agency, dataset).ok()?
             {
@@ -334,7 +345,8 @@ impl Shared {
 
         let reply = |file: &FileId| {
             let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
-            let places = Place::ALL.into_iter().filter(|it| self.files(*it).find(file).is_some());
+            let places =
+                Place::ALL.into_iter().filter(|place| self.files(*place).find(file).is_some());
             let places: Vec<Place> = places.collect();
             if listing.is_some() || partials.contains(file) || !is_erased(file) {
                 Reply::Unlisted

@@ -213,6 +213,7 @@ impl ReplicaStorage {
             let key = FileKey { file: file.parse().ok()?, agency: agency.parse().ok()? };
             Some((metadata.modified().ok()?, key, metadata.len()))
         };
+
         let mut partials = Vec::new();
         for entry in unless_missing(fs::read_dir(self.partial_folder()))?.into_iter().flatten() {
             partials.extend(describe(&entry?));

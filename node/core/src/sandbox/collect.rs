@@ -72,7 +72,9 @@ impl Download<'_> {
         let ends = String::from_utf8_lossy(&ends);
 
         let url = self.url.to_owned();
-        if let Some((api, format)) = Api::of_response(&url, &ends).zip(self.format) {
+        if let Some(api) = Api::of_response(&url, &ends)
+            && let Some(format) = self.format
+        {
             return Ok(Some(Task::Pages(api, url, format)));
         }
 
@@ -85,6 +87,7 @@ impl Download<'_> {
         if bytes > PAGE_BYTES_MAX as u64 {
             return self.require_room_for_total(is_json).map(|()| None);
         }
+
         let may_be_page = first == Some('{')
             || self.links.next.is_some()
             || self.links.headers.is_paged()
@@ -177,6 +180,7 @@ impl Sandbox {
             (shown.rows, shown.rows_total) = page.progress;
             drop(shown);
             web.wait(pause.max(page.pause));
+
             let request = Request {
                 address: &page.url,
                 accept: &page.accept,
@@ -200,6 +204,7 @@ impl Sandbox {
                 })),
             }
         };
+
         let result = if let Some(program) = self.program {
             let mut command = program.command(Role::Collector)?;
             let mut child = command
@@ -236,7 +241,9 @@ fn serve_worker(
     server: Server<'_>,
     spool: &mut Spool,
 ) -> io::Result<Result<Collected, Failure>> {
-    let (mut to, mut from) = child.stdin.take().zip(child.stdout.take()).ok_or_else(unexpected)?;
+    let (Some(mut to), Some(mut from)) = (child.stdin.take(), child.stdout.take()) else {
+        return Err(unexpected());
+    };
     send(&mut to, FrameKind::Task, &serde_json::to_vec(task)?)?;
     loop {
         match receive(&mut from) {
@@ -287,6 +294,7 @@ pub fn serve_collector() -> ExitCode {
             response
         }))
     };
+
     let work = || {
         let task = serde_json::from_slice(&next()?)?;
         confine(Limits { memory_bytes: MEMORY_BYTES, processor_seconds: ADDRESS_SECONDS })?;

@@ -51,13 +51,13 @@ fn read(
     how: &Instructions,
     to: &mut impl Write,
 ) -> io::Result<()> {
-    let some = |text| Some(text).filter(|text: &&str| !text.is_empty());
-    let hint = Hint { name: some(name), media_type: some(media_type) };
+    let non_empty = |text| Some(text).filter(|text: &&str| !text.is_empty());
+    let hint = Hint { name: non_empty(name), media_type: non_empty(media_type) };
     let input = Input::new(file, usize::try_from(bytes).unwrap_or(usize::MAX));
     let known = match how {
-        Instructions::Supplied(it) | Instructions::Carried(it) | Instructions::Signed(it) => {
-            Some(&it[..])
-        }
+        Instructions::Supplied(schemas)
+        | Instructions::Carried(schemas)
+        | Instructions::Signed(schemas) => Some(&schemas[..]),
         Instructions::Outlined(_) => None,
     };
 
@@ -84,7 +84,7 @@ fn read(
         key,
         lengths: encoders.iter().map(Encoder::bytes).collect(),
     };
-    contents.write_with(to, |to| encoders.iter().try_for_each(|it| it.write(to)))
+    contents.write_with(to, |to| encoders.iter().try_for_each(|encoder| encoder.write(to)))
 }
 
 /// Runs the worker that parses tables.
@@ -99,9 +99,10 @@ pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -
     };
     let Some(how) = how else { return ExitCode::FAILURE };
 
-    let allowance = arguments
-        .next()
-        .map_or(Ok(Allowance::SMALL), |json| serde_json::from_str(&json.to_string_lossy()));
+    let allowance = match arguments.next() {
+        Some(json) => serde_json::from_str(&json.to_string_lossy()),
+        None => Ok(Allowance::SMALL),
+    };
     let Ok(allowance) = allowance else { return ExitCode::FAILURE };
 
     let open = || {

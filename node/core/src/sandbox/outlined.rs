@@ -44,8 +44,11 @@ pub(super) fn read(
     }
     for (index, doubt) in doubts {
         if let Some(table) = tables.get_mut(index) {
-            let others =
-                table.warnings().iter().filter(|one| !one.is(WarningCode::SchemaMisfit)).cloned();
+            let others = table
+                .warnings()
+                .iter()
+                .filter(|warning| !warning.is(WarningCode::SchemaMisfit))
+                .cloned();
             table.set_warnings(core::iter::once(doubt).chain(others).collect());
         }
     }
@@ -59,10 +62,11 @@ pub(super) fn read(
 /// Reads a file by inference, but leaves its cells as they were signed.
 fn without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
     let tables = read_input(file, hint, &[])?;
-    if tables.iter().flat_map(Table::columns).all(|it| it.meaning().convention.is_none()) {
+    if tables.iter().flat_map(Table::columns).all(|column| column.meaning().convention.is_none()) {
         return Ok(tables);
     }
-    let mut schemas: Vec<TableSchema> = tables.into_iter().map(|it| it.schema()).collect();
+
+    let mut schemas: Vec<TableSchema> = tables.into_iter().map(|table| table.schema()).collect();
     for schema in &mut schemas {
         schema.dialect = dela_tables::schema::Dialect::default();
         for column in &mut schema.columns {
@@ -79,6 +83,7 @@ fn placeholder(outline: &TableOutline) -> Result<Table, Unreadable> {
     let mut schema = TableSchema::default();
     schema.dialect.delimiter = Some(';');
     schema.dialect.header_rows = Some(vec![1]);
+
     let names = outline.columns.iter().map(|column| column.name.replace('"', "\"\""));
     let header = format!("\"{}\"\n", names.collect::<Vec<_>>().join("\";\""));
     let read = |header: &str| read_with(header.as_bytes(), Hint::default(), &[schema.clone()]);
@@ -105,8 +110,8 @@ fn in_signed_order<'a>(
             .or_else(|| rest.iter().position(has_names))
             .or((outlines.len() == 1 && !rest.is_empty()).then_some(0));
         match place.and_then(|place| rest.get_mut(..=place)) {
-            Some(up_to_it) => {
-                up_to_it.rotate_right(1);
+            Some(through_match) => {
+                through_match.rotate_right(1);
                 found.push(outline);
             }
             None => missing.push((index, outline)),
@@ -153,7 +158,8 @@ fn signed_schema(
         schema.dialect.unit_row = None;
         schema.dialect.first_row = head.get(place).map(|row| row.number);
         let tables = read_input(file, hint, &[schema]).ok()?;
-        renamed(tables.first().filter(|it| is_same_row(it.row(0), first))?, outline)
+        let reread = tables.first().filter(|reread| is_same_row(reread.row(0), first))?;
+        renamed(reread, outline)
     })
 }
 
@@ -166,7 +172,7 @@ fn is_same_row<'a>(cells: impl Iterator<Item = &'a str>, signed: &[String]) -> b
         text.trim().chars().take(COMPARED).filter(char::is_ascii_alphanumeric).collect()
     };
     let same: Vec<bool> =
-        cells.zip(signed).map(|(one, other)| plain(one) == plain(other)).collect();
+        cells.zip(signed).map(|(cell, other)| plain(cell) == plain(other)).collect();
     same.iter().filter(|is_same| **is_same).count() * 2 > same.len()
 }
 

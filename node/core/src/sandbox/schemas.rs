@@ -31,7 +31,8 @@ pub(super) fn read(
         Instructions::Signed(schemas) => {
             let mut tables = read_input(file, hint, schemas)?;
             for table in &mut tables {
-                if let Some(schema) = schemas.iter().find(|one| one.source == table.source()) {
+                if let Some(schema) = schemas.iter().find(|schema| schema.source == table.source())
+                {
                     // This node's own warnings are kept in addition to the signed ones.
                     let own = table.warnings().iter().cloned();
                     table.set_warnings(schema.warnings.iter().cloned().chain(own).collect());
@@ -81,34 +82,37 @@ fn carried(
             .cloned()
             .collect()
     };
-    let found: Vec<Vec<Warning>> = tables.iter().map(misfits).collect();
-    if found.iter().all(Vec::is_empty) {
+    let misfits_by_table: Vec<Vec<Warning>> = tables.iter().map(misfits).collect();
+    if misfits_by_table.iter().all(Vec::is_empty) {
         return Ok(tables);
     }
 
-    let revised = tables.iter().zip(&found).enumerate().map(|(index, (table, misfits))| {
-        let mut schema = table.schema();
-        if misfits.is_empty() {
-            return schema;
-        }
-        // With most columns gone, the old layout does not apply to this file either.
-        if old.get(index).is_none_or(|old| !has_most_columns(table, old)) {
-            schema = TableSchema::default();
-            table.source().clone_into(&mut schema.source);
-        }
-        schema.status = Status::Inferred;
-        schema.chart = ChartChoice::None;
-        schema
-    });
+    let revised =
+        tables.iter().zip(&misfits_by_table).enumerate().map(|(index, (table, misfits))| {
+            let mut schema = table.schema();
+            if misfits.is_empty() {
+                return schema;
+            }
+            // With most columns gone, the old layout does not apply to this file either.
+            if old.get(index).is_none_or(|old| !has_most_columns(table, old)) {
+                schema = TableSchema::default();
+                table.source().clone_into(&mut schema.source);
+            }
+            schema.status = Status::Inferred;
+            schema.chart = ChartChoice::None;
+            schema
+        });
     let revised: Vec<TableSchema> = revised.collect();
 
     drop(tables);
     let mut tables = read_input(file, hint, &revised)?;
-    for (table, mut warnings) in tables.iter_mut().zip(found).filter(|(_, it)| !it.is_empty()) {
+    for (table, mut warnings) in
+        tables.iter_mut().zip(misfits_by_table).filter(|(_, misfits)| !misfits.is_empty())
+    {
         warnings.insert(0, no_longer_fits());
-        warnings.extend(
-            table.warnings().iter().filter(|one| !one.is(WarningCode::SchemaMisfit)).cloned(),
-        );
+        let others =
+            table.warnings().iter().filter(|warning| !warning.is(WarningCode::SchemaMisfit));
+        warnings.extend(others.cloned());
         table.set_warnings(warnings);
     }
     Ok(tables)
@@ -155,15 +159,16 @@ fn with_inferred_rows(
         rows.footer_rows = None;
         rows.range = None;
     }
+
     let mut tables = read_input(file, hint, &schemas)?;
     for (table, _) in tables.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
         let message = Sentence {
             swedish: "Tabellen börjar eller slutar inte där den gjorde tidigare.".to_owned(),
             english: "The table does not begin or end where it did before.".to_owned(),
         };
-        table.set_warnings(
-            [&[Warning::from_code(WarningCode::SchemaMisfit, message)], table.warnings()].concat(),
-        );
+        let mut warnings = vec![Warning::from_code(WarningCode::SchemaMisfit, message)];
+        warnings.extend_from_slice(table.warnings());
+        table.set_warnings(warnings);
     }
     Ok(tables)
 }

@@ -92,7 +92,7 @@ fn run_worker(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> Ex
 fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Result<()> {
     let files = descriptors::receive(io::stdin())?.into_iter();
     let files: Vec<_> = files
-        .map(|it| CheckedFile::new(it, Path::new("")).map(Arc::new))
+        .map(|file| CheckedFile::new(file, Path::new("")).map(Arc::new))
         .collect::<Result<_, _>>()?;
     let Task { sql, tables, memory_bytes, processor_seconds } =
         serde_json::from_reader(io::stdin().lock())?;
@@ -127,11 +127,13 @@ fn read_output(output: Vec<u8>) -> Result<Option<(TableFile, Report)>, SqlFailur
     let line = output.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let Ok(head) = serde_json::from_slice::<Head>(line) else { return Ok(None) };
     let (mut report, table_bytes) = head?;
+
     let start = line.len() as u64 + 1;
     let end = start.saturating_add(table_bytes);
     let Some(rest) = usize::try_from(end).ok().and_then(|end| output.get(end..)) else {
         return Ok(None);
     };
+
     let about_joins = serde_json::from_slice(rest).unwrap_or_else(|_| vec![joins_not_checked()]);
     report.warnings.extend(about_joins.into_iter().map(|warning| (None, warning)));
     Ok(Some((TableFile::open(Arc::new(output), start..end)?, report)))
@@ -186,7 +188,7 @@ impl Sandbox {
 
         let run = async { (tokio::join!(exchange, said(&mut child)), child.wait().await) };
         let patience = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
-        let Ok(((read, said), status)) = tokio::time::timeout(patience, run).await else {
+        let Ok(((read, stderr), status)) = tokio::time::timeout(patience, run).await else {
             return read_output(output)?.ok_or(SqlFailure::Busy);
         };
 
@@ -200,7 +202,8 @@ impl Sandbox {
         if status.success() {
             read?;
         }
-        read_output(output)?.ok_or_else(|| explain(WorkerExit::of(status, &said), &said, limits))
+        read_output(output)?
+            .ok_or_else(|| explain(WorkerExit::of(status, &stderr), &stderr, limits))
     }
 }
 

@@ -60,7 +60,9 @@ impl StatisticsTask {
     /// Runs the task on `input`, of which `first_bytes` are the first document.
     fn run(&self, input: &[u8], first_bytes: usize, to: &mut dyn Write) -> io::Result<()> {
         let Some((first, second)) = input.split_at_checked(first_bytes) else { return Ok(()) };
-        let plan = |of: &TableSelection| Plan::with_counts(first, of.cells_max, &of.counts);
+        let plan = |selection: &TableSelection| {
+            Plan::with_counts(first, selection.cells_max, &selection.counts)
+        };
         let identity = |hints: &TableHints| Identity::new(first, &hints.title, &hints.ids);
         match self {
             Self::Limits => reply(to, Some(ServerLimits::parse(first))),

@@ -124,7 +124,7 @@ impl Field {
             Self::Kind => vocabulary::publisher_type_iri(&text).map(|_| text),
             Self::Contact => contact_page(text),
             Self::Domain => domain(&text),
-            Self::Licence => Some(text).filter(|it| [CC0, NO_PORTAL].contains(&&**it)),
+            Self::Licence => Some(text).filter(|licence| [CC0, NO_PORTAL].contains(&&**licence)),
             Self::Logo => None,
             Self::Accent => Some(accent(&text)?),
             Self::Tiles if tiles::is_openstreetmap(&text) => Some(tiles::OPENSTREETMAP.to_owned()),

@@ -77,9 +77,12 @@ pub fn entries(
         let files = index.public_files(agency, &EntityId::of(agency, description.iri()))?;
         Ok((renaming.apply(description), if has_files { files } else { Vec::new() }))
     };
+
     let descriptions = index.descriptions(agency)?.into_iter();
     descriptions
-        .filter(|it| Note::of(it).is_none() && !secondary.contains(it.iri()))
+        .filter(|description| {
+            Note::of(description).is_none() && !secondary.contains(description.iri())
+        })
         .map(with_files)
         .collect()
 }

@@ -35,14 +35,13 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let kind = details.get(Field::Kind).and_then(vocabulary::publisher_type_iri);
     let iri = profile_iri(agency);
     let licence = details.get(Field::Licence);
-    let email = details.get(Field::Email);
+    let mailto = details
+        .get(Field::Email)
+        .map(|email| format!("mailto:{}", segment(email).replace("%40", "@")));
     let catalogue = (licence == Some(national::CC0)).then(|| catalogue_iri(agency));
 
     let properties = [
-        (
-            term::FOAF_MBOX,
-            email.map(|it| Object::Iri(format!("mailto:{}", segment(it).replace("%40", "@")))),
-        ),
+        (term::FOAF_MBOX, mailto.map(Object::Iri)),
         (FOAF_MADE, catalogue.clone().map(Object::Iri)),
         (term::RDF_TYPE, Some(Object::Iri(term::FOAF_AGENT.to_owned()))),
         (term::FOAF_NAME, Some(Object::plain(name))),
@@ -53,8 +52,9 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let triples = properties.into_iter().filter_map(|(predicate, object)| {
         Some((Node::Iri(iri.clone()), predicate.to_owned(), object?))
     });
-    let licence = catalogue
-        .map(|it| (Node::Iri(it), term::DCTERMS_LICENSE.to_owned(), Object::Iri(CC0.to_owned())));
+    let licence = catalogue.map(|catalogue| {
+        (Node::Iri(catalogue), term::DCTERMS_LICENSE.to_owned(), Object::Iri(CC0.to_owned()))
+    });
     Ok(Statement::describe(RecordKind::Profile, &Description::new(&iri, triples.chain(licence))?))
 }
 
@@ -67,13 +67,12 @@ pub fn signed_details(index: &Index, agency: &AgencyId) -> Result<Details, Index
     let mut details = Details::default();
     let Some(profile) = published(index.reader(), agency)? else { return Ok(details) };
     let licences = profile.objects(&Node::Iri(catalogue_iri(agency)), term::DCTERMS_LICENSE);
+    let is_cc0 = licences.iter().any(|licence| licence.text() == Some(CC0));
+
     details.set(Field::Name, chosen_name(index.reader(), agency)?);
     details.set(Field::OrganisationNumber, index.profile_number(agency)?);
     details.set(Field::Email, index.profile_email(agency)?);
-    details.set(
-        Field::Licence,
-        licences.iter().any(|it| it.text() == Some(CC0)).then(|| national::CC0.to_owned()),
-    );
+    details.set(Field::Licence, is_cc0.then(|| national::CC0.to_owned()));
     Ok(details)
 }
 

@@ -115,12 +115,16 @@ pub(super) fn origin(template: &str) -> Option<&str> {
         !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
     };
     let filled = PLACEHOLDERS.iter().fold(path.to_owned(), |path, name| path.replace(name, "0"));
+
+    let is_port = port.bytes().all(|byte| byte.is_ascii_digit()) && port.parse::<u16>().is_ok();
+    let has_placeholders = PLACEHOLDERS.iter().all(|name| path.contains(name));
+    let is_plain =
+        filled.chars().all(|mark| mark.is_ascii_graphic() && !"{}#<>\"\\".contains(mark));
     let is_valid = template.len() <= URL_BYTES_MAX
         && host.split('.').all(is_label)
-        && port.bytes().all(|byte| byte.is_ascii_digit())
-        && port.parse::<u16>().is_ok()
-        && PLACEHOLDERS.iter().all(|name| path.contains(name))
-        && filled.chars().all(|mark| mark.is_ascii_graphic() && !"{}#<>\"\\".contains(mark));
+        && is_port
+        && has_placeholders
+        && is_plain;
     if is_valid { template.strip_suffix(path) } else { None }
 }
 
