@@ -90,7 +90,8 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         path.strip_prefix(*prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };
     let is_session = path == "/share/sign-out" || is_within(&"/share/sign-in");
-    if is_session || method.is_safe() && READABLE.contains(&path) {
+    let only_reads = method.is_safe() && READABLE.contains(&path);
+    if is_session || only_reads {
         Role::Read
     } else if PUBLISHING.iter().any(is_within) {
         Role::Publish

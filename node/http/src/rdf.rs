@@ -56,7 +56,7 @@ pub(crate) fn negotiate_among(
         if wanted.is_some_and(|wanted| !offered.contains(&wanted)) {
             continue;
         }
-        if quality > 0 && best.is_none_or(|(found, _)| quality > found) {
+        if quality > 0 && best.is_none_or(|(best_quality, _)| quality > best_quality) {
             best = Some((quality, wanted));
         }
     }

@@ -95,8 +95,10 @@ impl Parameters {
 
     fn read_at_most(query: &str, most: usize) -> ApiResult<Self> {
         let pairs = form_urlencoded::parse(query.as_bytes());
-        let given: Vec<_> =
-            pairs.take(most + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
+        let given: Vec<_> = pairs
+            .take(most + 1)
+            .map(|(name, value)| (name.into_owned(), value.into_owned()))
+            .collect();
         if given.len() > most {
             return Err(ApiError::bad_request(
                 format!("the query has more than {most} parameters"),
@@ -205,14 +207,15 @@ impl Parameters {
 
 /// Looks up a parameter's value among the allowed words.
 pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> ApiResult<T> {
-    words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
-        let words: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
-        ApiError::bad_request(
-            format!("unknown value in {name}={}", shown(text)),
-            format!("expected one of {}", words.join(", ")),
-        )
-        .because(parameter(name, ParameterFault::NotOneOf(words)))
-    })
+    if let Some((_, value)) = words.iter().find(|(word, _)| *word == text) {
+        return Ok(*value);
+    }
+
+    let allowed: Vec<_> = words.iter().map(|(word, _)| (*word).to_owned()).collect();
+    let detail = format!("unknown value in {name}={}", shown(text));
+    let hint = format!("expected one of {}", allowed.join(", "));
+    Err(ApiError::bad_request(detail, hint)
+        .because(parameter(name, ParameterFault::NotOneOf(allowed))))
 }
 
 /// Parses a date, or a date and time, in the forms that harvesters send. The default time zone is
@@ -406,7 +409,12 @@ pub async fn blocking_picture<T: Send + 'static>(
         tokio::time::sleep(core::time::Duration::from_millis(500)).await;
         drop(held);
     });
-    spawn_blocking(move || (work(), permit).0).await?
+    let render = move || {
+        let picture = work();
+        drop(permit);
+        picture
+    };
+    spawn_blocking(render).await?
 }
 
 async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(

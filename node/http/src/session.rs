@@ -313,9 +313,9 @@ impl<Workspace: Default> Sessions<Workspace> {
         state.failures.retain(|_, failures| now.since(failures.since) < FAILURE_WINDOW);
         let client = (attempt, client_at(client));
         if !state.failures.contains_key(&client) && state.failures.len() >= CLIENTS_MAX {
-            let first = state.failures.iter().min_by_key(|(_, failures)| failures.since);
-            if let Some(first) = first.map(|(client, _)| *client) {
-                state.failures.remove(&first);
+            let oldest = state.failures.iter().min_by_key(|(_, failures)| failures.since);
+            if let Some(evicted) = oldest.map(|(client, _)| *client) {
+                state.failures.remove(&evicted);
             }
         }
         let failures = state.failures.entry(client).or_insert(Failures { since: now, tries: 0 });

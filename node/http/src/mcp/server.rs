@@ -151,13 +151,10 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: McpContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let tools = ListToolsResult::with_all_items(
-            TOOLS
-                .iter()
-                .filter(|tool| self.app.sql.check_available().is_ok() || tool.name != sql::NAME)
-                .cloned()
-                .collect(),
-        );
+        let is_offered =
+            |tool: &&Tool| self.app.sql.check_available().is_ok() || tool.name != sql::NAME;
+        let offered = TOOLS.iter().filter(is_offered).cloned().collect();
+        let tools = ListToolsResult::with_all_items(offered);
         Ok(tools.with_ttl_ms(TOOLS_TTL_MILLIS).with_cache_scope(CacheScope::Public))
     }
 

@@ -101,7 +101,13 @@ pub(super) async fn run(
 }
 
 fn describe(SqlSource { name, title, rows, .. }: &SqlSource) -> Value {
-    let files = rows.editions.iter().map(|it| json!({ "publisher": it.origin.publisher, "file": it.file, "edition_date": it.issued_at }));
+    let files = rows.editions.iter().map(|edition| {
+        json!({
+            "publisher": edition.origin.publisher,
+            "file": edition.file,
+            "edition_date": edition.issued_at,
+        })
+    });
     json!({
         "name": name,
         "title": title,

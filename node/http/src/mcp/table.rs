@@ -101,11 +101,13 @@ impl Location {
     pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Selection, ToolError> {
         let citation = self.edition.parse().ok();
         let is_hash = !self.edition.is_empty() && citation.is_none();
-        let edition = is_hash.then(|| self.edition.parse::<FileId>());
-        let edition = edition.transpose().map_err(|_| {
+        let invalid = |_| {
             let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
             ToolError::invalid("edition is not the hash of an edition", hint)
-        })?;
+        };
+        let edition =
+            if is_hash { Some(self.edition.parse::<FileId>().map_err(invalid)?) } else { None };
+
         let name = (!self.file.is_empty()).then(|| self.file.clone());
         let wanted = Wanted { name, edition, citation, index: self.table };
         let tables = app.tables.clone();

@@ -253,9 +253,10 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
             let applications = app.council.as_ref().map(|council| council.report().applications);
             let applicant =
                 applications.into_iter().flatten().find(|application| application.agency == agency);
-            applicant
-                .map(|application| application.name)
-                .or_else(|| Some(index.profile(&agency).ok()?.name))?
+            match applicant {
+                Some(application) => application.name,
+                None => index.profile(&agency).ok()?.name,
+            }
         }
         TargetKind::Motion => {
             let motions = app.council.as_ref()?.report().motions;

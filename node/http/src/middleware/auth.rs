@@ -65,12 +65,14 @@ pub async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
     if header("sec-fetch-site").is_some_and(|site| !matches!(site, "same-origin" | "none")) {
         return false;
     }
+
     let Some(origin) = header(ORIGIN.as_str()).map(str::to_owned) else { return true };
     let host = header(HOST.as_str()).unwrap_or_default().to_owned();
     let authority = origin.split_once("://").map(|(_, authority)| authority.to_owned());
-    if authority.as_deref().is_some_and(|found| !found.is_empty() && found == host) {
+    if !host.is_empty() && authority.as_deref() == Some(host.as_str()) {
         return true;
     }
+
     let Ok(public) = PublicAddress::from_request_parts(parts, app).await else { return false };
     let public = public.of("");
     // The public URL may have a path, but an origin has none.

@@ -48,9 +48,8 @@ async fn moved_specification(app: &App, url: &str) -> Option<String> {
 pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Next) -> Response {
     let url =
         if request.method().is_safe() { request.uri().path_and_query().cloned() } else { None };
-    if let Some(moved) =
-        moved_specification(&app, url.as_ref().map_or("", |url| url.as_str())).await
-    {
+    let url_text = url.as_ref().map_or("", |url| url.as_str());
+    if let Some(moved) = moved_specification(&app, url_text).await {
         return (StatusCode::MOVED_PERMANENTLY, [(LOCATION, moved)]).into_response();
     }
 

@@ -62,10 +62,10 @@ pub(crate) fn is_plain_object(bytes: &[u8]) -> bool {
     let text = text.trim_start_matches('\u{feff}').trim_start();
     let Ok(fields) = serde_json::from_str::<Map<String, Value>>(text) else {
         // TriG can begin with a brace too.
-        return text
-            .strip_prefix('{')
-            .is_some_and(|rest| rest.trim_start().starts_with(['"', '\'']))
-            && !text.contains("\"@");
+        let begins_with_key =
+            text.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with(['"', '\'']));
+        let has_json_ld_keyword = text.contains("\"@");
+        return begins_with_key && !has_json_ld_keyword;
     };
     !fields.keys().any(|name| name.starts_with('@') || name.contains(':'))
 }

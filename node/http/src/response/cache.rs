@@ -60,12 +60,16 @@ impl ResponseCache {
         }
 
         let bytes = make()?;
-        let permit = context.map(|context| {
-            let permit =
-                context.limits.response_memory.take(context.client, kibibytes(bytes.len()));
-            permit.ok_or_else(|| busy("too many large responses are still being downloaded"))
-        });
-        let bytes = Bytes::from_owner(CountedBytes { bytes, _permit: permit.transpose()? });
+        let permit = match context {
+            Some(context) => {
+                let permit =
+                    context.limits.response_memory.take(context.client, kibibytes(bytes.len()));
+                let no_room = || busy("too many large responses are still being downloaded");
+                Some(permit.ok_or_else(no_room)?)
+            }
+            None => None,
+        };
+        let bytes = Bytes::from_owner(CountedBytes { bytes, _permit: permit });
 
         let mut cached = self.current();
         if cached.len() >= RESPONSES_MAX {

@@ -171,9 +171,8 @@ impl Version {
         }
         let since = headers.get(IF_MODIFIED_SINCE).and_then(|value| value.to_str().ok());
         let since = since.and_then(|value| httpdate::parse_http_date(value).ok());
-        since.zip(self.modified).is_some_and(|(since, modified)| {
-            if self.is_exact { modified == since } else { modified <= since }
-        })
+        let (Some(since), Some(modified)) = (since, self.modified) else { return false };
+        if self.is_exact { modified == since } else { modified <= since }
     }
 }
 

@@ -91,9 +91,12 @@ impl ResultCache {
         if let Some(computation) = entries.running.get(&key).and_then(WeakShared::upgrade) {
             return Err(computation);
         }
+
         let computation = self.clone().fill(key.clone(), compute).boxed().shared();
         entries.running.retain(|_, other| other.upgrade().is_some());
-        entries.running.extend(computation.downgrade().map(|weak| (key, weak)));
+        if let Some(weak) = computation.downgrade() {
+            entries.running.insert(key, weak);
+        }
         Err(computation)
     }
 

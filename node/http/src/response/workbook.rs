@@ -161,7 +161,9 @@ impl<'w> WorkbookWriter<'w> {
                 // The library panics if it cannot write its temporary file, so the disk space is
                 // checked first.
                 if unchecked_bytes >= CHECK_EVERY_BYTES {
-                    watchdog.map(Watchdog::check).transpose()?;
+                    if let Some(watchdog) = watchdog {
+                        watchdog.check()?;
+                    }
                     unchecked_bytes = 0;
                 }
                 unchecked_bytes += text.len() + CELL_MARKUP_BYTES;

@@ -83,8 +83,8 @@ impl App {
             && let Ok(found) =
                 self.tables.fingerprint(&dataset, &Wanted { name, ..Wanted::default() })
         {
-            let Some((_, own)) = found else { return Ok(None) };
-            state.push_str(&own.to_hex());
+            let Some((_, fingerprint)) = found else { return Ok(None) };
+            state.push_str(&fingerprint.to_hex());
         }
         Ok(Some(state))
     }

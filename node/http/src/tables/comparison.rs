@@ -131,6 +131,7 @@ impl App {
         let [compared_as, similar_to, measure] = question.options(|given| {
             Ok([given.one(COMPARED_AS)?, given.one(SIMILAR_TO)?, given.one(MEASURE)?])
         })?;
+
         let hint = "name one aggregate, as in _measure=belopp__sum or _measure=__count";
         let table = OpenTable::from(Arc::clone(&source));
         let conditions = question.take_conditions(Some(&table))?;
@@ -140,17 +141,21 @@ impl App {
             return Err(ApiError::bad_request("a comparison takes no groups or aggregates", hint));
         }
         request.warnings = question.ignored();
+
         let measure = match measure {
             None => default_measure(&source),
             Some(key) => {
-                let parsed =
-                    table.request([(&*key, "")]).ok().and_then(|mut own| own.aggregates.pop());
+                let parsed = table
+                    .request([(&*key, "")])
+                    .ok()
+                    .and_then(|mut request| request.aggregates.pop());
                 parsed
                     .ok_or_else(|| ApiError::bad_request("the measure is not an aggregate", hint))?
             }
         };
         let (method, origin) =
             self.comparison_method(&source, compared_as.as_deref(), similar_to).await?;
+
         blocking_query(move || -> ApiResult<_> {
             let mut figures = Figures::new(&source, &request, &measure, &method)?;
             figures.sort_by_size();
@@ -162,7 +167,9 @@ impl App {
 
             let organisations = source.organisations();
             let figures = all.into_iter().map(|figure| PublisherFigure {
-                code: organisations.get(&*figure.publisher).and_then(|own| own.area.clone()?.code),
+                code: organisations
+                    .get(&*figure.publisher)
+                    .and_then(|organisation| organisation.area.clone()?.code),
                 inhabitants: population.inhabitants.get(&figure.publisher).copied(),
                 publisher: figure.publisher,
                 value: figure.value,

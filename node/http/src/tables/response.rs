@@ -87,8 +87,12 @@ pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
     };
     let (files, editions): (Vec<_>, Vec<_>) =
         read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
-    let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
-    facts.push((PARTIAL, table.is_partial().to_string()));
+
+    let mut facts = vec![
+        (FILE, files.join(", ")),
+        (EDITION, editions.join(", ")),
+        (PARTIAL, table.is_partial().to_string()),
+    ];
     facts.extend(
         table.notices().part_of.iter().map(|table| (PART_OF, url::segment(&table.address))),
     );
