@@ -57,7 +57,7 @@ impl Candidate {
             None if groups.grouping().is_decided(&self.name) => groups.table_of(&self.name),
             None => {
                 let matches = |pattern: &String| {
-                    Pattern::new(pattern).is_ok_and(|it| it.matches_with(&self.name, MATCHING))
+                    Pattern::new(pattern).is_ok_and(|glob| glob.matches_with(&self.name, MATCHING))
                 };
                 let mut tables = groups.grouping().tables.iter();
                 let stated = tables.find(|table| table.patterns.iter().any(matches));
@@ -91,7 +91,7 @@ pub(crate) fn series_of<'a>(
     let mut like = Vec::new();
     if let Some(new) = &candidate.appearance {
         let comparable = index.with_headings(dataset, files.to_vec(), new)?;
-        like.extend(like_files(new, &comparable).iter().filter_map(|it| groups.file(&it.name)));
+        like.extend(like_files(new, &comparable).iter().filter_map(|file| groups.file(&file.name)));
     }
     like.retain(|file| follows.is_none_or(|follows| follows.name != file.name));
     series.extend(follows.into_iter().chain(like).filter(is_other));
@@ -170,7 +170,9 @@ impl<'a> SeriesFinder<'a> {
         }
         Ok(match self.groups.find_table(&name).filter(MultiFileTable::is_stated) {
             Some(table) => Scope::Series(self.series(&table.files)),
-            None => Scope::File(self.groups.find_file(&name).map_or(name, |it| it.name.clone())),
+            None => {
+                Scope::File(self.groups.find_file(&name).map_or(name, |file| file.name.clone()))
+            }
         })
     }
 
@@ -202,14 +204,16 @@ impl<'a> SeriesFinder<'a> {
         let mut groups: Vec<BTreeSet<String>> = Vec::new();
         for related in self.related() {
             let mut joined = BTreeSet::from_iter(related);
-            for group in groups.extract_if(.., |it| !it.is_disjoint(&joined)).collect::<Vec<_>>() {
+            let overlapping: Vec<_> =
+                groups.extract_if(.., |group| !group.is_disjoint(&joined)).collect();
+            for group in overlapping {
                 joined.extend(group);
             }
             groups.push(joined);
         }
 
         let positions: BTreeMap<_, _> =
-            self.groups.files().iter().map(|it| &it.name).zip(0..).collect();
+            self.groups.files().iter().map(|file| &file.name).zip(0..).collect();
         let series = groups.into_iter().map(|names| self.series(&Vec::from_iter(names)));
         let mut all: Vec<Series> = series.filter(|series| !series.files.is_empty()).collect();
         all.sort_by_key(|series| series.files.last().and_then(|last| positions.get(last)));

@@ -229,14 +229,17 @@ impl PreparedPublication {
         if statements.iter().all(|statement| statement.kind != MarkBatch::KIND) {
             statements = publisher.with_marks(statements, MarkChanges::default())?;
         }
-        let mut withdrawals = Vec::new();
-        // After an import the links are listed anyway, which spares decoding every description.
-        let mut is_redescribed = statements.len() > 100
-            || statements
-                .iter()
-                .any(|it| [MarkBatch::KIND, Attachment::KIND].contains(&it.kind) || is_marked(it));
 
-        for statement in statements.iter().filter(|it| Editions::dataset_of(&it.iri).is_none()) {
+        let concerns_listings = |statement: &Statement| {
+            [MarkBatch::KIND, Attachment::KIND].contains(&statement.kind) || is_marked(statement)
+        };
+        // After an import the links are listed anyway, which spares decoding every description.
+        let mut is_redescribed = statements.len() > 100 || statements.iter().any(concerns_listings);
+
+        let mut withdrawals = Vec::new();
+        let entries =
+            statements.iter().filter(|statement| Editions::dataset_of(&statement.iri).is_none());
+        for statement in entries {
             let dataset = statement.entity(&own);
             if own_files.signed(&dataset)?.is_empty() {
                 continue;

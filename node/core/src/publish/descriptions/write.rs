@@ -268,9 +268,8 @@ impl Publisher {
             warnings.push(messages::edit_kept(description.iri(), language));
         }
         warnings.extend(findings);
-        if let Some(source) = self.shares.keeper(&id) {
-            warnings.push(messages::kept(&source, description.iri(), language));
-        }
+        let keeper = self.shares.keeper(&id);
+        warnings.extend(keeper.map(|source| messages::kept(&source, description.iri(), language)));
 
         let position = match (plan, entry) {
             (Some(mut plan), entry) => {

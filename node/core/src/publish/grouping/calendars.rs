@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::TableChange;
-use dela_protocol::edition::Edition;
 use dela_protocol::removal::name_hash;
 use dela_protocol::table_details::{PeriodLength, StatedCalendar, StatedPart};
 use dela_tables::basis::DayRange;

@@ -234,7 +234,7 @@ impl Publisher {
     ) -> Result<EditionPlan, PublishError> {
         self.blocking(move |this| {
             if let Some(redacted) = &mut plan.file.redacted {
-                redacted.report.idle.retain(|one| idle.contains(&one.rule));
+                redacted.report.idle.retain(|reported| idle.contains(&reported.rule));
             }
             let dataset = plan.options.dataset;
             plan.check(&this.review, dataset)?;

@@ -83,8 +83,9 @@ impl Redactor {
         let previous = file.editions.get(1).map(|edition| edition.file);
         if !is_new || previous.is_some_and(|hash| !revealing.contains(&hash)) {
             let state = self.own_files.state(dataset)?;
-            let own = state.file(signed_name);
-            revealing.retain(|hash| own.is_none_or(|file| !file.kept.contains(hash)));
+            if let Some(stored) = state.file(signed_name) {
+                revealing.retain(|hash| !stored.kept.contains(hash));
+            }
         }
         Ok(revealing)
     }

@@ -26,11 +26,11 @@ impl Publisher {
     ) -> Result<PlannedRules, PublishError> {
         let EditionOptions { dataset, name, file, .. } = options.clone();
         let read = move |this: &Self| {
-            dataset
-                .map(|dataset| this.redactor.rules_for(dataset, &name, file.replaces.as_deref()))
-                .transpose()
+            let Some(dataset) = dataset else { return Ok(None) };
+            this.redactor.rules_for(dataset, &name, file.replaces.as_deref()).map(Some)
         };
         let before = self.blocking(read).await?.unwrap_or_default();
+
         let after = before.changed(options.redaction.as_ref(), options.language)?;
         Ok(PlannedRules {
             is_changed: after.changed_at != before.changed_at,
@@ -296,12 +296,12 @@ impl Publisher {
             Some(schemas) => schemas.clone(),
             None => self.carried_schemas(self.previous(options).await?.as_ref(), options).await?,
         };
-        if let Some(declared) =
-            options.declared.as_ref().filter(|declared| declared.dialect != Dialect::default())
+        if let Some(declared) = &options.declared
+            && declared.dialect != Dialect::default()
         {
             task.has_exact_dialects = true;
             task.schemas.resize(1, declared.clone());
-            task.schemas.iter_mut().for_each(|main| main.dialect = declared.dialect.clone());
+            task.schemas[0].dialect = declared.dialect.clone();
         }
         Box::pin(self.read_redacted(received, rules, task, options)).await
     }
@@ -446,13 +446,16 @@ impl ReadFile {
     /// Keeps the notices that were `signed` for the same bytes, and dates the rules in its schema.
     pub(crate) fn mark_redacted(&mut self, signed: &[TableSchema]) {
         let Some(schema) = &mut self.contents.schema else { return };
-        for table in schema.tables.iter_mut().filter(|table| !table.warnings.iter().any(is_notice))
-        {
+        for table in &mut schema.tables {
+            if table.warnings.iter().any(is_notice) {
+                continue;
+            }
             let earlier = signed.iter().filter(|earlier| earlier.source == table.source);
             let notices =
                 earlier.flat_map(|earlier| &earlier.warnings).filter(|warning| is_notice(warning));
             table.warnings.splice(..0, notices.cloned());
         }
+
         if redaction::is_redacted(&schema.tables) {
             // A new schema for the same bytes does not apply the rules that wait.
             let has_waiting_rules = self.redacted.is_none() && self.rules.hides_more();

@@ -219,12 +219,11 @@ impl DatasetRules<'_> {
 
         let newest = self.files.iter().find(|file| file.name == name).and_then(DataFile::newest);
         rules.applied_at = newest.and_then(|newest| time_of(signed.of(&newest.file)?));
-        let applied = self
-            .state
-            .rules_of(name)
-            .into_iter()
-            .flat_map(|file| self.state.rules.rules_of(file.key));
-        let applied = applied.filter(|(_, since)| Some(*since) <= rules.applied_at);
+
+        let file_rules = self.state.rules_of(name);
+        let dated_rules =
+            file_rules.into_iter().flat_map(|file| self.state.rules.rules_of(file.key));
+        let applied = dated_rules.filter(|(_, since)| Some(*since) <= rules.applied_at);
         rules.applied = applied.map(|(rule, _)| rule.clone()).collect();
         Ok(rules)
     }
@@ -323,22 +322,22 @@ impl Redactor {
         let files = names.iter().map(|name| Ok((name, all.of(name)?)));
         let files = files.collect::<Result<Vec<_>, PublishError>>()?;
 
-        let mut found = SeriesRules::default();
-        for (_, own) in files.iter().rev() {
-            found.is_lost |= own.is_lost;
-            for rule in &own.redaction.rules {
-                if found.rules.iter().any(|(listed, _)| listed == rule) {
+        let mut combined = SeriesRules::default();
+        for (_, stored) in files.iter().rev() {
+            combined.is_lost |= stored.is_lost;
+            for rule in &stored.redaction.rules {
+                if combined.rules.iter().any(|(listed, _)| listed == rule) {
                     continue;
                 }
-                let has_it =
-                    |other: &StoredRules| other.redaction.rules.iter().any(|it| it.covers(rule));
-                let lacking = files.iter().filter(|(_, other)| !has_it(other));
-                found
-                    .rules
-                    .push((rule.clone(), lacking.map(|(name, _)| (*name).clone()).collect()));
+                let covers_rule = |file: &StoredRules| {
+                    file.redaction.rules.iter().any(|other| other.covers(rule))
+                };
+                let lacking = files.iter().filter(|(_, file)| !covers_rule(file));
+                let lacking_names = lacking.map(|(name, _)| (*name).clone()).collect();
+                combined.rules.push((rule.clone(), lacking_names));
             }
         }
-        Ok(found)
+        Ok(combined)
     }
 
     /// Returns the rules for a file that has no public edition, and the file that they come from.
@@ -372,7 +371,8 @@ impl Redactor {
         }
 
         let with_folder = self.with_folder_rules(dataset, today.clone())?.redaction;
-        let mut added = with_folder.rules.iter().filter(|it| !today.redaction.rules.contains(it));
+        let mut added =
+            with_folder.rules.iter().filter(|rule| !today.redaction.rules.contains(rule));
         Ok(if added.any(|rule| rule.fits(tables)) { with_folder } else { today.redaction })
     }
 

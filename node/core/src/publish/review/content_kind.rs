@@ -129,13 +129,13 @@ impl ContentKind {
         let names: Vec<&str> = names.filter_map(|name| name.rsplit(':').next()).take(8).collect();
         let root = names.first().copied().unwrap_or_default();
 
-        if ["<!doctype html", "<html"].iter().any(|tag| beginning.contains(tag))
-            || PAGE_TAGS.contains(&root)
-        {
+        let has_html_tag = ["<!doctype html", "<html"].iter().any(|tag| beginning.contains(tag));
+        let is_soap_fault = root == "envelope" && names.contains(&"fault");
+        if has_html_tag || PAGE_TAGS.contains(&root) {
             Self::WebPage
         } else if !is_whole {
             Self::Structured
-        } else if ERROR_ELEMENTS.contains(&root) || root == "envelope" && names.contains(&"fault") {
+        } else if ERROR_ELEMENTS.contains(&root) || is_soap_fault {
             Self::ErrorDocument
         } else if names.len() == 1 {
             Self::EmptyList
@@ -200,7 +200,9 @@ fn is_error(members: &Map<String, Value>) -> bool {
             _ => {}
         }
     }
-    reports_error || messages > 0 && (has_status || messages == members.len())
+
+    let has_only_messages = messages == members.len();
+    reports_error || (messages > 0 && (has_status || has_only_messages))
 }
 
 fn is_set(value: &Value) -> bool {

@@ -50,12 +50,12 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
     let report = new.file.redacted().map(|redacted| &redacted.report);
     if let Some(misfit) = report.and_then(|report| report.misfit.as_ref()) {
         // The other checks would only see an empty file.
-        let failure =
-            concerns::failure(new.content).map(|concern| Doubt::FailedExport.because(concern));
-        return failure
-            .into_iter()
-            .chain([Doubt::Misfit.because(concerns::redaction(misfit))])
-            .collect();
+        let mut findings = Vec::new();
+        if let Some(failure) = concerns::failure(new.content) {
+            findings.push(Doubt::FailedExport.because(failure));
+        }
+        findings.push(Doubt::Misfit.because(concerns::redaction(misfit)));
+        return findings;
     }
 
     let mut found = new.about_privacy(history);
@@ -89,7 +89,9 @@ fn about_period(history: &History) -> Vec<Finding> {
         if dating.is_short {
             found.push(concerns::short_period(part));
         }
-        found.extend(dating.gap.map(concerns::gap_in_period));
+        if let Some(gap) = dating.gap {
+            found.push(concerns::gap_in_period(gap));
+        }
     } else if dating.is_undated {
         found.push(concerns::unknown_period());
     }
@@ -210,8 +212,10 @@ impl Submission<'_> {
             found.extend(period.map(|concern| Doubt::SharedPeriod.because(concern)));
         }
         // A doubled period explains the repeated rows.
-        if history.dating.doubles.is_empty() {
-            found.extend(copy.or_else(overlap).map(|it| Doubt::UnlikeSeries.because(it)));
+        if history.dating.doubles.is_empty()
+            && let Some(concern) = copy.or_else(overlap)
+        {
+            found.push(Doubt::UnlikeSeries.because(concern));
         }
         found
     }
@@ -229,7 +233,7 @@ impl Submission<'_> {
         // Ledgers with late entries always intersect, and files for different places are always nested.
         [intersect, are_nested].into_iter().find_map(|overlap| {
             let mut neighbours = published.iter().zip(published.iter().skip(1));
-            let is_usual = neighbours.any(|(one, next)| overlap(one, next));
+            let is_usual = neighbours.any(|(period, next)| overlap(period, next));
             let covered = dated.clone().filter(|(period, _)| !is_usual && overlap(own, period));
             let names: Vec<&str> = covered.map(|(_, name)| name).collect();
             (!names.is_empty()).then(|| concerns::repeated_period(&names.join(", ")))

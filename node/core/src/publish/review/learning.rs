@@ -20,11 +20,13 @@ impl EditionPlan {
         if !self.is_submitted || self.history.is_same_as(&self.file.edition) {
             return public.doubtful.clone();
         }
+
         let is_doubtful = self.shown_findings().any(|finding| {
-            matches!(
+            let doubts_content = matches!(
                 finding.doubt,
                 Doubt::MovedCells | Doubt::FailedExport | Doubt::Change | Doubt::Restated
-            ) && Some(&finding.concern) != self.interruption.as_ref()
+            );
+            doubts_content && Some(&finding.concern) != self.interruption.as_ref()
         });
         is_doubtful.then(|| public.next_doubtful.clone())
     }

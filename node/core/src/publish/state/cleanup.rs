@@ -174,7 +174,8 @@ impl OwnFiles {
             let delete =
                 |(_, hash): &(_, FileId)| Effect::Delete { hash: *hash, place: Place::Shared };
             let done: Vec<Effect> = of_dataset.iter().map(delete).collect();
-            self.states.change(of_dataset[0].0, None, |journal| {
+            let (dataset, _) = of_dataset[0];
+            self.states.change(dataset, None, |journal| {
                 journal.finish(&done);
                 Ok::<_, PublishError>(())
             })?;

@@ -100,7 +100,8 @@ impl OwnFiles {
 
 /// Returns the positions of the files whose outlines may be trimmed, oldest first.
 fn older_files(files: &[DataFile], is_part: &[bool]) -> Vec<usize> {
-    let mut tables: Vec<usize> = (0..files.len()).filter(|it| files[*it].has_table()).collect();
+    let mut tables: Vec<usize> =
+        (0..files.len()).filter(|position| files[*position].has_table()).collect();
     let first_part = tables.iter().find(|position| is_part[**position]);
     let leading = tables.iter().filter(|position| !is_part[**position]).take(LEADING_FILES);
     let shown: Vec<usize> = leading.chain(first_part).copied().collect();
@@ -154,6 +155,7 @@ impl Trimmer<'_> {
                 self.own_files.signed_schemas(self.editions.dataset, &file.name, &newest.file)?
             }
         };
-        Ok(schemas.len() >= newest.tables.len() && schemas.iter().all(|it| !it.columns.is_empty()))
+        let all_have_columns = schemas.iter().all(|schema| !schema.columns.is_empty());
+        Ok(schemas.len() >= newest.tables.len() && all_have_columns)
     }
 }

@@ -92,15 +92,16 @@ impl Publisher {
             month_ends::record(this, now)?;
             let history = OwnHistory::read(&this.index)?;
             let mut statements = Vec::new();
+
             // Months that a wrong clock had signed early may have ended since.
-            for month in
-                this.index.own_summary_months()?.into_iter().filter(|month| *month != previous)
-            {
+            let signed_months = this.index.own_summary_months()?;
+            for month in signed_months.into_iter().filter(|month| *month != previous) {
                 if history.standing(&this.index, month)? == SummaryStanding::Premature {
                     let iri = MonthlySummary::iri(&month.to_string());
                     statements.push(Statement::withdraw(&iri, "signed while the clock was wrong"));
                 }
             }
+
             let recorded = month_ends::unsigned(this, &history, previous)?;
             for count in recorded.values() {
                 statements.extend(count.statements(&this.index)?);
@@ -245,8 +246,10 @@ impl MonthCount {
         let organisations = body.statement();
         let is_signed =
             index.reader().newest_of(&index.own(), &organisations.entity(&index.own()))?.is_some();
-        let organisations = (is_signed || !body.organisations.is_empty()).then_some(organisations);
-        Ok(organisations.into_iter().chain([self.summary.statement()]).collect())
+        if is_signed || !body.organisations.is_empty() {
+            return Ok(vec![organisations, self.summary.statement()]);
+        }
+        Ok(vec![self.summary.statement()])
     }
 }
 

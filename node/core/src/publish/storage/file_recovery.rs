@@ -102,6 +102,7 @@ impl Publisher {
             let sources =
                 live.wait_for(is_complete).await.map(|live| KnownSources::from_status(&live));
             let Ok(sources) = sources else { return };
+
             let outcome = self.round(cache, &failed).await;
             let is_done = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
             match outcome {
@@ -115,7 +116,10 @@ impl Publisher {
                 Err(error) if error.is_not_ready() => {}
                 Err(error) => drop(reporter.failed(&error)),
             }
-            fruitless_rounds = fruitless_rounds.saturating_add((!is_done).into());
+            if !is_done {
+                fruitless_rounds = fruitless_rounds.saturating_add(1);
+            }
+
             let pause =
                 if is_done { CHECK_EVERY } else { CHECKING.backoff.pause(fruitless_rounds) };
             let rest = REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));

@@ -130,7 +130,7 @@ impl Publisher {
         let set = self.own_files.own_removals();
         // An edition that came back after a removal has lost its first date.
         let was_removed =
-            |file| set.iter().flat_map(|set| set.removals()).any(|it| it.file == file);
+            |file| set.iter().flat_map(|set| set.removals()).any(|removal| removal.file == file);
         let first_shared = chosen.iter().flat_map(|chosen| &chosen.targets).map(|target| {
             if was_removed(target.hash) { Timestamp::default() } else { target.issued_at }
         });
@@ -189,8 +189,11 @@ impl Publisher {
 
         if let Some(set) = set {
             let datasets: Vec<EntityId> = chosen.iter().map(|chosen| chosen.dataset).collect();
-            let files: Vec<FileId> =
-                chosen.iter().flat_map(|it| &it.targets).map(|it| it.hash).collect();
+            let files: Vec<FileId> = chosen
+                .iter()
+                .flat_map(|chosen| &chosen.targets)
+                .map(|target| target.hash)
+                .collect();
             let former = FormerHolder::all(&self.own_files.data, &set);
             let views = former.iter().filter_map(|former| former.view(&datasets, &files));
             report.former_federations.extend(views);

@@ -68,7 +68,8 @@ impl Publisher {
         options.anyway = answers.anyway;
         options.period = answers.period;
         if let Some(target) = answers.replaces.take() {
-            if self.find_held(id).await?.0.closed_file.is_some() {
+            let (held, _) = self.find_held(id).await?;
+            if held.closed_file.is_some() {
                 let hint = "accept it without --replaces, and then remove any file that it repeats";
                 return Err(refused("a closed period replaces no file", hint).into());
             }
@@ -114,12 +115,8 @@ impl Publisher {
             .blocking(move |this| this.require_known(&plan, &answers.same_columns).map(|()| plan))
             .await?;
         let sibling = plan.history.series.first().map(|other| other.name.clone());
-        Ok(match sibling.zip(correction) {
-            Some((sibling, correction)) => {
-                Box::pin(self.with_corrected_parts(plan, &sibling, &correction)).await?
-            }
-            None => plan,
-        })
+        let (Some(sibling), Some(correction)) = (sibling, correction) else { return Ok(plan) };
+        Ok(Box::pin(self.with_corrected_parts(plan, &sibling, &correction)).await?)
     }
 
     /// Publishes a held edition as one of another file. Further findings refuse it, because holding it
@@ -177,12 +174,13 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         let Some(dataset) = plan.options.dataset else { return Ok(()) };
         let files = self.own_files.signed(&dataset)?;
-        let outlines = files.iter().filter_map(DataFile::newest).flat_map(|it| &it.tables);
+        let outlines =
+            files.iter().filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
         let names = outlines.flat_map(|table| &table.columns).map(|column| column.name.as_str());
-        let headings = plan.history.series.iter().map(|other| &other.contract);
-        let headings = headings.chain([&plan.history.contract.contract]);
+        let sibling_contracts = plan.history.series.iter().map(|other| &other.contract);
+        let contracts = sibling_contracts.chain([&plan.history.contract.contract]);
         let known: BTreeSet<String> =
-            names.chain(headings.flat_map(Contract::column_names)).map(column_key).collect();
+            names.chain(contracts.flat_map(Contract::column_names)).map(column_key).collect();
 
         // A column that is left out is known only to its rule.
         let rules = &plan.file.rules.after.redaction.rules;
@@ -195,7 +193,7 @@ impl Publisher {
             } else if has(name) && column_key(name) != column_key(heading) {
                 return Err(has_both(name, heading));
             } else if !known.contains(&column_key(name))
-                && !rules.iter().any(|it| it.names_column(name))
+                && !rules.iter().any(|rule| rule.names_column(name))
             {
                 return Err(refused(
                     format!(
@@ -254,8 +252,9 @@ impl Publisher {
             for (known, heading) in &answers.same_columns {
                 let mut columns = main.columns.iter_mut();
                 let is_known = |name: &str| column_key(name) == column_key(known);
-                if let Some(column) = columns.find(|it| is_known(header(it)) || is_known(&it.name))
-                {
+                let column =
+                    columns.find(|column| is_known(header(column)) || is_known(&column.name));
+                if let Some(column) = column {
                     column.header = Some(heading.clone());
                 }
             }

@@ -158,7 +158,9 @@ impl Import<'_> {
             None => !was_taken_down,
         };
         let is_successor = |file: &dela_dataset::File| {
-            file.editions.iter().any(|it| editions.contains(&it.hash) && is_renamed(it))
+            file.editions
+                .iter()
+                .any(|edition| editions.contains(&edition.hash) && is_renamed(edition))
         };
 
         let successor = self.state.files.iter().position(is_successor);
@@ -193,7 +195,10 @@ impl Import<'_> {
         for signed in files {
             let supplier =
                 |hash| if linked.contains(hash) { Supplier::Link } else { Supplier::Unknown };
-            let editions = signed.editions.iter().map(|it| OwnEdition::new(it, supplier(&it.file)));
+            let editions = signed
+                .editions
+                .iter()
+                .map(|edition| OwnEdition::new(edition, supplier(&edition.file)));
             let position = self.file(&signed.name);
             self.state.files[position].editions = editions.collect();
         }
@@ -241,11 +246,9 @@ impl Import<'_> {
             description = origin.description.clone().or(description);
 
             let present = editions_in(folder)?;
-            let kept = origin
-                .file
-                .editions
-                .iter()
-                .filter(|it| present.contains(&it.file) || stored.contains(&it.file));
+            let kept = origin.file.editions.iter().filter(|edition| {
+                present.contains(&edition.file) || stored.contains(&edition.file)
+            });
             let editions: Vec<_> =
                 kept.map(|edition| OwnEdition::new(edition, Supplier::Unknown)).collect();
             let Some(newest) = editions.first() else { continue };
@@ -258,7 +261,7 @@ impl Import<'_> {
             );
             let file = self.owner(&name, newest.issued_at);
             let file = file.filter(|key| {
-                is_part || self.state.file_by_key(*key).is_some_and(|it| !it.is_public())
+                is_part || self.state.file_by_key(*key).is_some_and(|owner| !owner.is_public())
             });
 
             let is_together = |last: &&TrashEntry| {

@@ -76,7 +76,8 @@ impl Trashed {
 
     /// Describes the entry for the API.
     pub(crate) fn view(&self) -> TrashedFile {
-        let contents = self.editions.first().and_then(|one| contents_beside(&self.path(one)).ok());
+        let contents =
+            self.editions.first().and_then(|hash| contents_beside(&self.path(hash)).ok());
         let table = contents.and_then(|contents| contents.tables.into_iter().next());
         let columns = table.into_iter().flat_map(|table| table.columns).take(COLUMNS_LISTED);
         let origin = self.origin.as_ref();

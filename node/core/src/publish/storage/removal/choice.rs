@@ -36,7 +36,7 @@ impl OwnFiles {
         let mut targets = state.targets(name, *edition, disposal, &removals);
         if targets.is_empty() && disposal == Disposal::PersonalData {
             let left = self.left_behind(&edition.iter().copied().collect());
-            targets.extend(left.filter(|(of, _)| *of == dataset).map(|(_, target)| target));
+            targets.extend(left.filter(|(owner, _)| *owner == dataset).map(|(_, target)| target));
         }
         if targets.is_empty() {
             let is_in_trash = !state.targets(name, *edition, Disposal::Erase, &removals).is_empty();
@@ -50,11 +50,14 @@ impl OwnFiles {
         let mut wanted: BTreeSet<FileId> = targets.iter().map(|target| target.hash).collect();
         if edition.is_none() {
             let mut past = state.expired_of(name);
-            let left = former::left_behind(&self.data).into_iter().filter(|(of, _)| *of == dataset);
-            let left = left.flat_map(|(_, editions)| editions).filter(|left| {
-                left.name == *name && removals.retracting(name, left.issued_at).next().is_none()
-            });
-            past.extend(left.map(|left| left.file));
+            let of_dataset =
+                former::left_behind(&self.data).into_iter().filter(|(owner, _)| *owner == dataset);
+            for left in of_dataset.flat_map(|(_, editions)| editions) {
+                if left.name == *name && removals.retracting(name, left.issued_at).next().is_none()
+                {
+                    past.insert(left.file);
+                }
+            }
             wanted.extend(&past & &self.kept_hashes()?);
         }
 

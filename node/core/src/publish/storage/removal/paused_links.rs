@@ -50,7 +50,7 @@ impl Publisher {
         let dataset = self.own_dataset(dataset).await?;
         let mut list = self.paused_links();
         list.links.retain(|link| {
-            link.dataset == dataset && name.as_ref().is_none_or(|n| *n == link.name)
+            link.dataset == dataset && name.as_ref().is_none_or(|name| *name == link.name)
         });
         self.resume(&list.links).await?;
         Ok(list)

@@ -66,7 +66,8 @@ impl OwnFiles {
     /// Gives the signed removals their consequences in every state that they may concern.
     pub(in crate::publish) fn purge(&self) -> Result<(), PublishError> {
         let Some(set) = self.own_removals() else { return Ok(()) };
-        let mut datasets: BTreeSet<EntityId> = set.removals().map(|it| it.dataset).collect();
+        let mut datasets: BTreeSet<EntityId> =
+            set.removals().map(|removal| removal.dataset).collect();
         datasets.extend(set.retractions().map(|retraction| retraction.dataset));
         // Any dataset may have a private copy of personal data.
         datasets
@@ -90,7 +91,8 @@ impl OwnFiles {
             }
         }
         self.forget_check();
-        Ok(self.delete_stray_holds(|_, _, hash| hash.is_some_and(|it| personal.contains(&it)))?)
+        Ok(self
+            .delete_stray_holds(|_, _, hash| hash.is_some_and(|hash| personal.contains(&hash)))?)
     }
 }
 

@@ -67,9 +67,9 @@ impl Publisher {
         }
 
         let is_dataset_back = description.is_some();
-        let names: Vec<String> = returning.iter().map(|it| it.way.name().to_owned()).collect();
+        let names: Vec<String> = returning.iter().map(|file| file.way.name().to_owned()).collect();
         let (unchanged, to_redact): (Vec<_>, Vec<_>) =
-            returning.into_iter().partition(|it| it.missing_rules.is_none());
+            returning.into_iter().partition(|file| file.missing_rules.is_none());
         let mut reports =
             Box::pin(locked.publish_returning(dataset, description, unchanged, &request)).await?;
         drop(locked);
@@ -195,9 +195,14 @@ impl Publisher {
         let path = trashed.path(&hash);
         let files = self.files.clone();
         let stored = blocking(move || {
-            let received = has_hash(&path, &hash).then(|| files.receive_from(&path)).transpose()?;
-            let received = received.filter(|received| received.file == hash);
-            Ok(received.map(|received| (received, instructions_of(contents_beside(&path).ok()))))
+            if !has_hash(&path, &hash) {
+                return Ok(None);
+            }
+            let received = files.receive_from(&path)?;
+            if received.file != hash {
+                return Ok(None);
+            }
+            Ok(Some((received, instructions_of(contents_beside(&path).ok()))))
         });
         let (received, how) =
             stored.await?.ok_or_else(|| TrashError::Damaged(trashed.path(&hash)))?;
@@ -291,8 +296,10 @@ impl PublishGuard {
         }
 
         self.transact(vec![change]).await?;
-        self.blocking(move |this| moved.iter().try_for_each(|it| this.own_files.drop_moved(it)))
-            .await?;
+        self.blocking(move |this| {
+            moved.iter().try_for_each(|trashed| this.own_files.drop_moved(trashed))
+        })
+        .await?;
         Ok(reports)
     }
 }
@@ -315,7 +322,8 @@ impl OwnFiles {
     /// Returns whether a dataset or its files last changed between a restored backup and its restore.
     fn has_missed_changes(&self, dataset: Option<EntityId>) -> Result<bool, PublishError> {
         let point = RestorePoint::read(&self.data)?;
-        let Some((dataset, point)) = dataset.zip(point) else { return Ok(false) };
+        let (Some(dataset), Some(point)) = (dataset, point) else { return Ok(false) };
+
         let reader = self.index.reader();
         let own = self.index.own();
         let list = EntityId::of(&own, &Editions::iri(&dataset));
