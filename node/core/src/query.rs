@@ -563,17 +563,18 @@ pub(crate) fn printable(text: &str, chars_max: usize) -> String {
 
 /// Returns up to `limit` items that follow the agency `after`, and the cursor of the next page.
 fn page_of_agencies<T>(
-    mut all: Vec<T>,
+    mut agencies: Vec<T>,
     id: impl Fn(&T) -> AgencyId,
     after: Option<AgencyId>,
     limit: usize,
 ) -> Result<(Vec<T>, Option<String>), IndexError> {
     if let Some(after) = after {
-        let last = all.iter().position(|one| id(one) == after).ok_or(IndexError::BadCursor)?;
-        all.drain(..=last);
+        let last =
+            agencies.iter().position(|agency| id(agency) == after).ok_or(IndexError::BadCursor)?;
+        agencies.drain(..=last);
     }
-    let has_more = all.len() > limit;
-    all.truncate(limit);
-    let next = if has_more { all.last().map(|last| id(last).to_string()) } else { None };
-    Ok((all, next))
+    let has_more = agencies.len() > limit;
+    agencies.truncate(limit);
+    let next = if has_more { agencies.last().map(|last| id(last).to_string()) } else { None };
+    Ok((agencies, next))
 }

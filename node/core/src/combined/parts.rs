@@ -204,7 +204,7 @@ impl Parts {
             slots.sizes = slots.sizes.minus(Sizes::of(&slot.outcome)).plus(Sizes::of(&outcome));
             slot.outcome = outcome;
             if was_awaited {
-                slots.awaited = slots.awaited - 1;
+                slots.awaited -= 1;
                 slots.progress_at = Some(Instant::now());
             }
             slots.generation += u64::from(!is_same || was_awaited);

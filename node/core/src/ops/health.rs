@@ -209,16 +209,16 @@ impl Localiser {
     /// Formats a duration in its largest unit.
     pub(crate) fn ago(self, time: Duration) -> String {
         let seconds = time.as_secs();
-        let (count, swedish, english) = match seconds {
+        let (count, (singular, plural), english) = match seconds {
             0..60 => (seconds, ("sekund", "sekunder"), "second"),
             60..3_600 => (seconds / 60, ("minut", "minuter"), "minute"),
             3_600..DAY => (seconds / 3_600, ("timme", "timmar"), "hour"),
             _ => (seconds / DAY, ("dag", "dagar"), "day"),
         };
-        let one = count == 1;
+        let is_one = count == 1;
         self.of(
-            format!("{count} {}", if one { swedish.0 } else { swedish.1 }),
-            format!("{count} {english}{}", if one { "" } else { "s" }),
+            format!("{count} {}", if is_one { singular } else { plural }),
+            format!("{count} {english}{}", if is_one { "" } else { "s" }),
         )
     }
 }

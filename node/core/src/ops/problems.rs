@@ -332,9 +332,11 @@ impl ProblemTracker {
 impl Ledger {
     /// Applies the limit for each kind. A listed problem keeps its place until it ends.
     fn select(&self, mut found: Vec<Problem>, say: Localiser) -> Vec<NodeProblem> {
-        found.sort_by_cached_key(|Problem(it)| {
-            (!self.entries.contains_key(&it.id), Reverse(it.state), it.since, it.id.clone())
+        found.sort_by_cached_key(|Problem(problem)| {
+            let is_new = !self.entries.contains_key(&problem.id);
+            (is_new, Reverse(problem.state), problem.since, problem.id.clone())
         });
+
         let mut kinds: BTreeMap<String, Vec<NodeProblem>> = BTreeMap::new();
         for Problem(problem) in found {
             kinds.entry(problem.kind.clone()).or_default().push(problem);
@@ -355,7 +357,8 @@ impl Ledger {
                 "They are listed as the others are resolved.",
             );
             let more = Problem::new(&kind, "more", cause, remedy).since(first.since);
-            list.push(more.urgent_if(first.state == HealthState::Bad).0);
+            let Problem(summary) = more.urgent_if(first.state == HealthState::Bad);
+            list.push(summary);
         }
         list
     }

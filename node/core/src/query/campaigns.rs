@@ -75,21 +75,23 @@ impl Index {
     /// Returns the running campaigns by deadline, and then those that have ended.
     pub fn campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
         let mut current: BTreeMap<EntityId, EntityId> =
-            self.specifications()?.iter().map(|it| (it.id, it.id)).collect();
+            self.specifications()?.iter().map(|shown| (shown.id, shown.id)).collect();
         let mut labels = self.caches.campaigns.labels.lock();
         labels.update(self.reader())?;
         let mut all_labels = labels.records.values().flat_map(BTreeMap::values);
         if all_labels.any(|label| !current.contains_key(&label.specification)) {
             let successions = self.specification_successors()?;
-            current.extend(successions.iter().map(|(former, it)| (*former, it.successor.id)));
+            for (former, succession) in &successions {
+                current.insert(*former, succession.successor.id);
+            }
         }
 
-        let mut found = Vec::new();
-        for (agency, own) in &labels.records {
+        let mut summaries = Vec::new();
+        for (agency, of_agency) in &labels.records {
             if self.shown_catalogue(agency).is_none() {
                 continue;
             }
-            let mut newest: Vec<_> = own
+            let mut newest: Vec<_> = of_agency
                 .iter()
                 .filter_map(|(id, label)| {
                     Some((id, label.position, *current.get(&label.specification)?))
@@ -105,17 +107,17 @@ impl Index {
                 {
                     let mut summary = self.campaign_summary(agency, body)?;
                     summary.specification = specification.to_string();
-                    found.push(summary);
+                    summaries.push(summary);
                 }
             }
         }
 
         let today = Day::of(now()).to_string();
-        found.sort_by_cached_key(|campaign| {
+        summaries.sort_by_cached_key(|campaign| {
             let has_ended = campaign.deadline < today;
             (has_ended, campaign.deadline.clone(), campaign.id.clone())
         });
-        Ok(found)
+        Ok(summaries)
     }
 
     pub(crate) fn campaign_summary(
@@ -200,7 +202,8 @@ impl Index {
         let shown = self.campaigns()?;
         let today = Day::of(now()).to_string();
         let mut stranded = Vec::new();
-        for id in ids.iter().filter(|id| shown.iter().all(|it| it.id != id.to_string())) {
+        for id in ids.iter().filter(|id| shown.iter().all(|campaign| campaign.id != id.to_string()))
+        {
             let record = self.reader().newest_of(&own, id)?;
             let Some(body) = record.as_ref().and_then(CampaignBody::of) else { continue };
             let is_own_choice = self.reader().newest_of(&own, &body.specification)?.is_some()
@@ -304,11 +307,13 @@ impl Index {
     ) -> Result<Vec<DatasetKey>, IndexError> {
         let signer = self.organisation(&self.own())?;
         let members = self.current_members(now())?;
-        let all = self.participants(specification)?.into_iter();
-        let own = all.filter(|one| {
-            one.named.agency == self.own() && !one.is_listed && !is_hosted(one, &signer, &members)
+        let participants = self.participants(specification)?.into_iter();
+        let own = participants.filter(|participant| {
+            participant.named.agency == self.own()
+                && !participant.is_listed
+                && !is_hosted(participant, &signer, &members)
         });
-        Ok(own.map(|one| one.named).collect())
+        Ok(own.map(|participant| participant.named).collect())
     }
 
     /// Returns the organisations that have rows for a specification in an agency's datasets, each with

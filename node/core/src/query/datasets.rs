@@ -504,7 +504,9 @@ impl Index {
         };
         let attribution = self.attribution(&record.agency(), resource)?;
         let others = publishers_of(resource).into_iter().skip(1).map(str::to_owned);
-        summary.publisher.extend((!attribution.is_agency).then_some(attribution.name));
+        if !attribution.is_agency {
+            summary.publisher.push(attribution.name);
+        }
         summary.publisher.extend(others.filter(|name| *name != context.name));
         Ok(Some(summary))
     }
@@ -609,9 +611,10 @@ pub(super) fn public_editions(
     dataset: &EntityId,
 ) -> Result<Option<Editions>, IndexError> {
     let Some(editions) = editions_in(reader, agency, dataset)? else { return Ok(None) };
-    let record = reader.newest_of(agency, dataset)?;
-    let description = record.as_ref().map(description).transpose()?.flatten();
-    Ok((!description.as_ref().is_some_and(vocabulary::is_restricted)).then_some(editions))
+    let Some(record) = reader.newest_of(agency, dataset)? else { return Ok(Some(editions)) };
+
+    let is_restricted = description(&record)?.as_ref().is_some_and(vocabulary::is_restricted);
+    Ok(if is_restricted { None } else { Some(editions) })
 }
 
 /// Returns whether an IRI names editions, table schemas, a handover, a campaign, a notice or a

@@ -177,7 +177,8 @@ impl<'a> FileGroups<'a> {
     pub(crate) fn records(&self) -> (FileGrouping, TableDetails) {
         let mut grouping = self.grouping.clone();
         for table in &mut grouping.tables {
-            let calendar = self.details.table(&table.name).and_then(|it| it.calendar.as_ref());
+            let calendar =
+                self.details.table(&table.name).and_then(|details| details.calendar.as_ref());
             if calendar.is_some_and(|calendar| calendar.has_snapshots) {
                 grouping.separate.append(&mut table.parts);
             }

@@ -88,9 +88,10 @@ impl Index {
         // Nobody can consent if the former publisher's records are gone.
         let has_record = self.reader().newest(&original)?.is_some();
         let is_withdrawn = has_record && !is_published;
-        Ok(self
-            .inheritor(former, &copy.iri)?
-            .map_or(has_record, |it| it != *agency || is_withdrawn))
+        match self.inheritor(former, &copy.iri)? {
+            Some(heir) => Ok(heir != *agency || is_withdrawn),
+            None => Ok(has_record),
+        }
     }
 
     /// Returns whether the former publisher has not consented to exactly this copy.

@@ -110,7 +110,11 @@ impl Index {
         self.demand_searchable()?;
         let mut query = self.query(&request.search)?;
         query.filters = with_harvested_kinds(query.filters);
-        let changed = request.since.map(|since| self.changed_since(since)).transpose()?.flatten();
+
+        let changed = match request.since {
+            Some(since) => self.changed_since(since)?,
+            None => None,
+        };
         let part = Part {
             among: changed.as_deref(),
             after: request.after,
@@ -118,6 +122,7 @@ impl Index {
             limit: query.limit,
         };
         let found = self.parts.search.list(&query, part).map_err(refused)?;
+
         let mut entries = Vec::with_capacity(found.ids.len());
         let mut bytes = 0_usize;
         let mut last = None;

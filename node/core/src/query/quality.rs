@@ -164,10 +164,11 @@ fn apply_link_checks(
     answers: &dyn Fn(&str) -> Option<bool>,
 ) {
     for (name, addresses) in STATUSES {
-        let mut urls = resource.distribution.iter().map(addresses).filter(|all| !all.is_empty());
+        let mut urls =
+            resource.distribution.iter().map(addresses).filter(|links| !links.is_empty());
         let answer = |raw: &String| answers(&vocabulary::web_address(raw)?);
         let outcomes: Vec<Option<bool>> =
-            urls.by_ref().map(|all| all.iter().find_map(answer)).collect();
+            urls.by_ref().map(|links| links.iter().find_map(answer)).collect();
         let outcome = if outcomes.contains(&Some(true)) {
             IndicatorOutcome::Met
         } else if outcomes.iter().all(|answers| *answers == Some(false)) {
@@ -175,13 +176,13 @@ fn apply_link_checks(
         } else {
             continue;
         };
-        let unchecked = |one: &&mut DatasetIndicator| {
-            one.name == name && one.outcome == IndicatorOutcome::Unchecked
+        let unchecked = |indicator: &&mut DatasetIndicator| {
+            indicator.name == name && indicator.outcome == IndicatorOutcome::Unchecked
         };
-        if let Some(one) = quality.indicators.iter_mut().find(unchecked) {
-            one.outcome = outcome;
-            quality.points_unchecked -= one.points;
-            quality.points += if outcome == IndicatorOutcome::Met { one.points } else { 0 };
+        if let Some(indicator) = quality.indicators.iter_mut().find(unchecked) {
+            indicator.outcome = outcome;
+            quality.points_unchecked -= indicator.points;
+            quality.points += if outcome == IndicatorOutcome::Met { indicator.points } else { 0 };
         }
     }
     Rating::of(quality.points).name().clone_into(&mut quality.rating);

@@ -92,7 +92,9 @@ impl<T: Extract> RecordCache<T> {
             let mut of_agency = BTreeMap::new();
             for record in reader.records_of_kind(&agency, T::KIND) {
                 let record = record?;
-                of_agency.extend(T::of(&record).map(|it| (record.entity(), it)));
+                if let Some(extract) = T::of(&record) {
+                    of_agency.insert(record.entity(), extract);
+                }
             }
             self.records.insert(agency, of_agency);
             self.scanned.insert(agency, catalogue);

@@ -255,7 +255,8 @@ impl Index {
             DatasetName::Iri(iri) => *id == EntityId::of(author, iri),
         };
         let mut successions = self.specification_successors()?.into_iter();
-        Ok(successions.find(|(id, it)| is_named(id, &it.former_author)).map(|(_, it)| it.successor))
+        let named = successions.find(|(id, succession)| is_named(id, &succession.former_author));
+        Ok(named.map(|(_, succession)| succession.successor))
     }
 
     /// Fails if a specification is absent because it is withdrawn, hidden or not yet recovered.
@@ -293,9 +294,9 @@ impl Index {
             return Ok(Vec::new());
         }
         let keys: BTreeSet<String> = iris.iter().map(|iri| iri_key(iri)).collect();
-        let mut found = self.specifications()?;
-        found.retain(|one| one.is_among(&keys));
-        Ok(found)
+        let mut claiming = self.specifications()?;
+        claiming.retain(|specification| specification.is_among(&keys));
+        Ok(claiming)
     }
 
     /// Returns the names and licences of a dataset, if this node shows it.

@@ -113,7 +113,8 @@ impl OpenTable {
         if request.aggregates.is_empty() && matches!(self.origin, Origin::Combined(_)) {
             let mut counted = request.clone();
             counted.aggregates.push(Aggregate::new("", Function::Count));
-            let basis = self.basis_of(self.file.tally(&counted)?.1)?;
+            let (_, tally) = self.file.tally(&counted)?;
+            let basis = self.basis_of(tally)?;
             for doubt in basis.warnings.into_iter().chain(basis.notes) {
                 if !doubts.contains(&doubt) {
                     doubts.push(doubt);

@@ -70,25 +70,27 @@ pub fn search(
         let groups =
             index.groups_among(DatasetKey { agency: hit.agency, dataset: hit.id }, &files)?;
 
-        let mut own: Vec<ValueHit> = Vec::new();
+        let mut dataset_hits: Vec<ValueHit> = Vec::new();
         for in_file in matches {
             let file = groups.file(&in_file.file);
             let mut accepted = file.into_iter().flat_map(|file| &file.editions).take(editions);
-            if own.len() == VALUES_MAX || !accepted.any(|edition| edition.file == in_file.edition) {
+            if dataset_hits.len() == VALUES_MAX
+                || !accepted.any(|edition| edition.file == in_file.edition)
+            {
                 continue;
             }
             let TableValue { found, link_name, may_have_more_rows } =
                 in_table(index, named, &groups, in_file)?;
-            let is_listed = own.iter().any(|ValueHit { found: other, .. }| {
+            let is_listed = dataset_hits.iter().any(|ValueHit { found: other, .. }| {
                 (&other.file, other.table, &other.column, &other.value)
                     == (&found.file, found.table, &found.column, &found.value)
             });
             if !is_listed {
                 let combined = combined_filters(index, named, in_file, &specifications)?;
-                own.push(ValueHit { found, link_name, may_have_more_rows, combined });
+                dataset_hits.push(ValueHit { found, link_name, may_have_more_rows, combined });
             }
         }
-        hits.append(&mut own);
+        hits.append(&mut dataset_hits);
     }
     Ok((page, hits, words))
 }

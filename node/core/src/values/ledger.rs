@@ -287,10 +287,11 @@ impl Ledger {
             return false;
         }
         let daily_bytes = if thrift == Thrift::QuietLeaf { QUIET_DAILY_BYTES } else { DAILY_BYTES };
-        let own = self.accounts.get(&source.account()).map_or(0, |it| it.downloaded_bytes);
-        let all: u64 = self.accounts.values().map(|account| account.downloaded_bytes).sum();
-        own.saturating_add(source.bytes) <= DAILY_BYTES_OF_AGENCY
-            && all.saturating_add(source.bytes) <= daily_bytes
+        let agency_bytes =
+            self.accounts.get(&source.account()).map_or(0, |account| account.downloaded_bytes);
+        let total_bytes: u64 = self.accounts.values().map(|account| account.downloaded_bytes).sum();
+        agency_bytes.saturating_add(source.bytes) <= DAILY_BYTES_OF_AGENCY
+            && total_bytes.saturating_add(source.bytes) <= daily_bytes
     }
 
     /// Returns whether another edition of the same file was read within [`REFRESHED_AFTER`].
@@ -338,8 +339,11 @@ impl Ledger {
         if !is_stored && let Err(error) = self.scratch_path(&source.file_name()).and_then(store) {
             self.failure = Some(error);
         }
-        let all = columns.iter().map(|it| (it.table, it.column.as_str(), it.values.as_slice()));
-        let values = FileValues::new(&source.name, source.edition, all);
+
+        let by_column = columns
+            .iter()
+            .map(|column| (column.table, column.column.as_str(), column.values.as_slice()));
+        let values = FileValues::new(&source.name, source.edition, by_column);
         self.search.values().insert(source.named.dataset, values);
     }
 

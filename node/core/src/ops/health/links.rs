@@ -9,16 +9,16 @@ use crate::ops::problems::Survey;
 pub(crate) fn observe(survey: &mut Survey, links: &Links, say: Localiser) {
     let mut closed = links.closed();
     closed.retain(|link| link.is_gone || link.successor.is_some());
-    let all = closed.len();
-    let found = closed.iter().filter(|it| it.successor.is_some()).count();
+    let broken = closed.len();
+    let replaceable = closed.iter().filter(|link| link.successor.is_some()).count();
 
     let text = say.of(
         format!(
-            "Länkar till PxWeb version 1 som inte fungerar: {all}. Det finns förslag på en länk i \
-             version 2 för {found} av dem."
+            "Länkar till PxWeb version 1 som inte fungerar: {broken}. Det finns förslag på en länk i \
+             version 2 för {replaceable} av dem."
         ),
         format!(
-            "PxWeb version 1 links that do not work: {all}. A version 2 URL is suggested for {found} \
+            "PxWeb version 1 links that do not work: {broken}. A version 2 URL is suggested for {replaceable} \
              of them."
         ),
     );
@@ -27,7 +27,7 @@ pub(crate) fn observe(survey: &mut Survey, links: &Links, say: Localiser) {
         "See the suggestions with `dela links` or on the Links page, and replace the URLs in your \
          catalogue.",
     );
-    if all > 0 {
+    if broken > 0 {
         survey.observe("links", Observation::Warning(text, hint));
     }
 }

@@ -101,8 +101,8 @@ pub(crate) fn find(
             format!("Den senaste säkerhetskopian gjordes för {ago} sedan."),
             format!("The latest backup was made {ago} ago."),
         );
-        problems
-            .push(Problem::new(KIND, "stale", cause, remedy(say)).since(made_at.after(age_max)));
+        let stale_since = made_at.after(age_max);
+        problems.push(Problem::new(KIND, "stale", cause, remedy(say)).since(stale_since));
     }
     problems
 }

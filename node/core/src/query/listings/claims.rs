@@ -46,7 +46,8 @@ impl Index {
         }
         let is_listed = !self.origins_of(marks, member)?.is_empty();
         let of_lister = if is_listed { self.shown_catalogue(lister) } else { None };
-        let version = (marks.digest(), version_of(&catalogue), of_lister.map(|it| version_of(&it)));
+        let version =
+            (marks.digest(), version_of(&catalogue), of_lister.map(|held| version_of(&held)));
         if let Some((known, claims)) = self.caches.claims.lock().get(&(*lister, *member))
             && *known == version
         {
@@ -78,7 +79,9 @@ impl Index {
             let Some(iri) = record.iri().ok().flatten() else { continue };
             let listing = twin_id(&iri, member, lister);
             let Some(publisher) = marks.publisher(&listing) else {
-                others.extend((kind == RecordKind::Dataset).then(|| record.entity()));
+                if kind == RecordKind::Dataset {
+                    others.push(record.entity());
+                }
                 continue;
             };
 
@@ -103,8 +106,9 @@ impl Index {
         }
         let listings = self.dataset_keys(lister, listings)?;
         for (listing, entry) in successors(&listings, &self.dataset_keys(member, others)?) {
-            let claim = |publisher| Claim { listing, entry, publisher, kind: RecordKind::Dataset };
-            claims.extend(marks.publisher(&listing).cloned().map(claim));
+            if let Some(publisher) = marks.publisher(&listing).cloned() {
+                claims.push(Claim { listing, entry, publisher, kind: RecordKind::Dataset });
+            }
         }
         Ok(claims)
     }
@@ -166,9 +170,9 @@ impl Index {
             }
             let origins = self.origins_of(&marks, &own)?;
             if !origins.is_empty()
-                && marks.entries().any(|(_, one)| origins.contains_key(&one.origin))
+                && marks.entries().any(|(_, listed)| origins.contains_key(&listed.origin))
             {
-                names.extend(origins.values().map(|one| one.top_origin().publisher.name));
+                names.extend(origins.values().map(|listed| listed.top_origin().publisher.name));
             }
         }
         Ok(Vec::from_iter(names))

@@ -89,7 +89,9 @@ impl Index {
         if attachment.columns.is_empty() {
             return Ok(false);
         }
-        for file in self.public_files(dataset.0, dataset.1)? {
+
+        let (agency, id) = dataset;
+        for file in self.public_files(agency, id)? {
             let Some(table) = self.main_table(dataset, &file)? else { continue };
             let absent = specification.definition.mapping(&table).absent;
             let mut mapped = attachment.columns.iter();

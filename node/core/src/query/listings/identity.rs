@@ -134,7 +134,10 @@ pub(crate) fn pairs<C: PartialEq>(datasets: &[(C, &DatasetKeys)]) -> Vec<Pair> {
     }
 
     let mut found: BTreeMap<(usize, usize), Likeness> = BTreeMap::new();
-    for (key, owners) in owners.iter().filter(|(_, it)| (2..=OWNERS_MAX).contains(&it.len())) {
+    for (key, owners) in &owners {
+        if !(2..=OWNERS_MAX).contains(&owners.len()) {
+            continue;
+        }
         for (place, first) in owners.iter().enumerate() {
             for second in &owners[place + 1..] {
                 let [(catalogue, keys), (other_catalogue, other)] =

@@ -68,16 +68,19 @@ impl ListedPublisher {
         origins: Vec<Origin>,
         decisions: &OrganisationDecisions,
     ) -> Vec<Arc<Self>> {
-        let mut all: Vec<Self> = origins.into_iter().map(Self::new).collect();
+        let mut publishers: Vec<Self> = origins.into_iter().map(Self::new).collect();
         for decision in &decisions.members {
             let decided = Self::new(decision.origin.clone()).organisation;
-            for publisher in all.iter_mut().filter(|one| one.top().1.is(&decided)) {
-                publisher.decisions.insert(decision.member, decision.is_same);
+            for publisher in &mut publishers {
+                let (_, identity) = publisher.top();
+                if identity.is(&decided) {
+                    publisher.decisions.insert(decision.member, decision.is_same);
+                }
             }
         }
-        apply_aliases(&mut all, &Aliases::new(decisions));
-        unify(&mut all);
-        all.into_iter().map(Arc::new).collect()
+        apply_aliases(&mut publishers, &Aliases::new(decisions));
+        unify(&mut publishers);
+        publishers.into_iter().map(Arc::new).collect()
     }
 
     /// Returns the words that tell it apart from others with its name.

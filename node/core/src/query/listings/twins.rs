@@ -207,7 +207,9 @@ impl Index {
             listed.extend(self.specifications_of(lister, listing)?);
         }
         if listed.is_empty()
-            || self.visible_dataset(member, entry)?.is_none_or(|it| vocabulary::is_restricted(&it))
+            || self
+                .visible_dataset(member, entry)?
+                .is_none_or(|description| vocabulary::is_restricted(&description))
         {
             return Ok(false);
         }
@@ -218,9 +220,9 @@ impl Index {
         }
 
         let followed = self.specifications_of(member, entry)?;
-        for one in &listed {
-            if followed.iter().all(|own| own.id != one.id)
-                || self.lacks_mapping((member, entry), &attachment, one)?
+        for specification in &listed {
+            if followed.iter().all(|other| other.id != specification.id)
+                || self.lacks_mapping((member, entry), &attachment, specification)?
             {
                 return Ok(true);
             }

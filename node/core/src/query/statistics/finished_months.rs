@@ -200,7 +200,9 @@ impl Index {
     ) -> Result<Vec<(KeptSpecification, Timestamp)>, IndexError> {
         let successors = self.specification_successors()?;
         let kept = |specification: Arc<Specification>| {
-            let former = successors.iter().filter(|(_, it)| it.successor.id == specification.id);
+            let former = successors
+                .iter()
+                .filter(|(_, succession)| succession.successor.id == specification.id);
             let kept = KeptSpecification {
                 id: specification.id,
                 other_ids: former.map(|(id, _)| *id).collect(),

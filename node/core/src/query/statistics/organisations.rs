@@ -25,11 +25,11 @@ fn counted<'a>(
 ) -> &'a mut CountedOrganisation {
     counts.entry(agency).or_default().entry((is_listed, identity.key.clone())).or_insert_with(
         || {
-            let mut one = CountedOrganisation::default();
-            one.key.clone_from(&identity.key);
-            name.clone_into(&mut one.name);
-            one.is_municipality = identity.is_municipality();
-            one
+            let mut organisation = CountedOrganisation::default();
+            organisation.key.clone_from(&identity.key);
+            name.clone_into(&mut organisation.name);
+            organisation.is_municipality = identity.is_municipality();
+            organisation
         },
     )
 }
@@ -73,18 +73,23 @@ impl Index {
     /// for itself, which its summary already shows.
     pub(crate) fn own_organisations(&self) -> Result<Vec<CountedOrganisation>, IndexError> {
         let own_key = self.organisation(&self.own())?.key;
-        let mut own: Vec<_> = self
+        let mut organisations: Vec<_> = self
             .count_organisations()?
             .remove(&self.own())
             .unwrap_or_default()
             .into_values()
             .collect();
-        if own.iter().all(|one| one.listed_datasets == 0 && one.key == own_key) {
+        if organisations
+            .iter()
+            .all(|counted| counted.listed_datasets == 0 && counted.key == own_key)
+        {
             return Ok(Vec::new());
         }
-        own.sort_by_key(|one| (one.specifications.is_empty(), u32::MAX - one.listed_datasets));
-        own.truncate(COUNTED_MAX);
-        Ok(own)
+        organisations.sort_by_key(|counted| {
+            (counted.specifications.is_empty(), u32::MAX - counted.listed_datasets)
+        });
+        organisations.truncate(COUNTED_MAX);
+        Ok(organisations)
     }
 
     /// Returns the organisations that an agency has signed for a month.

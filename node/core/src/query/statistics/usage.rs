@@ -171,17 +171,17 @@ impl Index {
             .rev()
             .filter(|(_, month)| month.of(Some(&agency), Some(&dataset)).counted_by > 0)
         {
-            for by in self.catalogues() {
-                let Some(counts) = self.counts_of(&by.id(), name)? else { continue };
-                let place = counts.datasets.binary_search_by_key(&dataset, |one| one.dataset);
-                let Some(one) = place.ok().and_then(|place| counts.datasets.get(place)) else {
+            for catalogue in self.catalogues() {
+                let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
+                let place = counts.datasets.binary_search_by_key(&dataset, |entry| entry.dataset);
+                let Some(entry) = place.ok().and_then(|place| counts.datasets.get(place)) else {
                     continue;
                 };
                 counted.push(CountedUses {
                     month: name.clone(),
-                    agency: by.id(),
-                    agency_name: self.profile_of(&by)?.name,
-                    uses: one.uses,
+                    agency: catalogue.id(),
+                    agency_name: self.profile_of(&catalogue)?.name,
+                    uses: entry.uses,
                 });
             }
         }
@@ -204,36 +204,36 @@ impl Index {
     }
 
     fn find_failed_searches(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
-        let mut all: BTreeMap<String, Sought> = BTreeMap::new();
+        let mut by_words: BTreeMap<String, Sought> = BTreeMap::new();
         for (name, month) in self.months(today)? {
             for (words, (days, counted_by)) in &month.searches {
-                let one = all.entry(words.clone()).or_insert_with(|| Sought {
+                let entry = by_words.entry(words.clone()).or_insert_with(|| Sought {
                     words: words.clone(),
                     days: 0,
                     counted_by: 0,
                     month: String::new(),
                 });
-                one.days += days;
-                one.counted_by = one.counted_by.max(*counted_by);
-                one.month.clone_from(&name);
+                entry.days += days;
+                entry.counted_by = entry.counted_by.max(*counted_by);
+                entry.month.clone_from(&name);
             }
         }
 
-        let mut sought: Vec<Sought> = all.into_values().collect();
-        sought.sort_by_key(|one| (Reverse((one.counted_by, one.days)), one.words.clone()));
+        let mut sought: Vec<Sought> = by_words.into_values().collect();
+        sought.sort_by_key(|entry| (Reverse((entry.counted_by, entry.days)), entry.words.clone()));
         sought.truncate(SEARCHES_RERUN_MAX);
 
-        let mut still = Vec::new();
-        for one in sought {
-            let words = one.words.clone();
+        let mut still_failing = Vec::new();
+        for entry in sought {
+            let words = entry.words.clone();
             let matching = Matching::Most;
             let request = SearchRequest { words, matching, limit: 1, ..SearchRequest::default() };
-            let found = self.search(&request)?;
-            if found.total == 0 || found.corrected.is_some() {
-                still.push(one);
+            let results = self.search(&request)?;
+            if results.total == 0 || results.corrected.is_some() {
+                still_failing.push(entry);
             }
         }
-        Ok(Arc::new(still))
+        Ok(Arc::new(still_failing))
     }
 
     fn named_uses(

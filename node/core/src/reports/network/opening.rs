@@ -122,18 +122,18 @@ fn running_campaigns(
     let Comparison { sources, period, after, .. } = comparison;
     if after.overview.basis == "current" {
         let today = Day::of(period.today).to_string();
-        let all = index.campaigns()?;
-        return Ok(all
-            .iter()
-            .filter(|it| it.deadline >= today)
-            .filter_map(KeptCampaign::of)
-            .collect());
+        let campaigns = index.campaigns()?;
+        let running = campaigns.iter().filter(|campaign| campaign.deadline >= today);
+        return Ok(running.filter_map(KeptCampaign::of).collect());
     }
 
     let months = sources.finished.range(period.first..=period.last);
     let mut seen = BTreeSet::new();
     let kept = months.flat_map(|(_, month)| &month.campaigns);
-    Ok(kept.filter(|it| !index.hidden().hides(&it.id) && seen.insert(it.id)).cloned().collect())
+    Ok(kept
+        .filter(|campaign| !index.hidden().hides(&campaign.id) && seen.insert(campaign.id))
+        .cloned()
+        .collect())
 }
 
 /// States the progress of the first campaigns.

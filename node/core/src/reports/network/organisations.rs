@@ -56,8 +56,8 @@ impl Organisations {
                 continue;
             }
 
-            let signed = sources.summary(&member.id, month).map(|it| it.organisations.clone());
-            let signed = signed.unwrap_or_default();
+            let summary = sources.summary(&member.id, month);
+            let signed = summary.map_or_default(|summary| summary.organisations.clone());
             if signed.is_empty() {
                 let kept = finished.and_then(|month| month.members.get(&member.id));
                 found.add_all(kept.map(|kept| itself(kept, totals)));
@@ -217,13 +217,21 @@ impl Comparison<'_> {
     fn to_invite(&self) -> Vec<ReportFigure> {
         let mut listed: Vec<_> =
             self.organisations.iter().flat_map(|found| found.listed.values()).collect();
-        listed.sort_by_key(|one| {
-            (one.specifications.is_empty(), Reverse(one.listed_datasets), &one.name)
+        listed.sort_by_key(|organisation| {
+            (
+                organisation.specifications.is_empty(),
+                Reverse(organisation.listed_datasets),
+                &organisation.name,
+            )
         });
         let first = listed.into_iter().take(INVITED_MAX).enumerate();
         first
-            .map(|(place, one)| {
-                row(&format!("invite_{}", place + 1), &one.name, Some(one.listed_datasets.into()))
+            .map(|(place, organisation)| {
+                row(
+                    &format!("invite_{}", place + 1),
+                    &organisation.name,
+                    Some(organisation.listed_datasets.into()),
+                )
             })
             .collect()
     }

@@ -46,7 +46,8 @@ pub(super) fn questions(index: &Index, say: Localiser) -> Result<Vec<Suggestion>
     let request = NotesRequest::newest(&[NoteKind::Question], EXAMINED_MAX).unanswered();
     let mut notes = index.notes(&request)?.notes;
     notes.retain(|note| {
-        is_news(index, note) && note.subjects.iter().all(|it| it.kind != SubjectKind::Agency)
+        is_news(index, note)
+            && note.subjects.iter().all(|subject| subject.kind != SubjectKind::Agency)
     });
 
     Ok(shared_fairly(notes.iter().map(|note| {
@@ -81,7 +82,8 @@ pub(super) fn answers(index: &Index, say: Localiser) -> Result<Vec<Suggestion>, 
     answers.retain(|answer| is_news(index, answer));
 
     Ok(shared_fairly(answers.iter().filter_map(|answer| {
-        let question = asked.iter().find(|it| answer.note.about.contains(&it.note.iri))?;
+        let question =
+            asked.iter().find(|question| answer.note.about.contains(&question.note.iri))?;
         let by = quoted(&answer.agency_name);
         let on = day(answer.signed_at);
         let reason = say.of(format!("{by} svarade {on}."), format!("{by} answered on {on}."));
