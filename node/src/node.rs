@@ -1,4 +1,11 @@
 //! Node startup and shutdown: builds every subsystem from the settings, and stops them in order.
+//!
+//! Invariants:
+//! - At startup, HTTP requests wait until the node knows its own peer addresses, for at most a
+//!   second.
+//! - A damaged store is moved aside at startup, and rebuilt. If the store fails later, the process
+//!   exits, and the next start checks the store.
+//! - `Node::stop` waits for the driver, the HTTP server and the tasks, in that order.
 
 use std::io::{self, Write as _};
 use std::net::SocketAddr;

@@ -14,6 +14,8 @@
 //! - Rows that are shared but not included are listed, and make the table partial. So do records
 //!   that the node lacks, because any of them may add or change rows.
 //! - An unchanged file is not fetched or read again while its part is on the disk.
+//! - A table drops no row of an included file, and its bytes depend only on signed records and
+//!   files.
 
 use std::collections::BTreeMap;
 use std::io;

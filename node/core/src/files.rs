@@ -1,4 +1,9 @@
 //! Data files: resumable uploads, downloads from peers, the cache of those, and their tables.
+//!
+//! Invariants:
+//! - The node never holds a whole shared file in memory, and only one worker at a time reads a
+//!   large one.
+//! - A file that nobody has requested is parsed with lower limits on memory and time.
 
 pub mod availability;
 pub mod cache;

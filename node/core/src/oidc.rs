@@ -5,6 +5,7 @@
 //!   serves everything else while the provider is down.
 //! - The provider's tokens are used once and never stored or logged.
 //! - Nobody gets a role without a valid ID token and a mapped group.
+//! - A pending sign-in is stored in its `state` parameter and a cookie, and takes no memory.
 
 use core::cell::Cell;
 use core::time::Duration;

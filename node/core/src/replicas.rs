@@ -11,6 +11,8 @@
 //! - A replica is not deleted merely because the store lacks its record.
 //! - The planner's lock is never held during I/O, and no other lock of this module is taken
 //!   under it.
+//! - A holder is counted only while it has passed its last audit, can be dialled, and is the first
+//!   on its host.
 
 use std::collections::BTreeSet;
 use std::io;

@@ -1,4 +1,7 @@
 //! Ends the wait of a node that has gone back in time.
+//!
+//! Invariant: an old copy of the data folder waits like a restored one, once a peer has revealed
+//! it.
 
 use std::io;
 

@@ -8,6 +8,7 @@
 //! - One file is read at a time, and a removal never waits for that.
 //! - The values of a file that may not be served are deleted from the index and the disk.
 //! - A downloaded file is deleted as soon as it is read. It never enters the cache.
+//! - Each node derives the values itself. They are never signed.
 
 use std::path::Path;
 use std::sync::Arc;

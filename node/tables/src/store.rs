@@ -2,8 +2,10 @@
 //!
 //! [`format`](mod@format) defines the bytes, and [`scan`] reads the cells of a column in blocks.
 //!
-//! Invariants: the memory of a query is a few bits for each row, and otherwise independent of the
-//! table's size. If the storage fails, the query fails; it never returns a part as the whole.
+//! Invariants:
+//! - The memory of a query is a few bits for each row, and otherwise independent of the table's
+//!   size. If the storage fails, the query fails; it never returns a part as the whole.
+//! - Every block is verified as it is read, so that the node can rebuild a damaged table.
 
 pub(crate) mod bits;
 mod contents;

@@ -5,8 +5,11 @@
 //! link, visible focus, sufficient contrast in light and dark mode, and no information conveyed by
 //! colour alone.
 //!
-//! Invariant (XSS): content written by agencies is treated as text and is always escaped. A URL
-//! from an agency becomes a link only if it points to a web or FTP server.
+//! Invariants:
+//! - Content written by agencies is treated as text and is always escaped. A URL from an agency
+//!   becomes a link only if it points to a web or FTP server.
+//! - Pages show RDF terms, commands, status codes and English API messages only under "Technical
+//!   details".
 
 mod admin;
 mod assets;

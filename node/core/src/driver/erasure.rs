@@ -9,6 +9,7 @@
 //!   after a restart.
 //! - Work that keeps failing is reported to the health check `removals`.
 //! - Only personal data cause more than one rewrite a day.
+//! - The node confirms a removal to others only after it has rewritten its store.
 
 use std::error::Error;
 use std::fs;

@@ -3,6 +3,7 @@
 //! Invariants:
 //! - Files that follow a specification come first, and a part of each budget is kept for them.
 //! - A copied file is checked even when the budgets are used up, so its owner can always take it down.
+//! - A copy stays only while its server returns the file, or fails temporarily.
 
 use dela_catalogue::cause::FetchCause;
 use dela_catalogue::cause::from_message::fetch_cause;

@@ -5,6 +5,7 @@
 //! - An entry's mark is signed before the entry, in the same publication.
 //! - A listed description is never edited, and a listed dataset gets files only from its own links.
 //! - Listed entries leave a tenth of the quota of records for the agency's own.
+//! - A listed entry never gets its lister's name or contact.
 
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::RECORDS_PER_AGENCY_MAX;

@@ -1,7 +1,10 @@
 //! Keeps a dataset that was restricted closed to files, until an explicit statement opens it.
 //!
-//! Invariant: a description that merely omits the access rights is published as it came, but its dataset
-//! takes no file.
+//! Invariants:
+//! - A description that merely omits the access rights is published as it came, but its dataset
+//!   takes no file.
+//! - Fields are merged with the published description under the publishing lock, and omitting one
+//!   never lifts a restriction.
 
 use dela_catalogue::vocabulary::{is_restricted, is_stated_public};
 use dela_protocol::description::Description;

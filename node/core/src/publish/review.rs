@@ -6,6 +6,13 @@
 //!
 //! `findings` uses an edition's `content_kind`, its `profiles` and its file's `contracts`, and
 //! `concerns` has their texts. `held` keeps an edition until it is accepted or discarded.
+//!
+//! Invariants:
+//! - The findings about an edition do not depend on its submitter.
+//! - Accepting a hold accepts only the findings that it showed. A handover repeats the privacy
+//!   check.
+//! - A contract learns only from published editions that had no concern, or that a person has
+//!   accepted.
 
 pub(crate) mod concerns;
 pub(crate) mod content_kind;

@@ -1,8 +1,10 @@
 //! The agency's details that staff enter in the web UI: their validation, and their files in the
 //! data folder.
 //!
-//! Invariants: a saved value would also be valid as a setting and on an agency card. A damaged file
-//! never keeps the node from starting.
+//! Invariants:
+//! - A saved value would also be valid as a setting and on an agency card. A damaged file never
+//!   keeps the node from starting.
+//! - A setting overrides a detail that was saved in the web UI.
 
 use std::collections::BTreeMap;
 use std::io;

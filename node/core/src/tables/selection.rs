@@ -1,7 +1,9 @@
 //! Decides which table of a dataset answers a request.
 //!
-//! Invariant: if that leaves out files or sheets like the one that answers, and the request did not
-//! choose among them, every result says so.
+//! Invariants:
+//! - If that leaves out files or sheets like the one that answers, and the request did not choose
+//!   among them, every result says so.
+//! - A dataset's files are added up only if the publisher or the request says so.
 
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};

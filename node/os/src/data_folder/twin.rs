@@ -4,8 +4,11 @@
 //! A twin is only a peer's claim, so it must not stop an ordinary node. But a folder that was restored
 //! or copied may really have one, and everything that it signs would also apply to the original.
 //!
-//! Invariant: only a person ends a hold. It outlasts restarts and the twin itself, which may only be
-//! switched off for a while.
+//! Invariants:
+//! - Only a person ends a hold. It outlasts restarts and the twin itself, which may only be
+//!   switched off for a while.
+//! - A restored or copied node that has heard of a twin signs nothing until a person confirms it. A
+//!   peer's claim stops no other node.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;

@@ -1,4 +1,7 @@
 //! A table of data, which scrolls sideways under its headings where its columns do not fit.
+//!
+//! Invariant: a wide table scrolls inside its frame, also without JavaScript. The page itself does
+//! not.
 
 use maud::{Html, ToHtml, html};
 

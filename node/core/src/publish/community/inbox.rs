@@ -11,6 +11,7 @@
 //!   which only this node can compute. The hash and the name are deleted once it has been handled.
 //! - A clock that is briefly wrong deletes no submission, neither then nor later.
 //! - Only the sender knows the URL of the reply.
+//! - An answer is private until a person publishes it in a second step.
 
 use core::net::IpAddr;
 use core::time::Duration;
