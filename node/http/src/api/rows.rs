@@ -43,8 +43,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 
 /// Query a dataset's table
 ///
-/// Any parameter not listed here is a filter on a column: `Halt=5`, `Halt__greater=5`,
-/// `Halt__less=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. With `_typed=true`,
+/// Any parameter not listed here is a filter on a column: `Halt=5`, `Halt__gte=5`,
+/// `Halt__lte=`, `Plats__contains=`, `Plats__in=a,b` or `Halt__isnull=`. With `_typed=true`,
 /// values have the types of their columns. Without it, they appear as in the file. The
 /// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
 /// page. That URL stays on the same file and edition, which every result names.
@@ -56,7 +56,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 /// `Plats__groupby` groups the rows, and `Datum__groupby=month` groups dates by year, quarter, month
 /// or day. `Halt__sum`, `Halt__avg`, `Halt__min`, `Halt__max`, `Halt__median`, `Halt__count`,
 /// `Halt__distinct` (the number of distinct values) and `__count` each add
-/// a result column of that name, which can be sorted and filtered: `Halt__sum__greater=5`. `total`
+/// a result column of that name, which can be sorted and filtered: `Halt__sum__gte=5`. `total`
 /// is then the number of groups, and `matching_rows` the number of rows in them.
 ///
 /// A JSON response has the `warnings` about the table and the aggregates, and `X-Table-Warnings` has

@@ -69,7 +69,7 @@ pub(crate) struct RowParameters {
     #[param(rename = "_version", required = false)]
     version: String,
     /// Filters, groups and aggregates, each as a parameter of its own: `Plats=Åviken`,
-    /// `Halt__greater=5`, `Plats__groupby=true` or `Halt__sum=true`
+    /// `Halt__gte=5`, `Plats__groupby=true` or `Halt__sum=true`
     #[param(style = Form, explode, required = false)]
     filters: std::collections::BTreeMap<String, String>,
 }
