@@ -193,7 +193,7 @@ impl Shape {
     pub(crate) fn to_wkb(&self) -> Vec<u8> {
         let mut wkb = wkb::Writer { bytes: Vec::new(), has_heights: true };
         self.each_part(&mut |part| {
-            wkb.has_heights &= part.iter().all(|vertex| vertex.height.is_some())
+            wkb.has_heights &= part.iter().all(|vertex| vertex.height.is_some());
         });
         wkb.shape(self);
         wkb.bytes

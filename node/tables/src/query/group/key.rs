@@ -102,8 +102,8 @@ impl<'s> Level<'s> {
         let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };
         heading.meaning.role = Some(ColumnRole::Time);
         let mut column = Column::unsorted(heading, values, codes, false);
-        column.key = field.column.key.clone();
-        column.title = field.column.title.clone();
+        column.key.clone_from(&field.column.key);
+        column.title.clone_from(&field.column.title);
         let kind = if period == Period::Year { Kind::Number } else { Kind::Date };
         column.set_type(Typing { kind, notation: Notation::default() });
         Ok(column)

@@ -91,7 +91,7 @@ pub(crate) fn group<'s>(
             .find(|(whole_field, _)| whole_field.key() == field.key());
         if let Some((whole_field, sum)) = overall {
             *field = whole_field.clone();
-            *cell = sum.to_owned();
+            sum.clone_into(cell);
         }
     }
     Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))

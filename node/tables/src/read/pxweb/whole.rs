@@ -32,7 +32,7 @@ pub(in crate::read) fn fetch(
     let limits =
         optional(server(&request))?.map_or_default(|response| ServerLimits::parse(&response.body));
 
-    request.url = metadata.clone();
+    request.url.clone_from(metadata);
     request.pause = limits.interval();
     let described = server(&request)?.body;
     let mut description = Description::parse(&described)
