@@ -362,7 +362,7 @@ impl BlockDisMaxScorer {
                 for (doc, score) in &*block {
                     let Some((best, sum)) = scores.get_mut((doc - first) as usize) else { break };
                     *best = if *score > *best { *score } else { *best };
-                    *sum = *sum + score;
+                    *sum += score;
                     found.insert(doc - first);
                 }
                 if last >= first + WINDOW {
