@@ -257,7 +257,7 @@ impl Iterator for Scan {
     fn next(&mut self) -> Option<Self::Item> {
         let rows = rows_from(&self.rows, self.next, self.count.min(BATCH as usize));
         self.next = rows.last()? + 1;
-        self.count = self.count - rows.len();
+        self.count -= rows.len();
         let options = RecordBatchOptions::new().with_row_count(Some(rows.len()));
         let arrays: Result<_> = self.columns.iter().map(|column| column.read(&rows)).collect();
         Some(arrays.and_then(|arrays| {
