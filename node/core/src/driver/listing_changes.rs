@@ -38,12 +38,11 @@ impl Driver {
     ) -> Result<Vec<(AgencyId, EntityId)>, StoreError> {
         let mut changed = Vec::new();
         for (mark, publisher) in after.entries() {
-            let is_changed = match before.publisher(&mark.entry) {
-                Some(former) => former.name != publisher.name || former.origin != publisher.origin,
-                None => {
-                    let newest = self.reader.newest_position(&agency, &mark.entry);
-                    newest.is_some_and(|signed_at| Some(signed_at) < after.marked_at(&mark.entry))
-                }
+            let is_changed = if let Some(former) = before.publisher(&mark.entry) {
+                former.name != publisher.name || former.origin != publisher.origin
+            } else {
+                let newest = self.reader.newest_position(&agency, &mark.entry);
+                newest.is_some_and(|signed_at| Some(signed_at) < after.marked_at(&mark.entry))
             };
             if is_changed {
                 changed.push((agency, mark.entry));

@@ -165,7 +165,7 @@ impl Index {
             AgencySort::Name => {}
             AgencySort::Datasets => matching.sort_by_key(|(id, ..)| Reverse(datasets(id))),
             AgencySort::Confirmed => {
-                matching.sort_by_key(|(_, _, catalogue, _)| Reverse(confirmed_at(catalogue)))
+                matching.sort_by_key(|(_, _, catalogue, _)| Reverse(confirmed_at(catalogue)));
             }
             AgencySort::State => matching.sort_by_key(|(.., state)| Reverse(*state)),
         }

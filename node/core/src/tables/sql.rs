@@ -313,7 +313,7 @@ impl Tables {
                 );
                 edition.table = *index as u64;
                 edition.rows = table.rows() as u64;
-                edition.licences = summary.licences.clone();
+                edition.licences.clone_from(&summary.licences);
 
                 Text::in_languages(&summary.title, &["sv", "en"])
                     .unwrap_or(&summary.iri)

@@ -421,10 +421,8 @@ impl Attempt<'_> {
             share.retain(|entity| held.kind(entity).is_some());
         }
         marks.listed.retain(|entity, _| share.contains(entity) && !left.contains(entity));
-        let uploads =
-            UploadPolicy::from_flag(self.withdraw_files || self.begun.entry.withdraw_files);
         let withdraw = Withdraw::These(verdict.withdraw.clone());
-        let part = ImportScope { left, withdraw, hold_new, uploads };
+        let part = ImportScope { left, withdraw, hold_new, uploads: self.upload_policy() };
         let mut planned = locked.plan(held.clone(), reading.clone(), part, self.dry_run).await?;
         // A listing that stays published, as for its uploaded files, keeps its mark.
         let withdrawn: BTreeSet<_> =
@@ -468,6 +466,10 @@ impl Attempt<'_> {
             meanings: selection.meanings,
             lost_attachments,
         })
+    }
+
+    fn upload_policy(&self) -> UploadPolicy {
+        UploadPolicy::from_flag(self.withdraw_files || self.begun.entry.withdraw_files)
     }
 
     /// Judges a complete harvest. A dataset with a new IRI gets no grace period under its old one, since

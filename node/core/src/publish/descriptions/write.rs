@@ -243,10 +243,7 @@ impl Publisher {
             refuse_errors(&findings, options.check.profile)?;
         }
 
-        let statement = Statement::describe(kind, &description);
-        let compared = statement.clone();
-        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
-        let entry = change.is_some().then_some(statement);
+        let (change, entry) = self.if_changed(Statement::describe(kind, &description)).await?;
 
         let mut warnings =
             Vec::from_iter(plan.as_ref().and_then(|plan| plan.file.no_table_warning(language)));
@@ -298,6 +295,16 @@ impl Publisher {
         };
         let version = self.blocking(move |this| this.versions(&id, None)).await?.into_iter().next();
         Ok(WrittenEntry { report: Extended { base, more: changes }, version })
+    }
+
+    /// Returns what a statement would change, and the statement unless it would change nothing.
+    async fn if_changed(
+        &self,
+        statement: Statement,
+    ) -> Result<(Option<ChangeKind>, Option<Statement>), PublishError> {
+        let compared = statement.clone();
+        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
+        Ok((change, change.is_some().then_some(statement)))
     }
 
     /// Stores where the fields that came with a file are from. The caller holds the publishing lock.
