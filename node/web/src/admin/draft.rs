@@ -186,8 +186,8 @@ impl SavedDraft {
         let title = if is_swedish { &mut draft.title_sv } else { &mut draft.title_en };
         title.clone_from(&about.title);
         if let Some((first, last)) = &about.period {
-            draft.period_start = first.clone();
-            draft.period_end = last.clone();
+            draft.period_start.clone_from(first);
+            draft.period_end.clone_from(last);
         }
 
         saved.file = Some(file);

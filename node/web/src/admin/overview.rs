@@ -79,9 +79,10 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html
 
     // Until there is data, the first steps come first and have the file chooser.
     let is_new = steps.is_some_and(|steps| !steps.has_data);
-    let guide = match (details, steps) {
-        (Some(details), Some(steps)) => first_steps::guide(ui, details, steps, &file),
-        _ => html! {},
+    let guide = if let (Some(details), Some(steps)) = (details, steps) {
+        first_steps::guide(ui, details, steps, &file)
+    } else {
+        html! {}
     };
 
     let main = html! {

@@ -646,7 +646,7 @@ fn converted_name(name: &str, tables: usize) -> String {
 /// Returns a schema that leaves the columns and the chart to inference.
 pub(super) fn layout_only(source: &str, dialect: Dialect) -> TableSchema {
     let mut schema = TableSchema::default();
-    schema.source = source.to_owned();
+    source.clone_into(&mut schema.source);
     schema.dialect = dialect;
     schema
 }

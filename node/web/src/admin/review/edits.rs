@@ -189,7 +189,7 @@ fn with_settings(file: &WaitingFile, stated: &TableSchema) -> Option<Vec<TableSc
         }
     }
     schema.chart = stated.chart.clone();
-    schema.chart_title = stated.chart_title.clone();
+    schema.chart_title.clone_from(&stated.chart_title);
     if schema == before {
         return None;
     }

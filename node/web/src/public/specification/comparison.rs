@@ -121,8 +121,9 @@ impl Comparison {
         blocking_query(move || {
             let mut compared = Self::new(&mut sheet, &source, relation)?;
             if let Some(view) = compared.view(&frame, &source, &sheet) {
-                compared.picture = view.picture(state)?;
+                let picture = view.picture(state)?;
                 compared.cautions = view.cautions();
+                compared.picture = picture;
             }
             Ok::<_, TableError>((sheet, compared))
         })

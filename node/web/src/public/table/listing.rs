@@ -102,9 +102,9 @@ impl Listing {
             first.query.after = 0;
             first.query.limit = usize::MAX;
         }
-        let shows_origins = sheet.combined().is_some() && !request.is_grouped();
-        let added =
-            if shows_origins { combined::add_origin(table, &mut first.query.columns) } else { 0 };
+        // Only single rows of a combined table have an origin.
+        let origins = if request.is_grouped() { None } else { sheet.combined() };
+        let added = origins.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
         let answer = |request| table.answer(request, &sheet.conditions);
         let Answer { mut cursor, basis, .. } = match answer(&first) {
             // One page of groups may be within the limits, without a chart.
@@ -155,7 +155,7 @@ impl Listing {
         }
         while let Some(batch) = cursor.next_batch()? {
             listing.add_rows(batch.table(), 0);
-            if let Some(source) = combined {
+            if let Some(source) = origins {
                 let rows = 0..batch.table().rows().min(step);
                 listing.origins.extend(rows.map(|row| Origin::read(source, &batch, row)));
             }

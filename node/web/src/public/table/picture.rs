@@ -477,7 +477,7 @@ impl Picture {
         self.views.push(View::Map);
         if sheet.chart.view() == Some(View::Map) {
             let mut spec = chart.spec();
-            spec.along = key.to_owned();
+            key.clone_into(&mut spec.along);
             spec.by = None;
             // A column that only repeats the municipalities, as their codes do, is not fixed either.
             let count = |name: &str| table.field(name).map(Field::distinct);
