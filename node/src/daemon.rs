@@ -490,9 +490,7 @@ async fn run_with_restarts(
     let supervisor = Supervisor::from_environment();
     let mut hangup = signal(RELOAD_SIGNAL).ok();
 
-    supervisor.report_status("opening the store");
-    dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
-    let mut node = Node::start_with(program, config.clone(), beginning)?;
+    let mut node = start_first(program, &config, beginning, &supervisor)?;
     let data = DataFolder::new(&config.base.data);
     data.note_reload(true);
     let mut former = None;
@@ -561,6 +559,18 @@ async fn run_with_restarts(
         };
         node.greet(config.base.log_format);
     }
+}
+
+/// Starts the node for the first time in this process, after compacting a store that has grown.
+fn start_first(
+    program: Program,
+    config: &FullConfig,
+    beginning: Beginning,
+    supervisor: &Supervisor,
+) -> Result<Node, StartError> {
+    supervisor.report_status("opening the store");
+    dela_store::compact_grown(program, &config.base.data.join(data_folder::STORE));
+    Node::start_with(program, config.clone(), beginning)
 }
 
 /// Prints a one-time sign-in link for a node that has yet to be set up. The link is a secret, so it
