@@ -39,8 +39,8 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
 
     if author.client.campaigns()?.value.campaigns.is_empty() {
         let mut new = NewCampaign::default();
-        new.specification = LEDGER.iri.to_owned();
-        new.title = "Alla kommuner delar sin leverantörsreskontra".to_owned();
+        LEDGER.iri.clone_into(&mut new.specification);
+        "Alla kommuner delar sin leverantörsreskontra".clone_into(&mut new.title);
         let year: u32 =
             format!("{:.4}", author.client.status()?.value.started_at.to_string()).parse()?;
         new.deadline = format!("{}-03", year + 1);
