@@ -147,7 +147,7 @@ impl Model {
 
         let author = agencies.first_mut().context("there are no municipalities")?;
         let mut body = SpecificationBody::default();
-        body.title = LEDGER.title.to_owned();
+        LEDGER.title.clone_into(&mut body.title);
         body.iris = vec![LEDGER.iri.to_owned()];
         body.definition = Definition::import(LEDGER.schema.as_bytes(), &[])
             .ok()
