@@ -245,7 +245,7 @@ proptest! {
         damage in vec((any::<Index>(), any::<u8>()), 1..6),
         cut in any::<Option<Index>>(),
     ) {
-        let mut bytes = specimens().swap_remove(which.index(20));
+        let mut bytes = which.get(&specimens()).clone();
         for (place, byte) in damage {
             let place = place.index(bytes.len());
             bytes[place] = byte;
