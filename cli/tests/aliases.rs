@@ -73,6 +73,9 @@ fn the_help_shows_only_the_new_name() {
         let is_command = |word: &&str| word.bytes().all(|byte| byte.is_ascii_lowercase());
         let arguments: Vec<_> = line.split(' ').take_while(is_command).chain(["--help"]).collect();
         let help = dela(&arguments, &[]).done();
-        assert!(help.contains(new) && !help.contains(old), "{line}: {help}");
+        // `dela remove` has replaced this flag, so the help has neither of its names.
+        let is_replaced = new == "--remove";
+        assert_eq!(help.contains(new), !is_replaced, "{line}: {help}");
+        assert!(!help.contains(old), "{line}: {help}");
     }
 }
