@@ -61,7 +61,7 @@ fn the_main_pages_show_their_content() {
         ("dataset", format!("/dataset/{dataset}"), ["Badvattenprover", "Norrviken"]),
         ("table", table, ["Badvattenprover", "Klippan"]),
         ("agency", format!("/agency/{agency}"), [agency_name, "Senast uppdaterade"]),
-        ("federation", "/federation".to_owned(), ["Driftläge", "Tallmarkstrafiken"]),
+        ("federation", "/federation".to_owned(), ["Driftläge", "Hela katalogen finns här: 2"]),
         ("statistics", "/insight".to_owned(), ["Katalogens innehåll", "Öppen licens"]),
         ("quality", "/quality".to_owned(), ["Kvalitet", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
