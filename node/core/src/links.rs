@@ -364,7 +364,7 @@ impl Links {
         let needed = current().filter_map(|entry| Some((entry.wanted.dataset, entry.file()?.name)));
         let needed: BTreeSet<(EntityId, String)> = needed.collect();
 
-        // A crash may have kept a link from noting that entry had shared its file.
+        // A crash may have kept a link from noting that it had shared its file.
         let own = gone.iter().map(|entry| {
             (
                 entry.wanted.dataset,

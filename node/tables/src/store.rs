@@ -5,7 +5,7 @@
 //! Invariants:
 //! - The memory of a query is a few bits for each row, and otherwise independent of the table's
 //!   size. If the storage fails, the query fails; it never returns a part as the whole.
-//! - Every block is verified as it is read, so that the node can rebuild a damaged table.
+//! - Checksums are left to the [`Storage`]. The node's verifies every block as it is read.
 
 pub(crate) mod bits;
 mod contents;

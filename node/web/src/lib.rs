@@ -8,8 +8,8 @@
 //! Invariants:
 //! - Content written by agencies is treated as text and is always escaped. A URL from an agency
 //!   becomes a link only if it points to a web or FTP server.
-//! - Pages show RDF terms, commands, status codes and English API messages only under "Technical
-//!   details".
+//! - Apart from code samples and the help with signing in, pages show RDF terms, commands, status
+//!   codes and English API messages only under "Technical details".
 
 mod admin;
 mod assets;

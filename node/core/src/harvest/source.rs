@@ -14,8 +14,8 @@
 //! - The reported status of a source is the result of its last run.
 //! - The entries that a source will manage are saved before they are published, so every harvested
 //!   entry has a source that can withdraw it.
-//! - A dataset is never withdrawn because a single response lacks it, unless its source marks it as
-//!   private.
+//! - A dataset is not withdrawn because a single response lacks it, unless its source marks it as
+//!   private, it has a new IRI, someone accepts the withdrawal, or the grace period is zero.
 //! - A harvest that lacks some of its source's records withdraws nothing.
 
 use std::collections::BTreeMap;

@@ -8,7 +8,8 @@
 //! - An original is never signed, served or backed up. It is deleted when its edition is signed.
 //! - No submitter can override rules that are lost or do not fit.
 //! - An edition is signed only under the rules that its file has at that moment.
-//! - An earlier edition stays public only while the newest has all its rows.
+//! - An earlier edition of a redacted file stays public only while the newest has all its rows and
+//!   columns.
 
 use dela_files::Received;
 use dela_protocol::id::FileId;

@@ -172,7 +172,7 @@ impl Publisher {
         let attachment = self.blocking(move |this| {
             let mut attachment = this.index.own_attachment(this.detachable(&dataset)?)?;
             let detached = attachment.specifications.extract_if(.., |iri| chosen.claims(iri));
-if detached.count() == 0 {
+            if detached.count() == 0 {
                 return Err(refused(
                     "your agency has not attached the dataset to that specification",
                     "if its description names the specification, change that in the catalogue that it comes from",
