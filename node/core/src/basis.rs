@@ -133,6 +133,7 @@ impl Basis {
         let counts_masked_rows = !tally.masked_columns.is_empty();
         let mut basis = Self { counts_masked_rows, ..Self::default() };
         basis.warnings.extend(about_unjudged(table, tally, publishers));
+        // Only a table that is not combined has no publishers' names.
         if publishers.iter().all(|name| name.is_empty()) {
             basis.warnings.extend(about_repeats(table, tally));
             basis.note_few_repeats(tally);

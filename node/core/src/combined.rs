@@ -405,6 +405,8 @@ impl Services {
         entry.current(&self.index)
     }
 
+    /// Returns a table. It waits up to `WAIT_MAX` for missing files, and then merges those that it
+    /// has.
     async fn table(self: &Arc<Self>, id: TableId) -> Result<Arc<CombinedTable>, CombineError> {
         let entry = self.entry(id);
         let until = Instant::now() + WAIT_MAX;
@@ -452,6 +454,8 @@ impl Services {
         let services = Arc::clone(self);
         let this = Arc::clone(entry);
         blocking(move || {
+            // The closure owns the lock, because a merge continues even if the request is
+            // cancelled.
             let _turn = turn;
             this.merge(&services, &mut state, chosen)
         })

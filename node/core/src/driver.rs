@@ -466,6 +466,8 @@ impl Driver {
         Ok(())
     }
 
+    /// Signs and stores statements, and sends the result to `reply`. Only a failure of the store is
+    /// also returned as an error.
     fn publish(
         &mut self,
         statements: Vec<Statement>,
@@ -616,6 +618,7 @@ impl Driver {
         );
     }
 
+    /// Performs the I/O that the replica has requested.
     fn carry_out(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {

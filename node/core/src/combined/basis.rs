@@ -123,6 +123,7 @@ impl CombinedTable {
             tally.scope.days(self.specification.definition.time_column().unwrap_or_default());
         let is_selected = |index: &usize| tally.files[*index].selected > 0;
         for doubt in self.doubts.iter().filter(|doubt| is_selected(&doubt.file)) {
+            // A doubt that compares files applies only if the query selects rows from both sides.
             let other = doubt.beside.iter().copied().find(is_selected);
             let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
             if lacks_other_file || doubt.days.intersection(&days).is_empty() {
@@ -131,6 +132,7 @@ impl CombinedTable {
 
             let mut portion = Portion::default();
             portion.rows = tally.files[doubt.file].selected;
+            // Only the rows of the doubtful months count, if the file's rows have dates.
             if doubt.days.is_bounded() && files[doubt.file].days().is_some() {
                 let months = files[doubt.file]
                     .profile
@@ -146,6 +148,7 @@ impl CombinedTable {
             if recorded.rows == 0 {
                 *recorded = portion;
             }
+            // The other file gets an empty portion, so that the warning names its publisher too.
             by_file.entry(other.unwrap_or(doubt.file)).or_default();
         }
 

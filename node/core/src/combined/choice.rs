@@ -122,6 +122,7 @@ struct FilesByOutcome<'a> {
 }
 
 impl<'a> FilesByOutcome<'a> {
+    /// Divides a dataset's files into conformed tables and absent files, each with its reason.
     fn of(plan: &Plan, files: &[&'a PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
         let mut sorted = Self::default();
         for &file in files {
@@ -475,6 +476,7 @@ fn mark_other_formats<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repea
                 }
                 _ => false,
             };
+            // Files with the same stem are not copies if their periods do not overlap.
             if is_apart || extension(file.name) == extension(best.name) {
                 continue;
             }
@@ -511,6 +513,8 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
         verdicts[at] = groups.into_iter().find_map(|(format, pieces)| {
             let pieces = sum(pieces).filter(|pieces| pieces.rows == whole.rows)?;
             let differs = pieces.digest != whole.digest;
+            // Another format may write the same cells differently, so an equal period is enough
+            // there.
             let is_alike =
                 format != formats[at] && whole.period.is_some() && pieces.period == whole.period;
             (!differs || is_alike).then_some(Repeated { same_as: pieces.name, differs })

@@ -99,6 +99,7 @@ fn estimated(files: &[&IncludedFile]) -> Coverage {
     }
     let months: Vec<DatedMonth> = months.into_values().collect();
 
+    // A month at either end with far fewer rows than usual holds stray dates, and is not covered.
     let typical = typical_rows(&months);
     let is_full = |(_, rows): &DatedMonth| *rows > typical / STRAY_RATIO;
     let first = months.iter().position(is_full);
@@ -110,6 +111,8 @@ fn estimated(files: &[&IncludedFile]) -> Coverage {
     let extents: DaySet = files.iter().filter_map(|file| file.days()).collect();
     let holes = full.iter().zip(&full[1..]).filter_map(|((earlier, _), (later, _))| {
         let hole = DayRange::new(earlier.widened(1).last + 1, later.widened(1).first - 1);
+        // An empty month is no gap if the data is quarterly, or so sparse that it may have had no
+        // rows.
         let is_sparse = typical < ROWS_A_MONTH_MIN && *earlier != earlier.widened(1);
         let may_be_chance = is_quarterly || (is_sparse && extents.contains(hole.first));
         (!may_be_chance).then_some(hole)

@@ -182,6 +182,7 @@ fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
     let mut medians: Vec<f64> = ledgers.iter().filter_map(|ledger| ledger.median).collect();
     medians.sort_by(f64::total_cmp);
 
+    // Amounts far below the median of all files may be stated in thousands.
     let usual = medians.get(medians.len() / 2).copied().unwrap_or_default();
     let is_in_thousands = |median: f64| {
         let ratio = if median < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD };
@@ -326,6 +327,7 @@ fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
         let start = place.saturating_sub(NEIGHBOURS_MAX);
         let end = files.len().min(place + NEIGHBOURS_MAX + 1);
         let neighbours = &files[start..end];
+        // Only tables that have dates in the same calendar years, or no dates, are compared.
         let years = file.days().map(|days| days.widened(12));
         let is_near = |other: &IncludedFile| {
             years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
@@ -340,6 +342,7 @@ fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
             others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
         let is_undated_sheet =
             years.is_none() && sheets.iter().any(|(_, other)| other.days().is_some());
+        // The details may be in one other table, in the same file's other sheets, or in all others.
         let mut candidates = others.chunks(1).chain([&*sheets, &*others]);
         let details = candidates
             .find(|details| adds_up(file, details))

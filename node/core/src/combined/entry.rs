@@ -295,6 +295,8 @@ impl TableEntry {
         self.folder.retain(|key, _, _| *key != standby).map(drop)
     }
 
+    /// Deletes the parts that are neither in the plan nor stand-ins, and the merged tables that
+    /// contain them, except for the standby table.
     fn remove_outdated(&self, state: &mut UpdateState, plan: &Plan) -> std::io::Result<()> {
         if !state.has_removed_leftovers {
             self.folder.remove_leftovers()?;

@@ -118,6 +118,7 @@ impl Merged {
             None => parts.combine(definition, title, scratch, &mut out)?,
         };
 
+        // There are counts only for the merged parts. `None` marks a part that did not fit.
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let counts_by_part =
             fits.iter().map(|is_merged| is_merged.then(|| counts.next().unwrap_or_default()));

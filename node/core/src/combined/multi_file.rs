@@ -49,6 +49,7 @@ pub(super) struct OwnColumns {
 }
 
 impl OwnColumns {
+    /// Returns each column that some files lack, with the names of those files.
     pub(super) fn incomplete_columns(&self) -> Vec<(String, Vec<String>)> {
         let mut columns = Vec::new();
         for term in &self.layout.definition.columns {
@@ -281,6 +282,8 @@ impl CombinedTable {
             for doubt in
                 self.doubts.iter().filter(|doubt| doubt.code == code && is_selected(&doubt.file))
             {
+                // A doubt that compares files applies only if the query selects rows from both
+                // sides.
                 let other = doubt.beside.iter().copied().find(is_selected);
                 let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
                 if !lacks_other_file && !doubt.days.intersection(days).is_empty() {

@@ -66,6 +66,7 @@ pub(super) struct Part {
 }
 
 impl Part {
+    /// Reads the outcomes of a part's tables. Deletes the file if they cannot be read.
     fn read(file: SealedFile) -> io::Result<Self> {
         let (outcomes, report_bytes) = read_outcomes(file.path()).inspect_err(|_| file.remove())?;
         let tables = outcomes.into_iter().map(|outcome| match outcome {
@@ -411,6 +412,7 @@ impl PartJob {
         }
     }
 
+    /// Conforms a file's tables in the sandbox, and stores and records the result as a part.
     async fn conform(self: &Arc<Self>, tables: File) -> Result<Attempt, Absence> {
         let bytes = tables.metadata().map_or(0, |metadata| metadata.len());
         let draft = self.blocking(move |job| {
@@ -457,6 +459,7 @@ impl PartJob {
         room
     }
 
+    /// Converts a failure to read an edition to the reason why its file is absent from the table.
     fn explain(&self, error: &EditionError) -> Absence {
         match error {
             EditionError::Cache(CacheError::Nowhere(_)) | EditionError::Lost => {

@@ -220,6 +220,8 @@ impl Plan {
             return Ok(None);
         };
 
+        // If the rules and the specification are the same, only the changed datasets are read
+        // again.
         let mut reused = None;
         if let Some((plan, then)) = old
             && then.has_same_rules(&now)
@@ -319,6 +321,7 @@ impl Plan {
 
     fn of(specification: Arc<Specification>, datasets: Vec<(Participant, PlannedFiles)>) -> Self {
         let profile = |agency: &AgencyId| EntityId::of(agency, &profile_iri(agency));
+        // These two collect the records whose change makes the plan outdated.
         let mut file_records = HashMap::new();
         let mut descriptions = HashSet::new();
         descriptions.insert(profile(&specification.agency));
@@ -388,6 +391,7 @@ fn within_limit<'a>(files: impl Iterator<Item = &'a PlannedFile>) -> HashSet<Has
     fitting.collect()
 }
 
+/// Returns a dataset's planned files, sorted by name, or the reason why it contributes none.
 fn files_of(
     index: &Index,
     specification: &Specification,

@@ -104,6 +104,8 @@ impl CombinedTable {
         Ok(self.period_columns.get_or_init(|| columns))
     }
 
+    /// Returns whether most values of a column fall within the stated periods of their files, or
+    /// shortly before them.
     fn follows_calendar(&self, field: &Field) -> Result<bool, QueryError> {
         let days_of = |file: &&IncludedFile| {
             let Some(DayRange { first, last, .. }) = file.stated_part().map(|part| part.period)

@@ -53,6 +53,7 @@ pub(super) enum Shortage {
 impl Services {
     /// Runs until the node stops.
     pub(super) async fn follow(self: Arc<Self>) {
+        // Tables that an earlier run left on the disk get entries, so that they are maintained too.
         let root = self.root.clone();
         for path in blocking(move || list_folder(&root)).await.unwrap_or_default() {
             if let Some(id) = path.file_name().and_then(|name| TableId::parse(name.to_str()?))
@@ -108,6 +109,7 @@ impl Services {
         entries
     }
 
+    /// Starts an update of each table that needs one, unless one is running.
     fn update_all(self: &Arc<Self>) {
         for (rank, entry) in self.by_last_use().into_iter().enumerate() {
             let is_recent = entry.used_at().is_some_and(|at| at.elapsed() < IN_USE_FOR);

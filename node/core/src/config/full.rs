@@ -109,6 +109,7 @@ impl FullConfig {
             config.http_socket = None;
         }
 
+        // These calls only validate the settings, so that a mistake is reported at the start.
         config.check_socket()?;
         config.staff_networks()?;
         config.replicas()?;

@@ -41,6 +41,7 @@ impl Driver {
         });
         let is_first_check = last.is_none();
 
+        // A change of the council or the policy can concern any agency, so all are checked then.
         let with_same_rules = last.filter(|last| {
             Arc::ptr_eq(&last.council, &self.council) && Arc::ptr_eq(&last.policy, &self.policy)
         });
@@ -111,6 +112,7 @@ impl Driver {
         if self.disk.room() == DiskSpace::Ample { store(self) } else { self.with_reserve(store) }
     }
 
+    /// Returns an agency's entries. With `before`, returns only those at earlier positions.
     fn entries_of(
         &self,
         agency: AgencyId,

@@ -23,6 +23,8 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(20);
 const DROPPED_PER_DATASET_MAX: u64 = 1 + DATASET_FILES_MAX as u64;
 
 impl Driver {
+    /// Gives up on the missing records once recovery has stalled for `STALL_TIMEOUT`, provided that
+    /// erased file lists can account for all of them.
     pub(super) fn recover_without_erased_records(&mut self) -> Result<(), StoreError> {
         let missing = if self.peers.is_empty() { None } else { self.replica.unrecovered_records() };
         let Some(missing) = missing else {

@@ -324,6 +324,7 @@ impl Council {
         spawn_state_change(async move { council.rotate_now(recovery, now).await }).await?
     }
 
+    /// Replaces the publishing key. The change is undone on the disk if the driver refuses it.
     async fn rotate_now(
         &self,
         recovery: Option<RecoveryKeys>,

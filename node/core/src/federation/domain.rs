@@ -194,6 +194,7 @@ fn check_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer 
         return answer(DomainOutcome::Failed, &reason);
     }
 
+    // Some editors begin a file with a byte order mark, which the JSON parser rejects.
     let json = document.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&document.body);
     match serde_json::from_slice::<DomainProof>(json) {
         Ok(proof) => match_agency(&proof.agencies, agency, address),

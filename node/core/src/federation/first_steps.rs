@@ -53,6 +53,8 @@ impl OwnDetails {
             has_colleagues: federation.is_open() || (is_member && has_others),
         };
 
+        // Once shown, the steps stay until all are done. A node that is already in use never shows
+        // them.
         let is_shown = if is_open.is_some() {
             !(steps.is_named && steps.has_data && steps.has_colleagues)
         } else {

@@ -194,6 +194,8 @@ impl OwnDetails {
         Ok(())
     }
 
+    /// Returns the details and the logo to save, or the faults of all fields. A fixed value cannot
+    /// be changed.
     fn validate(
         &self,
         typed: &Details,

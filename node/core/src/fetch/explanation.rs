@@ -26,6 +26,7 @@ pub(super) fn read(response: &mut Response<Body>, url: &str) -> Option<String> {
     summarise(&String::from_utf8_lossy(&body), url)
 }
 
+/// Reduces a response body to one short line without tags. Returns `None` for an HTML page.
 fn summarise(body: &str, url: &str) -> Option<String> {
     if body.to_ascii_lowercase().contains("<html") {
         return None;
@@ -38,6 +39,7 @@ fn summarise(body: &str, url: &str) -> Option<String> {
         text = between_tags.collect::<Vec<_>>().join(" ");
     }
 
+    // A long query value may be an API key, which the server may repeat encoded or decoded.
     let query = url.split_once('?').map_or("", |(_, query)| query);
     let decoded_values = form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value);
     let raw_values =

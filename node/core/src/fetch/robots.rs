@@ -76,6 +76,7 @@ impl RobotsCache {
         fetched
     }
 
+    /// Caches a file, and evicts the oldest ones to stay within the limits.
     fn insert(&self, url: String, bytes: Arc<[u8]>, now: Timestamp) {
         let mut files = self.files.lock();
         files.remove(&url);

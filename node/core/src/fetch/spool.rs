@@ -56,6 +56,7 @@ impl Write for Spool {
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, message));
         }
 
+        // Free space is checked each time the size passes a multiple of `CHECKED_BYTES`.
         if end / CHECKED_BYTES > self.bytes / CHECKED_BYTES {
             self.files
                 .demand_room(CHECKED_BYTES)

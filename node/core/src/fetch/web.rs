@@ -173,6 +173,7 @@ impl Web {
 
     fn agent(&self) -> &Agent {
         self.agent.get_or_init(|| {
+            // `follow` handles redirects, so that it can validate each URL.
             let config = Agent::config_builder()
                 .user_agent(self.user_agent.as_str())
                 .http_status_as_error(false)
@@ -326,6 +327,7 @@ impl Web {
                 RequestOutcome::Answered(answer, headers) => return Ok((answer, headers)),
                 RequestOutcome::Redirect(next) => address = next,
                 RequestOutcome::SeeOther(next) => {
+                    // After a "See Other" response, the next request is a GET without a body.
                     address = next;
                     query.json_body = None;
                 }
@@ -465,6 +467,7 @@ impl Web {
 
         let mut bytes = 0;
         let mut chunk = vec![0; CHUNK_BYTES];
+        // The loop enforces the size limit itself.
         let mut reader = body.with_config().limit(u64::MAX).reader();
         loop {
             self.left(address, deadline)?;

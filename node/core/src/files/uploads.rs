@@ -189,10 +189,12 @@ impl Uploads {
         };
         let id = UploadId { name, bytes };
         let _alone = self.beginning.lock();
+        // An upload of the same file that has already begun is resumed.
         if self.arrived(&id).is_ok() {
             return Ok(id);
         }
 
+        // If the quota is full, the second pass deletes idle uploads sooner.
         for idle_max in [KEPT_FOR, KEPT_IF_FULL] {
             let others = self.retain(idle_max)?;
             let total_bytes = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;

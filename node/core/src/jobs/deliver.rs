@@ -291,6 +291,8 @@ impl Jobs {
             return Some(concerns::more_pages());
         }
 
+        // Periods in the names decide which file is older. Otherwise it is older if it repeats an
+        // earlier edition under another name, or has an earlier modification time.
         let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
         let is_older = match (period(&fetched.name), period(&last.name)) {
             (Some(new), Some(old)) if new.is_before(&old) => true,

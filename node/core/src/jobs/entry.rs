@@ -80,6 +80,7 @@ impl JobEntry {
         definition.every_minutes.get_or_insert(DAY_MINUTES);
         let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
         Ok(Self {
+            // The shift leaves 48 bits, which are 12 hexadecimal digits.
             id: format!("{:012x}", random >> 16),
             series: definition.is_every_file().then(Series::default),
             definition,
@@ -198,11 +199,14 @@ impl JobEntry {
         let before = self.definition.clone();
         let job = &mut self.definition;
         let stated = |text: &String| !text.trim().is_empty();
+        // A client may send back the masked URL that it was shown, which must not replace the real
+        // one.
         if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
             job.from = from;
         }
         job.query = change.query.or(job.query.take()).filter(stated);
         job.every_minutes = change.every_minutes.or(job.every_minutes);
+        // A time of day is kept only while the interval is a whole number of days.
         let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
         let previous_time = if is_daily { job.at.take() } else { None };
         job.at = change.at.or(previous_time).filter(stated);

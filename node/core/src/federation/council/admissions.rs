@@ -140,6 +140,8 @@ impl Council {
         self.duplicates(&self.index.live_federation()).into_keys().collect()
     }
 
+    /// Returns the cards of the applicants to admit. Adds existing members and suspected duplicates
+    /// to `result`.
     fn select(
         &self,
         federation: &Federation,
@@ -173,6 +175,7 @@ impl Council {
             }
         }
 
+        // An opposed applicant, or a suspected duplicate, is admitted only if it is named.
         let opposed = self.opposed(federation);
         applicants.retain(|id, _| named.contains(id) || (new.all && !opposed.contains(id)));
         for (agency, other) in self.duplicates(federation) {

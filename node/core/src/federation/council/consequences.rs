@@ -64,6 +64,7 @@ impl Council {
         }))
     }
 
+    /// Returns a warning that a revocation makes the agency's files unavailable, if it shares any.
     fn files_end(&self, agency: AgencyId, name: &str) -> Result<Option<Sentence>, IndexError> {
         let mut files = 0;
         for record in self.index.reader().records_of_kind(&agency, RecordKind::Dataset) {
@@ -121,6 +122,7 @@ impl Council {
         })
     }
 
+    /// Returns a warning if another applicant or member has the same name or organisation number.
     fn has_double(&self, agency: AgencyId) -> Option<Sentence> {
         let federation = self.index.live_federation();
         let other = match federation.member(&agency) {

@@ -243,6 +243,8 @@ impl Council {
         });
         let proven = futures::future::try_join_all(checks.collect::<Vec<_>>()).await?;
 
+        // The list and the council may have changed during the domain checks, so both are read
+        // again.
         let _turn = self.acting.lock().await;
         let federation = self.index.live_federation();
         let mut list = self.expected()?;
@@ -256,6 +258,8 @@ impl Council {
         });
 
         if !cards.is_empty() {
+            // The entries are saved as used before the votes, so that a crash cannot let one be
+            // used twice.
             self.save_expected(&list)?;
             tracing::info!(applicants = cards.len(), "voting for expected members");
             let (_, acts) = self.sign_admissions(&federation, cards, REASON, now())?;

@@ -87,6 +87,7 @@ impl Council {
             },
         };
 
+        // A resignation is the agency's own vote for a subject that is derived from its card.
         let subject = member.card.resignation();
         acts.push(Act::Vote(Vote::sign(&key, &federation.id(), subject, true, now)));
         Ok((amendment, acts))

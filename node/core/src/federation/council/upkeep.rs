@@ -27,6 +27,7 @@ impl Council {
         tasks.spawn_cancellable("expected members", self.clone().follow_expected());
     }
 
+    /// Submits the acts that are due whenever the council's state changes, except during recovery.
     async fn follow_acts(self) {
         let mut live = self.index.live();
         let mut seen = None;
@@ -43,6 +44,8 @@ impl Council {
             let submitted = self.submit_due_acts(&federation).await;
             drop(turn);
 
+            // After a failure, forgetting the digest makes the loop retry even if nothing has
+            // changed.
             if let Some(pause) = reporter.record(submitted) {
                 let changed = live.wait_for(|live| Some(live.council.digest()) != seen);
                 tokio::time::timeout(pause, changed).await.ok();
@@ -67,6 +70,8 @@ impl Council {
         if !acts.is_empty() {
             self.submit(acts).await?;
         }
+        // A failure to sign the renewals is reported last, so that it does not hold up the other
+        // acts.
         renewals.map(drop)
     }
 

@@ -193,6 +193,7 @@ impl Council {
 
         let state = find(&federation, &new.motion)?;
         let id = state.motion.id();
+        // The seats of a proposed charter vote on the amendment too.
         let next = proposed(state.motion);
         let seat = [state.council]
             .into_iter()

@@ -92,6 +92,8 @@ impl OwnDetails {
             if progress.finished == after && progress.unfinished.is_empty() {
                 return Ok(());
             }
+            // An interrupted update leaves datasets with different values. Each set of values is
+            // therefore saved before it is applied, and later updates replace all of them.
             if !progress.unfinished.contains(&after) {
                 progress.unfinished.insert(0, after.clone());
                 progress.unfinished.truncate(UNFINISHED_MAX);

@@ -68,6 +68,8 @@ impl FileCache {
         }
     }
 
+    /// Downloads a file into the cache, and reports progress in `state`. Stops if the file is
+    /// withdrawn.
     async fn download(
         &self,
         named: DatasetRef,

@@ -47,6 +47,7 @@ impl FileCache {
                 let live = live.wait_for(|live| !revision.is_current(live)).await;
                 live.map(|live| revision.has_same_rules(&live))
             };
+            // The next check covers only later changes, or everything if this is `None`.
             since = tokio::select! {
                 () = stop.cancelled() => return,
                 () = tokio::time::sleep(pause) => None,

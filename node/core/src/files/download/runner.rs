@@ -114,6 +114,7 @@ impl<'a> Runner<'a> {
                 let (node, checked) = response.map_err(|_| DownloadError::Stopped)??;
                 self.on_response(node, checked).await?;
             }
+            // Time during which the download is throttled does not count towards its timeout.
             if allowance == Allowance::Unlimited {
                 left = left.saturating_sub(began.elapsed());
             }

@@ -121,6 +121,8 @@ impl Selector<'_> {
             holdings.harvested.iter().map(|at| (Some(*at), harvest.ids[*at], harvest.keys(*at))),
         );
 
+        // Of two doubles, the one that ranks lower stays: first one that is already listed, then
+        // one with an attachment, and then the one that was listed earlier.
         let rank = |id: EntityId| {
             let listed_at = marks.mark(&id).map(|mark| mark.listed_at);
             (listed_at.is_none(), !attachments.contains_key(&id), listed_at, id)
@@ -136,6 +138,7 @@ impl Selector<'_> {
         Ok(later.collect())
     }
 
+    /// Maps the id of each missing dataset to that of the harvested dataset which succeeds it.
     fn moved(
         &self,
         harvest: &Harvest<'_>,

@@ -49,6 +49,8 @@ pub(super) fn refused<'a>(
     let missing = missing.iter().filter_map(|(id, iri)| Some((*id, package(source, iri)?)));
     let missing: Vec<_> = missing.collect();
     let Some((_, (site, _))) = missing.first() else { return Vec::new() };
+    // A site that refuses every request proves nothing, so a request that should succeed comes
+    // first.
     let listed = present.find_map(|iri| package(source, iri));
     let probe = match listed {
         Some(package) => show(package),

@@ -533,6 +533,8 @@ impl Attempt<'_> {
         self.publisher.blocking(describe).await
     }
 
+    /// Puts warnings about personal identity numbers first in the report. Logs them only if the run
+    /// has created or changed entries.
     async fn warn_of_personal_data(
         &self,
         reading: Arc<Reading>,
@@ -596,6 +598,7 @@ impl Attempt<'_> {
         let entry = &self.begun.entry;
         let entries = &self.named_entries(reading, held);
         let mut private = self.private(reading);
+        // An entry that another source also manages is left to that source.
         let beside = self.publisher.shares().beside(&entry.id);
         private.extend(entry.share.intersection(dropped).filter(|entity| !beside.contains(entity)));
 
@@ -698,6 +701,8 @@ fn save_result(
     sources.update(id, move |entry| {
         entry.attempted_at = Some(run.started_at);
         entry.unended = 0;
+        // If the listing settings changed during the run, the harvest is repeated with the new
+        // ones.
         let is_outdated = failure.is_none() && applied.listing.base != entry.listing;
         let ended = if let Some(failure) = failure {
             entry.failures = entry.failures.saturating_add(1);

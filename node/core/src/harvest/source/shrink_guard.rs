@@ -128,6 +128,8 @@ fn judge(
         missing.insert(*id, entry);
     }
 
+    // A suspicious loss is accepted once it has recurred for long enough, unless the source has
+    // been emptied.
     let suspicion = suspicion(answer, &missing);
     let hold = grace.max(SUSPICIOUS_HOLD);
     let suspect = suspicion.map(|_| suspect(&missing, memory.suspect.as_ref(), now));

@@ -125,6 +125,7 @@ fn refuse_damaged_keys(coming: &Path, folder: &Path) -> Result<(), KeyFileError>
     Ok(())
 }
 
+/// Completes a replacement whose files are all staged, and discards one that is only partly staged.
 fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     let partial = folder.join(PARTIAL);
     let coming = folder.join(COMING);
@@ -144,6 +145,8 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
                 fs::rename(entry.path(), target)?;
                 continue;
             }
+
+            // An empty staged file means that its target is to be deleted.
             unless_missing(fs::remove_file(target))?;
             fs::remove_file(entry.path())?;
         }
