@@ -28,6 +28,7 @@ const RENAMED: [(&str, &str, &str, &str); 13] = [
 const FORCED: &str = r#""anyway":true"#;
 
 fn respond(request: &ReceivedRequest) -> CannedResponse {
+    // The node already has the whole file, so the client has no bytes to upload.
     if request.line.starts_with("POST /api/v1/uploads") {
         return CannedResponse::new(201, "text/plain", "")
             .with("Location", "/api/v1/uploads/abc")

@@ -18,6 +18,7 @@ const REDIRECTED: [&str; 4] = [
 ];
 
 /// Runs a shell line under a pseudo-terminal, types a reply, and returns what the terminal shows.
+/// In `line`, the word `dela` stands for the whole command with the subcommand `verb`.
 fn at_terminal(node: &FakeNode, line: &str, verb: &str, reply: &str) -> String {
     let program = env!("CARGO_BIN_EXE_dela");
     let dela = format!("'{program}' --node {} {verb} --token {TOKEN}", node.url);
@@ -49,6 +50,7 @@ fn nothing_is_changed_unless_it_is_confirmed_at_the_terminal() {
 fn the_consequences_are_shown_and_the_typed_name_confirms() {
     for line in REDIRECTED {
         let node = FakeNode::answering(member);
+        // The mock node reports this as the name of its own agency.
         let shown = at_terminal(&node, line, "leave", "Sjöviks kommun");
         assert!(shown.contains("withdrawn from all nodes") && shown.contains("trash"), "{shown}");
         assert!(changes(&node).contains(&"POST /api/v1/withdrawals".to_owned()), "{line}");
@@ -69,6 +71,7 @@ fn a_script_without_a_terminal_is_not_asked() {
 
 #[test]
 fn emptying_the_trash_deletes_the_files_named_in_the_prompt() {
+    // The mock trash has `prover.csv` as aaaa1111 and `budget.csv` as bbbb2222.
     let deletions = ["DELETE /api/v1/trash/aaaa1111", "DELETE /api/v1/trash/bbbb2222"];
     for (reply, expected) in [("no", &[][..]), ("yes", &deletions[..])] {
         let node = FakeNode::answering(with_trash);
@@ -89,6 +92,7 @@ fn restoring_all_files_asks_before_it_republishes_a_withdrawn_dataset() {
     for (reply, expected) in [("no", &[][..]), ("yes", &RESTORES[..])] {
         let node = FakeNode::answering(with_trash);
         let shown = at_terminal(&node, "LC_ALL=C dela > /dev/null", "trash restore --all", reply);
+        // Only `prover.csv` is in the trash because its dataset was withdrawn.
         assert!(shown.contains(REPUBLISHES) && !shown.contains("budget.csv"), "{shown}");
         assert_eq!(changes(&node), expected, "{reply}");
     }
@@ -107,5 +111,6 @@ fn a_script_that_restores_all_files_leaves_withdrawn_datasets_alone() {
     assert_eq!(ended.status.code(), Some(0), "{ended:?}");
     let stderr = String::from_utf8_lossy(&ended.stderr);
     assert!(stderr.contains("warning:") && stderr.contains("pass --yes"), "{stderr}");
+    // Only `budget.csv` is restored, because `prover.csv` belongs to a withdrawn dataset.
     assert_eq!(changes(&node), RESTORES[1..]);
 }

@@ -32,6 +32,7 @@ fn a_file_conforms_only_with_the_aliases_of_its_columns() {
     let (code, stdout, _) = check(csv, &["--aliases", "a.csv"]);
     assert_eq!(code, Some(0));
     assert!(stdout.contains("Badplats is read as namn"), "{stdout}");
+
     let (code, _, stderr) = check(csv, &[]);
     assert_eq!(code, Some(1));
     assert!(stderr.contains("has no table with the specification's columns"), "{stderr}");
@@ -44,6 +45,7 @@ fn deviating_cells_are_listed_and_fail_the_check() {
     assert_eq!(code, Some(1));
     assert!(stdout.contains("djup: not-a-number in 1 row") && stdout.contains("grunt"), "{stdout}");
     assert!(stderr.contains("bad.csv has 1 deviating row"), "{stderr}");
+
     let json: Value = serde_json::from_str(&check(csv, &["--json"]).1).unwrap();
     assert_eq!(json["conforms"], false);
     assert_eq!(json["tables"][0]["conformance"]["deviations"][0]["examples"][0]["row"], 2);

@@ -98,6 +98,7 @@ fn a_node_url_without_a_host_in_the_environment_is_reported() {
 #[test]
 fn a_missing_entry_is_reported_with_a_hint() {
     let node = FakeNode::start();
+    // The mock node finds nothing for the word "kattskott" or the filter value "nowhere".
     expect(&node.dela(&["search", "kattskott"]), 1, "no results for \"kattskott\"");
     expect(&node.dela(&["search", "kattskott", "--theme", "ENVI"]), 1, "with these filters");
     expect(&node.dela(&["search", "--theme", "nowhere"]), 1, "with these filters");
@@ -106,15 +107,21 @@ fn a_missing_entry_is_reported_with_a_hint() {
         1,
         "no agency matches \"Ingenstans\"",
     );
+
+    // Its agencies are Sjöviks kommun and Fjällboda kommun.
     expect(&node.dela(&["search", "--agency", "kommun"]), 1, "\"kommun\" matches 2 agencies");
     expect(&node.dela(&["agencies", "ffffffff"]), 1, "no agency matches");
     expect(&node.dela(&["export", "--agency", "Ingenstans"]), 1, "no agency matches");
     expect(&node.dela(&["show", "ffffffff"]), 1, "no dataset has that id");
     expect(&node.dela(&["rows", "ffffffff"]), 1, "no dataset has that id");
     expect(&node.dela(&["rows", ID, "-w", "Kommun=Nowhere"]), 1, "no rows found");
+
+    // It returns two datasets for an IRI that contains "twice".
     expect(&node.dela(&["show", "https://data.example.org/twice"]), 1, "2 agencies describe");
     expect(&node.dela(&["export", "ffffffff", "--signed"]), 1, "no dataset has that id");
+    // It has no events before number 40.
     expect(&node.dela(&["watch", "--since", "1"]), 1, "no longer known");
+
     let withdraw = ["withdraw", "ffffffff", "--reason", "x", "--token", TOKEN];
     expect(&node.dela(&withdraw), 1, "no dataset has that id");
 }
@@ -136,8 +143,11 @@ fn unusable_files_are_reported() {
     };
 
     let empty = file("empty.ttl", " \n");
+    // The mock node rejects a file with "broken" at line 12, and one with "half" as an import that
+    // would withdraw 31 of 62 datasets.
     let broken = file("broken.ttl", "broken");
     let half = file("half.ttl", "half");
+    // The name of the field is misspelt.
     let json = file("dataset.json", r#"{"titel":[]}"#);
     let absent = folder.path().join("absent.ttl").to_str().unwrap().to_owned();
 
@@ -211,6 +221,7 @@ fn a_truncated_response_fails_and_leaves_no_file() {
         node::answer(request)
     });
     expect(&node.dela(&["export"]), 3, "was interrupted");
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("catalogue.ttl");
     expect(&node.dela(&["export", "-o", file.to_str().unwrap()]), 3, "was interrupted");
@@ -256,14 +267,21 @@ fn an_unreachable_node_is_exit_code_3_for_every_subcommand() {
 
 #[test]
 fn a_server_that_is_not_a_node_is_reported() {
+    // A web server returns a page for every path.
     let page = FakeNode::answering(|_| CannedResponse::new(200, "text/html", "<!doctype html>"));
     expect(&page.dela(&["status"]), 3, "is not a Dela node: it returned 200 OK with a web page");
     expect(&page.dela(&["export"]), 3, "is not a Dela node");
     expect(&page.dela(&["watch"]), 3, "is not a Dela node");
+
+    // Another API returns an error that is not in the node's format.
     let other = FakeNode::answering(|_| CannedResponse::new(404, "application/json", "{}"));
     expect(&other.dela(&["status"]), 3, "it returned 404 Not Found with application/json");
+
+    // The response is JSON of the wrong shape.
     let newer = FakeNode::answering(|_| CannedResponse::json(&[1]));
     expect(&newer.dela(&["status"]), 1, "cannot parse: invalid type");
+
+    // A mail server listens on the port.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let gibberish = thread::spawn(move || {

@@ -43,6 +43,7 @@ fn publish(warnings: Vec<Finding>, language: Language) -> String {
 #[test]
 fn every_finding_of_publish_has_plain_words_and_a_remedy() {
     for language in [Language::Swedish, Language::English] {
+        // The command lists at most three findings at a time.
         for some in findings(language).chunks(3) {
             let list = publish(some.to_vec(), language);
             for term in ["dcterms:", "dcat:", "foaf:", "IRI", "urn:", "http", "techn", "teknisk"] {
@@ -64,6 +65,7 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
     };
     all.retain(|one| ["publisher-type", "dataset-contact", "dataset-theme"].contains(&&*one.rule));
     all.push(privacy);
+
     let list = publish(all, Language::English);
     let remedies = list.lines().filter_map(|line| Some(line.strip_prefix("  remedy")?.trim()));
     let expected = [
@@ -72,6 +74,7 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
         "repeat the command with --contact-name NAME --contact-email EMAIL",
     ];
     assert_eq!(remedies.collect::<Vec<_>>(), expected, "{list}");
+    // The list ends after three of the four findings.
     assert!(list.ends_with("and 1 more finding\n"), "{list}");
 }
 
@@ -79,6 +82,8 @@ fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
 fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
     let mut all = findings(Language::English);
     let gaps = all.len();
+
+    // This finding is about a column of the file, and not about the description.
     let message = "1,250 can mean 1.25 or 1250".to_owned();
     let path = Some("Halt: mg".to_owned());
     all.push(Finding { subject: "a.csv".to_owned(), path, message, ..all[0].clone() });

@@ -33,12 +33,15 @@ fn sharing(names: &[&str], serve: fn(usize) -> CannedResponse) -> FakeNode {
 #[test]
 fn a_download_waits_for_the_node_and_resumes_where_it_broke_off() {
     let node = sharing(&["prover.csv"], |attempt| match attempt {
+        // The node first has no file yet, then sends 9 bytes and disconnects, and then sends the
+        // rest.
         0 => CannedResponse::problem(503, "unavailable", "still being downloaded", "retry")
             .with("X-File-Pending", "true")
             .with("Retry-After", "1"),
         1 => CannedResponse::new(200, "text/csv", &FILE[..9]).broken_off(),
         _ => CannedResponse::new(206, "text/csv", &FILE[9..]),
     });
+
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.csv");
     let ended = node.dela(&["get", ID, "-o", path.to_str().unwrap()]);
@@ -63,6 +66,7 @@ fn a_file_that_no_node_has_is_not_waited_for() {
     let node =
         sharing(&["a.csv"], |_| CannedResponse::problem(503, "unavailable", "nowhere", "retry"));
     assert_eq!(node.dela(&["get", ID, "-o", "-"]).code, 1);
+    // The requests are one for the dataset and one for the file, with no retry.
     assert_eq!(node.received().len(), 2);
 }
 
@@ -74,11 +78,13 @@ fn a_file_is_chosen_by_name_and_never_saved_outside_the_folder_or_over_another()
         (&[][..], 2, "its files are: a.csv, ../b.csv"),
         (&["c.csv"], 1, "no such file"),
         (&["../b.csv"], 1, "cannot be used as a file name"),
+        // The test runs in the crate's folder, which has this file.
         (&["Cargo.toml"], 1, "already exists"),
     ] {
         let ended = node.dela(&[&["get", ID], name].concat());
         assert!(ended.code == code && ended.stderr.contains(reason), "{ended:?}");
     }
+
     let node = sharing(&["a.csv", "b.csv"], |_| CannedResponse::new(200, "text/csv", FILE));
     assert_eq!(node.dela(&["get", ID, "b.csv", "-o", "-"]).bytes, FILE);
 }

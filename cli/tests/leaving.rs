@@ -86,12 +86,17 @@ fn leaving_resumes_after_an_interruption() {
         }
         answer
     });
+
+    // The first run loses the response to its last request, the resignation.
     assert_eq!(leave(&node).code, 3);
+
     is_broken.store(false, Ordering::Relaxed);
     let stdout = leave(&node).done();
     for expected in ["24 entries withdrawn", "is no longer a member", "Remaining data"] {
         assert!(stdout.contains(expected), "{expected}: {stdout}");
     }
+
+    // Both runs send the same requests: they remove the sources, withdraw and resign.
     let changes = changes(&node);
     let of_one = changes.len() / 2;
     assert_eq!(changes[..of_one], changes[of_one..]);

@@ -174,6 +174,7 @@ fn serve(
     }
 
     if request.headers.contains_key("expect") {
+        // A client that sends `Expect` waits for this line before it sends the body.
         drop(writer.write_all(b"HTTP/1.1 100 Continue\r\n\r\n"));
     }
     let length = request.headers.get("content-length").map_or(0, |length| length.parse().unwrap());
@@ -367,6 +368,8 @@ fn source(number: u8) -> Source {
     }
 }
 
+/// Responds to a request about sources. The id 5ac2f1d0 is source 1, and 77b3e09a is source 2,
+/// whose run fails unless it is a dry run.
 fn sources(path: &str, query: &str) -> CannedResponse {
     let (method, path) = path.split_once(' ').unwrap();
     let mut reported = SourceReport {
@@ -422,6 +425,8 @@ fn sources(path: &str, query: &str) -> CannedResponse {
     }
 }
 
+/// Responds to an import. The words "broken", "untitled" and "half" in the body each select a
+/// different refusal.
 fn import(request: &ReceivedRequest, query: &str) -> CannedResponse {
     let body = String::from_utf8_lossy(&request.body);
     if body.contains("broken") {
@@ -442,6 +447,7 @@ fn text(text: &str, language: &str) -> Text {
     Text { text: text.to_owned(), language: Some(language.to_owned()) }
 }
 
+/// Returns the fixed time that the mock node uses for its timestamps.
 fn at() -> Timestamp {
     Timestamp::parse_rfc3339("2026-03-01T08:30:00.125Z").unwrap()
 }
@@ -477,6 +483,7 @@ pub(crate) fn status() -> Status {
     }
 }
 
+/// Returns agency 1, which is the node's own, or another agency.
 fn agency(number: u8) -> AgencySummary {
     let name = if number == 1 { "Sjöviks kommun" } else { "Fjällboda kommun" };
     AgencySummary {
@@ -501,6 +508,7 @@ fn agency(number: u8) -> AgencySummary {
     }
 }
 
+/// Returns the mock node's main dataset, whose id is `ID`.
 fn summary() -> DatasetSummary {
     DatasetSummary {
         id: ID.parse().unwrap(),
@@ -530,6 +538,7 @@ fn summary() -> DatasetSummary {
     }
 }
 
+/// Returns a second dataset, which belongs to agency 2.
 fn second() -> DatasetSummary {
     DatasetSummary {
         id: EntityId::from_bytes([0x44; 16]),
@@ -552,6 +561,7 @@ fn page(query: &str) -> SearchPage {
     };
 
     if query.contains("q=evil") {
+        // The title has a terminal colour code and a right-to-left override.
         let title = vec![text("Evil \u{1b}[31m\u{202e}title", "en")];
         let datasets = vec![DatasetSummary { title, ..summary() }];
         return SearchPage {
@@ -668,6 +678,7 @@ fn peer() -> Peer {
     }
 }
 
+/// Returns one node that has become unreachable, and one that is connected but has no address.
 fn known() -> Vec<KnownNode> {
     let bare = KnownNode {
         node: NodeId::from_bytes([9; 32]),
@@ -697,6 +708,7 @@ fn known() -> Vec<KnownNode> {
     vec![gone, bare]
 }
 
+/// Returns a stream of two events: 41 is a publication, and 42 is a withdrawal.
 fn events() -> String {
     let event = |number, event| Event {
         number,
@@ -734,6 +746,7 @@ fn finding(severity: Severity, line: Option<u64>) -> Finding {
     }
 }
 
+/// Returns a report with one warning, and also one error if the body contains "broken".
 fn check(body: &[u8]) -> CheckReport {
     let mut findings = vec![finding(Severity::Warning, None)];
     let errors = u64::from(String::from_utf8_lossy(body).contains("broken"));

@@ -11,6 +11,7 @@ use crate::node::{CannedResponse, FakeNode, ID, RECORD, TOKEN, TURTLE, dela, sta
 #[test]
 fn json_output_keeps_fields_from_later_versions() {
     let plain = FakeNode::start().dela(&["peers", "--json"]).done();
+    // The trailing zero would be lost if the client parsed the number and wrote it again.
     let later = plain.trim_end().replacen('{', r#"{"added":1.50,"#, 1);
     let body = later.clone();
     let node =
@@ -35,6 +36,7 @@ fn a_result_from_a_node_that_lacks_records_has_a_warning_on_stderr() {
 
 #[test]
 fn piped_json_escapes_terminal_control_characters() {
+    // JSON allows these unescaped: a control sequence introducer, a right-to-left override and DEL.
     let name = "Å\u{9b}31m\u{202e}\u{7f}";
     let node = FakeNode::answering(move |request| {
         if request.line.contains("/rows") {
@@ -158,11 +160,14 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
         let file = folder.path().join(name);
         fs::write(&file, content).unwrap();
         let ended = dela(&["check", file.to_str().unwrap()], &[]);
+        // The output must not repeat the personal identity number that was found.
         assert!(!format!("{}{}", ended.stdout, ended.stderr).contains("1212"), "{}", ended.stdout);
         ended
     };
+
     for (name, content, code, expected) in [
         ("case.xml", &b"<case>19121212-1212</case>"[..], 1, "1 personal identity number,"),
+        // This is an organisation number, which has the same shape but is not personal.
         ("case.md", b"Case 556036-0793", 0, "0 rows in 1 column"),
         ("case.pdf", b"%PDF-1.7", 0, "no table"),
         ("map.png", b"\x89PNG\r\n", 0, "cannot be checked"),
@@ -173,10 +178,13 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
         assert!(ended.stdout.contains(expected), "{name}: {}{}", ended.stdout, ended.stderr);
         assert_eq!(ended.code, code, "{name}: {}", ended.stdout);
     }
+
     let dataset = b"<urn:x:d> a <http://www.w3.org/ns/dcat#Dataset>; <urn:x:p> '121212-1212' .";
     assert!(check("a.ttl", dataset).stdout.contains("[personal-identity-number]"));
+
     let broken = check("catalogue.xml", b"<rdf:RDF xmlns:dcat='http://www.w3.org/ns/dcat#'><");
     assert_eq!((broken.code, broken.stdout.as_str()), (1, ""), "it is still read as a catalogue");
+
     let unclear = check("case.xml", b"<case>556036-0793</case>");
     assert_eq!(unclear.code, 1, "it may be an error page that was saved as a catalogue");
     assert!(unclear.stderr.contains("privacy check found nothing"), "{}", unclear.stderr);
@@ -189,6 +197,9 @@ fn messages_go_to_stderr_and_quiet_suppresses_them() {
     assert!(ended.stdout.starts_with("ID "), "{}", ended.stdout);
     assert!(ended.stderr.contains("2 found") && ended.stderr.contains("hint: "));
     assert_eq!(node.dela(&["search", "--quiet"]).stderr, "");
+
+    // The title for "evil" has its own control characters, which are replaced even when colour is
+    // on.
     let coloured = node.dela(&["search", "evil", "--color", "always"]).done();
     assert!(coloured.contains("\u{1b}[1m"), "{coloured}");
     assert!(coloured.contains("Evil \u{fffd}[31m\u{fffd}title"), "{coloured}");
@@ -206,10 +217,12 @@ fn titles_are_in_the_language_of_the_locale() {
 #[test]
 fn all_pages_are_joined() {
     let node = FakeNode::start();
+    // For the query "paged", the mock node returns two pages with one dataset each.
     let written = node.dela(&["search", "paged", "--all", "--json"]).done();
     let page: serde_json::Value = serde_json::from_str(&written).unwrap();
     assert_eq!(page["datasets"].as_array().unwrap().len(), 2);
     assert!(page.get("next").is_none());
+
     let lines: Vec<String> = node.received().into_iter().map(|request| request.line).collect();
     assert_eq!(
         lines,
@@ -226,6 +239,8 @@ fn filters_go_to_the_node_as_the_api_names_them() {
     let flags = "search bad vatten --agency fjällboda --theme ENVI --theme TRAN --licence CC0-1.0 \
                  --format CSV --kind data-service --sort modified --limit 7";
     node.dela(&flags.split_whitespace().collect::<Vec<_>>()).done();
+
+    // The name "fjällboda" is resolved to the id of the mock node's agency 2.
     let expected = format!(
         "GET /api/v1/datasets?q=bad%20vatten&agency={}&theme=ENVI&theme=TRAN&licence=CC0-1.0\
          &format=CSV&kind=data_service&sort=modified&limit=7",
@@ -253,6 +268,7 @@ fn flags_become_a_dataset_of_the_api() {
         "https://data.example.org/1.csv,CSV",
     ];
     node.dela(&arguments).done();
+
     let sent = node.received().into_iter().find(|sent| sent.line.starts_with("POST ")).unwrap();
     assert_eq!(sent.headers.get("content-type").map(String::as_str), Some("application/json"));
     let dataset: dela_protocol::api::NewDataset = serde_json::from_slice(&sent.body).unwrap();
@@ -286,11 +302,14 @@ fn exports_are_the_exact_bytes() {
     assert_eq!(node.dela(&["export", "3fa4b21c"]).done(), TURTLE);
     assert_eq!(node.dela(&["show", "3fa4b21c", "--rdf"]).done(), TURTLE);
     assert_eq!(node.dela(&["export"]).done(), TURTLE);
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("record.cose");
     node.dela(&["export", ID, "--signed", "-o", file.to_str().unwrap()]).done();
     assert_eq!(fs::read(&file).unwrap(), RECORD);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "nothing is left beside it");
+
+    // Without a dataset, the command exports the catalogue of the node's own agency.
     let lines: Vec<String> = node.received().into_iter().map(|request| request.line).collect();
     let own = format!("GET /api/v1/agencies/{}/catalogue?format=turtle", "01".repeat(32));
     assert!(lines.contains(&own), "{lines:?}");
@@ -319,6 +338,8 @@ fn a_large_file_is_sent_completely_from_stdin() {
 
 #[test]
 fn a_closed_pipe_is_success() {
+    // The body is far larger than a pipe's buffer, so the command is still writing when the pipe
+    // closes.
     let body = "<urn:a> <urn:b> <urn:c> .\n".repeat(200_000);
     let node = FakeNode::answering(move |request| {
         if request.line.contains("/catalogue") {
@@ -332,6 +353,8 @@ fn a_closed_pipe_is_success() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
+    // The reader takes 10 bytes and closes the pipe, as `head` does.
     let mut first = [0; 10];
     child.stdout.take().unwrap().read_exact(&mut first).unwrap();
     let mut stderr_text = String::new();

@@ -11,8 +11,10 @@ fn replicas(node: &FakeNode, arguments: &[&str]) -> RunResult {
 #[test]
 fn pages_are_joined_and_a_partial_list_says_so() {
     let node = FakeNode::start();
+    // The mock node has two copies on a page each, and `stugor.csv` is the second.
     let all: Value = serde_json::from_str(&replicas(&node, &["copies", "--json"]).done()).unwrap();
     assert_eq!((all["copies"].as_array().unwrap().len(), &all["next"]), (2, &Value::Null));
+
     let part = replicas(&node, &["copies", "--limit", "1"]);
     assert!(part.stderr.contains("only 1 of 2 files are listed"), "{part:?}");
     assert!(!part.done().contains("stugor.csv"));

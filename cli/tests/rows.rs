@@ -20,6 +20,8 @@ fn grouping_flags_become_parameters_that_an_older_node_does_not_ignore() {
 fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
     let node = FakeNode::answering(|request| {
         if let Some((_, format)) = request.line.split_once("format=") {
+            // The body is the name of the requested format, so the saved file shows which one it
+            // was.
             return CannedResponse::new(200, "application/octet-stream", format)
                 .with("x-total-count", "2")
                 .with("x-table-warnings", "includes-totals");
@@ -28,6 +30,7 @@ fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
         let page = format!(r#"{{"total":2,"columns":[],"rows":[],"warnings":[{warning}]}}"#);
         CannedResponse::new(200, "application/json", page)
     });
+
     let folder = tempfile::tempdir().unwrap();
     for (name, format) in [("a.csv", "csv"), ("a.XLSX", "xlsx"), ("a.parquet", "parquet")] {
         let path = folder.path().join(name);
@@ -36,12 +39,14 @@ fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
         assert!(ended.stderr.contains("warning: has totals\nwrote 2 rows to "), "{ended:?}");
         assert_eq!(fs::read_to_string(path).unwrap(), format);
     }
+
     let unknown = node.dela(&["rows", ID, "-o", "a.pdf"]);
     assert!(unknown.code == 2 && unknown.stderr.contains("--format"), "{unknown:?}");
 }
 
 #[test]
 fn a_sum_of_no_rows_fails_as_other_queries_without_a_match_do() {
+    // An aggregate always has one result row, so only `matching_rows` shows that nothing matched.
     for (matching_rows, code) in [(0, 1), (3, 0)] {
         let node = FakeNode::answering(move |request| {
             if request.line.contains("format=csv") {
@@ -103,6 +108,8 @@ fn the_pages_of_an_older_node_are_joined_unless_the_table_changes() {
     assert_eq!(node.dela(&["rows", ID, "--csv"]).done(), "a\r\n1\r\n2\r\n");
     assert_eq!(node.dela(&["rows", ID, "--jsonl"]).done(), "{\"a\":1}\n{\"a\":2}\n");
     assert_eq!(node.dela(&["rows", ID, "--csv", "--limit", "1"]).done(), "a\r\n1\r\n");
+
+    // The total changes from 2 to 3 between the pages.
     let changed = paging_node("3").dela(&["rows", ID, "--csv"]);
     assert!(changed.code != 0 && changed.stderr.contains("the table changed"), "{changed:?}");
 }
@@ -189,6 +196,8 @@ fn a_specification_takes_the_place_of_a_dataset_and_its_gaps_go_to_stderr() {
         );
         assert!(ended.stderr.contains("licence CC0-1.0; version v1"), "{ended:?}");
     }
+
+    // These flags apply only to a specification, so no dataset is looked up first.
     let node = combining_node();
     node.dela(&["rows", ID, "--complete", "--table-version", "v1"]);
     let lines: Vec<String> = node.received().iter().map(|it| it.line.replace("%5F", "_")).collect();

@@ -40,11 +40,15 @@ fn token_flags_take_precedence_over_the_environment() {
     let node = FakeNode::start();
     let (right, file) = folder(TOKEN);
     let (_wrong, other) = folder("other");
+
+    // The mock node accepts only `TOKEN`, so each success shows which token was sent.
     import(&node, &["--token", TOKEN], &[]).done();
     import(&node, &["--token-file", file.to_str().unwrap()], &[("DELA_TOKEN", Path::new("x"))])
         .done();
     import(&node, &["--data", right.path().to_str().unwrap()], &[("DELA_TOKEN_FILE", &other)])
         .done();
+
+    // Without a flag, each of the variables works.
     import(&node, &[], &[("DELA_TOKEN", Path::new(TOKEN))]).done();
     import(&node, &[], &[("DELA_TOKEN_FILE", &file)]).done();
     import(&node, &[], &[("DELA_DATA", right.path())]).done();
@@ -55,6 +59,7 @@ fn a_local_node_reports_its_token_file() {
     let (_folder, file) = folder(TOKEN);
     let node = node_reporting_token_file(file);
     import(&node, &[], &[]).done();
+
     // The reported path wins over the default data folder, which may belong to another node.
     let home = tempfile::tempdir().unwrap();
     fs::create_dir_all(home.path().join("dela")).unwrap();
@@ -71,6 +76,7 @@ fn the_data_folder_of_the_platform_is_the_last_resort() {
     fs::create_dir_all(&data).unwrap();
     fs::write(data.join("token"), TOKEN).unwrap();
     import(&node, &[], &[("HOME", home.path())]).done();
+
     let nothing = tempfile::tempdir().unwrap();
     let ended = import(&node, &[], &[("HOME", nothing.path())]);
     assert_eq!(ended.code, 2);
@@ -85,6 +91,8 @@ fn a_file_that_is_not_a_token_is_not_sent() {
     fs::write(&secret, "secret").unwrap();
     let letter = folder.path().join("token");
     fs::write(&letter, "Dear friend,\nthis is a letter").unwrap();
+
+    // The paths have the wrong file name, have the wrong content, are relative, and do not exist.
     for path in [secret, letter, PathBuf::from("token"), folder.path().join("x/token")] {
         let node = node_reporting_token_file(path.clone());
         let ended = import(&node, &[], &[]);
@@ -129,9 +137,11 @@ fn a_user_is_listed_and_then_ended_by_id() {
             user
         })
     });
+
     let list = node.dela(&["session", "list", "--token", TOKEN]).done();
     let row = list.lines().nth(1).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
     assert_eq!(row, "sso:7 Eva Ek govern 2026-01-01T08:00:00Z 2026-01-01T08:00:00Z import, watch");
+
     let ended = node.dela(&["session", "end", "Eva Ek", "--yes", "--token", TOKEN]);
     assert!(ended.stderr.contains("or it can sign in again"), "{ended:?}");
     assert_eq!(
@@ -152,6 +162,8 @@ fn an_expiry_date_that_the_node_has_changed_is_reported() {
     let node =
         FakeNode::answering(move |_| CannedResponse::json(&json!({"token": "t", "named": named})));
     let add = ["token", "add", "import", "--role", "read", "--token", TOKEN];
+
+    // The node always returns 2027-01-05, which only the last case has requested.
     for (until, warns) in
         [(&[][..], true), (&["--until=2030-01-01"], true), (&["--until=2027-1-5"], false)]
     {
@@ -172,6 +184,8 @@ fn a_login_is_used_only_for_its_node() {
             &config,
         )
     };
+
+    // A login with a rejected token saves nothing.
     assert_eq!(log_in(&wrong_file).code, 1);
     assert!(!home.path().join("dela").exists());
 

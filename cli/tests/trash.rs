@@ -158,10 +158,13 @@ fn save_writes_a_new_file_and_never_overwrites_one() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("saved.csv");
     let save = |file| trash(&node, &["save", file, path.to_str().unwrap()]);
+
     assert_eq!(save("missing.csv").code, 1);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+
     save("prover.csv").done();
     assert_eq!(fs::read_to_string(&path).unwrap(), CONTENT);
+
     fs::write(&path, "edited").unwrap();
     assert_eq!(save("prover.csv").code, 1);
     assert_eq!(fs::read_to_string(&path).unwrap(), "edited");

@@ -99,11 +99,13 @@ fn the_library_reports_which_values_are_placeholders() {
     });
     let client = Client::new(node.url.parse().unwrap());
     let status = client.status().unwrap();
+    // `Impaired` is the placeholder for an unknown state. The same text in a name is left alone.
     assert_eq!(status.value.state, NodeState::Impaired);
     assert_eq!(status.value.agency_name, "later `x`, expected `y`");
     let unknown = status.unknown_values();
     let unknown: Vec<_> = unknown.iter().map(|one| (&*one.pointer, &*one.value)).collect();
     assert_eq!(unknown, [("/state", "later `x`, expected `y`")]);
+
     // The summary is flattened into this response.
     let dataset = client.dataset(ID).unwrap();
     assert_eq!(dataset.value.summary.kind, DatasetKind::Dataset);
@@ -169,6 +171,8 @@ fn watch_shows_an_unknown_kind_of_event_and_the_library_skips_it() {
     let shown = run(&node, "watch --limit 2").done();
     assert!(shown.contains(SHOWN) && !shown.contains("published"), "{shown}");
     assert!(run(&node, "watch --limit 1 --json").done().contains(r#""event":"later""#));
+
+    // The mock node has two events, and number 41 is the one whose kind was replaced.
     let events = Client::new(node.url.parse().unwrap()).events(None).unwrap();
     assert_eq!(events.map(|event| event.unwrap().event.number).collect::<Vec<_>>(), [42]);
 }

@@ -16,6 +16,7 @@ const FILE: &str = "Badplats;Halt\nÅviken;12\n";
 /// The number of bytes that arrive before the connection breaks.
 const ARRIVED: usize = 9;
 
+/// Returns the report on a new edition of `prover.csv`.
 pub(crate) fn report() -> EditionReport {
     EditionReport {
         dataset: EntityId::from_bytes([1; 16]),
@@ -40,6 +41,7 @@ fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
         let (path, _) = request.line.split_once('?').unwrap_or((&request.line, ""));
         match path {
             "POST /api/v1/uploads" => {
+                // The node has no bytes at first, and `ARRIVED` bytes after the failed attempt.
                 let arrived = ARRIVED * tries.load(Ordering::Relaxed);
                 CannedResponse::new(201, "text/plain", "")
                     .with("Location", "/api/v1/uploads/abc-25")
@@ -52,6 +54,7 @@ fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
             _ => CannedResponse::json(&report()),
         }
     });
+
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("prover.csv");
     fs::write(&path, FILE).unwrap();
@@ -60,6 +63,8 @@ fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
     assert!(told.starts_with("Public preview of prover.csv"), "{told}");
 
     let received = node.received();
+    // The last requests are the failed upload, the query for the offset, the rest of the file, and
+    // the dry run.
     let [.., first, again, rest, share] = received.as_slice() else { panic!("{received:?}") };
     assert_eq!(first.body, FILE.as_bytes());
     let hash = blake3::hash(FILE.as_bytes()).to_hex();

@@ -74,6 +74,7 @@ fn removals() -> Value {
     }]})
 }
 
+/// Returns the report on a changed rule. Only an exclusion deletes files.
 fn rule(path: &str, body: &[u8]) -> Value {
     let rule = serde_json::from_slice::<Value>(body).unwrap_or_default()["rule"].clone();
     let (scope, name) = match path {
