@@ -40,29 +40,36 @@ fn portal() -> WebServer {
         )
     };
     let datasets = [("Aby", "Aby kommun"), ("Beby", "Beby kommun"), ("Hamnen", "Bebyhamnen")];
+
     let server = WebServer::start(0).unwrap();
     server.serve("/all.ttl", Page::new("text/turtle", datasets.map(dataset).concat()));
     server
 }
 
+/// Returns the stand-in for the id at index `number`, such as `a1a1a1a1` for 0 and a `length` of 8.
 fn alias(number: usize, length: usize) -> String {
     format!("{:x}{}", 10 + number % 6, number + 1).chars().cycle().take(length).collect()
 }
 
 impl Terminal {
+    /// Starts a node without datasets, in a federation of its own, and the portal.
     fn open() -> Self {
         let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
         let folder = cluster.folder().join("export");
         fs::create_dir(&folder).unwrap();
+
         cluster.members[0].wrapper = vec![
             "env".to_owned(),
+            // A job takes a new file at once, instead of waiting until it is 30 seconds old.
             format!("DELA_JOBS={{settle_seconds=0,folders={{export=\"{}\"}}}}", folder.display()),
             // No story may reach the time limit because its machine is slow.
             "DELA_SQL={seconds=120}".to_owned(),
         ];
+        // The portal is on a loopback address, which sources may not use by default.
         cluster.members[0].other_settings = vec![r#"source_networks = ["127.0.0.1"]"#.to_owned()];
         cluster.start_all().unwrap();
         cluster.wait_for_agreement(0).unwrap();
+
         let id = Regex::new(r"\b[0-9a-f]{8,}\b").unwrap();
         // The data in the stories are from 2025, and their deadlines are in 2099.
         let time = Regex::new(r"\b20(2[6-9]|[3-8]\d)-\d\d(-\d\d)?(T[\d:.]+Z)?").unwrap();
@@ -71,6 +78,7 @@ impl Terminal {
 
     /// Runs a command in a shell, and returns its output and any exit code other than 0.
     fn run(&mut self, command: &str) -> String {
+        // The story has aliases, but the node needs the real ids, cut to the same length.
         let command = self.id.replace_all(command, |found: &Captures<'_>| {
             let length = found[0].len();
             let number = (0..self.ids.len()).find(|number| alias(*number, length) == found[0]);
@@ -104,14 +112,17 @@ impl Terminal {
         text
     }
 
+    /// Replaces the digits of times with `#` and ids with their aliases, and remembers new ids.
     fn mask(&mut self, text: &str) -> String {
         let text = self.time.replace_all(text, |found: &Captures<'_>| {
             let masked = found[0].replace(|character: char| character.is_ascii_digit(), "#");
             // A fraction of a second has no trailing zeros, so its length varies, down to none.
             masked.split_once('.').map_or(masked.clone(), |(seconds, _)| format!("{seconds}Z"))
         });
+
         let masked = self.id.replace_all(&text, |found: &Captures<'_>| {
             let id = &found[0];
+            // An id may be printed shortened or in full, so its first 8 digits identify it.
             let known = self.ids.iter().position(|known| known[..8] == id[..8]);
             let number = known.unwrap_or_else(|| {
                 self.ids.push(String::new());
@@ -126,13 +137,16 @@ impl Terminal {
     }
 }
 
+/// Runs the commands of the story `name`, and compares their output with the story's.
 fn play(name: &str) {
     let path = root().join(format!("testnet/tests/stories/{name}.md"));
     let expected = fs::read_to_string(&path).unwrap();
     assert!(expected.contains(&format!("\n$ dela {name}")), "the story lacks its command");
+
     let mut terminal = Terminal::open();
     let mut actual = String::new();
     let mut is_in_session = false;
+    // The prose and the commands are copied, and the recorded output is replaced with the new.
     for line in expected.lines() {
         let is_fence = line.starts_with("```");
         is_in_session ^= is_fence;
@@ -142,6 +156,7 @@ fn play(name: &str) {
             writeln!(actual, "{line}").unwrap();
         }
     }
+
     if env::var_os("DELA_UPDATE").is_some() {
         fs::write(&path, &actual).unwrap();
     } else {

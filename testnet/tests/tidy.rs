@@ -120,6 +120,7 @@ impl Findings {
         writeln!(self.0, "{path}:{line}: {remedy}").expect("writing to a string works");
     }
 
+    /// Fails the test with all findings, if there are any.
     pub(crate) fn none(self) {
         assert!(self.0.is_empty(), "\n{}", self.0);
     }
@@ -141,6 +142,7 @@ pub(crate) fn paths() -> Vec<String> {
         let text = String::from_utf8(output.stdout).expect("paths here are UTF-8");
         return text.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect();
     }
+
     let mut found = Vec::new();
     walk(&root(), &mut found);
     found
@@ -235,6 +237,7 @@ fn file_names_say_what_is_inside() {
 
 #[test]
 fn nothing_is_left_for_later() {
+    // The marks are split so that this file does not contain them.
     let marks = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     let mut findings = Findings::default();
     for file in files().iter().filter(|file| !file.path.starts_with("testnet/samples/")) {
@@ -262,6 +265,7 @@ fn no_test_is_ignored() {
 
 #[test]
 fn no_path_of_somebodys_machine_is_named() {
+    // The roots are split so that this file does not contain them.
     let roots = [concat!("/wo", "rk/"), concat!("/ho", "me/"), concat!("/ro", "ot/")];
     let mut findings = Findings::default();
     for file in files() {
@@ -347,6 +351,7 @@ fn every_file_named_in_the_architecture_exists() {
     let page = read("ARCHITECTURE.md");
     let mut findings = Findings::default();
     for (line, text) in page.prose() {
+        // Every second piece is the text between a pair of backticks.
         for named in text.split('`').skip(1).step_by(2) {
             let is_path = named.contains('/') && !named.contains([' ', '<', '{', ':', '*']);
             let begins =
@@ -435,6 +440,7 @@ fn every_relative_link_leads_somewhere() {
                 if link.starts_with("mailto:") {
                     continue;
                 }
+
                 let (path, heading) = link.split_once('#').unwrap_or((link, ""));
                 let target =
                     if path.is_empty() { root().join(&file.path) } else { folder.join(path) };
@@ -458,6 +464,7 @@ fn every_page_named_in_code_exists() {
     for file in files().iter().filter(|file| !file.is("md") && !file.is("lock")) {
         for (line, text) in file.lines() {
             for (at, _) in text.match_indices("docs/") {
+                // A match inside a URL or a longer path does not name a page of this repository.
                 let inside = text[..at].ends_with(|c: char| c.is_alphanumeric() || c == '/');
                 let rest = &text[at..];
                 let end = rest.find(|c: char| !(c.is_ascii_alphanumeric() || "/-_.".contains(c)));
@@ -480,10 +487,12 @@ fn every_row_of_the_threat_model_names_tests_that_exist() {
     let mut findings = Findings::default();
     let mut rows = 0;
     for (line, text) in page.prose().filter(|(_, text)| text.starts_with("| ")) {
+        // The last column of each table names the tests, in backticks.
         let last = text.trim_end_matches([' ', '|']).rsplit(" | ").next().unwrap_or_default();
         if text.starts_with("| ---") || last == "Tests" {
             continue;
         }
+
         rows += 1;
         let tests: Vec<&str> = last.split('`').skip(1).step_by(2).collect();
         if tests.is_empty() {
@@ -495,6 +504,8 @@ fn every_row_of_the_threat_model_names_tests_that_exist() {
             }
         }
     }
+
+    // A change in the tables' format must not let the test pass without checking anything.
     assert!(rows > 30, "only {rows} rows were found");
     findings.none();
 }
@@ -578,6 +589,7 @@ fn no_test_file_is_forgotten() {
             continue;
         }
 
+        // Cargo builds only `main.rs`, so any other file runs only if its parent declares it.
         let parent = match inner.rsplit_once('/') {
             Some((folder, _)) => format!("{package}/tests/{folder}.rs"),
             None => format!("{package}/tests/main.rs"),
@@ -599,6 +611,7 @@ fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
     let mut targets = Vec::new();
     for &(krate, folder) in crates {
         let code = read(&format!("{folder}/src/fuzz.rs"));
+        // Each entry of the list has the form `("name", function)`.
         let list = code.text.split("pub const TARGETS").nth(1).unwrap_or_default();
         let list = list.split("];").next().unwrap_or_default();
         let names = list.split("(\"").skip(1).filter_map(|entry| entry.split('"').next());
@@ -620,6 +633,8 @@ fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
     check_fuzz_package("testnet/fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
 }
 
+/// Checks that the folder `package` has a fuzzer and a corpus for each target, and no others. Each
+/// fuzzer must call `runner`, which limits its memory. `crates` pairs names with folders.
 fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
     let files = files();
     let manifest = read(&format!("{package}/Cargo.toml"));
@@ -642,6 +657,7 @@ fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
         }
     }
 
+    // No fuzzer or corpus may remain without a target.
     for file in &files {
         let Some(inner) = file.path.strip_prefix(package) else { continue };
         let rest = ["/fuzz_targets/", "/corpus/"].iter().find_map(|at| inner.strip_prefix(at));
@@ -694,6 +710,7 @@ fn every_warning_has_a_documented_code() {
             findings.add("docs/reference/tables.md", 1, format!("describe the warning `{code}`"));
         }
     }
+
     for file in rust_files().filter(|file| !file.path.contains("tests")) {
         let code = file.lines().take_while(|(_, text)| *text != "mod tests {");
         for (line, _) in code.filter(|(_, text)| text.contains("Warning::new(")) {
@@ -710,6 +727,7 @@ struct Limit {
     reason: String,
 }
 
+/// Parses the protocol's limits, and adds a finding for each one that lacks a reason.
 fn limits(findings: &mut Findings) -> Vec<Limit> {
     let file = read("protocol/src/limits.rs");
     let mut limits = Vec::new();
@@ -723,6 +741,7 @@ fn limits(findings: &mut Findings) -> Vec<Limit> {
         } else if let Some(constant) = line.strip_prefix("pub const ") {
             let (name, rest) = constant.split_once(':').unwrap_or((constant, ""));
             let (_, value) = rest.split_once('=').unwrap_or(("", ""));
+            // A short comment of one clause is taken to describe the limit without justifying it.
             if !reason.contains(". ") && !reason.contains(": ") && reason.len() < 40 {
                 findings.add(&file.path, number, format!("say why {name} has this value"));
             }
@@ -742,6 +761,7 @@ fn limits(findings: &mut Findings) -> Vec<Limit> {
 fn every_limit_has_a_reason_and_the_page_about_them_is_current() {
     let mut findings = Findings::default();
     let limits = limits(&mut findings);
+
     let mut page = String::from(
         "# Limits\n\n\
          Every limit of the protocol, with its reason. This page is generated from\n\
@@ -755,6 +775,7 @@ fn every_limit_has_a_reason_and_the_page_about_them_is_current() {
         let reason = reason.replace('|', "\\|");
         writeln!(page, "| `{name}` | `{value}` | {reason} |").expect("writing to a string works");
     }
+
     let path = "docs/reference/limits.md";
     if env::var_os("DELA_UPDATE_DOCS").is_some() {
         fs::write(root().join(path), &page).expect("the page can be written");
@@ -778,6 +799,7 @@ fn the_samples_are_catalogues_of_agencies_that_cannot_exist() {
         if sample.is("ttl") && datasets < 30 {
             findings.add(&sample.path, 1, format!("{datasets} datasets: have 30 or more"));
         }
+
         for (line, text) in sample.lines() {
             let hosts = text.match_indices("https://data.").map(|(at, _)| &text[at..]);
             for url in hosts {

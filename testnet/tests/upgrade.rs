@@ -37,6 +37,8 @@ fn a_store_that_crashes_on_opening_is_set_aside_and_the_node_starts() {
     const PAGE: usize = 4 * 1024;
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/folders/0.1.0.tar.gz");
     let mut set_aside = 0;
+    // Each round zeroes one of the store's first three pages. The node must start every time, but
+    // only some of the damage has to be fatal to the store.
     for page in 0..3 {
         let sample = sample::agencies(1);
         let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample).unwrap();
@@ -46,6 +48,7 @@ fn a_store_that_crashes_on_opening_is_set_aside_and_the_node_starts() {
         let mut bytes = fs::read(&path).unwrap();
         bytes[page * PAGE..(page + 1) * PAGE].fill(0);
         fs::write(&path, bytes).unwrap();
+
         cluster.start_all().unwrap();
         cluster.wait_for(0, "the node to answer", |_| true).unwrap();
         set_aside += usize::from(has_set_aside(&data));
@@ -67,13 +70,16 @@ fn the_data_folder_of_every_version_opens_and_accepts_new_records() {
         let data = cluster.members[0].data.clone();
         unpack(&folder, &data);
         let inception = fs::read(data.join("inception.cose")).unwrap();
+
         // Check before the start, because a starting node creates this folder.
         let has_files = data.join("files").exists();
         cluster.start_all().unwrap();
 
         // The other node replicates everything from this one.
+        // Both agree on the folder's two live datasets.
         let statuses = cluster.wait_for_agreement(2).unwrap();
         let position = statuses[0].position.unwrap();
+        // The agency continues its old log, instead of starting a new epoch.
         assert!((position.epoch, position.seq > 8) == (0, true), "{position:?}");
         let query = SearchQuery { words: "lekplatser".to_owned(), ..SearchQuery::default() };
         for member in &cluster.members {
@@ -84,10 +90,15 @@ fn the_data_folder_of_every_version_opens_and_accepts_new_records() {
                 // The newest edition is served, and the other node fetches it.
                 let id = found.datasets[0].id.to_string();
                 let page = member.client.rows(&id, &[]).unwrap().value;
+                // The file has 2 rows and 3 columns. Its second row has 2 under "Gungor" in the
+                // first edition, and 3 in the newest.
                 assert_eq!((page.total, page.columns.len()), (2, 3));
                 assert_eq!(page.rows[1]["Gungor"].get().trim_matches('"'), "3");
             }
         }
+
+        // The agency can publish a third dataset, and keeps its id, which is the hash of
+        // `inception.cose`.
         let text =
             |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
         let dataset = NewDataset {
@@ -118,6 +129,8 @@ fn the_data_folder_of_7a183b7_opens_whole() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
     unpack(&fixture.join("data.tar.gz"), &cluster.members[0].data);
     cluster.start_all().unwrap();
+
+    // The fixture has the three datasets above, and its README lists all the ids.
     let status = cluster.wait_for_agreement(3).unwrap().remove(0);
     let agency = "91ff39dd4f6f9f263909c9f719e94e0fbdc18a4a6ba555e255cadd8c9c83febd";
     assert_eq!((status.agency.to_string().as_str(), status.position.unwrap().epoch), (agency, 0));
@@ -130,6 +143,8 @@ fn the_data_folder_of_7a183b7_opens_whole() {
         let found = member.client.search(&query).unwrap().value.datasets.remove(0);
         assert_eq!((found.id.to_string().as_str(), found.verified), (id, true), "{title}");
     }
+
+    // Each file is served as it was uploaded. `first` is the earlier edition of `lekplatser.csv`.
     let first = "216670fc32ac971cc3a6a979c32a83e6425ba473624e1f0703a50ae8252bbb47";
     for (path, input) in [
         (format!("{PLAYGROUNDS}/file/lekplatser.csv"), "second/lekplatser.csv"),
@@ -140,15 +155,18 @@ fn the_data_folder_of_7a183b7_opens_whole() {
         let uploaded = fs::read(fixture.join("input").join(input)).unwrap();
         assert_eq!(response.body_mut().read_to_vec().unwrap(), uploaded, "{path}");
     }
+
     // The stored tables are rebuilt from their files, with the columns that the release signed.
     let files = member.client.dataset(PLAYGROUNDS).unwrap().value.files;
     let signed = &files[0].editions[0].tables[0].columns;
     let signed: Vec<_> = signed.iter().map(|it| (it.name.clone(), it.kind.clone())).collect();
+    // The newest edition has 3 rows, and the first has 2.
     for (edition, rows) in [(&[][..], 3), (&[("_edition", first)], 2)] {
         let page = member.client.rows(PLAYGROUNDS, edition).unwrap().value;
         let columns: Vec<_> = page.columns.into_iter().map(|it| (it.name, it.kind)).collect();
         assert_eq!((page.total, &columns), (rows, &signed));
     }
+
     let note = member.client.note("36cec4f8cf141a2e7120864ab919e513").unwrap().value.summary.note;
     assert_eq!(note.text[0].text, "Parkförvaltningen räknade dem på en dag.");
 
@@ -160,6 +178,7 @@ fn the_data_folder_of_7a183b7_opens_whole() {
     };
     member.client.publish(&dataset, PublishOptions::default()).unwrap();
     assert!(!has_set_aside(&member.data));
+    // This release already wrote the current store format.
     assert!(!fs::read_to_string(member.log()).unwrap().contains("migrating"));
 }
 
@@ -192,6 +211,8 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
         let mut cluster = start_from(&fixture, is_backup).unwrap();
         let data = cluster.members[0].data.clone();
         // A backup has no other agency's records.
+        // The other agency has one dataset, which adds 1 row to this agency's 2 in the combined
+        // table.
         let (datasets, rows) = if is_backup { (1, 2) } else { (2, 3) };
         let is_ready = |status: &Status| status.datasets == datasets && status.search_behind == 0;
         cluster.wait_for(0, "the datasets", is_ready).unwrap();
@@ -206,15 +227,20 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
         };
         let json = |path: &str| serde_json::from_str::<serde_json::Value>(&get(path)).unwrap();
 
+        // The file was shared with a schema, and its second row is "Alsjön;45".
         assert_eq!(get(&format!("/dataset/{VISITS}/file/besok.csv")), input("besok.csv"));
         assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/schema"))["dela:status"], "confirmed");
         assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/rows"))["rows"][1]["besok"], 45);
         let combined = json(&format!("/api/v1/specifications/{SPECIFICATION}/rows"));
         // The restored node knows that it lacks the records of the other member.
         assert_eq!((&combined["total"], &combined["partial"]), (&rows.into(), &is_backup.into()));
+
+        // The dataset Lekplatser was withdrawn, which moved its file to the trash.
         let mut trashed = String::new();
         member.client.trashed_file("lekplatser.csv").unwrap().read_to_string(&mut trashed).unwrap();
         assert_eq!(trashed, input("lekplatser.csv"));
+
+        // The operator pinned the other agency, whose file the data folder has as a replica.
         let replicas = crate::governing::dela(&cluster, 0, &["replicas"]);
         assert!(replicas.contains("pin   agency  19509f34"), "{replicas}");
         if !is_backup {
@@ -234,10 +260,16 @@ fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
         let mut cluster = start_from(&fixture, is_backup).unwrap();
         cluster.wait_for(0, "the dataset", |it| it.datasets == 1 && it.search_behind == 0).unwrap();
         let member = &cluster.members[0];
+
+        // The fixture's one dataset has 2 rows, and has counted towards its one campaign since
+        // November 2026.
         let campaign = member.client.campaigns().unwrap().value.campaigns.remove(0);
         let joined = member.client.campaign(&campaign.id).unwrap().value.joined.remove(0);
         assert_eq!(joined.since.as_deref(), Some("2026-11"));
         assert_eq!(member.client.rows(&joined.dataset.unwrap(), &[]).unwrap().value.total, 2);
+
+        // The node also signed a summary of that month, held a new edition of `besok.csv`, and has
+        // a job that reads `folder:ut`.
         for (command, expected) in [
             (&["report", "2026-11", "--csv"][..], "2026-11,signed,datasets,datasets,Datasets,1,,1"),
             (&["report", "2026-11"], "signed monthly summaries, for 1 of 1 members"),
@@ -249,6 +281,8 @@ fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
             let output = crate::governing::dela(&cluster, 0, command);
             assert!(output.contains(expected), "{output}");
         }
+
+        // One file was removed as personal data, and one suggestion was dismissed.
         assert_eq!(fs::read_dir(member.data.join("removal-statements")).unwrap().count(), 1);
         assert!(member.data.join("dismissed-suggestions").exists() && !has_set_aside(&member.data));
     }
@@ -256,6 +290,7 @@ fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
 
 #[test]
 fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
+    // The hash of the first edition of `logg.csv`, which the fixture stores compressed.
     const COMPRESSED: &str = "2be0cda64f1793f18df71705ef573c8a940cc39015b911a592c2bac34686bb3d";
     let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.4.0");
     for is_backup in [false, true] {
@@ -269,6 +304,7 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
             response.body_mut().read_to_string().unwrap()
         };
 
+        // These are Lekplatser, Inköp, Elever and Mätningar in the fixture's README.
         for (dataset, rows) in
             [("1b830de7", 2), ("e8b6c342", 2), ("26e8ae48", 2), ("658729c8", 3_001)]
         {
@@ -277,7 +313,11 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
 
         let earlier = get(&format!("/dataset/658729c8/file/logg.csv?edition={COMPRESSED}"));
         assert_eq!(blake3::hash(earlier.as_bytes()).to_string(), COMPRESSED);
+
+        // A visitor's question was answered privately, and this page shows the answer.
         assert!(get("/ask/e857a2e51d3ddb4d2d37dc3fd766cf14").contains("I juni."));
+
+        // The other agency handed Lekplatser over, and this URL has the dataset's former id.
         // A backup has no other agency's records, and so no redirect from the former publisher.
         if !is_backup {
             assert!(
@@ -286,6 +326,8 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
             );
         }
 
+        // The file was shared with `--drop-column Anteckning`, which gave it a rule and a contract
+        // for its other two columns.
         for (command, expected) in
             [("redact", "Leave out the column Anteckning"), ("contract", "(Vara, Belopp)")]
         {
@@ -293,6 +335,8 @@ fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
             assert!(output.contains(expected), "{output}");
         }
 
+        // In the web UI, `utkast.csv` was uploaded but not published, and `Besök okt.csv` was
+        // replaced with a file of another name.
         for (name, expected) in [
             ("unpublished-files", "utkast.csv"),
             ("datasets/48dd489b8622a43b0af44ed1fd11da90", "okt.csv"),
@@ -313,14 +357,20 @@ fn the_data_folder_and_the_backup_of_0_5_0_open_whole() {
         let mut cluster = start_from(&fixture, is_backup).unwrap();
         let is_ready = |status: &Status| status.datasets == 4 && status.search_behind == 0;
         cluster.wait_for(0, "the datasets", is_ready).unwrap();
+
         for (command, expected) in [
+            // Inköp is a table of two ledger files, which were shared without the column Note.
+            // Their six amounts add up to 137,700.
             (&["table", "Inköp"][..], "ledger-*.csv"),
             (&["rows", "Inköp", "--sum", "Amount", "--csv"], "137700.00"),
             (&["redact", "Inköp", "ledger-2026-02.csv"], "Leave out the column Note"),
             (&["trash"], "lekplatser.csv"),
+            // The portal is a source of two datasets that the agency lists for other organisations.
+            // One of them, 06edce7d, has the beaches of Skarvö kommun.
             (&["sources"], "portal.ttl"),
             (&["organisations"], "Skarvö kommun"),
             (&["rows", "06edce7d", "--csv"], "Lillträsket"),
+            // A restore disables named tokens, and so did `delad went-back` in the data folder.
             (&["token", "list"], "ekonomi"),
             (&["token", "list"], "disabled"),
             (&["report", "2026-12", "--csv"], "signed,listed,listed_datasets,Their datasets,2,,"),
@@ -328,6 +378,8 @@ fn the_data_folder_and_the_backup_of_0_5_0_open_whole() {
             let output = crate::governing::dela(&cluster, 0, command);
             assert!(output.contains(expected), "{output}");
         }
+
+        // The agency has rotated its key.
         let data = &cluster.members[0].data;
         assert!(data.join("retired-keys").exists() && !has_set_aside(data));
     }

@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::{PROGRAM, start_from, unpack};
 
 const RELEASES: [&str; 6] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0", "872b1d75"];
+// Earlier releases wrote these folders, and the import deletes them.
 const OLD_FOLDERS: [&str; 4] = ["manifests", "guards", "redactions", "expired"];
 
 fn fixture(release: &str) -> PathBuf {
@@ -37,6 +38,7 @@ impl Node {
         }
     }
 
+    /// Returns the JSON at `path`, or the error as a string, which then shows up as a difference.
     fn get(&self, path: &str) -> Value {
         let request = ureq::get(format!("{}{path}", self.url));
         match request.header("Authorization", format!("Bearer {}", self.token.trim())).call() {
@@ -108,6 +110,7 @@ fn a_backup_with_every_store_shows_the_same() {
 
 #[test]
 fn an_import_that_is_interrupted_anywhere_ends_with_the_same_states() {
+    // Runs the import, and returns the resulting files of all datasets and jobs.
     let import = |data: &Path| {
         dela_core::publish::import_old_stores(data, None).unwrap();
         let mut all = BTreeMap::new();
@@ -123,13 +126,16 @@ fn an_import_that_is_interrupted_anywhere_ends_with_the_same_states() {
         unpack(&fixture("872b1d75").join("data.tar.gz"), data.path());
         data
     };
+
     let whole = unpacked();
     let expected = import(whole.path());
+    // The fixture has 28 datasets and 9 jobs.
     assert!(expected.len() > 30);
     assert_eq!(import(whole.path()), expected, "a second import changes nothing");
 
     // First the states are written, then the jobs, and then the old files are deleted.
     let written: Vec<_> = expected.iter().collect();
+    // An interruption is simulated by the number of new files written and of old folders deleted.
     let cuts = (0..=written.len()).step_by(4).map(|count| (count, 0));
     for (count, deleted) in
         cuts.chain((0..=OLD_FOLDERS.len()).map(|deleted| (written.len(), deleted)))
@@ -153,10 +159,13 @@ fn an_import_that_is_interrupted_anywhere_ends_with_the_same_states() {
 fn the_first_run_of_a_job_publishes_nothing_for_an_unchanged_source() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
     let export = tempfile::tempdir().unwrap();
+    // The copies get new modification times, because a job holds a changed file that is older than
+    // the one it published.
     for entry in fs::read_dir(fixture("872b1d75").join("input/export")).unwrap().map(Result::unwrap)
     {
         fs::write(export.path().join(entry.file_name()), fs::read(entry.path()).unwrap()).unwrap();
     }
+
     let member = &mut cluster.members[0];
     unpack(&fixture("872b1d75").join("data.tar.gz"), &member.data);
     let folder = export.path().display();
@@ -164,15 +173,20 @@ fn the_first_run_of_a_job_publishes_nothing_for_an_unchanged_source() {
         .other_settings
         .push(format!("jobs = {{ settle_seconds = 0, folders = {{ export = '{folder}' }} }}"));
     cluster.start_all().unwrap();
+    // Two of the fixture's 28 datasets are withdrawn.
     cluster.wait_for(0, "the datasets", |status| status.datasets == 26).unwrap();
     let node = Node::of(&cluster);
 
     for (job, expected) in [
         ("53511a5b7714", "unchanged"),
         ("be45f2b38bd3", "unchanged"),
+        // Its source has lost most rows.
         ("020e281bf28d", "held"),
+        // Its source also lost most rows, but a person accepted that hold.
         ("855176089a91", "unchanged"),
+        // A person has uploaded a correction since the last run.
         ("f191e8e53077", "held"),
+        // Its file was moved to the trash, which stopped the job.
         ("f812ee22b1dd", "failed"),
         // Its file has another name, so it failed in 0.5.0. A person's edition is public.
         ("5ccb818fde05", "held"),
