@@ -36,10 +36,12 @@ fn lose_store(store: &mut MemoryStore, _: MemoryStore) {
     store.lose();
 }
 
+/// Returns whether LUFT has announced anything since the log was cleared.
 fn has_signed(town: &Town) -> bool {
     town.log.iter().any(|(from, output)| *from == LUFT && matches!(output, Output::Announce(_)))
 }
 
+/// Connects all nodes, and checks that they have the changes that SKOG missed.
 fn assert_nothing_is_lost_when_vatten_returns(mut town: Town) {
     town.connect_all();
     town.pass(MINUTES);
@@ -51,10 +53,12 @@ fn assert_nothing_is_lost_when_vatten_returns(mut town: Town) {
 
 #[test]
 fn one_answer_is_not_enough_even_for_a_heartbeat() {
+    // The first federation is open, and the second has a charter.
     for town in [Town::connected(3), town(3, Guests::Read)] {
         let mut town = beside_a_stale_peer(town, lose_store);
         town.connect(LUFT, SKOG);
         town.pass(MINUTES);
+        // A heartbeat is due every day.
         town.sleep(2 * DAY);
 
         let refused = town.try_publish(LUFT, vec![dataset("regn", "Regn")]);
@@ -74,6 +78,7 @@ fn a_peer_that_answers_just_before_the_timeout_gets_time_to_deliver() {
     town.replicas[LUFT].accept_missing_answers();
     town.pass(RECOVERY_PATIENCE.saturating_sub(Duration::from_secs(5)));
 
+    // VATTEN reports its newer head, but does not deliver the records yet.
     town.lie(VATTEN, |response| match response {
         Response::Page(_) => Some(Response::NotReady),
         other => Some(other),
@@ -82,6 +87,7 @@ fn a_peer_that_answers_just_before_the_timeout_gets_time_to_deliver() {
     town.pass(Duration::from_secs(20));
     assert!(town.replicas[LUFT].is_recovering());
 
+    // VATTEN stops withholding the records.
     town.lie(VATTEN, Some);
     assert_nothing_is_lost_when_vatten_returns(town);
 }
@@ -89,6 +95,7 @@ fn a_peer_that_answers_just_before_the_timeout_gets_time_to_deliver() {
 #[test]
 fn a_peer_that_returns_just_before_the_timeout_gets_time_to_deliver() {
     let mut town = beside_a_stale_peer(Town::connected(3), lose_store);
+    // VATTEN reports its newer head, but leaves without delivering the records.
     town.lie(VATTEN, |response| match response {
         Response::Page(_) => Some(Response::NotReady),
         other => Some(other),
@@ -103,6 +110,7 @@ fn a_peer_that_returns_just_before_the_timeout_gets_time_to_deliver() {
     town.pass(Duration::from_secs(20));
     assert!(town.replicas[LUFT].is_recovering());
 
+    // VATTEN stops withholding the records.
     town.lie(VATTEN, Some);
     assert_nothing_is_lost_when_vatten_returns(town);
 }
@@ -129,6 +137,7 @@ fn a_paused_node_signs_nothing_until_it_is_resumed() {
 
 #[test]
 fn a_guest_is_no_second_answer() {
+    // BERG, the fourth node, is not one of the three members.
     let mut town = beside_a_stale_peer(town(4, Guests::Read), lose_store);
     town.disconnect(BERG, VATTEN);
     town.restart(BERG, |store| *store = MemoryStore::default());
@@ -169,6 +178,7 @@ fn a_known_old_copy_needs_two_answers_too() {
 #[test]
 fn a_person_can_accept_the_risk_once_a_peer_has_answered() {
     let mut town = beside_a_stale_peer(town(3, Guests::Read), lose_store);
+    // No peer has answered yet, so this has no effect.
     town.replicas[LUFT].accept_missing_answers();
     town.connect(LUFT, SKOG);
     town.pass(MINUTES);
@@ -177,6 +187,7 @@ fn a_person_can_accept_the_risk_once_a_peer_has_answered() {
     town.replicas[LUFT].accept_missing_answers();
     town.pass(MINUTES);
     town.publish(LUFT, vec![dataset("regn", "Regn")]);
+    // SKOG missed both the dataset "Ny" and the withdrawal of "Gammal".
     assert_eq!(titles(&town, LUFT, LUFT), ["Gammal", "Regn"]);
 }
 

@@ -17,6 +17,7 @@ use crate::agencies::{Scribe, at, dataset};
 
 const MILLI: Duration = Duration::from_millis(1);
 
+/// Makes LUFT give a peer one strike.
 fn misbehaved(town: &mut Town, peer: NodeId) {
     town.handle(LUFT, Input::Misbehaved { peer, reason: "garbage".to_owned() });
 }
@@ -63,6 +64,7 @@ fn response_to(town: &mut Town, request: Request) -> Response {
     answers.next_back().unwrap()
 }
 
+/// Returns a status request that LUFT answers with `Same`.
 fn status(town: &Town) -> Request {
     Request::Status { root: town.replicas[LUFT].known() }
 }
@@ -103,6 +105,7 @@ fn only_signature_checks_that_yield_nothing_new_use_the_budget() {
     let records: Vec<_> =
         (1..=20_u64).map(|n| skog.record(n, &dataset(&n.to_string(), "Skog"))).collect();
     let vain = skog.announcement(&skog.head(30, HeadId::NONE, &records), &records);
+    // An announcement is charged one check, and one more for every 200 bytes.
     let checks = 1 + u64::try_from(vain.len() / 200).unwrap();
     let mut sent = 0;
     while throttled(&town).is_empty() {
@@ -113,6 +116,8 @@ fn only_signature_checks_that_yield_nothing_new_use_the_budget() {
     // The first was new, and the last was throttled.
     assert_eq!(sent - 2, VAIN_CHECKS_PER_PEER_BURST.div_ceil(checks));
     assert_eq!(throttled(&town), [Budget::Checks]);
+
+    // A second later, the budget has room again.
     town.now = town.now.after(Duration::from_secs(1));
     let newer = skog.head(40, HeadId::NONE, &records);
     assert_eq!(town.announced(LUFT, skog.announcement(&newer, &[])), Verdict::Accept);
@@ -123,6 +128,7 @@ fn a_flood_of_requests_gets_not_ready_and_causes_no_strike() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
     let question = status(&town);
+    // Comparing roots costs one unit of work.
     for _ in 0..WORK_PER_PEER_BURST {
         assert_eq!(response_to(&mut town, question.clone()), Response::Same);
     }
@@ -133,6 +139,8 @@ fn a_flood_of_requests_gets_not_ready_and_causes_no_strike() {
     ] {
         assert_eq!(response_to(&mut town, request), Response::NotReady);
     }
+
+    // A second later, the budget has room again.
     town.now = town.now.after(Duration::from_secs(1));
     assert_eq!(response_to(&mut town, question), Response::Same);
 
@@ -146,6 +154,7 @@ fn a_flood_of_requests_gets_not_ready_and_causes_no_strike() {
             request: Request::Status { root: Digest::from_bytes([1; 32]) },
         },
     );
+    // The differing root triggers a round, after the minimum interval of 2 seconds.
     town.now = town.now.after(Duration::from_secs(2));
     town.handle(LUFT, Input::Wake);
     town.stranger_answers(Response::NotReady);
@@ -203,6 +212,7 @@ fn the_third_strike_cuts_off_and_nothing_more_is_taken_from_the_peer() {
 fn a_strike_an_hour_is_forgiven_for_ever() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
+    // The peer stays one strike ahead, and then gets one more for each that expires.
     misbehaved(&mut town, stranger());
     for _ in 0..20 {
         misbehaved(&mut town, stranger());
@@ -228,6 +238,8 @@ fn accounts_of_disconnected_peers_are_bounded_and_kept_only_for_debts() {
     town.handle(LUFT, Input::Connected(peer(0)));
     town.handle(LUFT, Input::Disconnected(peer(0)));
     assert!(town.replicas[LUFT].account(&peer(0)).is_none(), "nothing is owed");
+
+    // Ten more peers than the limit leave with a strike, so the ten oldest are forgotten.
     let count = ACCOUNTS_OF_DEPARTED_MAX + 10;
     for n in 0..count {
         town.handle(LUFT, Input::Connected(peer(n)));
@@ -238,6 +250,8 @@ fn accounts_of_disconnected_peers_are_bounded_and_kept_only_for_debts() {
     }
     let kept = (0..count).filter(|n| town.replicas[LUFT].account(&peer(*n)).is_some());
     assert_eq!(kept.collect::<Vec<_>>(), (10..count).collect::<Vec<_>>());
+
+    // The strikes expire, and the next connection clears the accounts.
     town.now = town.now.after(STRIKE_FORGIVEN_AFTER);
     town.handle(LUFT, Input::Connected(peer(0)));
     assert!((1..count).all(|n| town.replicas[LUFT].account(&peer(n)).is_none()));
@@ -253,6 +267,7 @@ fn heads_faster_than_their_rate_are_coalesced_and_the_newest_is_not_lost() {
     let mut verdicts = Vec::new();
     let mut last: Option<Head> = None;
     for seq in 0..HEADS_PER_AGENCY_BURST + 10 {
+        // Records take the odd positions, and their heads the even ones.
         let record = skog.record(2 * seq + 1, &dataset(&seq.to_string(), "Skog"));
         records.push(record.clone());
         let head = skog.head(2 * seq + 2, previous, &records);
@@ -260,6 +275,7 @@ fn heads_faster_than_their_rate_are_coalesced_and_the_newest_is_not_lost() {
         verdicts.push(town.announced(LUFT, skog.announcement(&head, &[record])));
         last = Some(head);
     }
+
     let head = last.unwrap();
     let burst = usize::try_from(HEADS_PER_AGENCY_BURST).unwrap();
     assert!(verdicts[..burst].iter().all(|verdict| *verdict == Verdict::Accept));
@@ -292,6 +308,8 @@ fn an_agency_over_the_byte_limit_is_throttled_until_it_shrinks() {
     let first = skog.head(2, HeadId::NONE, core::slice::from_ref(&record));
     let first_said = skog.announcement(&first, core::slice::from_ref(&record));
     assert_eq!(town.announced(LUFT, first_said), Verdict::Accept);
+
+    // The next head claims one byte more than an agency may have.
     let more = [record.clone(), skog.record(3, &dataset("2", "Skog"))];
     let mut commitment = skog.commitment(at(5), first.id(), &more);
     commitment.bytes = BYTES_PER_AGENCY_MAX + 1;
@@ -310,6 +328,7 @@ fn an_agency_over_the_byte_limit_is_throttled_until_it_shrinks() {
     assert_eq!(waits[0].quota, Quota::Bytes(BYTES_PER_AGENCY_MAX + 1));
     assert_eq!(waits[0].until, None);
 
+    // A later head is within the limit again.
     let modest = skog.head(7, greedy.id(), core::slice::from_ref(&record));
     assert_eq!(town.announced(LUFT, skog.announcement(&modest, &[])), Verdict::Accept);
     assert_eq!(town.head(LUFT, SKOG), Some(modest), "all of it is here");
@@ -319,6 +338,7 @@ fn an_agency_over_the_byte_limit_is_throttled_until_it_shrinks() {
 #[test]
 fn an_agency_that_publishes_without_pause_reaches_everybody_in_the_end() {
     let mut town = Town::connected(3);
+    // A hundred heads at once exceed the burst of 30 that nodes forward and fetch.
     for n in 0..100 {
         town.publish(LUFT, vec![dataset(&n.to_string(), "Luft")]);
         town.settle();

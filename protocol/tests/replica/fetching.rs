@@ -14,6 +14,7 @@ use crate::agencies::{DAY, START, Scribe, at, dataset, federation, later};
 
 #[test]
 fn a_fetched_catalogue_is_complete_and_verified_in_the_store() {
+    // A page up to the limit is verified inline, and a larger one in batches.
     for count in [CHECKED_AT_ONCE_MAX, CHECKED_AT_ONCE_MAX + 1, 300] {
         let mut town = Town::of(2);
         town.publish(LUFT, (0..count).map(|n| dataset(&n.to_string(), "Luft")).collect());
@@ -36,10 +37,14 @@ fn records_announced_by_a_departed_peer_are_fetched_from_another() {
     town.disconnect(VATTEN, SKOG);
     town.publish(LUFT, (0..100).map(|n| dataset(&n.to_string(), "Luft")).collect());
     town.settle();
+
+    // VATTEN hears of the 100 new datasets from the stranger, and requests them there.
     town.stranger_connects(VATTEN);
     let alone = scribe(LUFT).announcement(&town.head(LUFT, LUFT).unwrap(), &[]);
     assert_eq!(town.announced(VATTEN, alone), Verdict::Accept);
     assert!(matches!(town.asked[..], [(VATTEN, _, Request::Since { .. })]));
+
+    // The stranger leaves without a response, and SKOG is the only source left.
     town.connect(VATTEN, SKOG);
     town.lose_messages();
     town.handle(VATTEN, Input::Disconnected(stranger()));
@@ -111,10 +116,14 @@ fn fetching_continues_if_a_set_is_superseded_during_its_repair() {
     let c = skog.record(4, &dataset("c", "C"));
     let first = skog.head(3, HeadId::NONE, &[a.clone(), b.clone()]);
     let second = skog.head(5, first.id(), &[a.clone(), b.clone(), c]);
+
+    // The page lacks record A, which starts a repair.
     town.announced(LUFT, skog.announcement(&first, &[]));
     let bytes = first.bytes().to_vec();
     let page = Page { head: bytes.clone(), records: vec![b.bytes().to_vec()], more: false };
     town.stranger_answers(Response::Page(page));
+
+    // A newer head arrives before the repair has finished.
     town.announced(LUFT, skog.announcement(&second, &[]));
     let positions = vec![at(1), at(2)];
     town.stranger_answers(Response::Map { head: bytes.clone(), positions, more: false });
@@ -122,6 +131,7 @@ fn fetching_continues_if_a_set_is_superseded_during_its_repair() {
     town.stranger_answers(Response::Records { head: bytes, records });
     assert_eq!(town.head(LUFT, SKOG), Some(first));
     assert_eq!(town.replicas[LUFT].behind(), 1);
+
     town.now = town.now.after(Duration::from_secs(1));
     town.handle(LUFT, Input::Wake);
     assert!(matches!(town.asked[..], [(LUFT, _, Request::Since { .. })]), "{:?}", town.asked);
@@ -135,6 +145,8 @@ fn a_peer_that_shows_a_head_from_the_future_is_waited_for_and_not_blamed() {
     let records = [skog.record(1, &dataset("a", "A"))];
     let head = skog.head(2, HeadId::NONE, &records);
     town.announced(LUFT, skog.announcement(&head, &[]));
+
+    // A head is trusted at most one day ahead of the local clock.
     let issued_at = START.after(2 * DAY);
     let ahead = Commitment { issued_at, ..skog.commitment(at(3), head.id(), &records) };
     let ahead = Head::sign(&skog.signer, &federation(), &ahead).bytes().to_vec();
@@ -147,6 +159,7 @@ fn a_peer_that_shows_a_head_from_the_future_is_waited_for_and_not_blamed() {
 #[test]
 fn a_gap_larger_than_the_repair_buffer_is_repaired() {
     let mut town = Town::connected(2);
+    // This leaves room in each record for its envelope.
     let each = RECORD_BYTES_MAX - 2048;
     // With the last missing record, the repair's buffer is two records over its limit.
     let count = REPAIR_BYTES_MAX / each + 3;
@@ -186,6 +199,8 @@ fn a_fork_with_missing_and_differing_records_is_repaired() {
     town.stranger_answers(Response::Page(page));
     let positions = vec![at(3), at(5)];
     town.stranger_answers(Response::Map { head: head.clone(), positions, more: false });
+
+    // The missing record is requested first, and then the one that differs.
     for number in [3, 5] {
         let asked = town.asked.last().map(|(_, _, request)| request.clone());
         let agency = skog.agency.id();
@@ -215,6 +230,7 @@ fn a_new_epoch_is_fetched_at_once_after_records_that_nobody_had() {
     town.replicas[LUFT].begin_anew().unwrap();
     assert_eq!(town.publish(LUFT, vec![dataset("vind", "Vind")]).epoch, 1);
     town.settle();
+    // LUFT's store was intact, so the new head covers the 200 earlier datasets too.
     assert_eq!(town.live(SKOG, LUFT).len(), 201);
 }
 

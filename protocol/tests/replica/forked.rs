@@ -38,6 +38,7 @@ fn forked_town(lost: Vec<Vec<Statement>>) -> Town {
     town.settle();
 
     go_back(&mut town, MemoryStore::default(), SKOG);
+    // Five publications put this branch's head above that of the lost one.
     for edition in 1..=5 {
         assert_eq!(town.publish(LUFT, vec![dataset("d", &format!("D{edition}"))]).epoch, 1);
     }
@@ -46,6 +47,7 @@ fn forked_town(lost: Vec<Vec<Statement>>) -> Town {
     town
 }
 
+/// Connects LUFT to the peer with the lost branch, and checks LUFT's titles at every node.
 fn assert_everywhere(town: &mut Town, expected: &[&str]) {
     town.connect(LUFT, VATTEN);
     town.pass(MINUTES);
@@ -75,6 +77,8 @@ fn the_other_branch_is_taken_back_without_a_proof() {
 #[test]
 fn the_other_branch_is_taken_back_after_a_restart() {
     let mut town = forked_town(vec![vec![dataset("c", "C")]]);
+
+    // LUFT learns of the other branch only from a proof, and crashes before it can fetch it.
     let theirs = town.head(VATTEN, LUFT).unwrap();
     let luft = scribe(LUFT);
     let mut commitment = theirs.commitment();

@@ -28,12 +28,15 @@ fn a_restarted_node_publishes_once_a_peer_has_confirmed_its_head() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
+
+    // `confirm` closes the gate: nothing is signed until a peer has reported the newest head.
     town.restart(LUFT, MemoryStore::crash);
     town.replicas[LUFT].confirm();
     let state = town.replicas[LUFT].recovery().map(|recovery| recovery.state);
     assert_eq!(state, Some(GateState::Confirming));
     let refused = town.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)));
+
     town.connect(LUFT, SKOG);
     town.settle();
     assert_eq!(town.replicas[LUFT].recovery(), None);
@@ -73,10 +76,12 @@ fn a_peer_that_falls_silent_is_asked_again() {
     town.replicas[LUFT].confirm();
     town.connect(LUFT, SKOG);
     town.lose_messages();
+    // Request ids are counted from 1, so this fails the lost requests.
     for id in 1..=4 {
         town.handle(LUFT, dela_protocol::replica::Input::Failed { id, malformed: false });
     }
     assert!(town.replicas[LUFT].recovery().is_some());
+    // A peer is retried 10 seconds after a failed request.
     town.pass(Duration::from_secs(20));
     assert_eq!(town.replicas[LUFT].recovery(), None);
 }
@@ -108,6 +113,7 @@ fn a_restarted_node_waits_for_a_peer_whose_summary_is_newer() {
     let refused = town.try_publish(LUFT, vec![dataset("regn", "Regn")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)), "{refused:?}");
 
+    // SKOG's responses arrive again.
     town.lie(SKOG, Some);
     town.disconnect(LUFT, SKOG);
     town.connect(LUFT, SKOG);
@@ -137,6 +143,8 @@ fn restoring_an_old_backup_does_not_fork() {
     town.replicas[LUFT].confirm();
     let refused = town.try_publish(LUFT, vec![dataset("e", "E")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)));
+
+    // The peers have a newer head than the backup, so LUFT recovers.
     town.connect(LUFT, SKOG);
     town.connect(LUFT, VATTEN);
     town.settle();
@@ -144,6 +152,8 @@ fn restoring_an_old_backup_does_not_fork() {
     assert_eq!((recovery.state, recovery.newest), (GateState::Recovering, newest));
     town.pass(RECOVERY_SETTLE);
     assert_eq!(titles(&town, LUFT, LUFT), ["A2", "C", "D"]);
+
+    // LUFT continues in a new epoch, beyond every position that it may have used.
     let again = town.publish(LUFT, vec![dataset("e", "E")]);
     assert!(again.epoch == 1 && again.seq > newest.seq + EPOCH_GAP);
     town.settle();
@@ -162,6 +172,8 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     town.connect(LUFT, SKOG);
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
     town.settle();
+
+    // BERG's node becomes a second node of LUFT's agency, and only VATTEN hears it.
     let copy = town.replicas[LUFT].store().clone();
     town.impersonate(BERG, LUFT, copy);
     town.connect(BERG, VATTEN);
@@ -185,6 +197,7 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
         let told = town.events(index).filter(|event| matches!(event, Event::Forked { .. }));
         assert_eq!(told.count(), 1, "{index} is told once");
     }
+
     // The losing node republished its own records in a new epoch.
     let head = town.head(SKOG, LUFT).unwrap();
     assert_ne!(head.position().epoch, 0);
@@ -194,6 +207,7 @@ fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
     };
     assert!(catalogue(&town, VATTEN).fork.is_some(), "the proof is kept");
     assert!(!catalogue(&town, VATTEN).is_conflicting(), "and it is over");
+
     // Publishing still works after the fork.
     town.publish(LUFT, vec![dataset("e", "E")]);
     town.pass(Duration::from_secs(60));
@@ -227,6 +241,7 @@ fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
     };
     assert_eq!((told(&town, LUFT), told(&town, SKOG)), (1, 1));
 
+    // A head in a new epoch outranks both sides of the fork.
     let position = town.publish(LUFT, vec![dataset("a", "A2")]);
     assert_eq!(position.epoch, 1);
     town.settle();
@@ -248,6 +263,7 @@ fn a_missed_fork_proof_spreads_by_reconciliation() {
         town.stranger_connects(LUFT);
         town.announced(LUFT, vatten.announcement(head, &[]));
     }
+    // SKOG never gets the proof by gossip.
     town.lose_messages();
     town.pass(Duration::from_secs(100));
     let told = |event: &&Event| matches!(event, Event::Forked { .. });
@@ -274,6 +290,8 @@ fn a_false_fork_proof_is_rejected_and_a_known_one_is_ignored() {
         let heads = [one.bytes().to_vec(), other.bytes().to_vec()];
         ForkProof { statements: skog.agency.statements().to_vec(), heads }.encode()
     };
+
+    // Only two different heads with the same predecessor or position are a fork.
     assert_eq!(town.announced(LUFT, proof(&first, &later)), Verdict::Reject);
     assert_eq!(town.announced(LUFT, proof(&later, &later)), Verdict::Reject);
     assert_eq!(town.announced(LUFT, proof(&later, &sibling)), Verdict::Accept);
@@ -287,12 +305,15 @@ fn recovery_eventually_gives_up_on_lost_records() {
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.settle();
     // The next head is announced, and its records are lost with the disk.
+    // The records are too large for an announcement, which has at most 16 KiB.
     let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
     let lost = town.publish(LUFT, large);
     while town.head(SKOG, LUFT).is_some() && town.replicas[SKOG].behind() == 0 {
         assert!(town.deliver(), "the head was not announced");
     }
     town.lose_messages();
+
+    // Without its high-water mark, LUFT learns of the lost head only from SKOG.
     town.restart(LUFT, |store| {
         store.set_high_water(dela_protocol::store::HighWater::default()).unwrap();
         store.lose();
@@ -321,6 +342,7 @@ fn own_records_from_a_returning_peer_are_republished() {
     town.disconnect(SKOG, VATTEN);
     town.publish(LUFT, vec![dataset("c", "C"), dataset("a", "A2"), withdrawal("b")]);
     town.settle();
+
     town.restart(LUFT, |store| {
         store.set_high_water(dela_protocol::store::HighWater::default()).unwrap();
         store.lose();
@@ -369,6 +391,7 @@ fn a_restart_before_the_end_of_a_recovery_does_not_skip_the_new_epoch() {
 #[test]
 fn sleep_does_not_time_out_a_recovery() {
     let mut town = Town::connected(2);
+    // The records are too large for an announcement, which has at most 16 KiB.
     let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
     town.publish(LUFT, large);
     town.settle();
@@ -379,9 +402,12 @@ fn sleep_does_not_time_out_a_recovery() {
         assert!(town.deliver());
     }
     town.lose_messages();
+
+    // The jump of eight hours is far beyond the 90 seconds that a recovery waits.
     town.now = town.now.after(Duration::from_secs(8 * 60 * 60));
     town.handle(LUFT, dela_protocol::replica::Input::Wake);
     assert!(town.replicas[LUFT].is_recovering());
+
     town.disconnect(LUFT, SKOG);
     town.connect(LUFT, SKOG);
     town.pass(Duration::from_secs(30));
@@ -394,6 +420,7 @@ fn a_node_without_known_peers_needs_no_confirmation() {
     let mut town = Town::of(1);
     town.publish(LUFT, vec![dataset("a", "A")]);
     town.restart(LUFT, MemoryStore::crash);
+    // Each publication takes one position for its record and one for its head.
     assert_eq!(town.publish(LUFT, vec![dataset("a", "A2")]), at(4));
     assert_eq!(town.replicas[LUFT].recovery(), None);
 }

@@ -21,6 +21,7 @@ fn a_small_publication_spreads_without_requests() {
         assert_eq!(town.live(other, LUFT).len(), 1);
         assert!(town.requests(other).is_empty(), "{:?}", town.requests(other));
     }
+
     town.publish(LUFT, vec![withdrawal("luft"), dataset("buller", "Buller")]);
     town.settle();
     assert_eq!(town.live(VATTEN, LUFT).len(), 1);
@@ -32,6 +33,7 @@ fn a_small_publication_spreads_without_requests() {
 fn a_large_publication_is_announced_by_its_head_alone_and_fetched() {
     let mut town = Town::connected(2);
     town.clear_log();
+    // A hundred records exceed the 16 KiB of an announcement.
     let names: Vec<String> = (0..100).map(|number| number.to_string()).collect();
     town.publish(LUFT, names.iter().map(|name| dataset(name, "Luft")).collect());
     let announced = town.log.iter().find_map(|(_, output)| match output {
@@ -52,6 +54,8 @@ fn a_forged_record_is_rejected_and_changes_nothing() {
     town.settle();
     town.clear_log();
     let root = town.replicas[SKOG].root();
+
+    // The head is authentic, but the record beside it is signed by another agency.
     let luft = scribe(LUFT);
     let forged = Scribe::new(77).record(3, &dataset("luft", "Skit"));
     let previous = town.head(SKOG, LUFT).unwrap().id();
@@ -81,20 +85,27 @@ fn a_forged_head_and_one_of_another_federation_are_rejected() {
     let mut town = Town::of(1);
     let skog = scribe(SKOG);
     let thief = Scribe::new(77);
+
+    // The head is signed with another agency's key.
     let forged = Announcement {
         statements: skog.agency.statements().to_vec(),
         head: thief.head(2, HeadId::NONE, &[]).bytes().to_vec(),
         records: Vec::new(),
     };
     assert_eq!(town.announced(LUFT, forged.encode()), Verdict::Reject);
+
+    // The head's signature is corrupted.
     let mut flipped = skog.head(2, HeadId::NONE, &[]).bytes().to_vec();
     *flipped.last_mut().unwrap() ^= 1;
     let flipped = Announcement { head: flipped, ..forged };
     assert_eq!(town.announced(LUFT, flipped.encode()), Verdict::Reject);
+
+    // The head is signed for another federation. `Scribe::new(2)` is SKOG.
     let elsewhere = FederationId::open("elsewhere");
     let other = Scribe::new(2);
     let head = Head::sign(&other.signer, &elsewhere, &skog.commitment(at(2), HeadId::NONE, &[]));
     assert_eq!(town.announced(LUFT, other.announcement(&head, &[])), Verdict::Reject);
+
     assert_eq!(town.blamed(LUFT).len(), 3);
     assert_eq!(town.replicas[LUFT].catalogues().count(), 1, "only its own");
 }
@@ -125,6 +136,7 @@ fn records_are_applied_if_their_head_arrived_earlier() {
     assert_eq!(town.announced(SKOG, vatten.announcement(&head, &[])), Verdict::Accept);
     assert_eq!(town.head(SKOG, VATTEN), None);
     let whole = vatten.announcement(&head, &[record]);
+    // The head is known, so the announcement is not forwarded, but its record is stored.
     assert_eq!(town.announced(SKOG, whole), Verdict::Ignore);
     assert_eq!(town.head(SKOG, VATTEN), Some(head));
 }
@@ -159,6 +171,7 @@ fn announcements_beyond_the_limits_are_rejected() {
         records: Vec::new(),
     };
     assert_eq!(town.announced(LUFT, many.encode()), Verdict::Reject);
+    // The only catalogue is LUFT's own.
     assert_eq!(town.replicas[LUFT].catalogues().count(), 1);
 }
 
@@ -195,6 +208,7 @@ fn a_second_record_at_a_position_that_is_held_is_not_counted_beside_the_first() 
     let head = skog.head(2, HeadId::NONE, core::slice::from_ref(&first));
     let announcement = skog.announcement(&head, core::slice::from_ref(&first));
     assert_eq!(town.announced(LUFT, announcement), Verdict::Accept);
+
     let both = skog.head(3, head.id(), &[first.clone(), second.clone()]);
     town.announced(LUFT, skog.announcement(&both, &[second]));
     assert_eq!(town.head(LUFT, SKOG), Some(head));
@@ -235,6 +249,8 @@ fn a_fork_is_reported_and_the_same_head_wins_everywhere() {
         town.connect(LUFT, SKOG);
         town.settle();
         town.pass(Duration::from_secs(90));
+
+        // Of two heads at one position, the one with the greater id wins.
         let winner = if heads[0].id() > heads[1].id() { &heads[0] } else { &heads[1] };
         for replica in [LUFT, SKOG] {
             assert_eq!(town.head(replica, VATTEN).as_ref(), Some(winner));

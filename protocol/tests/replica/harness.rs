@@ -101,6 +101,7 @@ impl Town {
     fn open_as(&self, index: usize, own: Scribe, store: MemoryStore) -> Replica<MemoryStore> {
         let own = Some((own.agency, own.signer));
         let now = self.now;
+        // The 7 seeds the replica's choice of when and with whom it reconciles.
         let mut replica = Replica::open(store, self.federation.clone(), own, 7, now).unwrap();
         replica.introduce_as(node(index));
         replica
@@ -168,10 +169,13 @@ impl Town {
                     self.asked.push((from, id, request));
                 }
                 Output::Request { to, id, request } => {
+                    // Every byte of a node id is the replica's index.
                     let to = usize::from(to.as_bytes()[0]);
                     self.messages.push_back(Message::Request { from, to, id, request });
                 }
                 Output::Respond { token, response } => {
+                    // A request that a test injects has a token beyond the list, and its response
+                    // is only logged.
                     let Some(&(to, id)) = self.serving.get(usize::try_from(token).unwrap()) else {
                         continue;
                     };
@@ -216,6 +220,7 @@ impl Town {
         let Some(message) = self.messages.pop_front() else { return false };
         match message {
             Message::Gossip { from, to, bytes } => {
+                // As in real gossip, a replica receives the same message only once.
                 if !self.links.contains(&(from, to)) || self.judging.contains(&(to, bytes.clone()))
                 {
                     return true;
@@ -228,6 +233,7 @@ impl Town {
                 if self.links.contains(&(from, to)) {
                     let token = u64::try_from(self.serving.len()).unwrap();
                     self.serving.push((from, id));
+                    // The round trip tests the encoding of every message too.
                     let request = Request::decode(&request.encode()).unwrap();
                     self.handle(to, Input::Requested { from: node(from), token, request });
                 }
@@ -298,6 +304,7 @@ impl Town {
         Ok(published)
     }
 
+    /// Publishes for the agency of replica `index`, and returns the position of its head.
     pub(crate) fn publish(&mut self, index: usize, statements: Vec<Statement>) -> Position {
         self.try_publish(index, statements).unwrap().position
     }
@@ -441,6 +448,7 @@ impl Town {
     /// Delivers an announcement from any peer, and returns the verdict.
     pub(crate) fn announced_by(&mut self, from: NodeId, to: usize, bytes: Vec<u8>) -> Verdict {
         let before = self.log.len();
+        // No delivered message has this token, so an accepted announcement is not forwarded.
         self.handle(to, Input::Announced { from, token: u64::MAX - 1, bytes });
         let verdict = self.log[before..].iter().find_map(|(_, output)| match output {
             Output::Judge { verdict, .. } => Some(*verdict),

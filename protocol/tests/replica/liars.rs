@@ -34,6 +34,7 @@ fn bytes(records: &[&Record]) -> Vec<Vec<u8>> {
     records.iter().map(|record| record.bytes().to_vec()).collect()
 }
 
+/// Checks that this page, in response to the request of `asked`, earns a strike and is dropped.
 fn is_blamed_for(records: Vec<Vec<u8>>, more: bool, reason: &str) {
     let (mut town, _, head, _) = asked();
     town.stranger_answers(Response::Page(Page { head, records, more }));
@@ -63,6 +64,7 @@ fn an_empty_page_that_promises_more_is_blamed() {
 
 #[test]
 fn a_record_after_its_head_is_blamed() {
+    // The head that `asked` announces is at position 9.
     let (_, skog, _, _) = asked();
     let after = skog.record(9, &dataset("1", "Skog"));
     is_blamed_for(bytes(&[&after]), false, "a record that stands after its head");
@@ -91,6 +93,8 @@ fn a_forged_record_in_a_page_is_dropped_and_a_peer_that_repeats_it_is_blamed() {
     town.stranger_answers(Response::Page(page));
     assert_eq!(town.held(LUFT, SKOG), records[1..]);
     assert_eq!(town.blamed(LUFT), [], "its agency may have signed for it");
+
+    // LUFT repairs the gap, and gets the same forged record again.
     let positions = vec![at(1), at(2), at(3)];
     town.stranger_answers(Response::Map { head: head.clone(), positions, more: false });
     let found = vec![forged(&records[0])];
@@ -109,6 +113,7 @@ fn a_forged_record_in_a_page_is_dropped_and_a_peer_that_repeats_it_is_blamed() {
 /// record is not shown.
 #[test]
 fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
+    // Up to 64 records are verified inline, and more in batches.
     for count in [3, 200] {
         for is_repaired in [false, true] {
             let mut town = Town::of(1);
@@ -124,6 +129,7 @@ fn a_committed_record_with_a_bad_signature_is_quarantined_on_every_path() {
 
             town.announced(LUFT, skog.announcement(&signed, &[]));
             let all: Vec<&Record> = records.iter().collect();
+            // A page without the first two records forces a repair.
             let sent = if is_repaired { bytes(&all[2..]) } else { bytes(&all) };
             let page = Page { head: head.clone(), records: sent, more: false };
             town.stranger_answers(Response::Page(page));
@@ -217,6 +223,7 @@ fn a_map_that_omits_stored_records_removes_nothing() {
     let (mut town, _, head, records) = asked();
     let some = bytes(&[&records[0], &records[1]]);
     town.stranger_answers(Response::Page(Page { head: head.clone(), records: some, more: false }));
+    // The map omits the two positions that LUFT has already stored.
     town.stranger_answers(Response::Map {
         head: head.clone(),
         positions: vec![at(3)],
@@ -225,6 +232,8 @@ fn a_map_that_omits_stored_records_removes_nothing() {
     let rest = bytes(&[&records[2]]);
     town.stranger_answers(Response::Records { head: head.clone(), records: rest });
     assert_eq!(town.held(LUFT, SKOG), records[..2]);
+
+    // The positions now match but the digest does not, so LUFT requests records once more.
     let rest = bytes(&[&records[2]]);
     town.stranger_answers(Response::Records { head, records: rest });
     assert_eq!(town.held(LUFT, SKOG), records[..2]);
@@ -314,6 +323,8 @@ fn a_page_beyond_the_limit_on_records_is_dropped() {
     let skog = scribe(SKOG);
     let records = [skog.record(1, &dataset("1", "Skog")), skog.record(2, &dataset("2", "Skog"))];
     let head = skog.head(9, HeadId::NONE, &records);
+
+    // The stored catalogue has room for one more record, and the page has two.
     let mut catalogue = Catalogue::new(skog.agency.clone());
     catalogue.live_count = RECORDS_PER_AGENCY_MAX - 1;
     let mut store = MemoryStore::default();
@@ -351,6 +362,8 @@ fn a_head_that_commits_to_later_records_is_never_complete() {
     let page = Page { head: later.bytes().to_vec(), records: bytes(&all), more: true };
     town.stranger_answers(Response::Page(page));
     assert_eq!(town.held(LUFT, SKOG), records);
+
+    // This head is at position 12, but covers the record at 15.
     let crooked = skog.head(12, HeadId::NONE, &records);
     let page = Page { head: crooked.bytes().to_vec(), records: Vec::new(), more: false };
     town.stranger_answers(Response::Page(page));
@@ -365,6 +378,7 @@ fn concurrent_repairs_from_one_peer_are_limited() {
     town.stranger_connects(LUFT);
 
     let mut mended = BTreeSet::new();
+    // Twenty agencies each claim 1,000 records. Their pages are empty, so each needs a repair.
     let heads: BTreeMap<AgencyId, Vec<u8>> = (100..120)
         .map(|number| {
             let liar = Scribe::new(number);

@@ -23,6 +23,7 @@ use crate::agencies::{START, Scribe, at, dataset, federation};
 
 pub(super) const MINUTES: Duration = Duration::from_secs(200);
 
+/// Returns the first publishing key of a replica's agency.
 fn publishing(index: usize) -> SecretKey {
     SecretKey::from_bytes(&[u8::try_from(index).unwrap() + 1; 32])
 }
@@ -32,6 +33,7 @@ pub(super) fn next(index: usize) -> SecretKey {
     SecretKey::from_bytes(&[(u8::try_from(index).unwrap() + 1) ^ 0x80; 32])
 }
 
+/// Returns the key with which a replica's agency votes.
 fn council(index: usize) -> SecretKey {
     SecretKey::from_bytes(&[u8::try_from(index).unwrap() + 50; 32])
 }
@@ -78,6 +80,8 @@ fn founded(guests: Guests) -> Federation {
     federation
 }
 
+/// Returns `count` connected nodes. The first three are the founders, with a quota of 4 records
+/// each, and a fourth is a guest.
 pub(crate) fn town(count: usize, guests: Guests) -> Town {
     let mut town = Town::in_federation(count, founded(guests));
     town.connect_all();
@@ -119,11 +123,13 @@ fn decide(town: &mut Town, decision: Decision) {
     }
 }
 
+/// Admits an agency. `generation` is 1 for its first admission, and 2 for a readmission.
 pub(crate) fn admit(town: &mut Town, index: usize, generation: u32) {
     let federation = town.replicas[LUFT].federation().id();
     decide(town, Decision::Admit { card: card(index, federation), generation });
 }
 
+/// Revokes an agency's first admission. `Keep` pins its catalogue at the head that LUFT has.
 pub(crate) fn revoke(town: &mut Town, index: usize, disposition: Disposition) {
     let last_head = (disposition == Disposition::Keep).then(|| town.head(LUFT, index).unwrap());
     let agency = scribe(index).agency.id();
@@ -151,6 +157,7 @@ fn only_the_records_of_admitted_agencies_are_stored() {
     for index in [LUFT, SKOG, VATTEN] {
         assert!(town.held(index, BERG).is_empty() && town.head(index, BERG).is_none());
     }
+
     admit(&mut town, BERG, 1);
     town.pass(MINUTES);
     for index in [LUFT, SKOG, VATTEN] {
@@ -167,6 +174,7 @@ fn where_guests_may_only_apply_a_stranger_learns_the_charter_and_no_record() {
     town.pass(MINUTES);
     assert!(town.held(BERG, LUFT).is_empty());
     assert_eq!(town.live(SKOG, LUFT).len(), 1);
+
     admit(&mut town, BERG, 1);
     town.pass(MINUTES);
     assert_eq!(town.live(BERG, LUFT).len(), 1);
@@ -180,12 +188,14 @@ fn a_newcomer_learns_the_members_from_the_federation_id_alone() {
     let acts: Vec<Vec<u8>> = founded(Guests::Read).acts().iter().map(Act::encode).collect();
     let now = town.now;
     let (taken, _) = town.replicas[LUFT].take_acts(&acts, now).unwrap();
+    // The acts are the charter and the three founding votes.
     assert_eq!(taken, Ok(4));
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.connect_all();
     town.pass(MINUTES);
     assert_eq!(town.replicas[SKOG].federation().members().count(), 3);
     assert_eq!(town.live(SKOG, LUFT).len(), 1);
+
     town.restart(SKOG, MemoryStore::lose);
     assert!(town.replicas[SKOG].federation().charter().is_some(), "it survives the store");
 }
@@ -211,6 +221,8 @@ fn a_purge_that_was_interrupted_is_finished_at_the_next_start() {
     let mut interrupted = town.replicas[VATTEN].store().clone();
     revoke(&mut town, BERG, Disposition::Purge);
     town.pass(MINUTES);
+
+    // The copy gets the decision but keeps the record, as if the node had stopped in between.
     let known = interrupted.acts().unwrap();
     let mut decision = town.replicas[VATTEN].store().acts().unwrap();
     decision.retain(|act| !known.contains(act));
@@ -232,10 +244,13 @@ fn hidden_records_are_kept_but_not_shown_or_served_until_readmission() {
         town.restart(index, |_| {});
         assert_eq!((town.live(index, BERG).len(), shown(&town, index, BERG)), (1, 0), "{index}");
     }
+
+    // The hidden records are not served either.
     town.connect_all();
     let agency = scribe(BERG).agency.id();
     let asked = Request::Since { agency, after: Position::START };
     assert_eq!(town.requested(node(SKOG), LUFT, asked), Response::NotReady);
+
     admit(&mut town, BERG, 2);
     town.pass(MINUTES);
     for index in [LUFT, SKOG, VATTEN] {
@@ -250,6 +265,7 @@ fn late_verification_results_do_not_undo_a_revocation() {
         let mut town = town(4, Guests::Read);
         admit(&mut town, BERG, 1);
         let agency = scribe(BERG).agency.id();
+        // The charter's quota is only 4 records.
         decide(&mut town, Decision::Quota { agency, generation: 1, serial: 1, records_max: 1000 });
         // Enough records that they are not verified immediately.
         let many = (0..200).map(|one| dataset(&format!("d{one}"), "D")).collect();
@@ -257,6 +273,7 @@ fn late_verification_results_do_not_undo_a_revocation() {
         town.publish(BERG, many);
         town.settle();
         assert_eq!((town.live(SKOG, BERG).len(), shown(&town, SKOG, BERG)), (200, 0));
+
         revoke(&mut town, BERG, disposition);
         town.end_checks();
         assert_eq!(shown(&town, SKOG, BERG), 0);
@@ -275,6 +292,8 @@ fn a_readmitted_agency_returns_with_a_previously_known_head() {
         let first = town.head(LUFT, BERG).unwrap();
         town.publish(BERG, vec![dataset("dal", "Dal")]);
         town.pass(MINUTES);
+
+        // With `Keep`, the council pins the older of the two heads.
         let revoke = Decision::Revoke {
             agency: scribe(BERG).agency.id(),
             generation: 1,
@@ -284,6 +303,7 @@ fn a_readmitted_agency_returns_with_a_previously_known_head() {
         };
         decide(&mut town, revoke);
         town.pass(MINUTES);
+
         admit(&mut town, BERG, 2);
         town.pass(MINUTES);
         for index in [LUFT, SKOG, VATTEN] {
@@ -346,6 +366,7 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
     town.publish(BERG, vec![dataset("sedan", "Sedan")]);
     town.pass(MINUTES);
 
+    // Two seats renew the decision with the later head, which they have in full.
     for seat in [SKOG, VATTEN] {
         let now = town.now;
         let due = town.replicas[seat].federation().sign_due_renewals(
@@ -360,6 +381,7 @@ fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
         town.pass(MINUTES);
     }
 
+    // A node that starts from nothing gets the same records.
     town.restart(VATTEN, MemoryStore::lose);
     town.connect(VATTEN, LUFT);
     town.pass(MINUTES);
@@ -400,6 +422,8 @@ fn a_newcomer_gets_a_pinned_catalogue() {
     for other in [LUFT, SKOG, VATTEN] {
         town.disconnect(BERG, other);
     }
+
+    // Without its store, VATTEN is a newcomer, and BERG is out of its reach.
     town.restart(VATTEN, MemoryStore::lose);
     town.connect(VATTEN, LUFT);
     town.pass(MINUTES);
@@ -417,6 +441,8 @@ fn a_newcomer_gets_a_catalogue_pinned_after_a_key_rotation() {
     for other in [LUFT, SKOG, VATTEN] {
         town.disconnect(BERG, other);
     }
+
+    // Without its store, VATTEN is a newcomer, and BERG is out of its reach.
     town.restart(VATTEN, MemoryStore::lose);
     town.connect(VATTEN, LUFT);
     town.pass(MINUTES);
@@ -432,6 +458,7 @@ fn suspended_is_frozen_and_goes_on_when_it_is_admitted_again() {
     town.publish(BERG, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
     assert_eq!(shown(&town, SKOG, BERG), 1);
+
     admit(&mut town, BERG, 2);
     town.pass(MINUTES);
     assert_eq!(shown(&town, SKOG, BERG), 2);
@@ -446,12 +473,15 @@ fn a_key_that_was_replaced_during_a_suspension_is_accepted_after_the_readmission
     town.pass(MINUTES);
     decide(&mut town, Decision::Suspend { agency: scribe(BERG).agency.id(), generation: 1 });
     rotate(&mut town, BERG);
+
+    // On each new connection, BERG introduces itself with its new key.
     for other in [LUFT, SKOG, VATTEN] {
         town.disconnect(BERG, other);
         town.connect(BERG, other);
     }
     town.pass(MINUTES);
     assert!(!town.replicas[LUFT].is_member(&node(BERG)));
+
     admit(&mut town, BERG, 2);
     town.pass(MINUTES);
     assert!(town.replicas[LUFT].is_member(&node(BERG)));
@@ -461,11 +491,14 @@ fn a_key_that_was_replaced_during_a_suspension_is_accepted_after_the_readmission
 fn a_member_publishes_no_more_than_the_council_lets_it() {
     let mut town = town(3, Guests::Read);
     let many = |count: usize| (0..count).map(|one| dataset(&format!("d{one}"), "D")).collect();
+    // The charter's quota is 4 records.
     let refused = town.try_publish(LUFT, many(5));
     assert!(matches!(refused, Err(PublishError::TooMany { records: 5, records_max: 4 })));
     town.publish(LUFT, many(4));
     town.pass(MINUTES);
     assert_eq!(town.live(SKOG, LUFT).len(), 4);
+
+    // The council raises the quota. A founder's generation is 0.
     let agency = scribe(LUFT).agency.id();
     let quota =
         |records_max, serial| Decision::Quota { agency, generation: 0, serial, records_max };
@@ -473,6 +506,7 @@ fn a_member_publishes_no_more_than_the_council_lets_it() {
     town.publish(LUFT, many(6));
     town.pass(MINUTES);
     assert_eq!(town.live(SKOG, LUFT).len(), 6);
+
     // If the quota is lowered below the agency's size, other nodes wait for it to shrink.
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
@@ -514,6 +548,8 @@ fn a_key_is_not_replaced_before_recovery_has_finished() {
     let now = town.now;
     let refused = town.replicas[LUFT].change_key(statement.clone(), next(LUFT), now);
     assert!(matches!(refused, Err(ChangeKeyError::Unconfirmed)), "{refused:?}");
+
+    // The peers report a head, so the node goes from confirming to recovering.
     town.connect_all();
     while !town.replicas[LUFT].is_recovering() {
         town.pass(Duration::from_millis(10));
@@ -521,6 +557,7 @@ fn a_key_is_not_replaced_before_recovery_has_finished() {
     let now = town.now;
     let refused = town.replicas[LUFT].change_key(statement, next(LUFT), now);
     assert!(matches!(refused, Err(ChangeKeyError::Recovering)), "{refused:?}");
+
     town.pass(MINUTES);
     rotate(&mut town, LUFT);
     town.pass(MINUTES);
@@ -556,6 +593,7 @@ pub(super) fn rotate(town: &mut Town, index: usize) -> Agency {
 fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
     let mut town = town_with_dataset(Guests::Read);
 
+    // The thief has LUFT's first key, and signs at the last position available to it.
     let thief = scribe(LUFT);
     let far = Position::last_of_key(0);
     let federation = town.replicas[LUFT].federation().id();
@@ -570,6 +608,7 @@ fn a_thief_of_a_key_that_was_replaced_adds_nothing_however_far_it_runs_ahead() {
     };
 
     // SKOG accepts the thief's head before the key is replaced.
+    // No delivered message has this token, so the harness does not forward the announcement.
     let token = 1_000_000;
     let bytes = forged(HeadId::NONE).encode();
     town.handle(SKOG, Input::Announced { from: node(VATTEN), token, bytes: bytes.clone() });
@@ -630,6 +669,8 @@ fn a_node_with_the_old_key_stops_signing_once_it_learns_of_the_new_one() {
     town.connect(LUFT, SKOG);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
+
+    // VATTEN's node becomes a second node of LUFT's agency, with the old key.
     let copy = town.replicas[LUFT].store().clone();
     town.impersonate(VATTEN, LUFT, copy);
     rotate(&mut town, LUFT);
@@ -647,11 +688,14 @@ fn a_node_with_the_old_key_stops_signing_once_it_learns_of_the_new_one() {
 #[test]
 fn a_non_member_exchanges_no_gossip_and_applies_only_for_itself() {
     let mut town = town(3, Guests::Apply);
+    // The stranger introduces itself without a certificate, so it is no member.
     town.handle(LUFT, Input::Connected(stranger()));
     let (asker, id, request) = town.asked.pop().unwrap();
     assert!(matches!(request, Request::Membership(Question::Hello(_))));
     let hello = Answer::Hello(Introduction::default());
     town.handle(asker, Input::Answered { id, response: Response::Membership(hello) });
+
+    // Its gossip is ignored, although the head is authentic.
     town.publish(SKOG, vec![dataset("skog", "Skog")]);
     town.settle();
     let skog = scribe(SKOG);
@@ -662,6 +706,8 @@ fn a_non_member_exchanges_no_gossip_and_applies_only_for_itself() {
         records: Vec::new(),
     };
     assert_eq!(town.announced(LUFT, told.encode()), Verdict::Ignore);
+
+    // It submits the card of an agency for which it has no certificate.
     let known = town.replicas[LUFT].federation().id();
     let card = card(BERG, known).bytes().to_vec();
     let request = Request::Membership(Question::Apply { card });
@@ -695,11 +741,13 @@ fn an_application_reaches_all_members_and_is_gone_with_the_admission() {
 #[test]
 fn objects_made_for_another_federation_are_refused() {
     let mut town = town(3, Guests::Read);
+    // This is SKOG, but `federation()` is the open federation of the other tests.
     let skog = Scribe::new(2);
     let commitment = skog.commitment(at(2), HeadId::NONE, &[]);
     let head = Head::sign(&skog.signer, &federation(), &commitment);
     let bytes = skog.announcement(&head, &[]);
     assert_eq!(town.announced_by(node(VATTEN), LUFT, bytes), Verdict::Reject);
+
     let elsewhere = card(BERG, federation()).bytes().to_vec();
     let request = Request::Membership(Question::Apply { card: elsewhere });
     town.handle(LUFT, Input::Requested { from: node(SKOG), token: 0, request });
@@ -717,6 +765,7 @@ fn a_hello_with_an_invalid_certificate_grants_no_access() {
     let skog = scribe(SKOG);
     let sign =
         |federation: &FederationId, node, at| certificate::sign(&skog.signer, federation, node, at);
+    // By then, a certificate from the start has expired.
     town.now = now.after(CERTIFICATE_LIFETIME * 2);
     let forged = [
         ("of another node", sign(&here, node(SKOG), town.now)),
@@ -763,6 +812,8 @@ fn guests_that_may_only_apply_get_only_membership_responses() {
         let told = town.requested(stranger(), LUFT, closed.clone());
         assert_eq!(told, Response::Membership(Answer::Denied), "to {closed:?}");
     }
+
+    // A request about the council's acts is still answered.
     let digest = town.replicas[LUFT].federation().digest();
     let asked = Request::Membership(Question::Acts { digest });
     assert_eq!(town.requested(stranger(), LUFT, asked), Response::Membership(Answer::Noted));

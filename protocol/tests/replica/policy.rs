@@ -18,6 +18,7 @@ use crate::agencies::{dataset, federation};
 
 const MINUTES: Duration = Duration::from_secs(200);
 
+/// Returns a policy that allows only these agencies.
 fn only(agencies: &[usize]) -> Policy {
     let allowed: BTreeSet<AgencyId> =
         agencies.iter().map(|agency| scribe(*agency).agency.id()).collect();
@@ -61,10 +62,12 @@ fn blocking_deletes_records_at_once_and_unblocking_restores_them() {
     ] {
         assert_eq!(asked(&mut town, SKOG, VATTEN, request), Response::NotReady);
     }
+
     town.publish(LUFT, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
     assert!(town.held(SKOG, LUFT).is_empty());
     assert_eq!(town.live(VATTEN, LUFT).len(), 2);
+
     town.block(SKOG, &[]);
     assert_eq!(town.live(SKOG, LUFT).len(), 2, "without waiting for the next round");
     assert!(town.agrees());
@@ -94,6 +97,7 @@ fn a_blocking_node_costs_no_more_messages_than_another() {
     town.publish(LUFT, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
     let after = town.messages_during(Duration::from_secs(1200));
+    // Rounds are at random times, so the count may vary by a quarter.
     assert!(after <= before + before / 4, "{before} messages before, {after} after");
     let agency = scribe(LUFT).agency.id();
     let records = |request: &&Request| {
@@ -123,6 +127,8 @@ fn a_blocked_agency_is_advertised_but_its_gossip_is_not_forwarded() {
         })
         .collect();
     assert_eq!(verdicts, [Verdict::Ignore]);
+
+    // VATTEN learns of the head from SKOG, but can get the records only from LUFT.
     town.pass(MINUTES);
     assert!(town.held(VATTEN, LUFT).is_empty() && town.held(SKOG, LUFT).is_empty());
     let withheld = town.replicas[VATTEN].withheld();
@@ -137,6 +143,7 @@ fn a_blocked_agency_is_advertised_but_its_gossip_is_not_forwarded() {
 #[test]
 fn a_response_in_flight_is_dropped_after_a_block() {
     let mut town = Town::of(2);
+    // Together, the records exceed one page of 1 MiB.
     let many = (0..40).map(|one| dataset(&format!("d{one}"), &"x".repeat(30_000))).collect();
     town.publish(LUFT, many);
     town.connect(LUFT, SKOG);
@@ -161,6 +168,7 @@ fn a_policy_is_set_again_after_a_restart_before_anything_comes() {
     town.pass(MINUTES);
     assert!(town.held(SKOG, LUFT).is_empty());
     assert!(town.agrees());
+
     // The same applies if the list was changed while the node was down.
     town.restart(SKOG, |_| {});
     town.block(SKOG, &[VATTEN]);
@@ -183,9 +191,12 @@ fn an_allow_list_limits_a_node_in_an_open_federation() {
     assert_eq!((town.live(SKOG, VATTEN).len(), town.live(SKOG, SKOG).len()), (2, 2));
     assert!(town.held(SKOG, LUFT).is_empty(), "our own need not be named, others must");
     assert!(town.agrees());
+
+    // An agency is both allowed and blocked.
     let both = Policy { blocked: BTreeSet::from([scribe(VATTEN).agency.id()]), ..only(&[VATTEN]) };
     town.set_policy(SKOG, both);
     assert!(town.held(SKOG, VATTEN).is_empty(), "blocked is blocked");
+
     town.set_policy(SKOG, Policy::default());
     town.pass(MINUTES);
     assert_eq!((town.live(SKOG, VATTEN).len(), town.live(SKOG, LUFT).len()), (2, 2));
@@ -207,6 +218,8 @@ fn a_policy_that_blocks_the_own_agency_is_rejected_and_changes_nothing() {
 fn a_fork_is_resolved_even_at_a_node_that_blocks_its_agency() {
     let mut town = town();
     town.block(SKOG, &[LUFT]);
+
+    // A second head at the position of LUFT's own makes a fork.
     let luft = scribe(LUFT);
     let head = town.head(VATTEN, LUFT).unwrap();
     let commitment = luft.commitment(head.position(), HeadId::NONE, &[]);
@@ -218,6 +231,8 @@ fn a_fork_is_resolved_even_at_a_node_that_blocks_its_agency() {
     );
     let known: Vec<_> = town.replicas.iter().map(Replica::known).collect();
     assert_eq!(known[SKOG], known[VATTEN]);
+
+    // LUFT's next publication ends the fork.
     town.publish(LUFT, vec![dataset("mer", "Mer")]);
     town.pass(MINUTES);
     let known: Vec<_> = town.replicas.iter().map(Replica::known).collect();
@@ -240,6 +255,7 @@ fn the_node_of_a_blocked_member_gets_no_more_than_a_stranger() {
         let denied = asked(&mut town, SKOG, LUFT, request.clone());
         assert!(matches!(denied, Response::Membership(_)), "{denied:?}");
         assert!(matches!(asked(&mut town, SKOG, VATTEN, request), Response::Page(_)));
+
         // Gossip that it forwards for other agencies is ignored too.
         town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
         town.lose_messages();
@@ -270,19 +286,23 @@ fn passed_on(town: &mut Town, to: usize, from: usize, of: usize, head: &Head) ->
 fn a_node_is_stricter_than_the_council_and_never_looser() {
     let mut town = membership::town(4, Guests::Read);
     let now = town.now;
+    // Under a charter, an allow list is refused, but a block is not.
     let allowed = town.replicas[SKOG].set_policy(only(&[BERG]), now);
     assert!(matches!(allowed, Err(PolicyError::CouncilDecides)));
+
     membership::admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg")]);
     town.pass(MINUTES);
     town.block(SKOG, &[BERG]);
     town.pass(MINUTES);
     assert!(town.agrees());
+
     membership::revoke(&mut town, BERG, Disposition::Keep);
     town.pass(MINUTES);
     assert!(town.agrees(), "the head it is pinned to is known of it");
     assert!(town.held(SKOG, BERG).is_empty());
     assert_eq!(membership::shown(&town, VATTEN, BERG), 1);
+
     town.block(SKOG, &[]);
     town.pass(MINUTES);
     assert_eq!(membership::shown(&town, SKOG, BERG), 1);

@@ -84,6 +84,7 @@ fn a_crash_after_positions_were_reserved_only_leaves_a_gap() {
     });
     assert!(!town.replicas[LUFT].is_recovering());
     town.connect(LUFT, SKOG);
+    // Positions up to 50 are skipped. The record takes 51, and its head 52.
     assert_eq!(town.publish(LUFT, vec![dataset("luft", "Luft igen")]), at(52));
     town.settle();
     assert!(town.agrees());
@@ -99,18 +100,21 @@ fn an_agency_that_lost_its_store_publishes_again_only_when_its_catalogue_is_back
     assert!(town.replicas[LUFT].is_recovering());
     let refused = town.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
     assert!(matches!(refused, Err(PublishError::Recovering)));
+
     town.connect(LUFT, SKOG);
     town.settle();
     assert!(town.replicas[LUFT].is_recovering(), "others may yet know more");
     town.pass(RECOVERY_SETTLE);
     assert!(town.events(LUFT).any(|event| matches!(event, Event::Recovered { restated: 0, .. })));
     assert_eq!(town.live(LUFT, LUFT).len(), 2);
+
     let position = town.publish(LUFT, vec![dataset("luft", "Luft igen")]);
     assert_eq!(position.epoch, 1);
     assert!(position.seq > before.position().seq + EPOCH_GAP);
     town.settle();
     assert!(town.agrees());
     assert_eq!(town.live(SKOG, LUFT).len(), 2);
+
     // A second start finds nothing missing.
     town.restart(LUFT, MemoryStore::crash);
     assert!(!town.replicas[LUFT].is_recovering());
@@ -137,9 +141,12 @@ fn an_agency_that_lost_its_mark_takes_it_from_its_own_catalogue() {
     town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
     town.settle();
     let before = town.head(LUFT, LUFT).unwrap().position();
+
+    // The high-water mark is the highest position that the agency has reserved and published.
     town.restart(LUFT, |store| store.set_high_water(HighWater::default()).unwrap());
     let mark = town.replicas[LUFT].store().high_water().unwrap();
     assert_eq!(mark, HighWater { reserved: before, published: before });
+
     // The store is lost too before anything else is published, which the mark reveals.
     town.restart(LUFT, MemoryStore::lose);
     assert!(town.replicas[LUFT].is_recovering());
@@ -176,6 +183,7 @@ fn a_head_from_a_fast_clock_is_signed_again_when_the_clock_is_right() {
     let mut replica = open(MemoryStore::default(), ahead);
     replica.publish(vec![dataset("1", "Luft")], ahead).unwrap();
 
+    // The node restarts with its clock three days earlier.
     let mut replica = open(replica.into_store(), START);
     let outputs = replica.handle(Input::Wake, START).unwrap();
     assert!(outputs.iter().any(|output| matches!(output, Output::Announce(_))), "{outputs:?}");
@@ -192,6 +200,7 @@ fn a_heartbeat_is_followed_without_asking() {
     town.settle();
     town.clear_log();
     town.pass(DAY);
+    // The record is at 1, its head at 2, and the daily heartbeat at 3.
     assert_eq!(town.head(SKOG, LUFT).unwrap().position(), at(3));
     let fetched = |request: &&&dela_protocol::wire::Request| {
         matches!(request, dela_protocol::wire::Request::Since { .. })
@@ -213,9 +222,14 @@ fn withdrawals_are_pruned_everywhere_after_ninety_days() {
     town.publish(LUFT, vec![withdrawal("b")]);
     town.settle();
     town.sleep(42 * DAY);
+
+    // Only the first withdrawal, at position 5, is older than 90 days. The floor marks the last
+    // pruned position.
     let head = town.head(LUFT, LUFT).unwrap().commitment();
     assert_eq!((head.live_count, head.withdrawal_count, head.floor), (1, 1, 5));
     assert_eq!(town.held(SKOG, LUFT), town.held(LUFT, LUFT));
+
+    // VATTEN still has dataset A, and will never see its withdrawal.
     town.clear_log();
     town.connect(VATTEN, SKOG);
     town.settle();
@@ -236,6 +250,7 @@ fn a_superseded_and_pruned_withdrawal_is_removed_once() {
     town.disconnect(VATTEN, SKOG);
     town.publish(LUFT, vec![dataset("a", "A igen")]);
     town.settle();
+    // A withdrawal is kept for 90 days.
     town.sleep(91 * DAY);
     assert!(town.head(LUFT, LUFT).unwrap().commitment().floor > 0);
     town.clear_log();

@@ -42,6 +42,7 @@ fn secret(byte: u8) -> SecretKey {
     SecretKey::from_bytes(&[byte; 32])
 }
 
+/// Returns the keys of a statement, which commits to `secret(202)` as the next key.
 fn keys(key: &SecretKey, recovery_keys: Vec<PublicKey>) -> Keys {
     Keys {
         key: key.public(),
@@ -55,6 +56,7 @@ fn keys(key: &SecretKey, recovery_keys: Vec<PublicKey>) -> Keys {
 /// Returns three versions of an agency with a recovery key: the original, after a thief's rotation,
 /// and after a recovery.
 fn began_stolen_and_recovered() -> [Scribe; 3] {
+    // Key 201 is the first, 202 the next, 203 the recovery key, and 204 the recovered key.
     let inception = keys(&secret(201), vec![secret(203).public()]);
     let began = Agency::open(vec![inception.sign_inception(&secret(201))]).unwrap();
     let follow = |statement| {
@@ -92,6 +94,7 @@ fn a_new_machine_with_a_new_key_recovers_records_signed_with_the_old_one() {
     for other in [SKOG, VATTEN] {
         town.disconnect(LUFT, other);
     }
+
     let own = rotated();
     let rekeyed = own.agency.clone();
     town.rekey(LUFT, own, new_machine());
@@ -103,6 +106,7 @@ fn a_new_machine_with_a_new_key_recovers_records_signed_with_the_old_one() {
     town.pass(MINUTES);
     assert_eq!(town.replicas[LUFT].recovery(), None);
     assert_eq!(town.live(LUFT, LUFT).len(), 2);
+
     town.publish(LUFT, vec![dataset("nytt", "Nytt")]);
     town.pass(MINUTES);
     assert!(town.agrees());
@@ -123,6 +127,7 @@ fn a_key_recovery_voids_stolen_heads_without_blaming_honest_peers() {
     town.connect_all();
     town.publish(LUFT, vec![dataset("luft", "Luft")]);
     town.settle();
+
     // The thief rotates the key and publishes, on LUFT's own machine.
     let agency = stolen.agency.clone();
     let now = town.now;
@@ -147,6 +152,7 @@ fn a_key_recovery_voids_stolen_heads_without_blaming_honest_peers() {
     town.pass(MINUTES);
     let refused = town.try_publish(LUFT, vec![dataset("nytt", "Nytt")]);
     assert!(matches!(refused, Err(PublishError::Recovering)), "{refused:?}");
+
     // No peer has a catalogue that is signed with a valid key.
     town.replicas[LUFT].begin_anew().unwrap();
     town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("nytt", "Nytt")]);
@@ -175,6 +181,8 @@ fn a_later_key_cannot_commit_to_records_beyond_its_head() {
     let head = began.head(120, HeadId::NONE, &records);
     town.announced(LUFT, began.announcement(&head, &records));
     assert_eq!(held(&town, LUFT, id).head.as_ref(), Some(&head));
+
+    // The later key signs a head at position 50 that covers the record at 100.
     let crooked = stolen.head(50, head.id(), &records);
     town.announced(LUFT, stolen.announcement(&crooked, &[]));
     assert_eq!(held(&town, LUFT, id).live_count, 1, "what stands after the head is gone");
@@ -199,6 +207,8 @@ fn present_by_reconciliation(town: &mut Town, of: AgencyId, heads: Vec<AgencyHea
     let position = newest.position();
     let eight: [u8; 8] = newest.id().as_bytes()[..8].try_into().unwrap();
     let summary = Summary(of, newest.key_index(), position.epoch, position.seq, eight.into());
+
+    // A request with a differing root makes LUFT start a round with the stranger.
     let root = Digest::from_bytes([7; 32]);
     let from = stranger();
     let request = Request::Status { root };
@@ -221,6 +231,8 @@ fn a_response_with_heads_of_an_overruled_chain_is_not_blamed() {
     let record = recovered.record(1, &dataset("luft", "Luft"));
     let head = recovered.head(2, HeadId::NONE, core::slice::from_ref(&record));
     town.announced(LUFT, recovered.announcement(&head, &[record]));
+
+    // The recovery has overruled the key that signs these heads.
     let [first, second] = [5, 6].map(|seq| stolen.head(seq, HeadId::NONE, &[]));
     let heads = vec![
         AgencyHead {

@@ -22,6 +22,7 @@ fn lose(town: &mut Town, lost: Vec<Statement>, copy: MemoryStore) {
     town.restart(LUFT, |store| *store = copy);
 }
 
+/// Connects LUFT to its peer again, and checks LUFT's titles at both.
 fn assert_everywhere(town: &mut Town, expected: &[&str]) {
     town.connect(LUFT, SKOG);
     town.pass(MINUTES);
@@ -76,6 +77,7 @@ fn a_new_dataset_below_the_floor_of_the_lost_catalogue_is_kept() {
     town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
     town.publish(LUFT, vec![withdrawal("b")]);
     town.sleep(WITHDRAWAL_KEPT + HOUR);
+    // The floor is the last pruned position. After the loss, LUFT starts again from 1.
     assert!(town.head(SKOG, LUFT).unwrap().commitment().floor > 1);
     lose(&mut town, Vec::new(), MemoryStore::default());
 

@@ -79,6 +79,8 @@ impl Theft {
         }
     }
 
+    /// Returns whether LUFT warns that recovered records may be the thief's, and clears the
+    /// warning.
     fn warns(&mut self) -> bool {
         self.town.replicas[LUFT].take_retired_key_warning()
     }
@@ -111,6 +113,7 @@ fn an_old_copy_takes_only_its_own_records_from_the_thiefs_catalogue() {
 fn a_node_without_a_store_takes_its_records_from_the_thiefs_catalogue_and_a_late_peer() {
     let mut theft = Theft::new();
     theft.go_back(MemoryStore::default(), &[DECEIVED]);
+    // The thief has withdrawn A, so only the offline peer has it.
     theft.assert_recovers(&["B", "C"]);
     theft.town.connect(LUFT, OFFLINE);
     theft.assert_recovers(&["A", "B", "C"]);
@@ -161,9 +164,12 @@ fn a_thiefs_head_at_the_position_of_the_last_one_is_refused() {
 #[test]
 fn a_thiefs_record_in_a_page_is_not_republished_after_the_repair() {
     let mut theft = Theft::new();
+    // The offline peer first learns of the new key.
     theft.town.connect(LUFT, OFFLINE);
     theft.town.pass(MINUTES);
     theft.town.disconnect(LUFT, OFFLINE);
+
+    // Its pages then carry an extra record, signed with the old key.
     let stolen = scribe(LUFT).record(100, &dataset("tjuv", "Tjuv"));
     theft.town.lie(OFFLINE, move |mut response| {
         if let Response::Page(page) = &mut response {
@@ -171,6 +177,7 @@ fn a_thiefs_record_in_a_page_is_not_republished_after_the_repair() {
         }
         Some(response)
     });
+    // LUFT no longer knows at which position it retired the old key.
     theft.retired.clear();
     theft.go_back(MemoryStore::default(), &[OFFLINE]);
     theft.town.pass(MINUTES);

@@ -28,11 +28,13 @@ impl Listener {
         Self { replica, now: START }
     }
 
+    /// Connects a peer from a network, or a configured peer if `network` is `None`.
     fn connect(&mut self, peer: NodeId, network: Option<u64>) {
         self.replica.locate(peer, network);
         self.replica.handle(Input::Connected(peer), self.now).unwrap();
     }
 
+    /// Makes peer `from` announce a catalogue of agency `of` with these records.
     fn hears(&mut self, from: NodeId, of: &Scribe, records: &[Record]) -> Head {
         let head = of.head(9, HeadId::NONE, records);
         let bytes = of.announcement(&head, records);

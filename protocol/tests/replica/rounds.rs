@@ -51,6 +51,7 @@ fn small_changes_are_prefetched_and_the_node_ahead_requests_nothing() {
     town.connect(VATTEN, SKOG);
     town.settle();
     assert!(town.agrees());
+    // A prefetch requests a page straight from a summary, without requesting the head first.
     assert_eq!((asked(&town, VATTEN), asked(&town, SKOG)), ([1, 0, 1], [0, 0, 0]));
     assert!(town.events(SKOG).any(|event| matches!(event, Event::Reconciled { same: false, .. })));
 }
@@ -67,6 +68,7 @@ fn a_head_without_records_that_a_round_finds_is_passed_on_at_once() {
         town.announced(LUFT, other.announcement(&first, &[]));
         town.pass(RECONCILE_INTERVAL_MIN * 2);
 
+        // SKOG misses the gossip and finds the head in a round. VATTEN hears only from SKOG.
         town.disconnect(LUFT, SKOG);
         let mut commitment = first.commitment();
         commitment.position = Position { epoch, seq: 2 };
@@ -86,6 +88,7 @@ fn a_node_both_ahead_and_behind_requests_at_once() {
     town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
     town.connect(VATTEN, SKOG);
     town.settle();
+    // Each agency began with one dataset. VATTEN has added one, and LUFT two.
     assert_eq!((town.live(SKOG, VATTEN).len(), town.live(VATTEN, LUFT).len()), (2, 3));
 }
 
@@ -96,6 +99,7 @@ fn a_change_advertised_by_two_peers_is_fetched_once() {
     town.connect(VATTEN, LUFT);
     town.pass(RECONCILE_INTERVAL_MIN);
     assert!(town.agrees());
+    // VATTEN requests summaries from both peers, no head, and one page.
     assert_eq!(asked(&town, VATTEN), [2, 0, 1]);
 }
 
@@ -121,6 +125,7 @@ fn a_declined_prefetch_falls_back_to_the_head() {
     });
     town.connect(VATTEN, SKOG);
     town.settle();
+    // VATTEN has got the head, but still lacks its records.
     assert_eq!(town.replicas[VATTEN].behind(), 1);
     assert_eq!(town.blamed(VATTEN), []);
 }
@@ -137,5 +142,6 @@ fn a_failed_prefetch_falls_back_to_the_head() {
     });
     town.handle(VATTEN, Input::Failed { id: lost.unwrap(), malformed: false });
     town.pass(RECONCILE_INTERVAL_MIN);
+    // VATTEN has got the head, but still lacks its records.
     assert_eq!(town.replicas[VATTEN].behind(), 1);
 }

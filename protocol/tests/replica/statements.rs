@@ -45,12 +45,17 @@ fn records_that_a_newcomer_would_refuse_are_not_forwarded() {
         records: Vec::new(),
     };
     let mut passed_on = |told: Announcement| town.announced_by(node(SKOG), VATTEN, told.encode());
+
+    // The signature of the rotation is corrupted.
     let mut unsigned = agency.statements().to_vec();
     *unsigned[1].last_mut().unwrap() ^= 1;
     assert!(agency.has_stated(&unsigned), "it says the same");
     assert_eq!(passed_on(told(unsigned)), Verdict::Reject);
+
+    // The rotation is missing.
     let part = agency.statements()[..1].to_vec();
     assert_eq!(passed_on(told(part)), Verdict::Reject);
+
     let whole = told(agency.statements().to_vec());
     assert_eq!(passed_on(whole), Verdict::Accept);
 }
@@ -96,6 +101,7 @@ fn a_node_that_blocks_a_pinned_member_has_the_same_root() {
 /// aside at the next start.
 #[test]
 fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
+    // Key 201 is the first, 202 the next, 203 the recovery key, and 204 the recovered key.
     let keys = |key: &SecretKey| Keys {
         key: key.public(),
         next_key_commitment: secret(202).public().commitment(),
@@ -116,6 +122,7 @@ fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
 
     let federation = FederationId::open("prov");
     let signer = Signer::new(&rotated, secret(202)).unwrap();
+    // The argument only makes the heads differ. Both are at one position, which is a fork.
     let head = |seq| {
         let commitment = Commitment {
             position: Position { epoch: 0, seq: 7 },
