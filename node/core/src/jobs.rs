@@ -327,6 +327,7 @@ impl Jobs {
         let is_outdated = change(&mut entry)?;
 
         let path = self.0.folder.join(id);
+        // A pause must be saved even if the disk is full, so it may use the reserved space.
         if entry.is_paused {
             disk::with_reserve(&self.0.access.data, || JOB.write(&path, &entry))?;
         } else {

@@ -207,6 +207,8 @@ impl CurrentFederation {
         Self::choose(folder, next, setting, has_peers).map(drop)
     }
 
+    /// Returns the recorded federation, or else the one in the setting. Fails if the two differ, or
+    /// if there are peers but no federation.
     fn choose(
         folder: &Path,
         recorded: Option<Self>,

@@ -180,6 +180,7 @@ impl Provider {
         let nonce = Nonce::new(pending.nonce);
 
         let scopes = self.settings.scopes.iter().flat_map(|scopes| scopes.split_whitespace());
+        // The library adds the scope `openid` itself.
         let scopes = scopes.filter(|scope| *scope != "openid");
         let client = self.client(&metadata);
         let mut request = client
@@ -253,6 +254,8 @@ impl Provider {
                     let reason = "the userinfo endpoint describes another subject";
                     return Err(SignInError::InvalidToken(reason.to_owned()));
                 }
+                // Without the groups no role can be found, whereas a missing name need not stop the
+                // sign-in.
                 Err(error @ SignInError::Unavailable(_)) if lacks_groups => return Err(error),
                 Err(error) => note = format!("; {error}"),
             }

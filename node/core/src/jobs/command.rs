@@ -71,6 +71,7 @@ pub(super) async fn run(
     let ((), errors) = tokio::try_join!(copy, async { Ok(said(&mut child).await) })?;
     let status = child.wait().await?;
 
+    // A successful run deletes the error output that an earlier failure left.
     let folder = access.data.join(data_folder::COMMAND_ERRORS);
     if status.success() {
         atomic_file::unless_missing(std::fs::remove_file(folder.join(name)))?;

@@ -92,6 +92,7 @@ impl Folder {
         Ok((root, inside))
     }
 
+    /// Lists the matching files, oldest first. Those whose modification time is unknown come last.
     pub(super) fn list(&self, access: &JobAccess) -> Result<Listing, JobError> {
         let (root, inside) = self.resolve(".".as_ref(), access)?;
         let pattern = Pattern::new(&self.pattern.file_name().unwrap_or_default().to_string_lossy());

@@ -184,6 +184,8 @@ impl Jobs {
         let predecessor = if is_new { inventory.predecessor(listing) } else { None };
         let has_delivered = inventory.delivered().next().is_some();
 
+        // A new file waits while another is held for review, unless the series is already under
+        // way.
         let has_begun = predecessor.is_some() && has_delivered;
         let is_other_held = !file.has_hold && !inventory.other_holds(series, &file).is_empty();
         if is_new && !is_delivered && is_other_held && !has_begun {

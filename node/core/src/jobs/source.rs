@@ -67,6 +67,7 @@ fn is_pxweb(url: &str) -> bool {
 
 impl Source {
     pub(super) fn parse(job: &NewJob, access: &JobAccess) -> Result<Self, JobError> {
+        // This call only validates the interval and the time of day.
         entry::schedule(job)?;
         if !job.is_every_file() {
             check_file_name(&job.file)?;
@@ -138,6 +139,8 @@ impl Source {
 
     fn from_url(url: &str, file: &str) -> Result<Self, JobError> {
         let url = checked_url(url)?;
+        // A WFS URL that names an output format is downloaded as it is, unless the job's file name
+        // asks for a format that Dela can write.
         let is_export =
             FileFormat::of_name(file).is_none() && url.to_lowercase().contains("outputformat=");
         Ok(match Api::of_url(&url) {

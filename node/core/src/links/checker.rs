@@ -344,6 +344,7 @@ impl LinkChecker {
 
         let listed = entry.wanted.listed?;
         let (room, quota) = self.publisher.listing_quota();
+        // Up to 2 % of the quota is reserved for datasets that follow a specification.
         let reserved = if listed.priority == Priority::FollowsSpecification {
             0
         } else {

@@ -28,6 +28,9 @@ const KEYS: [fn(&DeclaredLink) -> &str; 5] = [
 /// Gives the files of `gone` links to the `new` links of the same datasets.
 pub(super) fn hand_over(gone: &[LinkEntry], new: &mut [LinkEntry]) {
     let mut left: Vec<&LinkEntry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
+
+    // Each round pairs the remaining links by one key. The last accepts ambiguous pairs, whose
+    // files then do not continue their history.
     let rounds = KEYS.map(|key| (key, true)).into_iter().chain([(KEYS[4], false)]);
     for (key, must_be_unique) in rounds {
         let mut groups: BTreeMap<_, (Vec<&LinkEntry>, Vec<&mut LinkEntry>)> = BTreeMap::new();

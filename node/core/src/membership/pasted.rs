@@ -74,6 +74,7 @@ fn url_parameters(text: &str) -> String {
 }
 
 impl Joined {
+    /// Removes white space and the `>` of quoted email, and records the place and kind of each gap.
     fn new(text: &str) -> Self {
         let mut joined = Self { text: String::new(), gaps: Vec::new() };
         let mut gap = Gap::None;

@@ -343,6 +343,7 @@ impl Ledger {
         }
         let mut list = Vec::new();
         for (kind, mut problems) in kinds {
+            // The problems beyond the limit are replaced by one summary.
             let rest = problems.split_off(problems.len().min(LISTED_PER_KIND_MAX));
             list.append(&mut problems);
             let Some(first) = rest.first() else { continue };

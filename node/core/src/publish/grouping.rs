@@ -122,6 +122,7 @@ fn pattern_of(job: &NewJob) -> String {
     if job.is_every_file() { job.label().to_owned() } else { Pattern::escape(&job.file) }
 }
 
+/// Edits a dataset's grouping under the publishing lock, and signs any changes.
 async fn sign(
     publisher: &Publisher,
     dataset: EntityId,
@@ -323,6 +324,8 @@ impl<'a> Editor<'a> {
         }
     }
 
+    /// Assigns an arriving file to the table that its submitter chose. Without a choice, a new file
+    /// joins the first table that takes it.
     fn place(&mut self, file: &Arrival) -> Result<(), PublishError> {
         let name = file.name.as_str();
         if self.groups.table(name).is_some() {
@@ -453,6 +456,8 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
+    /// Returns the index of the table that a change concerns. A change that adds files may create
+    /// it.
     fn table_to_change(&mut self, change: &TableChange) -> Result<usize, PublishError> {
         let may_add = !change.add.is_empty();
         let names: Vec<_> = self.groups.listed_tables().map(|table| table.name.clone()).collect();
@@ -497,6 +502,7 @@ impl<'a> Editor<'a> {
         self.change_periods(table, change)
     }
 
+    /// Adds a file to a table, or adds `entry` as a pattern if no file has that name.
     fn add(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
         if let Some(file) = self.groups.file(entry) {
             if !file.has_table() && self.index_of_file(entry) != Some(table) {

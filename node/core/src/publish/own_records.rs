@@ -113,6 +113,7 @@ impl BackupRecords {
         Ok(Self { is_damaged: true, ..read })
     }
 
+    /// Adds one item of an export. Returns `None` if it is malformed or its signature is invalid.
     fn take(&mut self, tag: u8, content: Vec<u8>, agency: &Agency) -> Option<()> {
         match tag {
             format::LABEL => self.label = serde_json::from_slice(&content).ok()?,

@@ -135,6 +135,7 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Obser
     }
 
     let reasons = || figures.shortfalls.iter().map(|(shortfall, _)| *shortfall);
+    // A shortfall that only reflects too few offers, or copying in progress, calls for no action.
     let is_attainable =
         usize::try_from(figures.offers).map_or(true, |offers| offers >= REPLICAS_TARGET);
     let is_expected =

@@ -100,6 +100,7 @@ impl MailSettings {
         self.to.iter().map(recipient).collect()
     }
 
+    /// Builds the SMTP client, or returns `None` if mail is not configured.
     pub(super) fn transport(
         &self,
         data: &Path,
@@ -125,6 +126,7 @@ impl MailSettings {
             Security::None => (Tls::None, 25),
         };
 
+        // The "dangerous" builder only lacks TLS by default. The configured mode is set here.
         let builder = SmtpTransport::builder_dangerous(host)
             .hello_name(ClientId::Domain(self.hello_name(site)?))
             .tls(tls)

@@ -78,6 +78,7 @@ pub(crate) fn find(
     problems.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
     problems.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
 
+    // A future date is recorded, so that the problem remains after the clock has passed that date.
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
         let marked = if is_marked { Ok(()) } else { backup::mark_misdated(folder, made_at) };
@@ -168,6 +169,7 @@ fn destination_remedy(say: Localiser) -> String {
     )
 }
 
+/// Returns a problem if some backups are newer than the state that the node has gone back to.
 fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
     let paths: Vec<&str> = receipt.ahead().map(|backup| backup.path.as_str()).collect();
     let count = Some(paths.len()).filter(|count| *count > 0)?;

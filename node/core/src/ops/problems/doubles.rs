@@ -28,6 +28,7 @@ pub(crate) fn find(
         return Ok(found);
     }
     for specification in &index.specifications()? {
+        // Each publisher gets one problem, preferably about a pair that shares a file.
         let mut by_publisher: BTreeMap<String, SuspectedDouble> = BTreeMap::new();
         for double in index.suspected_doubles(specification, &index.own())? {
             let known =

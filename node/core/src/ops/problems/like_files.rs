@@ -38,6 +38,7 @@ pub(crate) fn find(
     Ok(problems.collect())
 }
 
+/// Returns the agency's own datasets with similar files that are neither grouped nor separated.
 fn undecided(index: &Index) -> Result<Vec<EntityId>, IndexError> {
     let agency = index.own();
     let marks = index.own_marks()?;

@@ -42,6 +42,7 @@ impl DeadlineCache {
     }
 }
 
+/// Returns the agency's datasets that state an update frequency, with their deadlines.
 fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
     let mut datasets = Vec::new();
     for record in index.own_datasets()? {

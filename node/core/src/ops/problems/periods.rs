@@ -66,6 +66,7 @@ fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>
             let Some(calendar) = table.calendar.as_ref().or(proposed.as_ref()) else { continue };
             let mut by_state = faulty_periods(calendar, today);
             if table.calendar.is_some() {
+                // The state `None` stands for the files whose period is unknown.
                 by_state.push((None, calendar.undated.clone()));
             }
 

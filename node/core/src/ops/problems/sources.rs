@@ -84,6 +84,7 @@ fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser)
         ),
     );
 
+    // The runs are listed newest first, so the last of these began the current series of failures.
     let failed = source.runs.iter().take_while(|run| run.error.is_some());
     let since = failed.last().map(|run| run.started_at);
     let is_lasting = source.failures >= URGENT_FAILURES

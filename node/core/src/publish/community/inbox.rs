@@ -312,6 +312,7 @@ impl Inbox {
         let mut letters = self.letters();
         let Some(received) = letters.get_mut(id) else { return Ok(()) };
         let Submission { kind, title, mut text, language, about, .. } = received.letter.clone();
+        // A published submission stays published, and keeps a private answer beside that outcome.
         let (outcome, earlier_answer) = match (received.outcome.clone(), outcome) {
             (Some(published @ Outcome::Published(_)), Outcome::PassedOver(answer)) => {
                 (published, Some(answer))

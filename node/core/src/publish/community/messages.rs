@@ -144,6 +144,7 @@ impl Publisher {
 
         let locked = self.lock_for_publishing().await?;
         let received = inbox.find(&id);
+        // The check is made under the lock, so that two clerks cannot both publish the message.
         let is_handled = move |this: &Self| match received {
             Some(received) => Ok(received.is_public(&this.index)?),
             None => Ok(true),

@@ -119,6 +119,7 @@ fn validate(
         );
     }
 
+    // Past notices do not count towards the limit, and neither does one with the same title.
     let mut others = own_notices(index)?;
     others.retain(|other| other.day >= today.to_string() && other.title != body.title);
     if others.len() >= NOTICES_PER_AGENCY_MAX {

@@ -38,6 +38,7 @@ pub(crate) fn compose(
         return Ok(by_agency);
     }
 
+    // These IRIs depend on the publisher's name, so that the same name gives the same IRI again.
     let derived = |from: &str| {
         let hash = blake3::hash(format!("dela:publisher\0{folded}\0{from}").as_bytes()).to_hex();
         format!("urn:dela:{own}:{}", hash.get(..32).unwrap_or_default())

@@ -133,6 +133,7 @@ impl ImportPlan {
         dry_run: bool,
     ) -> Result<Self, PublishError> {
         let own = publisher.index.own();
+        // Each entry of the reading is taken out below, which leaves those that it lacks.
         let mut missing = published.0.clone();
         missing.retain(|id, _| !scope.left.contains(id));
 

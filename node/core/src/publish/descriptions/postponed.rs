@@ -164,6 +164,8 @@ impl Withdrawals {
         now: Timestamp,
     ) -> Result<(), PostponeError> {
         self.change(|waiting| {
+            // A new request restarts the undo period, unless the withdrawal is already being
+            // signed.
             waiting.retain(|pending| pending.id != id || pending.state == PostponedState::Signing);
             if waiting.iter().any(|pending| pending.id == id) {
                 return Ok(());

@@ -26,6 +26,7 @@ enum Word {
 }
 
 impl Word {
+    /// Classifies a word of a title as a piece of a period, or as part of the subject.
     fn of(word: &str) -> Self {
         let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
         let mut numbers = word.split(|letter: char| !letter.is_ascii_digit());

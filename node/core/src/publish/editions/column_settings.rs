@@ -44,6 +44,7 @@ pub(super) fn follow(column: &mut ColumnSchema, before: &ColumnSchema, after: &C
     if before.kind != after.kind && after.kind.is_some() {
         set_kind(column, after.kind);
     }
+    // A column that states a different unit keeps it.
     if unit(column).is_empty() || unit(column) == unit(before) {
         follow!(unit);
     }

@@ -82,6 +82,7 @@ impl Publisher {
         Ok(report)
     }
 
+    /// Gives a file its former name back, if its newest edition had another one.
     async fn restore_name(
         &self,
         dataset: EntityId,

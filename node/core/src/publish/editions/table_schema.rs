@@ -271,6 +271,8 @@ impl Publisher {
         Ok(plan)
     }
 
+    /// Returns the parts of the table that has this name, or that the file with this name is part
+    /// of.
     async fn parts(&self, dataset: EntityId, name: &str) -> Result<Option<Parts>, PublishError> {
         let name = name.to_owned();
         self.blocking(move |this| {
@@ -352,6 +354,7 @@ impl Publisher {
         Ok(plans)
     }
 
+    /// Plans a new reading of a part by `schemas`. Fails if the file has been replaced meanwhile.
     async fn reread(
         &self,
         dataset: EntityId,

@@ -98,6 +98,7 @@ impl Publisher {
             let iri = self.iri_of(DatasetName::Id(dataset))?;
             let current =
                 Entry::read(&self.index, own, &iri)?.map_or_default(|entry| entry.hashes());
+            // An edition that this agency has since published again no longer counts as removed.
             hashes.retain(|hash| !current.contains(hash));
             for record in self.index.records_about(&iri)? {
                 let agency = record.agency();

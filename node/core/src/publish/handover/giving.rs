@@ -59,6 +59,7 @@ impl Publisher {
         Ok((report, statements))
     }
 
+    /// Returns the statements that hand one entry over. There are none if that is already done.
     fn plan_consent(
         &self,
         successor: AgencyId,
@@ -89,6 +90,7 @@ impl Publisher {
             return Err(refused("it belongs to another agency", "ask that agency to hand it over"));
         }
 
+        // The successor has stated two digests: of the original as it read it, and of its own copy.
         let stated = self.index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
         let digests =
             stated.filter(|statement| statement.other == own).and_then(|statement| statement.copy);

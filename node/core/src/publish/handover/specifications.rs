@@ -109,6 +109,7 @@ impl<'a> Transfer<'a> {
         Ok(statements)
     }
 
+    /// Returns whether the successor lacks a copy of this version of the specification.
     fn needs_copy(&self, version: Digest, anyway: bool) -> Result<bool, PublishError> {
         let Some(copy) = &self.copy else {
             let own = self.index.reader().records_of_kind(&self.successor, SpecificationBody::KIND);
@@ -123,6 +124,7 @@ impl<'a> Transfer<'a> {
             return Ok(true);
         };
 
+        // A copy that is unchanged since it was made may be replaced. Any other needs `anyway`.
         match self.stated {
             Some((read, published)) if published == digest(&[read.as_bytes(), &copy.encode()]) => {
                 Ok(read != version)

@@ -105,6 +105,7 @@ impl Publisher {
             ));
         }
 
+        // The files were fetched without the lock, so the original is read again under it.
         let locked = self.lock_for_publishing().await?;
         let Some(current) = self.entry_to_copy(taking, report).await? else { return Ok(false) };
         if current.digest() != version {

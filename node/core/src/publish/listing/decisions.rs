@@ -169,6 +169,7 @@ impl Publisher {
             let mut decisions = this.index.own_marks()?.decisions.clone();
             let origin = publisher.top_origin();
             let (_, organisation) = publisher.top();
+            // The answer replaces any earlier one about this member and this organisation.
             decisions.members.retain(|known| {
                 let decided = ListedPublisher::resolve(
                     vec![known.origin.clone()],
@@ -236,6 +237,7 @@ impl Publisher {
         self.lock_for_publishing().await?.give_way().await.map(drop)
     }
 
+    /// Returns the listings that can give way to the datasets of confirmed members.
     fn due_to_yield(&self) -> Result<MarkChanges, PublishError> {
         let marks = self.index.own_marks()?;
         let mut changes = MarkChanges::default();
@@ -362,6 +364,7 @@ impl PublishGuard {
         self.send(vec![statement]).await.map(drop)
     }
 
+    /// Withdraws the listings that are due to give way to members' own datasets.
     async fn give_way(&self) -> Result<OrganisationReport, PublishError> {
         let find = |this: &Publisher| {
             let changes = this.due_to_yield()?;

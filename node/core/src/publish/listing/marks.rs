@@ -68,6 +68,8 @@ fn into_batches(groups: BTreeMap<&Origin, MarkGroup>) -> BTreeMap<u8, MarkBatch>
         group.entries.sort_by_key(|mark| mark.entry);
         group.yielded.sort_unstable();
 
+        // A large group is split by the first byte of each id, into a number of parts that is a
+        // power of two.
         let count = (group.entries.len() + group.yielded.len()).div_ceil(GROUP_ENTRIES_MAX);
         let mask = u8::try_from(count.next_power_of_two() - 1).unwrap_or(u8::MAX);
         let mut parts: BTreeMap<u8, MarkGroup> = BTreeMap::new();
@@ -78,6 +80,7 @@ fn into_batches(groups: BTreeMap<&Origin, MarkGroup>) -> BTreeMap<u8, MarkBatch>
             parts.entry(pair.0.as_bytes()[0] & mask).or_default().yielded.push(pair);
         }
 
+        // The parts take consecutive slots, from one that the names of the origin determine.
         let names = format!("{}\0{}", origin.publisher.name, origin.owner.name);
         let first_slot = blake3::hash(names.as_bytes()).as_bytes()[0];
         for (part, mut group) in parts {

@@ -121,6 +121,8 @@ impl Evidence {
         self.columns().max_by_key(|rows| (percent_in(rows, period) / 10, rows.len()))
     }
 
+    /// Proposes a file's period from the dates in its rows. `named` is the period in the file's
+    /// name.
     fn period_of_rows(&self, others: &Calendar, named: Option<DayRange>) -> Option<DayRange> {
         let percent_named =
             |named| self.column_for(named).map_or(0, |rows| percent_in(rows, named));
@@ -143,6 +145,7 @@ impl Evidence {
         let first_found =
             |find: &dyn Fn(&DatedRows) -> Option<DayRange>| self.columns().find_map(find);
 
+        // The first rule that gives a period decides.
         first_found(&|rows| financial_year(rows, others))
             .or_else(|| first_found(&|rows| young_year(rows, others)))
             .or_else(|| clear(CERTAIN_PERCENT))

@@ -222,6 +222,7 @@ impl<'a> PxWebClient<'a> {
             let Some(query) = self.parse::<String>(task, &[description.path()]).await? else {
                 return Ok(Ok(None));
             };
+            // A lower limit may give the same query, which the server has just refused.
             if refused.as_ref().is_some_and(|(before, _)| *before == query) {
                 continue;
             }
@@ -317,9 +318,13 @@ impl<'a> PxWebClient<'a> {
         Ok(serde_json::from_slice(&fs::read(result.path())?).ok())
     }
 
+    /// Runs a task on the documents in the sandbox, and returns its output if it has any.
     async fn run(&self, task: StatisticsTask, documents: &[&Path]) -> io::Result<Option<Draft>> {
         let input = self.visit.files.draft();
         let output = self.visit.files.draft();
+
+        // The sandbox takes one input file, so the documents are concatenated. The length of the
+        // first tells it where to split them.
         let paths: Vec<_> = documents.iter().copied().map(Path::to_path_buf).collect();
         let mut joined = File::create(input.path())?;
         let first_bytes = on_detached_thread(move || {

@@ -134,6 +134,8 @@ impl Search<'_, '_> {
                 }
                 Err(error) => {
                     self.is_incomplete = error.may_pass();
+                    // A server without a search, tables or limits of its own is taken not to have
+                    // version 2.
                     if !self.is_incomplete && !has_tables && limits == ServerLimits::default() {
                         visit.links.mark_server_absent(&config);
                     }

@@ -79,6 +79,8 @@ impl Publisher {
             }
             joining.follow(index.specifications_claiming(&stated)?);
 
+            // Dela makes IRIs that begin with `urn:dela:`. A dataset with another IRI may have been
+            // imported, and the next import would then undo the change.
             if !joining.iris.is_empty()
                 && let Some(id) = dataset
                 && let Some(description) = description
