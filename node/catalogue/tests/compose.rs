@@ -44,11 +44,13 @@ fn try_form(before: &Description, file: &Path) {
 
     let mut draft = existing.draft().clone();
     let kept = existing.kept(&draft);
+    // A field with more values than the form can show is not editable, so the English one is used.
     let is_crowded = kept.iter().any(|kept| kept.field.as_deref() == Some("title_sv"));
     let language = if is_crowded { "en" } else { "sv" };
     let title = if is_crowded { &mut draft.title_en } else { &mut draft.title_sv };
     "En titel som ingen har".clone_into(title);
     let after = existing.edited(&draft, None).unwrap_or_else(|error| panic!("{context}: {error}"));
+
     let entity = Node::Iri(before.iri().to_owned());
     let before = triples(before);
     let after = triples(&after);

@@ -84,6 +84,7 @@ impl Row {
         let imported = self.import().unwrap_or_else(|error| panic!("{}: {error}", self.file));
         let datasets = number(&imported, RecordKind::Dataset);
         if !matches!(imported.format, Form::Rdf(_)) {
+            // The manifest also counts the objects that are skipped for not being datasets.
             let nothing = imported.warnings.iter().filter(|one| one.rule() == "json-dataset");
             let all = datasets + nothing.count();
             assert_eq!(
@@ -95,6 +96,7 @@ impl Row {
             assert_eq!(imported.not_carried.triples, 0, "{}", self.file);
             return imported;
         }
+
         assert_eq!(Some(datasets), self.datasets, "{}", self.file);
         // Some refer to distributions with `rdf:Resource`, which means something else.
         let left = imported.not_carried.subjects.iter();
@@ -196,6 +198,7 @@ fn the_small_catalogues_give_the_expected_counts() {
     });
     assert_eq!(found, SMALL);
 
+    // Together, the small catalogues cause each of these warnings.
     let all_there_is = BTreeSet::from([
         "entity-iri",
         "iri-characters",
@@ -450,6 +453,7 @@ fn awkward_values_are_carried_and_reported() {
     ] {
         assert!(values.contains(value), "{value} in {values:?}");
     }
+
     let found: BTreeSet<(&str, Option<u64>)> =
         imported.warnings.iter().map(|finding| (finding.rule(), finding.line)).collect();
     for warning in

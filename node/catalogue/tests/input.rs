@@ -75,6 +75,7 @@ fn xml(properties: &str) -> String {
     )
 }
 
+/// Returns a `data.json` with one dataset, whose `fields` begin on line 2.
 fn data_json(fields: &str) -> String {
     format!("{{\"dataset\": [{{\"identifier\": \"urn:d\",\n{fields}}}]}}")
 }
@@ -113,6 +114,7 @@ fn every_encoding_gives_the_same_records_and_lines() {
     let declared = |label: &str| format!("<?xml version='1.0' encoding='{label}'?>{body}");
     let clean = read_file(&body).unwrap();
     assert!(clean.account.findings().iter().any(|finding| finding.line == Some(2)));
+    // Some of these declare an encoding that they do not have.
     for bytes in [
         latin_1(&declared("ISO-8859-1")),
         declared("ISO-8859-1").into_bytes(),
@@ -122,6 +124,8 @@ fn every_encoding_gives_the_same_records_and_lines() {
     ] {
         assert_eq!(read_file(bytes).unwrap(), clean);
     }
+
+    // Latin-1 without a declaration is guessed, with a warning.
     assert_eq!(read_file(latin_1(&body)).unwrap().statements, clean.statements);
     assert_eq!(warnings(latin_1(&body))[1], "3 encoding-guessed the whole file: Sjöar");
 }
@@ -140,6 +144,7 @@ fn the_charset_of_a_response_applies_to_pages_and_to_ckan() {
                 .to_owned()
         }
     };
+
     for path in ["/k.ttl", "/api/3/action/package_search"] {
         let clean = harvest(path, |url| ("text/plain", respond(url).into_bytes())).0.unwrap();
         let labelled = harvest(path, |url| ("text/plain; charset=latin1", latin_1(&respond(url))));
@@ -162,6 +167,8 @@ fn a_text_in_several_pieces_is_joined() {
         assert_eq!(values(&file, "description"), [expected]);
         assert!(warnings(&file).is_empty(), "{content}");
     }
+
+    // Joining the pieces does not shift the line numbers of later errors.
     let broken = xml("<dct:title>a<!--\n\n-->b</dct:title>\n<dct:rights>&</dct:rights>");
     assert_eq!(read_file(broken).unwrap_err().line, Some(6));
 }
@@ -177,6 +184,7 @@ fn html_in_a_text_is_read_as_text() {
         assert_eq!(values(&file, "description"), [content]);
         assert_eq!(warnings(&file), ["3 xml-markup dct:description: "]);
     }
+
     let open = xml("<dct:description>a<br/>\n<dct:title>b</dct:title></dct:description>");
     assert!(refusal(&open).starts_with("line 4: dct:description has HTML markup"));
     assert!(read_file(xml("<dct:title>a</dct:rights>")).is_err());
@@ -217,6 +225,8 @@ fn a_listed_entry_that_is_not_imported_is_named() {
          <urn:a> a dcat:Dataset.\n<urn:b> dct:title 'B'."
     );
     assert_eq!(warnings(file), ["4 listed-untyped urn:b: ", "2 listed-undescribed urn:c: "]);
+
+    // Only the first 20 warnings of one kind are listed.
     let many: Vec<String> = (0..25).map(|number| format!("<urn:{number}>")).collect();
     let many =
         warnings(format!("{PREFIXES}<urn:k> a dcat:Catalog; dcat:dataset {}.", many.join(",")));
@@ -232,6 +242,7 @@ fn two_datasets_with_one_iri_are_reported() {
         )
     };
     assert_eq!(warnings(file("'B'@sv")), ["2 shared-iri urn:d: A; B"]);
+    // A title in another language, or the same title again, does not suggest two datasets.
     assert!(warnings(file("'B'@en")).is_empty());
     assert!(warnings(file("'A'@sv")).is_empty());
 }
@@ -305,6 +316,7 @@ fn errors_of_servers_are_named_and_quoted() {
         assert_eq!(refusal(body), format!("line {line}: {kind}: {quote}"));
     }
     assert!(refusal("<?xml version='1.0'?><metadata><a>b</a></metadata>").contains("<metadata>"));
+    // This Turtle begins with what looks like an HTML tag.
     assert_eq!(entries(&format!("<p> a <r> .\n{PREFIXES}<urn:d> a dcat:Dataset.")).len(), 1);
 }
 
@@ -336,6 +348,7 @@ fn broken_json_is_named_with_its_line() {
 
 #[test]
 fn empty_pages_without_end_are_not_followed() {
+    // Every page links to a next one. Only the pages whose numbers are in `full` have a dataset.
     let pages = |total: &'static str, full: [u32; 2]| {
         harvest("/k?page=1", move |address| {
             let number: u32 = address.rsplit('=').next().unwrap().parse().unwrap();
@@ -350,11 +363,16 @@ fn empty_pages_without_end_are_not_followed() {
             ("text/turtle", body.into_bytes())
         })
     };
+
+    // Once the stated total has arrived, the first empty page is the end.
     let (counted, requests) = pages("h:totalItems 2;", [1, 2]);
     assert_eq!((counted.unwrap().account.report.datasets, requests), (2, 3));
+
+    // Otherwise the harvest stops after ten empty pages in a row.
     let (uncounted, requests) = pages("", [1, 5]);
     let report = uncounted.unwrap().account.report;
     assert_eq!((report.datasets, &*report.warnings[0].rule, requests), (2, "empty-pages", 15));
+
     let (short, requests) = pages("h:totalItems 3;", [1, 2]);
     assert!(short.unwrap_err().message.ends_with("reports 3 entries but returned 2"));
     assert_eq!(requests, 12);
@@ -418,10 +436,12 @@ fn ckan_packages_are_found_in_dumps_and_groups() {
     for file in [format!("{a}\r\n{b}\r\n"), format!("{both}\n{}", group("h", a)), both] {
         assert_eq!(entries(&file), clean, "{file}");
     }
+
     for result in [r#"["a", "b"]"#, r#"[{"name": "g", "type": "organization"}]"#] {
         let file = format!(r#"{{"success": true, "result": {result}}}"#);
         assert!(refusal(&file).contains("without their packages"), "{file}");
     }
+
     let summary = group("g", r#"{"id": "a", "name": "a", "num_resources": 2}"#);
     assert_eq!(warnings(summary), ["0 ckan-resources-missing a: "]);
 }

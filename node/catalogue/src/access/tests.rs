@@ -31,6 +31,8 @@ fn verdict(file: &str) -> (&'static str, bool) {
     (verdict, annotations.notices().iter().any(|it| it.kind.rule == RULE_UNCLEAR))
 }
 
+/// Asserts the verdict, and that the import warns exactly when it is "review". The `case` labels a
+/// failure.
 #[track_caller]
 fn assert_verdict(file: &str, expected: &str, case: &str) {
     assert_eq!(verdict(file), (expected, expected == "review"), "{case}");
@@ -40,11 +42,13 @@ fn assert_verdict(file: &str, expected: &str, case: &str) {
 fn the_strictest_mark_at_any_level_holds_a_link() {
     let closed = "dct:accessRights eu:NON_PUBLIC";
     let service = format!(":api a dcat:DataService ; {closed}");
+    // Each case adds statements to a public dataset `:d` with the distribution `:csv`.
     for (more, expected) in [
         (":csv dct:accessRights eu:PUBLIC ; adms:status \"UnderDevelopment\"".to_owned(), "open"),
         (format!(":csv {closed}"), "closed"),
         (format!(":all a dcat:Catalog ; dcat:dataset :d ; {closed}"), "closed"),
         (format!(":all a dcat:Catalog ; dcat:dataset :other ; {closed}"), "open"),
+        // The two catalogues contain each other.
         (
             format!(
                 ":top a dcat:Catalog ; dcat:catalog :all ; {closed} . :all a dcat:Catalog ; \
@@ -54,6 +58,8 @@ fn the_strictest_mark_at_any_level_holds_a_link() {
         ),
         (format!(":d dcat:inSeries :s . :s a dcat:DatasetSeries ; {closed}"), "closed"),
         (format!("{service} . :csv dcat:accessService :api"), "closed"),
+        // In this case the file's URL is under the closed service's endpoint, and in the next it is
+        // not.
         (format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :files"), "closed"),
         (format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :api"), "open"),
         (":d dct:accessRights \"Efter prövning\"".to_owned(), "review"),

@@ -67,9 +67,13 @@ fn values_others_cannot_use_are_warnings() {
     ] {
         assert!(warnings.iter().any(|warning| warning == rule), "{rule} in {warnings:?}");
     }
+
+    // The Swedish profile accepts a format as text.
     assert!(!warnings.iter().any(|warning| warning == "distribution-format"));
+
     let found = findings(turtle);
     let form = found.iter().find(|finding| finding.rule == "distribution-access-url-form").unwrap();
+    // The two lines of prefixes come first, so `urn:x` is described on line 4.
     assert_eq!((form.subject.as_str(), form.line), ("urn:x", Some(4)));
     assert!(form.message.ends_with(": https://example.org/"), "{}", form.message);
 }
@@ -91,6 +95,7 @@ fn high_value_datasets_need_a_category() {
 
 #[test]
 fn findings_are_bounded_and_in_order() {
+    // Each bare dataset has several findings, which together exceed the limit.
     let many: String = (0..400).map(|n| format!("<urn:d{n}> a dcat:Dataset .\n")).collect();
     let found = findings(&many);
     assert_eq!(found.len(), FINDINGS_MAX);
@@ -127,6 +132,7 @@ fn a_finding_has_a_path_and_a_reason_in_the_requested_language() {
     assert_eq!(licence.path.as_deref(), Some("dcat:distribution[2]/dcterms:license"));
     assert_eq!(licence.message, "a licence with an unrecognised value: fri");
     assert!(licence.why.starts_with("portals compare licence IRIs"), "{}", licence.why);
+
     let swedish = findings_with(
         turtle,
         CheckOptions { language: Language::Swedish, ..CheckOptions::default() },
@@ -147,6 +153,7 @@ fn the_european_and_swedish_profiles_differ() {
     assert_eq!(rules, ["dcat-ap-dcterms-format", "dcat-ap-dcterms-license"]);
     let format = european.first().unwrap();
     assert_eq!(format.message, "a format given as text where an IRI is required: text/csv");
+
     let swedish = findings(turtle);
     let has = |rule: &str| swedish.iter().any(|found| found.rule == rule);
     assert!(!has("dcat-ap-dcterms-format"), "Sweden writes formats as texts");
@@ -163,6 +170,7 @@ fn high_value_requirements_across_resources_are_checked() {
     assert!(warns(&format!("{dataset} <urn:x> dct:title \"x\"@sv ."), "dataset-hvd-distribution"));
     assert!(!warns(&format!("{dataset} <urn:x> {law} ."), "dataset-hvd-distribution"));
     assert!(warns(&format!("<urn:d> a dcat:Dataset ; {category} ."), "hvd-legislation"));
+
     let service = format!("<urn:s> a dcat:DataService ; {law} ; {category} .");
     let errors = rules(&service, Severity::Error);
     for rule in

@@ -84,6 +84,8 @@ fn the_iri_becomes_the_identifier_and_the_original_is_kept() {
         let found: Vec<&str> = text.lines().filter(|line| line.starts_with(&subject)).collect();
         assert_eq!(found, [format!("{subject} \"https://example.org/{name}\" .")], "{text}");
     }
+
+    // Datasets `:a` and `:b` keep their original identifier as a notation.
     assert_eq!(text.matches("core#notation> \"1\"").count(), 2, "{text}");
     assert_eq!(text.matches("terms/identifier> \"1\"").count(), 1, "of the distribution: {text}");
 }
@@ -140,6 +142,7 @@ fn a_data_json_round_trips() {
         "@type": "dcat:Dataset", "identifier": "SC-0", "title": "Birds", "accessLevel": "public",
         "publisher": { "@type": "org:Organization", "name": "Pond Office" },
     });
+
     let file = serde_json::json!({ "dataset": [dataset, whole] });
     let options = ImportOptions { format: Some(Form::DcatUs), ..ImportOptions::default() };
     let agency = AgencyId::of_inception(b"a fictional agency");
@@ -147,6 +150,7 @@ fn a_data_json_round_trips() {
     let descriptions: Vec<_> = imported.entries.into_iter().map(|one| one.description).collect();
     let written =
         data_json(&descriptions, "Pond Office", "https://data.saltmarsh.example/data.json");
+
     let written: serde_json::Value = serde_json::from_slice(&written).unwrap();
     let datasets = written["dataset"].as_array().unwrap();
     assert_eq!(datasets.len(), 2);
@@ -171,6 +175,7 @@ fn a_data_json_from_dcat_ap_invents_no_values() {
     let written = data_json(&descriptions, "Provby", "https://data.provby.example/data.json");
     let written: serde_json::Value = serde_json::from_slice(&written).unwrap();
     let [a, b] = written["dataset"].as_array().unwrap().as_slice() else { panic!("{written}") };
+    // Both entries have the identifier "1", so their IRIs are used. The data service is left out.
     let found = ["identifier", "title", "modified", "accrualPeriodicity", "accessLevel"];
     let iri = "https://example.org/a";
     assert_eq!(
@@ -178,6 +183,7 @@ fn a_data_json_from_dcat_ap_invents_no_values() {
         [iri, "Air", "2024", "R/P1D", "public"]
     );
     assert_eq!((&a["language"][0], &a["publisher"]["name"]), (&"sv".into(), &"Provby".into()));
+    // The two distributions have different licences, so the dataset has none.
     assert_eq!((a.get("license"), a.get("contactPoint")), (None, None));
     assert_eq!(
         (&b["identifier"], &b["accessLevel"]),

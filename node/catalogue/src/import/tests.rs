@@ -34,6 +34,7 @@ fn iris(imported: &Imported) -> Vec<&str> {
     imported.entries.iter().map(|entry| entry.description.iri()).collect()
 }
 
+/// Returns the values of every property whose IRI ends in `predicate`.
 fn ends<'a>(description: &'a Description, predicate: &str) -> Vec<Option<&'a str>> {
     let triples = description.triples().filter(|(_, found, _)| found.ends_with(predicate));
     triples.map(|(.., object)| object.text()).collect()
@@ -48,6 +49,7 @@ fn each_entity_becomes_a_record_with_all_that_is_reached_from_it() {
          :r a dcat:DatasetSeries, dcat:Dataset . :x a foaf:Agent ; foaf:name \"X\" .",
     )
     .unwrap();
+
     let example = |name| format!("https://example.org/{name}");
     assert_eq!(iris(&imported), ["c", "d", "r", "s"].map(example));
     let [catalogue, dataset, series, service] = imported.entries.as_slice() else { panic!() };
@@ -61,12 +63,16 @@ fn each_entity_becomes_a_record_with_all_that_is_reached_from_it() {
             RecordKind::DataService
         ]
     );
+
+    // The link from a catalogue to a member is stored with the member.
     assert_eq!(ends(&catalogue.description, "#dataset"), [] as [Option<&str>; 0]);
     assert_eq!(ends(&dataset.description, "#dataset"), [Some("https://example.org/d")]);
     assert_eq!(ends(&service.description, "#service"), [Some("https://example.org/s")]);
     assert_eq!(ends(&dataset.description, "/name"), [Some("P")]);
     assert_eq!(ends(&dataset.description, "accessURL"), [Some("https://example.org/u")]);
+    // The title of the service stays in the service's own record.
     assert_eq!(ends(&dataset.description, "/title"), [] as [Option<&str>; 0]);
+
     assert_eq!(imported.not_carried.triples, 2);
     assert_eq!(
         imported.not_carried.subjects,
@@ -114,11 +120,13 @@ fn entities_without_an_iri_are_named_from_a_unique_key() {
     assert!(iris(&imported)[1..].iter().all(|iri| iri.starts_with(&prefix)));
     assert_eq!(imported.warnings.len(), 5);
     assert!(imported.warnings.iter().all(|remark| remark.rule() == "entity-iri"));
+
     // A new title changes the dataset with an identifier, and makes another one of
     // the one without.
     let later = import(&text.replace("\"A\"", "\"Å\"").replace("\"B\"", "\"Ö\"")).unwrap();
     let [before, after]: [BTreeSet<&str>; 2] =
         [&imported, &later].map(|imported| iris(imported).into_iter().collect());
+    // The catalogue and four of the five datasets keep their IRIs.
     assert_eq!(before.intersection(&after).count(), 5);
 }
 
@@ -131,6 +139,7 @@ fn two_subjects_of_one_name_are_one_dataset() {
     .unwrap();
     assert_eq!(iris(&imported), ["https://example.org/ä%20b"]);
     let finding = imported.warnings.first().unwrap();
+    // The helper puts two lines of prefixes first.
     assert_eq!((finding.rule(), finding.line), ("iri-characters", Some(3)));
 }
 
@@ -139,6 +148,7 @@ fn the_error_for_a_file_without_datasets_lists_its_types() {
     let error = import(":p a foaf:Agent . :q a foaf:Agent .").unwrap_err();
     assert!(error.to_string().contains("2 of type <http://xmlns.com/foaf/0.1/Agent>"), "{error}");
     assert!(error.hint().contains("dcat:Dataset"));
+
     let error = import(":p :q :r .").unwrap_err();
     assert!(error.to_string().contains("no resource in it has a type"), "{error}");
 }
@@ -194,6 +204,7 @@ fn messages_show_relative_iris_as_written() {
 #[test]
 fn blank_nodes_that_cannot_be_told_apart_are_refused_at_once() {
     let node = |number: u32| format!("_:b{number}");
+    // Each of 40 blank nodes links to all the others, so they look alike to canonicalisation.
     let clique = (0..40).flat_map(|a| (0..40).map(move |b| (a, b))).filter(|(a, b)| a != b);
     let mut text = (0..40).map(|n| format!(":d dct:relation {} .\n", node(n))).collect::<String>();
     text += &clique.map(|(a, b)| format!("{} :p {} .\n", node(a), node(b))).collect::<String>();
@@ -316,9 +327,12 @@ fn assert_lossless(bytes: &[u8], format: Format, name: &str) {
     let triples = graph.len();
     let unnamed = split::Entities::find(&graph);
     if identity::name(&mut graph, &unnamed, &agency(), false).is_err() {
+        // A graph whose entities cannot be named is refused as a whole, so there is nothing to
+        // compare.
         return;
     }
     assert_eq!(graph.len(), triples, "{name}: naming merged triples");
+
     let entities = split::Entities::find(&graph);
     let parts = split::split(&graph, &entities).unwrap();
     let rest: BTreeSet<[rdf::TermId; 3]> = parts.rest.iter().copied().collect();
@@ -329,6 +343,7 @@ fn assert_lossless(bytes: &[u8], format: Format, name: &str) {
         carried.extend(&part.triples);
     }
     assert!(carried.iter().eq(graph.ids()), "{name}: not all triples are accounted for");
+
     for part in &parts.entries {
         let Ok(entry) = entry(&graph, part) else { continue };
         let source = part.triples.iter().filter_map(|t| graph.renumbered(*t, |term| term));
@@ -395,6 +410,7 @@ fn one_page_of_several_is_refused_as_a_file_unless_allowed() {
         "this is one page of several: the next is https://example.org/?page=2"
     );
     assert!(error.hint().contains("--allow-shrink"));
+
     let options = ImportOptions { is_whole: true, ..ImportOptions::default() };
     let imported = read(page.as_bytes(), &options, &agency()).unwrap();
     assert_eq!((imported.entries.len(), imported.warnings[0].rule()), (1, "one-page"));

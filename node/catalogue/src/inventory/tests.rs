@@ -41,6 +41,7 @@ fn catalogue() -> Vec<Entry> {
     import::read(CATALOGUE.as_bytes(), &ImportOptions::default(), &AGENCY).unwrap().entries
 }
 
+/// Reads an inventory and merges it with the published `entries`.
 fn import(file: impl AsRef<[u8]>, entries: &[Entry]) -> Result<Reading, Unreadable> {
     let place = Place::File { form: None, base: None, is_whole: false };
     let language = Language::English;
@@ -102,6 +103,7 @@ fn rules(reading: &Reading) -> Vec<&str> {
 
 #[test]
 fn rows_become_datasets_with_values_in_words() {
+    // The file has a caption above its header, and its last column is not a known one.
     let file = "Förteckning 2025\n\nTITEL *;Beskrivning (kort);Licens;Länk;Format;Tema;\
         Uppdateringsfrekvens;Senast ändrad;Kontakt;Sökord;Omrade;Handläggare\n\
         Bad;Prover.;CC BY 4.0;www.aby.example/a.csv, https://aby.example/b?x=1,2;csv, JSON;\
@@ -125,6 +127,7 @@ fn rows_become_datasets_with_values_in_words() {
     ] {
         assert!(found.contains(fact), "{fact} in {found:#?}");
     }
+
     let warnings = import(file, &[]).unwrap().account.report.warnings;
     assert_eq!(warnings.len(), 1);
     assert_eq!(warnings[0].message, "The column is not imported: L (Handläggare)");
@@ -155,6 +158,8 @@ fn headers_are_recognised_as_people_write_them() {
     ] {
         assert_eq!(columns::recognise(header).map(|it| it.field), field, "{header}");
     }
+
+    // Every column and every choice of the template is recognised too.
     for language in edit::LANGUAGES {
         for (column, field) in template(language).iter().zip(columns::exported()) {
             assert_eq!(columns::recognise(column.name).unwrap().field, field, "{}", column.name);
@@ -169,6 +174,7 @@ fn headers_are_recognised_as_people_write_them() {
 #[test]
 fn dates_are_read_unless_they_are_ambiguous() {
     let day = |text| dates::parse(text).ok().map(|date| date.text().unwrap().to_owned());
+    // 45730 is the day's serial number in a spreadsheet.
     for text in ["45730", "20250314", "2025/3/14", "14.3.2025", "3/14/2025", "March 14, 2025"] {
         assert_eq!(day(text).as_deref(), Some("2025-03-14"), "{text}");
     }
@@ -181,6 +187,8 @@ fn dates_are_read_unless_they_are_ambiguous() {
 
 #[test]
 fn all_errors_are_listed_with_row_and_column() {
+    // Row 3 has a bad licence and an ambiguous date, row 5 has no title, row 6 repeats a title, and
+    // row 7 has no description.
     let file = "Lista\nTitel;Beskrivning;;Licens;Utgiven\nBad;Prover.;;Fri;3/4/2025\n\n\
                 ;Utan titel.;;;\nbad;Igen.;;;\nSumma;;;;\n";
     let message = import(file, &[]).unwrap_err().message;
@@ -194,6 +202,8 @@ fn all_errors_are_listed_with_row_and_column() {
         "row 7, column B (Beskrivning)",
     ];
     assert_eq!(places, expected, "{message}");
+
+    // Only the first 50 errors are listed. With the blank lines, the 50th is in row 100.
     let rows: Vec<_> = (0..200).map(|number| format!("D{number};Text;Fri\n\n")).collect();
     let message = import(format!("Titel;Beskrivning;Licens\n{}", rows.concat()), &[]);
     let message = message.unwrap_err().message;
@@ -224,10 +234,15 @@ fn identity_follows_the_identifier_or_else_the_title() {
     let first = datasets("Titel;Beskrivning\nBad;Prover.\n", &[]);
     let original = first[0].description.iri();
     assert_ne!(iri("Titel;Beskrivning\nBadplatser;Prover.\n", &first), original);
+
     let spaced = |space| iri(&format!("Titel;Beskrivning\nVåra{space}bad;Prover.\n"), &[]);
     assert_eq!(spaced('\u{a0}'), spaced(' '));
+
+    // Once a row has an identifier, its title can change.
     let numbered = datasets("ID;Titel;Beskrivning\n7;Bad;Prover.\n", &first);
     assert_eq!(iri("ID;Titel;Beskrivning\n7;Badplatser;Prover.\n", &numbered), original);
+
+    // A title also matches a dataset that was imported as RDF.
     assert_eq!(iri("Titel;Beskrivning\nbad;Prover.\n", &catalogue()), "https://aby.example/bad");
     let service = import("IRI;Titel;Beskrivning\nhttps://aby.example/api;A;B\n", &catalogue());
     assert!(service.unwrap_err().message.contains("not a dataset"));
@@ -235,6 +250,7 @@ fn identity_follows_the_identifier_or_else_the_title() {
 
 #[test]
 fn rows_that_are_not_public_are_restricted_or_left_out() {
+    // A is not open data, B is confidential, "Hemlig" is not to be published, and D is public.
     let file = "Titel;Beskrivning;Öppna data;Sekretess;Publicera\n\
                 A;Text;Nej;;ja\nB;Text;;Ja;x\nHemlig;Text;;;nej\nD;Text;Ja;Nej;Ja\n";
     let reading = import(file, &[]).unwrap();
@@ -248,6 +264,7 @@ fn rows_that_are_not_public_are_restricted_or_left_out() {
         rules(&reading),
         ["inventory-left-out", "inventory-not-public", "inventory-not-public"]
     );
+
     assert!(import("Titel;Beskrivning;Åtkomst\nA;Text;Delvis\n", &[]).is_err());
 }
 
@@ -257,6 +274,7 @@ fn an_unedited_export_changes_nothing_and_has_no_formulas() {
     let expected: Vec<_> = before.iter().filter(|it| it.kind == RecordKind::Dataset).collect();
     for language in edit::LANGUAGES {
         let file = to_csv(&exported(language), language);
+        // An apostrophe keeps a spreadsheet from reading the fixture's descriptions as formulas.
         assert!(file.contains("\"'=1+1") && file.contains("''=quoted"), "{file}");
         assert_eq!(datasets(&file, &before).iter().collect::<Vec<_>>(), expected);
         let report = reading::check(file.as_bytes(), None, None, CheckOptions::default()).unwrap();
@@ -266,6 +284,7 @@ fn an_unedited_export_changes_nothing_and_has_no_formulas() {
 
 #[test]
 fn an_edited_cell_changes_only_its_property() {
+    // The edited row is the dataset `:bad` in `CATALOGUE`.
     assert_eq!(edit(&[("Title (Swedish)", "=Badplatser")]), "-title Bad | +title =Badplatser");
     assert_eq!(edit(&[("Title (English)", "")]), "-title Baths");
     assert_eq!(edit(&[("Keywords (Swedish)", "sjö, hav; å")]), "-keyword bad | +keyword å");
@@ -274,9 +293,11 @@ fn an_edited_cell_changes_only_its_property() {
     assert_eq!(edit(&[("Format", "csv; json")]), "");
     assert_eq!(edit(&[("Format", "XML\nJSON")]), "-format text/csv | +format application/xml");
     assert_eq!(
+        // The first distribution already has this licence, so only the second changes.
         edit(&[("Licence", "CC BY 4.0")]),
         "+license http://creativecommons.org/licenses/by/4.0/"
     );
+    // The contact is shared with `:skolor`, so the edited dataset gets one of its own.
     assert_eq!(
         edit(&[("Contact name", "Bo")]),
         "-contactPoint desk | -fn Kundtjänst | +contactPoint bad#contact | +fn Bo"
@@ -287,17 +308,21 @@ fn an_edited_cell_changes_only_its_property() {
 fn distributions_keep_their_other_properties() {
     let urls = "https://aby.example/new.csv\nhttps://aby.example/b.json";
     assert_eq!(edit(&[("Access URL", urls)]), "-accessURL a.csv | +accessURL new.csv");
+
+    // The same distributions in another order are no change.
     let urls = "https://aby.example/b.json\nhttps://aby.example/a.csv";
     assert_eq!(
         edit(&[("Access URL", urls), ("Format", "JSON\nCSV"), ("Licence", "-\nCC BY 4.0")]),
         ""
     );
+
     let one = [("Access URL", "https://aby.example/b.json"), ("Format", "JSON"), ("Licence", "")];
     assert_eq!(
         edit(&one),
         "-accessURL a.csv | -byteSize 12 | -distribution a | -format text/csv | \
          -license https://creativecommons.org/licenses/by/4.0/deed.sv"
     );
+
     for file in [
         "Titel;Beskrivning;URL;Format\nA;B;https://aby.example/api;CSV, JSON\n",
         "Titel;Beskrivning;URL;Download\nA;B;;https://aby.example/a https://aby.example/b\n",
@@ -341,6 +366,8 @@ fn datasets_with_one_title_are_claimed_one_by_one() {
     let before = datasets(file, &[]);
     let error = import("ID;Titel;Beskrivning\n1;Bad;B\n", &before).unwrap_err();
     assert!(error.message.contains("matches 2 published datasets"));
+
+    // The second row claims `urn:x:a` by its IRI, which leaves one match for the first.
     let after = datasets("IRI;ID;Titel;Beskrivning\n;1;Bad;B\nurn:x:a;;Bad;A\n", &before);
     assert!(facts(&after, "urn:x:b").contains("identifier 1"));
 }
@@ -406,6 +433,8 @@ fn a_merge_stops_at_the_row_that_exceeds_its_budget() {
         let merged = apply_within(&rows, &published, Problems::default(), budget);
         merged.err().map_or_default(|error| error.to_string())
     };
+
+    // Each row becomes nine distributions, each with a URL of about 1,000 bytes.
     assert_eq!(merge(50, 100_000), "");
     assert!(merge(25, 100_000).contains("at row 3, the inventory exceeds the limit of 25 values"));
     assert!(merge(50, 18_000).contains("at row 2"));
@@ -441,7 +470,11 @@ fn a_column_that_is_not_imported_holds_rows_by_its_values() {
     ] {
         assert_eq!(published_with(header, cells), expected, "{header}");
     }
+
+    // A column that says to publish overrules an unclear status, but not a draft.
     assert_eq!(published_with("Status;Publicera", &["Vilande;ja", "Utkast;ja"]), "A");
+
+    // If every row is held, the import fails, and the hint shows how to have the column ignored.
     for status in ["Utkast", "Vilande"] {
         let error = import(format!("Titel;Beskrivning;Licens;Status\nA;B;CC0;{status}\n"), &[]);
         let Unreadable { message, hint, .. } = error.unwrap_err();
@@ -452,6 +485,8 @@ fn a_column_that_is_not_imported_holds_rows_by_its_values() {
 #[test]
 fn shifted_identifiers_are_refused_and_real_renames_are_not() {
     let file = |titles: &str| {
+        // The identifier is the row's number, so it shifts when a row is inserted, removed or
+        // moved.
         let rows = (1..).zip(titles.split(' ')).map(|(id, title)| format!("{id};{title};Text\n"));
         format!("ID;Titel;Beskrivning\n{}", rows.collect::<Vec<_>>().concat())
     };
@@ -463,6 +498,8 @@ fn shifted_identifiers_are_refused_and_real_renames_are_not() {
     for titles in ["Badplatser Skolor Utegym Avfall", "Bad Skolor Utegym Bad", "Bad Bad Utegym"] {
         datasets(file(titles), &before);
     }
+
+    // Exported rows have IRIs, so two of them can swap titles.
     let rows: Vec<_> = before.iter().map(|it| export(&it.description, Language::Swedish)).collect();
     let export = to_csv(&rows, Language::Swedish);
     let swapped = export.replace("\nBad;", "\n*;").replace("\nSkolor;", "\nBad;");

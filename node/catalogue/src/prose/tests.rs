@@ -3,6 +3,7 @@
 use super::*;
 
 /// Parses a text and renders the result compactly, for comparison.
+/// A line break is `/`, and ` | ` separates blocks.
 fn read(text: &str) -> String {
     let line = |parts: &[Part]| -> String {
         let part = |part: &Part| match part {
@@ -137,6 +138,7 @@ proptest::proptest! {
     }
 }
 
+/// Returns whether a part has text and, if it is a link, a web or e-mail address.
 fn is_whole(part: &Part) -> bool {
     let leads_out =
         |address: &str| ["http", "mailto:"].iter().any(|scheme| address.starts_with(scheme));

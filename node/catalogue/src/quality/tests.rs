@@ -25,8 +25,11 @@ fn dimensions_have_the_points_of_the_method() {
     };
     assert_eq!(Dimension::ALL.map(of), [100, 100, 110, 75, 20]);
     assert_eq!(INDICATORS.iter().map(|i| i.points).sum::<u32>(), POINTS_MAX);
+
     let unchecked: u32 = INDICATORS.iter().filter(|i| !i.checked).map(|i| i.points).sum();
     assert_eq!(unchecked, 80);
+
+    // These points lie on each side of the boundaries between the ratings.
     let limits = [120, 121, 220, 221, 350, 351, 405].map(|points| Rating::of(points).name());
     let expected = ["bad", "sufficient", "sufficient", "good", "good", "excellent", "excellent"];
     assert_eq!(limits, expected);
@@ -39,6 +42,7 @@ fn a_description_scores_only_the_indicators_it_meets() {
     let bare = marks("<urn:d> dcat:keyword \"luft\" ; dcat:theme <urn:t> .").score();
     assert_eq!((bare.points, bare.unchecked), (60, 0));
     assert_eq!(bare.rating(), Rating::Bad);
+
     // With them it complies: 30.
     let more = marks(
         "<urn:d> dct:title \"A\"@sv ; dct:description \"B\"@sv ; dct:issued \"2026\" ;

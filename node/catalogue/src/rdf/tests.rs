@@ -94,6 +94,8 @@ fn turtle_is_written_with_prefixes() {
     assert!(text.ends_with("<https://example.org/d> a dcat:Dataset .\n"), "{text}");
 }
 
+/// Parses one JSON-LD node whose context, on line 2, has these terms. `rest` is its further
+/// members, each after a comma.
 fn json_ld(context: &str, rest: &str) -> Result<Graph, ParseError> {
     let text = format!("{{\n\"@context\":{{{context}}},\n\"@id\":\"urn:a\"{rest}}}");
     parse(text.as_bytes(), Format::JsonLd, None)
@@ -117,12 +119,14 @@ fn chains_of_term_definitions_are_limited() {
         let error = refused(json_ld(&chain(length), found));
         assert!(error.contains("chained more than 32 levels deep"), "{error}");
     }
+
     // Chains through scoped contexts and cycles are rejected too.
     let within = (0..40).fold("\"a\":\"urn:a\"".to_owned(), |inner, n| {
         format!("\"n{n}\":{{\"@id\":\"urn:n\",\"@context\":{{{inner}}}}}")
     });
     refused(json_ld(&within, ""));
     refused(json_ld("\"a\":\"b:x\",\"b\":\"a:x\"", ""));
+
     // A term that is defined by its own name is not a cycle.
     let own = "\"e\":\"urn:e:\",\"e:p\":{\"@id\":\"e:p\",\"@type\":\"@id\"}";
     assert_eq!(json_ld(own, ",\"e:p\":\"urn:b\"").unwrap().len(), 1);
@@ -136,12 +140,15 @@ fn contexts_that_are_added_to_others_are_counted() {
     assert_eq!(json_ld(&context, &uses(10)).unwrap().len(), 20);
     let error = refused(json_ld(&context, &uses(2_000)));
     assert!(error.contains("are extended more than"), "{error}");
+
     let many: Vec<String> = (0..5_000).map(|n| format!("\"k{n}\":\"urn:{n}\"")).collect();
     let error = refused(json_ld(&many.join(","), ""));
     assert!(error.starts_with("line 2: more than 4096 JSON-LD terms"), "{error}");
     refused(json_ld(&format!("\"a\":\"urn:{}\"", "x".repeat(3_000)), ""));
 }
 
+/// Parses RDF/XML with these extra namespace declarations and one resource, whose properties
+/// `inside` begin on line 2.
 fn rdf_xml(namespaces: &str, inside: &str) -> Result<Graph, ParseError> {
     let text = format!(
         "<rdf:RDF xmlns:rdf=\"http://www.w3.org/1999/02/22-rdf-syntax-ns#\" xmlns:e=\"urn:e:\" \
@@ -157,12 +164,15 @@ fn namespaces_cannot_be_made_to_fill_the_memory() {
         (0..number).map(|n| format!("xmlns:n{n}=\"urn:{long}\" ")).collect()
     };
     let literal = |number: usize| {
+        // The value is "Literal", with its first letter written as a character reference.
         format!("<e:p rdf:parseType=\"&#76;iteral\">{}</e:p>", "<e:b/>".repeat(number))
     };
     assert_eq!(rdf_xml(&declared(30, 40), &literal(100)).unwrap().len(), 1);
     // 200 KB that the parser would write out as 4 GB.
     let error = refused(rdf_xml(&declared(200, 1_000), &literal(20_000)));
     assert!(error.contains("and their namespaces"), "{error}");
+
+    // Each level declares 200 namespaces, so two levels exceed the limit.
     let nested = |depth: usize| {
         let open = format!("<e:p><e:q {}>", declared(200, 1));
         format!("{}{}", open.repeat(depth), "</e:q></e:p>".repeat(depth))
@@ -182,6 +192,7 @@ fn the_guard_and_the_parser_agree_on_comments() {
     assert_eq!(error, refused(rdf_xml("", &format!("<!--> <![CDATA[ -->{element}<!-- ]]> -->"))));
     // A real comment may contain anything.
     assert_eq!(rdf_xml("", "<!-- <!ENTITY a \"b\"> --><e:p>c</e:p>").unwrap().len(), 1);
+
     let declared = "<!DOCTYPE rdf:RDF PUBLIC \"-//A//B\" \"http://a.example/c.dtd\">";
     let text =
         format!("{declared}<rdf:RDF xmlns:rdf=\"http://www.w3.org/1999/02/22-rdf-syntax-ns#\"/>");
@@ -203,6 +214,7 @@ fn stray_text_is_left_out_and_reported() {
         assert_eq!((remark.rule(), remark.subject.as_str()), ("xml-text", text));
         assert_eq!((graph.len(), remark.line), (triples, Some(line)), "{inside}");
     }
+
     assert_eq!(rdf_xml("", "<e:p e:q=\"\">\n</e:p><e:r>b</e:r>").unwrap().warnings(), []);
 }
 

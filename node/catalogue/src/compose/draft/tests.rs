@@ -24,6 +24,7 @@ fn owned(text: &str) -> String {
     text.to_owned()
 }
 
+/// Returns a valid form about bicycle counts, with two distributions and a blank third one.
 fn cycles() -> Draft {
     Draft {
         title_sv: owned("Räknade cyklar"),
@@ -88,6 +89,7 @@ fn a_whole_form_becomes_a_dataset_without_errors_and_is_read_back() {
     assert_eq!(errors(&made), [""; 0]);
     let dataset = Resource::of(&made);
     assert_eq!(dataset.title_in(&["en"]), Some("Counted bicycles"));
+    // The form's blank third distribution is left out.
     assert_eq!(dataset.distribution.len(), 2);
     assert!(dataset.spatial.contains(&owned("Sjövik")), "{:?}", dataset.spatial);
     assert_eq!(dataset.contact_point[0].telephone, ["+46846500400"]);
@@ -95,10 +97,13 @@ fn a_whole_form_becomes_a_dataset_without_errors_and_is_read_back() {
         dataset.publisher[0].iri.as_deref(),
         Some("http://dataportal.se/organisation/SE9999999999")
     );
+
     let again = Existing::read(made.clone());
     assert_eq!(properties(&again), [term::DCTERMS_PUBLISHER]);
     let edited = again.edited(again.draft(), None).unwrap();
     assert_eq!(edited, made, "changing nothing changes nothing");
+
+    // With a known publisher, the form does not need the publisher's name and type.
     let known = Issuer::of(&made).unwrap();
     let Issuer::Known { name, .. } = &known else { panic!("{known:?}") };
     assert_eq!(name, "Sjöviks kommun");
@@ -206,6 +211,8 @@ fn hidden_properties_survive_an_edit() {
     let mut draft = existing.draft().clone();
     draft.title_en = owned("Air");
     let after = existing.edited(&draft, None).unwrap();
+
+    // The English title is the only difference.
     let old = lines(&before);
     let new = lines(&after);
     let removed: Vec<_> = old.iter().filter(|line| !new.contains(line)).collect();
@@ -221,6 +228,8 @@ fn an_edit_drops_removed_distributions_and_stale_properties() {
     draft.distributions.truncate(1);
     draft.distributions[0].access_url = owned("https://sjovik.example/ny.csv");
     let after = existing.edited(&draft, None).unwrap();
+
+    // The JSON distribution is gone, and so are the size and checksum of the old CSV file.
     let text = lines(&after).join("\n");
     for removed in ["nyckel", "luft.json", "byteSize", "checksumValue", "luft.csv"] {
         assert!(!text.contains(removed), "{removed}: {text}");
@@ -228,6 +237,8 @@ fn an_edit_drops_removed_distributions_and_stale_properties() {
     for kept in ["kolumner", "mediaType", "ny.csv", "eget", "rum", "ProvenanceStatement"] {
         assert!(text.contains(kept), "{kept}: {text}");
     }
+
+    // A new format makes the media type stale too.
     draft.distributions[0].format = owned("XLSX");
     let after = existing.edited(&draft, None).unwrap();
     assert!(!lines(&after).join("\n").contains("mediaType"));
@@ -235,6 +246,7 @@ fn an_edit_drops_removed_distributions_and_stale_properties() {
 
 #[test]
 fn overflowing_values_are_listed_and_survive_an_edit() {
+    // The form has room for one Swedish title and one contact, and this dataset has two of each.
     let overflow = IMPORTED
         .replace("\"Luft\",", "\"Luft\"@sv, \"Luften\"@sv,")
         .replace("dcat:contactPoint [", "dcat:contactPoint [ vcard:fn \"Bo\" ], [");
@@ -249,6 +261,8 @@ fn overflowing_values_are_listed_and_survive_an_edit() {
     let mut contacts = in_field("contact_name");
     contacts.sort_unstable();
     assert_eq!(contacts, ["Bo", "Ulla, ulla@sjovik.example, 4"]);
+
+    // Text in the overflowing fields is ignored, so only the description changes.
     let typed = Draft {
         title_sv: owned("Luft"),
         contact_name: owned("Eva"),
@@ -276,9 +290,12 @@ fn a_published_fault_is_reported_only_if_its_field_is_edited() {
     assert_eq!((draft.issued.as_str(), draft.title_sv.as_str()), ("i fjol", ""));
     draft.keywords_sv = owned("luft");
     existing.edited(&draft, None).unwrap();
+
     draft.issued = owned("i år");
     let faults = vec![FieldFault::new("issued", Fault::Date)];
     assert_eq!(existing.edited(&draft, None), Err(EditError::Fields(faults)));
+
+    // Valid values replace the published faults.
     draft.issued = owned("2024");
     draft.frequency = owned("DAILY");
     draft.distributions[0].format = owned("CSV");
@@ -301,6 +318,7 @@ fn a_draft_ignores_unknown_fields() {
     ]);
     assert_eq!(draft.title_sv, "Luft\n");
     assert_eq!(draft.themes, ["ENVI"]);
+    // `d1` creates distributions 0 and 1, and the huge index is ignored.
     assert_eq!(draft.distributions.len(), 2);
     assert!(draft.distributions[0].is_blank());
 }

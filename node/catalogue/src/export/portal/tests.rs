@@ -53,6 +53,7 @@ fn catalogues_are_parts_of_the_main_one_and_none_is_empty() {
         assert!(has(&lines, &ex("main"), term::DCTERMS_HAS_PART, &ex(part)), "{lines:#?}");
     }
     assert_eq!(lines.iter().filter(|line| line.contains("hasPart")).count(), 2, "{lines:#?}");
+    // `:lone` was in no catalogue, so the main one adopts it.
     assert!(has(&lines, &ex("main"), term::DCAT_DATASET, &ex("lone")), "{lines:#?}");
     assert!(has(&lines, &ex("deep"), term::DCAT_SERVICE, &ex("s")), "{lines:#?}");
     assert!(!lines.iter().any(|line| line.contains("empty") || line.contains("elsewhere")));

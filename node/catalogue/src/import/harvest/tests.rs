@@ -79,6 +79,7 @@ pub(super) fn parameter(url: Url<'_>, name: &str) -> Option<String> {
     url.parameters().find(|(known, _)| known == name).map(|(_, value)| value.into_owned())
 }
 
+/// Returns a numeric query parameter, or `default` if the URL does not have it.
 pub(super) fn number(url: Url<'_>, name: &str, default: usize) -> usize {
     parameter(url, name).map_or(default, |value| value.parse().unwrap())
 }
@@ -92,6 +93,7 @@ pub(super) fn titles(imported: &Imported) -> Vec<String> {
     titles
 }
 
+/// Imports a file. With `is_whole`, one page of several is accepted as the whole catalogue.
 pub(super) fn import_file(
     text: &str,
     format: Option<Form>,
@@ -194,6 +196,7 @@ fn pages_are_followed_in_either_hydra_vocabulary() {
             ["c", "d1", "d2", "d3"].map(|n| format!("https://example.org/{n}"))
         );
         assert_eq!((read.documents, read.validators), (3, Validators::default()));
+
         let catalogue = &read.imported.entries[0].description;
         assert_eq!(catalogue.triples().count(), 6, "the publisher is repeated");
         let hydra = |iri: &str| iri.contains("hydra");
@@ -215,6 +218,7 @@ fn pages_that_lead_back_are_refused() {
         format!("the page links form a loop: {AT}?page=2 was already read")
     );
     assert_eq!(site.requested().len(), 3);
+
     // The same page under new URLs is also a loop.
     let mut site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next \"?page=1\" .");
     for page in 1..5 {
@@ -262,11 +266,15 @@ fn a_catalogue_that_changes_meanwhile_is_read_again() {
         format!(":a a dcat:Dataset . <> hydra:totalItems {total} ; hydra:next <?page=2> .")
     };
     let second = ":b a dcat:Dataset . <> hydra:totalItems 2 .";
+
+    // The total changes between the pages of the first attempt, so both pages are fetched twice.
     let site = Site::default()
         .turtle(AT, &first(1))
         .turtle(AT, &first(2))
         .turtle(&format!("{AT}?page=2"), second);
     assert_eq!(site.harvest(AT).unwrap().documents, 4);
+
+    // Here the totals never agree.
     let site = Site::default().turtle(AT, &first(1)).turtle(&format!("{AT}?page=2"), second);
     assert!(matches!(site.harvest(AT), Err(HarvestError::Changing { .. })));
 }
@@ -307,6 +315,8 @@ fn all_pages_of_a_feed_are_read() {
             &format!(":{name} a dcat:Dataset ; dct:title \"{title}\" ."),
         )
     };
+
+    // Page 2 deletes `:a`, and the pages link to each other in a cycle.
     let site = Site::default()
         .page(AT, "application/trig", &page(&[2, 3], created("a", "A")))
         .page(
@@ -319,6 +329,8 @@ fn all_pages_of_a_feed_are_read() {
     let read = site.harvest(AT).unwrap();
     assert_eq!(iris(&read), ["https://example.org/b", "https://example.org/c"]);
     assert_eq!((read.documents, read.imported.format), (4, Form::Feed));
+
+    // A linked page that is missing fails the harvest.
     let site = Site::default().page(AT, "application/trig", &page(&[2], created("a", "A")));
     assert!(matches!(site.harvest(AT), Err(HarvestError::Fetch(_))));
 }
@@ -363,12 +375,16 @@ fn half_a_ckan_site_is_an_error() {
     let harvest = |site: Site| site.harvest("https://ckan.example.org/").unwrap_err();
     let half = harvest(ckan(5, &[&[1, 2], &[]]));
     assert!(matches!(half, HarvestError::Half { came: 2, total: 5, .. }), "{half}");
+
     let again = harvest(ckan(4, &[&[1, 2], &[1, 2]]));
     assert!(again.to_string().contains("its paging does not work"), "{again}");
+
+    // The second page should begin with package 2, so the list has shifted between the requests.
     for shifted in [&[1, 2, 3], &[3, 4, 5]] {
         let moving = harvest(ckan(4, &[&[1, 2], shifted]));
         assert!(matches!(moving, HarvestError::Changing { .. }), "{moving}");
     }
+
     let missing = harvest(ckan(4, &[&[1, 2]]));
     assert_ne!(missing.to_string(), "");
 }

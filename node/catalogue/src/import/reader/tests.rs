@@ -73,6 +73,7 @@ const DATA_JSON: &str = r#"{
 #[test]
 fn a_data_json_is_read_as_dcat() {
     let imported = import(DATA_JSON, None).unwrap();
+    // The entries are the catalogue and three datasets. The empty object is left out.
     assert_eq!((imported.format, imported.entries.len()), (Form::DcatUs, 4));
     assert_eq!(imported.not_carried.triples, 0);
     let resources = resources(&imported);
@@ -87,6 +88,7 @@ fn a_data_json_is_read_as_dcat() {
     assert!(gauges.access_rights[0].ends_with("access-right/RESTRICTED"));
     assert_eq!(resources["Named"].iri, "https://example.org/c");
     assert_eq!(resources["Named"].spatial, ["Exampleland"]);
+
     // Fields without a DCAT term keep their own names.
     assert_eq!(objects(&imported, "schema#accessLevel"), ["restricted public"]);
     assert_eq!(objects(&imported, "schema#bureauCode"), ["018:10"]);
@@ -104,6 +106,8 @@ fn bad_values_in_a_data_json_are_named_by_path_and_line() {
         found(&imported, rule).iter().map(|one| (one.subject.clone(), one.line)).collect()
     };
     let place = |path: &str, line| vec![(path.to_owned(), Some(line))];
+
+    // The line numbers count from the start of `DATA_JSON`.
     assert_eq!(places("json-value"), place("$.dataset[1].title", 27));
     assert_eq!(places("json-null"), place("$.dataset[1].spatial", 29));
     assert_eq!(places("json-part-of"), place("$.dataset[1].isPartOf", 30));
@@ -153,6 +157,7 @@ fn version_3_of_a_data_json_is_read_with_all_that_it_nests() {
     {"identifier": {"notation": "ds-2"}, "title": "Inside"}, {},
     {"identifier": "ds-1", "title": "Another"}]}]
 }"#;
+
     let imported = import(text, None).unwrap();
     let resources = resources(&imported);
     let titles: Vec<&str> = resources.keys().map(String::as_str).collect();
@@ -174,6 +179,7 @@ fn version_3_of_a_data_json_is_read_with_all_that_it_nests() {
 
 #[test]
 fn half_a_character_costs_one_character_and_no_catalogue() {
+    // The escape is one half of a UTF-16 surrogate pair.
     let text = DATA_JSON.replace("\"Gauges\"", "\"Water\\udc92s gauges\"");
     let imported = import(&text, None).unwrap();
     assert!(resources(&imported).contains_key("Water\u{FFFD}s gauges"));
@@ -224,6 +230,7 @@ fn packages_of_ckan_are_read_as_dcat() {
         assert_eq!(distribution.access_url, ["https://example.org/g.csv"]);
         assert_eq!(distribution.license, ["http://creativecommons.org/publicdomain/zero/1.0/"]);
         assert_eq!(distribution.byte_size.as_deref(), Some("1234"));
+
         // The fields that ckanext-dcat omits: the URL slug, a second contact, the licence's id and
         // custom fields. A resource's id is in its IRI only if the site is known.
         let mut names = objects(&imported, "schema.org/name");
@@ -314,6 +321,8 @@ fn a_feed_is_the_newest_of_each_entity() {
     assert_eq!(dataset.distribution[0].access_url, ["https://example.org/u"]);
     assert!(!format!("{imported:?}").contains("activitystreams"));
     assert_eq!(imported.warnings, []);
+
+    // An entity that is updated but never created shows that the start of the feed is missing.
     let continued = feed.replace("as:Create ; as:object :c ", "as:Update ; as:object :c ");
     let found = import(&continued, None).unwrap().warnings;
     assert_eq!((found.len(), found[0].rule()), (1, "feed-in-part"));
@@ -325,6 +334,7 @@ fn an_incomplete_feed_is_refused() {
     let without = activity(":1", "Create", ":d", 1, "");
     let error = import(&format!("{stream}{without}"), None).unwrap_err().to_string();
     assert!(error.contains("has no description of its object"), "{error}");
+
     let next =
         "<> tree:relation [ a tree:Relation ; tree:node <https://example.org/feed?page=2> ] .";
     let whole = activity(":1", "Create", ":d", 1, ":d a dcat:Dataset .");

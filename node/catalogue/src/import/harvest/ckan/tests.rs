@@ -22,6 +22,7 @@ fn package(name: &str, organization: &str, group: &str, tag: &str) -> Value {
     })
 }
 
+/// Returns a public package in which `field` is set to `value`.
 fn with(name: &str, field: &str, value: Value) -> Value {
     let mut package = package(name, "provby", "water", "lakes");
     package[field] = value;
@@ -82,6 +83,7 @@ fn harvest_portal(path: &str) -> Result<Harvest, HarvestError> {
 
 #[test]
 fn filters_in_a_url_are_passed_on() {
+    // Of the four packages in `portal`, only "ferries" belongs to another organisation, "grannby".
     let all = "baths ferries schools wells";
     let provby = "baths schools wells";
     for (path, expected) in [
@@ -135,6 +137,7 @@ fn a_filter_that_cannot_be_applied_is_refused_by_name() {
 #[test]
 fn a_site_that_ignores_the_organisation_is_refused() {
     for path in ["/organization/provby", "/api/3/action/package_search?fq=organization:provby"] {
+        // With `false`, the portal returns every package, whatever the filter.
         let site = Server(|url: Url<'_>| portal(url, false));
         let error = harvest_from(&site, &format!("{SITE}{path}")).unwrap_err();
         assert!(error.to_string().contains("which the site ignores"), "{error}");
@@ -143,6 +146,7 @@ fn a_site_that_ignores_the_organisation_is_refused() {
 
 #[test]
 fn content_negotiation_does_not_drop_the_filter() {
+    // The site's root returns RDF for the whole catalogue, which must not be used.
     let site = Server(|url: Url<'_>| match url.base {
         SITE => {
             Ok("<https://portal.example/all> a <http://www.w3.org/ns/dcat#Dataset> .".to_owned())
@@ -156,6 +160,7 @@ fn content_negotiation_does_not_drop_the_filter() {
 #[test]
 fn a_redirect_does_not_drop_the_filter() {
     struct Moved;
+    // Every other address redirects to the portal's root, without the path and the query.
     impl Fetch for Moved {
         fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
             let address = if request.address.starts_with(SITE) { request.address } else { SITE };
@@ -226,8 +231,11 @@ fn packages_that_are_not_public_are_left_out_of_every_kind_of_file() {
     ] {
         assert_only_public(&import_file(&file, Some(Form::Ckan), false).unwrap());
     }
+
     let error = import_file(&response(&packages[1]), None, false).unwrap_err();
     assert!(error.to_string().contains("every package is private"), "{error}");
+
+    // DKAN writes "Published" in `private` for a public dataset.
     let dkan = json!({ "id": "1", "title": "a", "private": "Published", "state": "Active" });
     assert_eq!(import_file(&response(&dkan), None, false).unwrap().warnings, []);
 }
@@ -251,18 +259,24 @@ fn a_saved_search_must_have_as_many_packages_as_it_counts() {
     };
     let first = page(&["a", "b"]);
     let second = page(&["c"]);
+
     let error = import_file(&first, None, false).unwrap_err();
     assert_eq!(
         error.to_string(),
         "this is one page of several: it has 2 of the catalogue's 3 entries"
     );
+    // With `true`, a partial file is accepted with a warning.
     assert_eq!(import_file(&first, None, true).unwrap().warnings[0].rule(), "one-page");
+
     let both = import_file(&format!("{first}\n{second}"), None, false).unwrap();
     assert_eq!(titles(&both), ["a", "b", "c"]);
+    // The same page twice has four packages, but only two different ones.
     let twice = import_file(&format!("{first}\n{first}"), None, false);
     assert!(twice.unwrap_err().to_string().starts_with("this is one page of several"));
+
     let saved = Site::default().page(AT, "application/json", &first).harvest(AT);
     assert!(matches!(saved, Err(HarvestError::Half { came: 2, total: 3, .. })));
+
     let organization = json!({
         "is_organization": true, "package_count": 11, "packages": [package("a", "provby", "a", "b")],
     });

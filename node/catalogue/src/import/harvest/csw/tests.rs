@@ -41,6 +41,7 @@ impl Server {
         Self { fault, requested: RefCell::default() }
     }
 
+    /// Returns the response to a URL, or `None` for a timeout.
     fn body(&self, url: &str) -> Option<String> {
         let number = |name| address::parameter(url, name).and_then(|it| it.parse::<u64>().ok());
         let (Some(start), Some(size)) = (number("startPosition"), number("maxRecords")) else {
@@ -95,6 +96,7 @@ impl Fetch for Server {
     }
 }
 
+/// Returns the number of harvested datasets, and whether the harvest is incomplete.
 fn outcome(fault: Fault, address: &str) -> (u64, bool) {
     let account = Server::new(fault).read(address).unwrap().account;
     (account.report.datasets, account.is_incomplete())
@@ -117,6 +119,7 @@ fn every_form_of_the_url_gives_the_whole_catalogue() {
 fn a_constraint_is_sent_and_the_owner_is_not() {
     let server = Server::new(Fault::None);
     let address = format!("{ENDPOINT}?request=GetRecords&CONSTRAINT=AnyText+like+'%25a%25'");
+    // The owner is "Åby kommun" with a decomposed Å, other capitals and extra spaces.
     let reading = server.read(&with_owner(&address, " A\u{30a}BY  kommun")).unwrap();
     assert_eq!(reading.account.report.datasets, RECORDS / 3);
     for url in server.requested.take() {
@@ -143,6 +146,7 @@ fn a_missing_record_makes_the_harvest_incomplete() {
     for fault in [Fault::Broken(1), Fault::Broken(17), Fault::Broken(RECORDS), Fault::Loses(9)] {
         assert_eq!(outcome(fault, ENDPOINT), (RECORDS - 1, true));
     }
+
     let error = harvest_from(&Server::new(Fault::Broken(17)), ENDPOINT).unwrap_err();
     assert!(error.to_string().ends_with("29/30, startPosition=17"), "{error}");
 }

@@ -37,6 +37,7 @@ fn a_next_link_that_is_not_a_url_is_an_error() {
         let error = site.harvest(AT).unwrap_err().to_string();
         assert!(error.contains("link to the next page that is not a URL"), "{link}: {error}");
     }
+
     let feed = "<#feed> a <https://w3id.org/ldes#EventStream> .
         <> <https://w3id.org/tree#relation> [ <https://w3id.org/tree#node> <urn:page:2> ] .";
     let error = Site::default().page(AT, "application/trig", feed).harvest(AT).unwrap_err();
@@ -57,6 +58,7 @@ fn a_next_link_in_the_header_is_followed() {
             .page(&second, "text/plain", &pages[1])
             .link_header(&second, "</catalogue>; rel=\"prev\"");
         let read = site.harvest(AT).unwrap();
+        // A `data.json` also gives an entry for the catalogue itself.
         let catalogues = usize::from(read.imported.format == Form::DcatUs);
         assert_eq!(read.imported.entries.len(), 2 + catalogues);
         assert!(site.harvest(&second).unwrap_err().to_string().contains("not the first"));
@@ -76,6 +78,7 @@ fn a_next_link_that_loses_the_filter_gets_it_back() {
 
 #[test]
 fn a_page_without_a_next_link_can_still_be_one_of_several() {
+    // The page has one dataset, so only a total of 1 or a single page makes it the whole catalogue.
     for (statements, is_whole) in [
         ("hydra:totalItems 3", false),
         ("hydra:previous <?page=1>", false),
@@ -133,6 +136,8 @@ fn ogc_api_records_is_read_past_its_default_limit() {
             if parameter(url, rejected).is_some() {
                 return Err(400);
             }
+
+            // The server has 25 datasets, and returns 10 by default and 12 at most.
             let limit = number(url, "limit", 10).min(12);
             Ok(datasets((0..25).skip(number(url, name, 0)).take(limit)))
         });
@@ -141,6 +146,8 @@ fn ogc_api_records_is_read_past_its_default_limit() {
             assert_eq!(read.imported.entries.len(), 25, "{name} {query}");
         }
     }
+
+    // Without paging, only a page that is shorter than its limit shows that nothing is missing.
     let without_pages = Server(|url: Url<'_>| Ok(datasets((0..25).take(number(url, "limit", 10)))));
     let error = harvest_from(&without_pages, items).unwrap_err();
     assert!(error.to_string().contains("a full page (10)"), "{error}");
@@ -152,6 +159,8 @@ fn ogc_api_records_is_read_past_its_default_limit() {
 fn a_data_json_in_pages_is_read_to_its_end() {
     type Respond<'a> = &'a dyn Fn(Url<'_>) -> Result<String, u16>;
     let page = |index: usize| data_json((0..7).skip(index * 3).take(3)).to_string();
+    // The servers number their pages from 1, number them from 0, repeat the last page, and return
+    // 404 after it.
     let servers: [Respond<'_>; 4] = [
         &|url| Ok(page(number(url, "page", 1) - 1)),
         &|url| Ok(page(number(url, "page", 0))),
@@ -160,9 +169,11 @@ fn a_data_json_in_pages_is_read_to_its_end() {
     ];
     for server in servers {
         let read = harvest_from(&Server(server), AT).unwrap();
+        // The eighth entry is the catalogue.
         assert_eq!((read.imported.entries.len(), titles(&read.imported).len()), (8, 7));
         assert_eq!(read.validators, Validators::default());
     }
+
     let failing =
         Server(|url: Url<'_>| if url.position().is_some() { Err(503) } else { Ok(page(0)) });
     assert!(harvest_from(&failing, AT).unwrap_err().may_pass());
@@ -171,6 +182,7 @@ fn a_data_json_in_pages_is_read_to_its_end() {
 #[test]
 fn a_static_data_json_keeps_its_validators() {
     let read = harvest_from(&Server(|_: Url<'_>| Ok(data_json(0..3).to_string())), AT).unwrap();
+    // The second request tests whether there is a next page.
     assert_eq!((titles(&read.imported).len(), read.documents), (3, 2));
     assert!(read.validators.etag.is_some());
 }

@@ -18,6 +18,7 @@ pub(in crate::import) fn record(number: u64, owner: &str) -> String {
     root.replace("000000000001", &format!("{number:012}")).replace("Åby kommun", owner)
 }
 
+/// Wraps records in a CSW response that reports `matched` records in all.
 pub(in crate::import) fn response(matched: u64, records: &str) -> String {
     format!(
         "<csw:GetRecordsResponse xmlns:csw='http://www.opengis.net/cat/csw/2.0.2'>\
@@ -38,6 +39,7 @@ fn resource(text: &str) -> Resource {
     Resource::of(&read(text).unwrap().0[0].description)
 }
 
+/// Returns the sample dataset with these terms of use, each of which is a link and its text.
 fn with_terms(terms: &[(&str, &str)]) -> Resource {
     let statements = terms.iter().map(|(link, text)| {
         ["<otherConstraints><Anchor href='", link, "'>", text, "</Anchor></otherConstraints>"]
@@ -48,6 +50,7 @@ fn with_terms(terms: &[(&str, &str)]) -> Resource {
 
 #[test]
 fn a_dataset_is_mapped() {
+    // The expected values are those in `testnet/fuzz/corpus/iso/dataset.xml`.
     let dataset = resource(DATASET);
     assert_eq!(dataset.iri, IRI);
     let mut titles: Vec<_> =
@@ -130,14 +133,18 @@ fn a_licence_is_stated_and_never_inferred() {
         assert_eq!(found.as_deref(), expected, "{link} {text}");
         assert!(dataset.distribution.iter().all(|it| it.license.is_empty() == expected.is_none()));
     }
+
+    // Two different licences give none.
     assert!(vocabulary::licences_of(&with_terms(&[("", "CC0"), ("", "CC BY 4.0")])).is_empty());
 }
 
 #[test]
 fn swapped_sides_are_told_apart_from_the_antimeridian() {
+    // The sample's west side is at 11.5° and its east side at 12°.
     let swapped = DATASET.replace(">11.5<", ">13<");
     assert_eq!(resource(&swapped).geometry, ["POLYGON((12 58,13 58,13 57,12 57,12 58))"]);
     assert!(read(&swapped).unwrap().1.contains(&"geodata-swapped-sides"));
+
     let pacific = DATASET.replace(">11.5<", ">170<").replace(">12<", ">-170<");
     assert!(resource(&pacific).geometry[0].starts_with("MULTIPOLYGON(((170 58,180 58,"));
 }
@@ -145,6 +152,7 @@ fn swapped_sides_are_told_apart_from_the_antimeridian() {
 #[test]
 fn invalid_values_are_reported_and_left_out() {
     for (valid, invalid) in [
+        // The south latitude becomes a projected coordinate.
         (">57<", ">6400000<"),
         ("2020-03-04", "2020-13-04"),
         ("https://aby.example/ows?", "G:\\gis"),
@@ -161,10 +169,12 @@ fn invalid_values_are_reported_and_left_out() {
 #[test]
 fn a_response_has_dcat_or_several_owners_or_is_a_part() {
     assert_eq!(read(DCAT).unwrap().0.len(), 2);
+
     let two = record(1, "Åby kommun") + &record(2, "Lowland");
     assert!(read(&response(2, &two)).unwrap().1.contains(&"geodata-several-owners"));
     let error = read(&response(3, &two)).unwrap_err().to_string();
     assert!(error.contains("2 of the catalogue's 3"), "{error}");
+
     let repeated = record(1, "Åby kommun") + &record(1, "Lowland");
     assert!(read(&repeated).unwrap().1.contains(&"geodata-repeated-identifier"));
 }
