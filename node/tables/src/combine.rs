@@ -190,6 +190,8 @@ fn write(
             Origin::Duplicate => {
                 let rows = keys.take_duplicates()?;
                 merger.mark(&column, &rows)?;
+
+                // The parts' rows are consecutive, so one pass counts the duplicates in each part.
                 let mut rows = rows.iter_from(0).peekable();
                 let mut end = 0;
                 for (part, count) in parts.iter().zip(&mut duplicates) {

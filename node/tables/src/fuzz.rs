@@ -90,6 +90,7 @@ pub fn table_pages(data: &[u8]) {
             requests_max: 8,
             format: Some(format),
         };
+        // The low three bits select the task: 0 to 5 are `APIS`, 6 is PxWeb and 7 is `Linked`.
         let task = APIS
             .get(usize::from(first % 8))
             .or((first % 8 == 7).then_some(&Api::Linked))
@@ -407,6 +408,7 @@ pub fn table_redaction(data: &[u8]) {
     if report.misfit.is_some() {
         return assert!(file.is_empty(), "a file was written although a rule does not fit");
     }
+
     task.redaction.rules.reverse();
     assert!(run(&task).is_some_and(|(_, other)| other == file), "the order of the rules matters");
     let state = serde_json::to_vec(&report.next).expect("the state can be stored");

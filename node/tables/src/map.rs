@@ -107,6 +107,8 @@ impl Locator<'_> {
             if next.is_empty() || bytes > MAP_GEOMETRY_BYTES_MAX {
                 return Ok(plot);
             }
+
+            // Fewer rows than requested may be located. The others stay in `next`.
             let (locations, read) = self.locate(&next)?;
             bytes += read;
             for (row, location) in next.drain(..locations.len()).zip(locations) {

@@ -210,6 +210,7 @@ impl Filter {
         });
         let (column, comparison) = parts.unwrap_or((name, Comparison::Exact));
 
+        // The value `false` inverts a test for null.
         let comparison = match (comparison, value.eq_ignore_ascii_case("false")) {
             (Comparison::IsNull, true) => Comparison::IsNotNull,
             (Comparison::IsNotNull, true) => Comparison::IsNull,

@@ -136,6 +136,7 @@ fn file(
     } else if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
         archive::read(bytes, was_packed, room, dialects)
     } else if bytes.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
+        // The signature is that of a compound file, the container of Office before 2007.
         workbook::xls::read(bytes, dialects)
     } else if parquet::is_parquet(bytes) {
         Ok(vec![parquet::read(&bytes.into(), was_packed)?])
@@ -293,6 +294,7 @@ fn known_form(bytes: &[u8]) -> Option<Sentence> {
         b"\x1f\x8b",
     ]) || bytes.get(257..262) == Some(b"ustar")
     {
+        // The signatures are those of 7-Zip, RAR, bzip2, Zstandard, xz, gzip and tar.
         Some(say(
             "Filen är packad på ett sätt som inte läses här.",
             "the file uses an unsupported compression format",

@@ -227,6 +227,7 @@ fn redact_by(
         Ok(tables) => tables,
         Err(reason) => return Ok(Report::misfit(&task.redaction, reason)),
     };
+    // The report lists tables only until their columns together exceed the limit.
     let listed = tables.iter().scan(0, |columns, table| {
         *columns += table.columns.len();
         (*columns <= COLUMNS_MAX).then(|| SourceTable::from_table(table))

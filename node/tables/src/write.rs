@@ -112,6 +112,7 @@ impl Dialect {
         out: &mut impl Write,
     ) -> io::Result<()> {
         if self.form == Csv::Semicolon {
+            // Excel needs the byte order mark to recognise UTF-8.
             out.write_all("\u{feff}".as_bytes())?;
         }
         for (index, column) in columns.enumerate() {

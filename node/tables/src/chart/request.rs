@@ -102,6 +102,7 @@ impl Chart {
         let labels: Vec<String> = periods.iter().map(|days| label(period, *days)).collect();
         let places: Vec<Option<usize>> =
             labels.iter().map(|label| self.labels.binary_search(label).ok()).collect();
+        // The chart stays as it is if one of its labels is not among the periods.
         if places.iter().flatten().count() < self.labels.len() {
             return;
         }

@@ -244,6 +244,7 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
         let text = part.value(row);
         let plain =
             part.plain_number(text).map(|number| number.trim_end_matches(['%', ' ']).to_owned());
+        // `..` is the statistical mark for a missing value.
         plain.unwrap_or_else(|| if is_blank(text) { "" } else { ".." }.to_owned())
     };
     let cells = (0..rows)

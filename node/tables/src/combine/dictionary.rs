@@ -170,12 +170,15 @@ pub(super) fn merge<'s>(
         }
 
         let piece = collector.take(blank);
+
+        // The pieces can be out of order only if a part's dictionary is not sorted.
         let is_in_order = |last: &String| blank.compare_cells(last, piece.values.text(0)).is_lt();
         if piece.codes.is_empty() || !last.as_ref().is_none_or(is_in_order) {
             return Err(Damaged::Content.into());
         }
         visit(&piece)?;
 
+        // The piece has a code for each value that was collected, in the order of the readers.
         let mut codes = piece.codes.iter().map(|code| base + code);
         for (mut reader, count) in readers.into_iter().zip(counts) {
             let part_codes = merged.get_mut(reader.part).ok_or(Damaged::Content)?;

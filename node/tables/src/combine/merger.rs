@@ -75,6 +75,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             .collect();
 
         let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, is_term, keys);
+        // A read fault is reported first, because it may be the cause of an error in `written`.
         if let Some(fault) = scans.into_iter().find_map(Scan::into_fault) {
             return Err(fault);
         }
@@ -124,6 +125,8 @@ impl<'a, 'w> Merger<'a, 'w> {
                 }
                 self.writer.add_codes(&codes)?;
             }
+
+            // The merge keeps the order, so the part's values that are not odd still come first.
             let count = merged.partition_point(|code| *code < odd.start);
             ranked.push(u32::try_from(count).unwrap_or(u32::MAX));
         }

@@ -99,6 +99,7 @@ impl PartList {
             sizes = parts.iter().map(|part| part.size(true)).collect();
         }
 
+        // A part's share is the largest fraction that it takes of any limit, in fixed point.
         let share = |size: &[u64; 3]| {
             size.iter()
                 .zip(limits)
@@ -109,6 +110,7 @@ impl PartList {
         let mut order: Vec<_> = sizes.iter().zip(fits.iter_mut().zip(parts)).collect();
         order.sort_by_key(|(size, _)| share(size));
 
+        // The smallest parts are admitted first, so that one large part cannot displace many.
         let mut room = limits;
         let mut count = 0;
         let mut publishers = BTreeMap::<_, u64>::new();

@@ -159,6 +159,7 @@ impl Profile {
         for ((period, amount), hash) in dated.zip(by_row(amounts, count, number)).zip(hashes) {
             let Some((month, days)) = period else { continue };
             let empty = MonthProfile { days, rows: 0, sum: 0.0, sample: Vec::new() };
+            // If the months are too many to list, all rows share one profile.
             let month_profile = months.entry(is_listed.then_some(month)).or_insert(empty);
             month_profile.add(days, amount.unwrap_or_default(), (hash >> 32) as u32);
         }

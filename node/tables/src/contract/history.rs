@@ -132,6 +132,7 @@ impl TableHistory {
 
     pub(super) fn learn(&mut self, table: &TableProfile, approval: Approval) {
         if approval == Approval::Reread && !self.editions.is_empty() {
+            // The newest edition is first, and the new reading replaces it.
             self.editions.remove(0);
         }
 
@@ -146,6 +147,7 @@ impl TableHistory {
         }
 
         if !is_reviewed {
+            // An optional column stays known while it is absent, until a person reviews an edition.
             let absent = structure::absent_columns(self, table);
             columns.extend(absent.filter(|old| old.is_optional_in(table)).cloned());
             columns.truncate(COLUMNS_MAX);

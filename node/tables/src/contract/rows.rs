@@ -227,7 +227,9 @@ fn resembled_edition<'a>(
 fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
     let endings =
         known.editions.iter().take(RECENT).filter_map(|edition| edition.ends_with_newline);
+    // The minimum is `true` only if all of these editions ended with a newline.
     let had_newline = endings.min() == Some(true) && !known.earlier_files.has_open_ending;
+    // The last column has always been full, and now lacks only its last cell.
     let is_short = table.is_last_cell_empty
         && known.columns.last().is_some_and(|column| column.lowest_fill() >= 1.0)
         && table.columns.last().is_some_and(|column| column.filled + 1 == table.rows);

@@ -156,6 +156,7 @@ impl Contract {
 }
 
 impl TableHistory {
+    /// Renames each missing column to the new heading that has the same name in the table.
     fn follow_headings(&mut self, table: &TableProfile, renamed: &[(String, String)]) {
         let key = |heading: &str| column_key(name_in_table(heading, renamed));
         let known: BTreeSet<_> = self.columns.iter().map(|old| fold_name(&old.name)).collect();

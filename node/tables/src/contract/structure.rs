@@ -164,6 +164,7 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
         *lengths.entry(series).or_default() += 1;
     }
 
+    // It takes two dated columns to show a series, or one if the schema is confirmed.
     let length_min = if table.status == Status::Confirmed { 1 } else { 2 };
     let names: BTreeSet<_> = known.columns.iter().map(|old| fold_name(&old.name)).collect();
     let mut added_periods = BTreeMap::<_, usize>::new();

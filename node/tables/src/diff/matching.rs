@@ -51,6 +51,8 @@ impl Matching {
             .find_map(by_key)
             .or_else(|| inferred_keys(shared).filter_map(by_key).min_by_key(differences))
             .unwrap_or_else(|| {
+                // Without a unique key, whole rows are matched, so a changed row counts as removed
+                // and added.
                 let all: Key<'_> = shared.iter().collect();
                 Groups::new(old.rows(), new.rows(), &all).pair(&[])
             })

@@ -80,6 +80,7 @@ pub(super) fn is_supported(pattern: &str) -> bool {
         SAMPLE.iter().fold(pattern.to_owned(), |text, (code, value)| text.replace(code, value));
     let expected = date::days(2024, 11, if pattern.contains("%d") { 23 } else { 1 });
     let seconds = date::value(&sample, month_first(pattern).unwrap_or(false));
+    // A day has 86,400 seconds. Only the day is compared, not the time.
     seconds.map(|seconds| seconds.div_euclid(86_400)) == expected
 }
 

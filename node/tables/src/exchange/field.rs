@@ -96,6 +96,7 @@ impl Field<'_> {
             if !self.settle_as(Kind::Number) {
                 self.report.property(object, key);
             } else if mark == "," || mark == "." {
+                // A point between thousands implies a decimal comma, and the other way round.
                 let comma = (mark == ",") == is_decimal;
                 if self.column.decimal_comma.replace(comma) == Some(!comma) {
                     self.report.overridden(&object.place, DECIMAL_CHAR, key);

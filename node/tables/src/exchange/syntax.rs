@@ -34,6 +34,8 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Refusal> {
     if is_blank(text) {
         return Err(Refusal::with_hint(say("Schemat är tomt.", "the schema is empty"), hint));
     }
+
+    // The first pass only rejects repeated keys, of which `Value` would silently keep the last.
     serde_json::from_str::<UniqueKeys>(text)
         .and_then(|UniqueKeys| serde_json::from_str(text))
         .map_err(|error| invalid(text, &error))

@@ -157,6 +157,8 @@ impl Pair {
             let pair = Self::of(written);
             return if matches!(pair, Self::Degrees(_)) { pair } else { Self::Impossible };
         }
+
+        // If the pair cannot be placed as written, its axes may be swapped.
         let turned = || crs.to_degrees(east, north).map(Outcome::Turned);
         let flag = || crs.name().map_or(Flag::UnsupportedGrid, |_| Flag::Implausible);
         let placed = crs.to_degrees(north, east).map(Outcome::AsWritten).or_else(turned);

@@ -157,6 +157,7 @@ impl Table {
             }
         }
 
+        // Warnings and the primary key refer to columns by key, so they follow the renaming.
         let warned = self.warnings.iter_mut().filter_map(|warning| warning.column.as_mut());
         for key in warned.chain(&mut self.primary_key) {
             if let Some(new) = renamed.get(key) {
@@ -269,6 +270,7 @@ impl Column {
         let typing =
             fitted.unwrap_or_else(|_| tally.infer(&self.heading, self.clues, Stated::default()));
 
+        // The dictionary is sorted again only if the schema changes how its values are read.
         let keeps_order = (typing.kind, typing.notation.writing()) == (self.kind, self.writing)
             && !self.different().any(|text| self.missing_values.contains(text.trim()))
             && (self.kind != Kind::Number || self.heading.unit == old_unit);

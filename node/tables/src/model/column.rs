@@ -93,6 +93,8 @@ impl Values {
                 }
             }
 
+            // The texts that have not moved yet are packed at the start, which frees room at the
+            // end.
             let mut start = 0;
             let mut kept = 0;
             for (end, position) in self.ends.iter_mut().zip(positions) {
@@ -112,6 +114,8 @@ impl Values {
         }
 
         bytes.drain(..sorted_from);
+
+        // The lengths become end offsets.
         let mut end = 0;
         for length in &mut lengths {
             end += *length;
@@ -397,6 +401,7 @@ impl Column {
                 let text = self.unmarked(text);
                 let signed =
                     is_money.then(|| number::with_leading_minus(number::without_unit(text, unit)));
+                // The text is owned only if its sign had to be rewritten.
                 let signed = signed.filter(|it| matches!(it, Cow::Owned(_)));
                 tally.is_accounting |= signed.is_some();
                 tally.add(signed.as_deref().unwrap_or(text), unit, rows);

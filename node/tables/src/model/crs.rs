@@ -137,6 +137,7 @@ impl Crs {
     }
 
     fn projection(self) -> Option<Projection> {
+        // The numbers are EPSG codes. 3006 is SWEREF 99 TM, and 3067 is Finland's TM35FIN.
         Some(match self.0 {
             3006 => utm(33),
             3067 => utm(35),
@@ -145,8 +146,11 @@ impl Crs {
                 Projection::new(f64::from(degrees) + f64::from(minutes) / 60.0, 1.0, 0.0, 150_000.0)
             }
             code @ 3019..=3024 => RT90_ZONES.get(code as usize - 3019)?.1,
+            // These are the UTM zones 28 to 37 of ETRS89.
             code @ 3040..=3049 => utm(code - 3012),
+            // The last two digits are the UTM zone, in ETRS89 or WGS 84.
             code @ (25828..=25838 | 32601..=32660) => utm(code % 100),
+            // These are Finland's zones GK19 to GK31, whose eastings begin with the meridian.
             code @ 3873..=3885 => {
                 let meridian = f64::from(code - 3854);
                 Projection::new(meridian, 1.0, 0.0, meridian * 1e6 + 500_000.0)
@@ -229,6 +233,7 @@ impl Projection {
 
     /// Returns the longitude and latitude, by Lantmäteriet's formulas for Gauss-Krüger.
     pub(crate) fn invert(self, north: f64, east: f64) -> (f64, f64) {
+        // `n` is the third flattening of the ellipsoid.
         let n = FLATTENING / (2.0 - FLATTENING);
         let n2 = n.powi(2);
         let n3 = n.powi(3);
@@ -253,6 +258,7 @@ impl Projection {
         let conformal = (up.sin() / across.cosh()).asin();
         let longitude = (across.sinh() / up.cos()).atan();
 
+        // A series in the squared eccentricity turns the conformal latitude into the geodetic one.
         let e2 = FLATTENING * (2.0 - FLATTENING);
         let e4 = e2.powi(2);
         let e6 = e2.powi(3);

@@ -110,6 +110,8 @@ impl Column {
             ));
         }
 
+        // If the numbers now have only the grouping mark, their decimals could be read as
+        // thousands.
         let grouping = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
         if let Some((old, new)) = schema.file_mark.zip(grouping)
             && old != new

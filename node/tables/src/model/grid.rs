@@ -293,6 +293,8 @@ impl Grid {
             return Some(EMPTY);
         }
 
+        // The empty cells since the column's last value are stored now, and count against the
+        // limit.
         let added = (self.rows + 1).saturating_sub(draft.codes.len());
         if !self.left.take(added, draft.values.text.len() - before) {
             self.is_cut = true;

@@ -258,6 +258,7 @@ impl Tally {
         let count = |holds: bool| if holds { rows } else { 0 };
         let Readings { with_comma, with_point, has_comma, has_point } = readings;
         if has_comma || has_point {
+            // A mark is ambiguous if the number is valid with either decimal mark, as `1,234` is.
             match (with_comma.is_some(), with_point.is_some()) {
                 (true, true) => {
                     let mark = if has_comma { &mut self.comma } else { &mut self.point };

@@ -172,6 +172,7 @@ impl Column {
         for text in self.ranked_values() {
             let span = date::span(text, self.writing.month_first)?;
             let (nanos, is_zoned) = time_details(text);
+            // No type holds a period longer than a day, or a time finer than a microsecond.
             if span.length > DAY || nanos % 1_000 != 0 {
                 return None;
             }
@@ -179,6 +180,8 @@ impl Column {
             has_zone |= is_zoned;
             has_local |= !is_zoned;
         }
+
+        // Times with and without a zone cannot share a type.
         let moment = (has_zone != has_local).then_some(ValueType::Moment { is_utc: has_zone });
         if has_time { moment } else { Some(ValueType::Day) }
     }

@@ -89,6 +89,8 @@ impl Letters {
         for byte in bytes {
             if byte.is_ascii_alphabetic() {
                 let is_in_word = previous.is_ascii_alphabetic() || !previous.is_ascii();
+                // A word also begins at a capital in camel case. A letter such as `å` does not end
+                // a word.
                 if !is_in_word || (previous.is_ascii_lowercase() && byte.is_ascii_uppercase()) {
                     letters.starts.push(letters.text.len());
                 }

@@ -174,6 +174,7 @@ impl<'a> Search<'a, '_, '_> {
         if !is_end {
             self.open(&name, attributes);
         }
+        // A tag with fewer than nine digits cannot hold an identity number, so it is not parsed.
         if tag.len() > 10 && tag.bytes().filter(u8::is_ascii_digit).count() >= 9 {
             self.attributes(tag);
         }

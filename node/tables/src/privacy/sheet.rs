@@ -42,6 +42,7 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
         outcome.is_broken |= read.is_err();
         let is_last = !read.is_ok_and(|count| count == wanted);
 
+        // These elements are a row in xlsx, a row in ods, and a shared string in xlsx.
         let end = match end_of_last(&buffer, &[b"row", b"table-row", b"si"]) {
             _ if is_last => buffer.len(),
             Some(end) => end,

@@ -27,6 +27,7 @@ pub(super) fn members(bytes: &[u8]) -> impl Iterator<Item = Option<Member<'_>>> 
     })
 }
 
+/// Returns the first member, and the bytes after it.
 fn member(bytes: &[u8]) -> Option<(Member<'_>, &[u8])> {
     let (header, rest) =
         bytes.split_at_checked(BLOCK_BYTES).filter(|(header, _)| is_tar(header))?;
@@ -34,8 +35,11 @@ fn member(bytes: &[u8]) -> Option<(Member<'_>, &[u8])> {
         let field = header.get(from..to).unwrap_or_default();
         String::from_utf8_lossy(field.split(|byte| *byte == 0).next().unwrap_or_default())
     };
+
+    // The header has the name at 0, the size in octal at 124, and the type at 156.
     let length = usize::from_str_radix(text(124, 136).trim(), 8).ok()?;
     let content = rest.get(..length)?;
+    // These types are PAX headers and GNU long names, which describe other members.
     let is_file = !matches!(header.get(156), Some(b'x' | b'g' | b'L' | b'K'));
     let member = Member { name: text(0, 100).into_owned(), header, content, is_file };
     Some((member, rest.get(length.next_multiple_of(BLOCK_BYTES)..).unwrap_or_default()))

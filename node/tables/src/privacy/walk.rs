@@ -119,6 +119,7 @@ impl<'a> Walk<'a> {
 
     fn file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let container: Option<fn(&mut Self, &[u8], &SearchedFile<'_>)> = match bytes {
+            // The second signature is that of an empty zip archive.
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::zip),
             [0x1f, 0x8b, ..] => Some(Self::gzip),
             [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
@@ -287,12 +288,15 @@ impl<'a> Walk<'a> {
 
     fn gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let decoder = GzDecoder::new(bytes);
+        // The header may hold the original file name and a comment, which are searched too.
         let header = decoder.header().map(|header| [header.filename(), header.comment()]);
         let mut names = self.tally(part);
         for name in header.into_iter().flatten().flatten() {
             names.add(&String::from_utf8_lossy(name), Field::default(), 0);
         }
         self.log.add_numbers(&part.place.names(), names.finish(), None);
+
+        // The content is named like the file without its last extension, such as `.gz`.
         let name = part.name.rsplit_once('.').map_or("", |(stem, _)| stem);
         let inner = SearchedFile { name, depth: part.depth + 1, ..part.clone() };
         self.unpacked(self.room.salvage_gzip(bytes), &inner);

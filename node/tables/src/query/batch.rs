@@ -52,6 +52,7 @@ impl Batch {
         rows: &[u32],
         bytes_max: usize,
     ) -> Result<Self, usize> {
+        // The rows are read in stored order, and each keeps its position in the result.
         let mut row_positions: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
         row_positions.sort_unstable();
         let sorted: Vec<u32> = row_positions.iter().map(|(row, _)| *row).collect();
@@ -67,6 +68,8 @@ impl Batch {
             }
             let used = renumber(&mut codes, cells.len());
 
+            // If the column has a copy in row order, the text is read from that instead of the
+            // dictionary.
             let in_row_order = cells.by_row(&sorted);
             let spans =
                 in_row_order.map_or_else(|| cells.spans(&used), |stored| stored.spans(&sorted));

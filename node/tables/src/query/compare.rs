@@ -43,6 +43,8 @@ pub(super) fn mark_equal<'a>(
     for period in periods {
         mark_dates(cells, period.start..period.start + period.length, period, wanted);
     }
+
+    // A range of ranked values matches as a whole. All other values are compared as text.
     let unranked = (column.ranked, cells.len());
     for (start, end) in ranges.into_iter().chain([unranked]) {
         if column.kind.has_ranks() && start < column.ranked {

@@ -371,6 +371,7 @@ impl Selection {
 
     fn find_more(&mut self, scan: &Scan<'_>, wanted: usize) {
         let Some(order) = &self.order else {
+            // Without an order, `least` is a row number. With one, it is a sort key.
             let first =
                 self.least.map_or_else(|| self.rows.nth(self.position), |row| row.try_into().ok());
             self.found.extend(self.rows.iter_from(first.unwrap_or(u32::MAX)).take(wanted));

@@ -137,6 +137,7 @@ pub(crate) fn cautions(
     let needs_pass = checks.needs_groups()
         || accumulators.iter().filter_map(|accumulator| accumulator.input).any(has_gaps);
     if needs_pass {
+        // Without keys, all rows form one group.
         Numbering::new(rows, &[], 1, |block, positions, ids, count| {
             for accumulator in &mut accumulators {
                 accumulator.add(block.clone(), positions, ids, count);

@@ -164,6 +164,8 @@ impl Order {
             for key in keys {
                 if (least..bound).contains(key) {
                     kept.push(*key);
+                    // When the buffer is full, only the smallest keys stay, and larger ones are
+                    // ignored from then on.
                     if kept.len() == room {
                         bound = *kept.select_nth_unstable(count).1;
                         kept.truncate(count);

@@ -260,6 +260,7 @@ impl TableFile {
             if let Some(file) = files.get_mut(original_file) {
                 file.is_copied |= kind == Repeat::Elsewhere;
             }
+            // A row that repeats a key is counted only under `Repeat::Key`.
             if !same_key.contains(copy) {
                 found.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             }

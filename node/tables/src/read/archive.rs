@@ -157,6 +157,7 @@ impl Archive<'_> {
         }
 
         let mut bytes = self.zip.read(name)?;
+        // This is the signature of gzip.
         if bytes.starts_with(b"\x1f\x8b") {
             bytes = self.room.unpack(&bytes)?;
         }

@@ -75,6 +75,8 @@ pub(super) fn put_main_sheet_first(sheets: &mut [Table]) {
     move_ahead(sheets, |sheet| is_notes(sheet) || is_front_page(sheet, most_numbers));
 }
 
+/// Moves the first table that is not documentation to the front, if it has rows and several
+/// columns.
 fn move_ahead(tables: &mut [Table], is_preface: impl Fn(&Table) -> bool) {
     let headers: Vec<BTreeSet<String>> = tables.iter().map(column_names).collect();
 

@@ -72,6 +72,7 @@ impl Footnotes {
             sentences.push(sentence(&shortened(&note.subjects.join("; "), &mut left), &text));
         }
 
+        // Notes share a warning if there would otherwise be too many warnings.
         for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
             let (swedish, english): (Vec<&str>, Vec<&str>) =
                 group.iter().map(|note| (note.swedish.as_str(), note.english.as_str())).unzip();

@@ -35,6 +35,7 @@ pub(crate) fn is_housekeeping(table: &str) -> bool {
 
 /// Reads an SQLite database, which is refused unless it is a GeoPackage.
 pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
+    // Bytes 68 to 71 of an SQLite header are the application's id.
     let is_marked = matches!(bytes.get(68..72), Some(b"GPKG" | b"GP10" | b"GP11"));
     let database = match Database::open(bytes) {
         Ok(database) if database.is_stored(CONTENTS) == Some(true) => database,

@@ -106,6 +106,7 @@ fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
         for (index, (leaf, draft)) in leaves.iter().zip(&mut grid.drafts).enumerate() {
             let column = group.columns().get(index).ok_or(Failure::Damaged)?;
             let found = chunk::read(file, column, leaf, rows, draft, budget)?;
+            // A chunk may have more rows than requested only if the table is being cut.
             if found < rows || (found > rows && rows == stated) {
                 return Err(Failure::Damaged);
             }
@@ -132,6 +133,8 @@ fn footer(file: &Input<'_>) -> Result<ParquetMetaData, Failure> {
     if bytes.starts_with(b"PARE") {
         return Err(Failure::Encrypted);
     }
+
+    // A file ends with its footer, the footer's length in four bytes, and `PAR1`.
     let before = bytes.strip_suffix(b"PAR1").and_then(<[u8]>::split_last_chunk);
     let ((_, length), end) = before.zip(file.length.checked_sub(8)).ok_or(Failure::CutOff)?;
     let length = u32::from_le_bytes(*length) as usize;
@@ -139,6 +142,7 @@ fn footer(file: &Input<'_>) -> Result<ParquetMetaData, Failure> {
     if length > PARQUET_FOOTER_BYTES_MAX {
         return Err(Failure::TooLarge);
     }
+
     let footer = &file.part(start..end).unwrap_or_default();
     thrift::check_footer(footer).ok_or(Failure::Damaged)?;
     let options = ParquetMetaDataOptions::new()

@@ -58,6 +58,7 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
         table.warn(Warning::from_code(WarningCode::CellCount, message));
     }
 
+    // In PC-Axis, `#` marks a line break.
     let source = keywords.values("SOURCE", "").join(" ").replace('#', ", ");
     footnotes(&keywords, &variables).record_in(&mut table, &source);
     Ok(table)

@@ -108,6 +108,8 @@ impl Reader {
         syntax.skips_spaces =
             syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
 
+        // The delimiter suggests the decimal mark: files with a decimal comma seldom use commas to
+        // separate.
         let marks = match syntax.delimiter {
             Some(',') => Marks::PointLikely,
             Some(';') | None => Marks::CommaLikely,
@@ -148,6 +150,9 @@ impl Reader {
         let mut rows = Rows::new(body, self.syntax);
         let mut cells = Vec::new();
         let mut block = Block::default();
+
+        // A quotation mark that is still open this many lines before the end cannot close in a
+        // later piece.
         let certain = if is_last {
             body.len()
         } else {
@@ -166,6 +171,8 @@ impl Reader {
             let merged_lines = core::mem::take(&mut rows.merged_lines);
             let opens_quote = is_open && self.open_quote.is_none();
             let merges_rows = merged_lines > 0 && self.merged_rows.is_none();
+            // The first row with each fault is added singly, because its warning needs the row's
+            // number.
             let needs_number = opens_quote || merges_rows;
             if !needs_number && block.take(&mut cells) {
                 lengths.push(length);

@@ -399,6 +399,8 @@ impl Read for Inflated<'_> {
         if is_end && self.expected.is_some_and(|expected| expected != self.checksum.sum()) {
             return Err(io::Error::other("the unpacked data does not match its checksum"));
         }
+
+        // The unpacked bytes are charged to the budget of the whole file.
         let left = self.left.get().checked_sub(u64::try_from(count).unwrap_or(u64::MAX));
         self.left.set(left.unwrap_or(0));
         left.map(|_| count)

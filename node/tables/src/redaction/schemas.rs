@@ -179,6 +179,7 @@ fn remove_private_parts(schema: &mut TableSchema, table: &RedactedTable<'_>) {
         }
     }
 
+    // A key or a chart that depends on a removed or masked column is dropped.
     let is_changed = |name: &String| dropped.contains(name) || masked.contains(name);
     if schema.primary_key.iter().any(is_changed) {
         schema.primary_key.clear();

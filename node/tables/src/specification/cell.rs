@@ -155,6 +155,7 @@ fn describe_range(limits: &Constraints) -> String {
         ("<", &limits.exclusive_maximum),
     ];
     let stated = bounds.iter().filter_map(|(sign, it)| Some(format!("{sign} {}", it.as_ref()?)));
+    // Without stated bounds, the fault is an exponent too large for exact sums.
     Some(stated.collect::<Vec<_>>().join(", "))
         .filter(|text| !text.is_empty())
         .unwrap_or_else(|| "1e-29–1e29".to_owned())

@@ -203,6 +203,7 @@ impl Definition {
     fn repeated_keys(&self, built: &[Column], rows: usize) -> Option<Warning> {
         let key: Vec<&Column> =
             built.iter().filter(|column| self.key.contains(&column.key)).collect();
+        // A column with as many distinct values as rows already makes the key unique.
         if key.is_empty() || key.iter().any(|column| column.ranked as usize == rows) {
             return None;
         }
@@ -210,6 +211,8 @@ impl Definition {
         let has_key = |row: &usize| key.iter().all(|column| !is_missing(column.value(*row)));
         let mut groups: Vec<(usize, usize)> =
             (0..rows).filter(has_key).map(|row| (row, 0)).collect();
+        // Each key column splits the groups further, so rows end in one group only if their keys
+        // are equal.
         for column in &key {
             let mut ids = HashMap::new();
             for (row, group) in &mut groups {
@@ -287,6 +290,8 @@ impl<'d> Work<'d, '_> {
             let old = *code;
             let (new, mut fault) = results.get(*code as usize).copied().unwrap_or_default();
             *code = new;
+            // In a total row, the amount is made unreadable so that sums skip it, and other faults
+            // are ignored.
             if totals.next_if(|total| **total == row).is_some() {
                 fault = (source.is_measure() && new != 0).then_some(Fault::TotalRow);
                 if fault.is_some() {

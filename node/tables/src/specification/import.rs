@@ -60,6 +60,7 @@ impl Definition {
     }
 
     fn from_schema(mut json: Value) -> Result<(Self, Vec<Warning>), Refusal> {
+        // A bare CSVW schema is wrapped, so that it is read as a table.
         if json.get("columns").is_some() && json.get("fields").is_none() {
             json = serde_json::json!({ "tableSchema": json });
         }
@@ -87,6 +88,7 @@ impl Definition {
         let columns = table.columns.iter().map(Term::of_column).collect();
         let mut definition = Self { columns, key: table.primary_key.clone(), ..Self::default() };
         if definition.columns.len() > TERMS_MAX {
+            // With too many columns, validation fails and supplies the error message.
             return definition.validated().map(|definition| (definition, Vec::new()));
         }
 
@@ -94,6 +96,8 @@ impl Definition {
         let mut warnings: Vec<_> =
             ignored.map(|message| Warning::from_code(WarningCode::NotApplied, message)).collect();
 
+        // If no key is stated, the first unique column becomes the key. No other uniqueness is
+        // checked.
         let unique = definition.columns.iter().zip(&extras).filter(|(_, it)| it.is_unique());
         let unique: Vec<String> = unique.map(|(term, _)| term.name.clone()).collect();
         if definition.key.is_empty() {

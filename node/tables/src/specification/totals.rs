@@ -56,6 +56,8 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
 
     let labels = present().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
     let (filled, blanks) = count_blanks(labels, scan.rows);
+    // A row is a candidate if it lacks at least two, and at least half, of the usually filled
+    // labels.
     let is_sparse = |count: &u16| *count > 1 && 2 * usize::from(*count) >= filled;
     let mut candidates: Vec<bool> = blanks.iter().map(is_sparse).collect();
     for (row, signs) in &signs_by_row {

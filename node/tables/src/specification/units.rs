@@ -101,10 +101,12 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
     while let [word, ..] = rest {
         let is_stated = ["i", "in"].contains(&before);
         let phrase = |count: usize| Some((count, money(&rest.get(..count)?.join(" "))?));
+        // A unit may have up to three words, and the longest match wins.
         let unit = (1..=3).rev().find_map(phrase);
         let unit =
             unit.or_else(|| (is_stated && known(word) == Some("tusental")).then_some((1, "tkr")));
 
+        // A number from 1990 to 2099 is taken for a year.
         let is_amount =
             |word: &str| word.parse::<u64>().is_ok_and(|number| !(1990..2100).contains(&number));
         if !is_amount(before) && (is_stated || !is_amount(word)) {

@@ -243,6 +243,7 @@ fn condition(
 
     match filter.comparison {
         Comparison::Exact => with("="),
+        // Unlike `NOT`, `IS NOT TRUE` also keeps the rows whose cell is null.
         Comparison::Differs => format!("({}) IS NOT TRUE", with("=")),
         Comparison::In => any(),
         Comparison::NotIn => format!("{} IS NOT TRUE", any()),

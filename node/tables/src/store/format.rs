@@ -366,6 +366,7 @@ impl Layout {
             let mut length = [0; 8];
             storage.read_at(at, &mut length).map(|()| u64::from_le_bytes(length))
         };
+        // The head's length takes eight bytes. A streamed table has its head and that length last.
         let body = range.start + beginning.len() as u64 + 8;
         let mut length = read_length(body - 8)?;
         let is_streamed = length == STREAMED;

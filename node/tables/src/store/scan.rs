@@ -196,6 +196,7 @@ impl<'t> Scan<'t> {
             let start = first.start;
             let mut end = first.end;
             let mut count = 1;
+            // Ranges that are close together are fetched in one read.
             for range in others {
                 if range.start > end + GAP_BYTES || range.end > start + READ_BYTES {
                     break;
@@ -470,6 +471,7 @@ impl<'s> Cells<'s> {
             }
         }
 
+        // The fold has no early exit, so that it can be vectorised.
         if codes.iter().fold(0, |any, code| any | u32::from(*code >= extent.values)) > 0 {
             self.scan.fail(Damaged::Content);
             codes.clear();
@@ -629,6 +631,7 @@ fn widen<const WIDTH: usize>(
     decode: impl Fn([u8; WIDTH]) -> Amount,
 ) {
     let stored = bytes.as_chunks().0;
+    // The least value of the stored width marks a row without an amount.
     let none = Amount::MIN >> (128 - 8 * WIDTH);
     let is_whole = positions.len() == stored.len()
         && positions.last().is_some_and(|last| (*last as usize) < stored.len());

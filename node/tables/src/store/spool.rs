@@ -52,6 +52,7 @@ impl<'s> Spool<'s> {
         for number in numbers {
             self.last.push(number.to_le_bytes());
             if 4 * self.last.len() == *page_bytes {
+                // A freed page is reused before the file grows.
                 let at = free
                     .borrow_mut()
                     .pop()

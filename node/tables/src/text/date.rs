@@ -101,6 +101,7 @@ fn iso(text: &str) -> Option<Span> {
             let minutes = two(4)?;
             let seconds = two(7)?;
             let start = day.start + hours * 3_600 + minutes * 60 + seconds;
+            // Hour 24 is the end of a day, and second 60 is a leap second.
             let is_valid = hours <= 24 && minutes < 60 && seconds <= 60;
             is_valid.then_some(Span { start, length: 1, offset: 0 })
         }

@@ -92,6 +92,7 @@ pub(crate) fn is_geometry(text: &str) -> bool {
             || text.contains("\"geometries\"");
     }
 
+    // These are the first letters of the shapes and of `SRID=`.
     if !text.starts_with(['P', 'p', 'L', 'l', 'M', 'm', 'G', 'g', 'S']) {
         return false;
     }

@@ -115,6 +115,7 @@ fn weight_beyond_ascii(character: char) -> u32 {
         'š' | 'Š' | 'ś' | 'Ś' | 'ß' => letter('s'),
         'ŧ' | 'Ŧ' => letter('t'),
         'ù'..='û' | 'Ù'..='Û' | 'ů' | 'Ů' => letter('u'),
+        // Swedish sorts `ü` as `y`.
         'ü' | 'Ü' | 'ý' | 'Ý' | 'ÿ' => letter('y'),
         'ž' | 'Ž' | 'ź' | 'Ź' | 'ż' | 'Ż' => letter('z'),
         _ => 2_000 + character.to_lowercase().next().map_or(0, u32::from),

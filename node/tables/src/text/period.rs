@@ -95,6 +95,8 @@ impl<'a> Dated<'a> {
         const GAPS: [char; 3] = [' ', '_', ','];
         let name = without_footnote(name.trim());
         let gaps = || name.match_indices(GAPS).map(|(at, _)| name.split_at(at));
+        // The period may be the last or the first words of the name, up to four. The longest one
+        // wins.
         let ends = gaps().rev().take(4).chain(gaps().take(4).map(|(start, rest)| (rest, start)));
         let splits = ends.chain([("", name)]).filter_map(|(subject, period)| {
             let subject = subject.trim_matches(GAPS);

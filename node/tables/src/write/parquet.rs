@@ -194,6 +194,7 @@ impl TypedColumn {
                 decimal(Physical::INT64, SHORT_DECIMAL_DIGITS.into(), scale)
             }
             ValueType::Decimal { scale, .. } => {
+                // Sixteen bytes hold any decimal of 38 digits.
                 decimal(Physical::FIXED_LEN_BYTE_ARRAY, 38, scale).with_length(16)
             }
             ValueType::Float => of(Physical::DOUBLE, None),

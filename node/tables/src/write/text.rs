@@ -95,6 +95,7 @@ impl FormattedColumn {
             }
             offsets.push(bytes.len());
         }
+        // The padding lets `write` copy `SHORT` bytes from the start of any value.
         bytes.extend([0; SHORT]);
         Ok(Self { prefix, bytes, offsets, block: Vec::new() })
     }

@@ -116,9 +116,13 @@ impl<'t> Dimension<'t> {
 
         let mut rows = rows.clone();
         if let Some(numbers) = measure.cells {
+            // Only the codes below `ranked` stand for numbers.
             numbers.keep_where(&mut rows, |code| code < numbers.column.ranked);
         }
         let counts = Counts::new(cells, &rows);
+
+        // Dates, numbers and labels that begin with a year sort by time, so the highest code is the
+        // latest.
         if self.is_time
             && (matches!(self.column.kind(), Kind::Date | Kind::Number)
                 || cells.count(1, |text| leading_year(text).is_none()) == 0)
@@ -126,6 +130,7 @@ impl<'t> Dimension<'t> {
             return counts.codes().filter(|code| *code < self.column.ranked).max();
         }
 
+        // Other periods are taken to be in the order of the rows, so the last one is the latest.
         let mut chosen = None;
         cells.each_code(&rows, |code| {
             let is_first_of_most = chosen.is_none() && counts.of(code) == counts.most;
@@ -163,6 +168,8 @@ impl Counts {
                 *count += 1;
             }
         });
+
+        // A blank cell does not count as a value.
         for code in cells.blanks() {
             if let Some(count) = rows_with.get_mut(code as usize) {
                 *count = 0;

@@ -102,6 +102,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let planner = self.planner;
         if !self.is_line && planner.how != How::Count {
             let totals = along.totals(&self.rows);
+            // Totals are left out only if at least two other bars remain.
             if Counts::new(along.cells, &self.rows).used >= totals.len() + 2 {
                 self.leave_out(along.cells, &totals);
             }
@@ -111,6 +112,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             && let Some(by) = self.by
         {
             let totals = by.totals(&self.rows);
+            // A total keeps its line unless the other values alone fill the chart.
             if Counts::new(by.cells, &self.rows).used >= totals.len() + CHART_LINES_MAX {
                 self.leave_out(by.cells, &totals);
             }

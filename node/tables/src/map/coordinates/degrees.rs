@@ -174,6 +174,7 @@ impl Survey {
             [Verdict::Right, Verdict::Swapped, Verdict::Offshore].map(|kind| with(kind).count());
         let is_wet = |pair: &&Position| !is_land(**pair) && !is_around_sweden(**pair);
         let is_at_sea = offshore > 0 && pairs.iter().filter(is_wet).count() * 2 > pairs.len();
+        // A repair explains the file if it puts at least 80 % of the pairs on land.
         let explains = |repair: &fn(Position) -> Position| {
             pairs.iter().filter(|pair| is_land(repair(**pair))).count() * 10 >= pairs.len() * 8
         };

@@ -9,6 +9,7 @@ pub(super) struct Writer {
 
 impl Writer {
     pub(super) fn shape(&mut self, shape: &Shape) {
+        // The numbers are the geometry type codes of WKB.
         match shape {
             Shape::Point(it) => self.begin(1).vertex(it),
             Shape::LineString(it) => self.begin(2).list(it, Self::vertex),

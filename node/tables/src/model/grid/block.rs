@@ -192,6 +192,7 @@ impl Grid {
             let before = (draft.codes.len(), draft.values.text.len());
             draft.number_all(|| block.column(column), &mut numbers);
             let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
+            // Trailing empty cells are not stored, so the column is first padded up to this block.
             draft.codes.resize(self.rows);
             draft.codes.extend_from_slice(numbers.get(..=last).unwrap_or_default());
             let cells = draft.codes.len().saturating_sub(before.0);

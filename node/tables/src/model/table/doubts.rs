@@ -193,6 +193,7 @@ impl Column {
 
     fn describe_odd_cells(&self) -> Sentence {
         let name = excerpt(&self.key);
+        // The odd values follow the ranked ones in the dictionary, so this is the first of them.
         let example = excerpt(self.values.text(self.ranked));
         let (swedish, english) = match self.kind {
             Kind::Date => ("datum", "a date"),

@@ -89,6 +89,7 @@ impl<'s> Accumulator<'s> {
                     return Err(not_numbers(&field.column));
                 }
 
+                // Without stored amounts, each distinct value is parsed once, here.
                 let values_to_parse = if cells.has_amounts() { 0 } else { field.column.ranked };
                 cells.each(0..values_to_parse, |_, text| {
                     by_code
@@ -158,6 +159,7 @@ impl<'s> Accumulator<'s> {
             cells.codes_in(block, positions, &mut codes);
         }
 
+        // The dictionary holds the ranked values, then the odd ones, then the missing ones.
         let codes_below = |end| {
             ids.iter().copied().zip(codes.iter().copied()).filter(move |(_, code)| *code < end)
         };
@@ -401,6 +403,7 @@ fn medians(
         return Ok((floats(&means.collect::<Vec<_>>(), source)?, ValueType::Float));
     };
 
+    // Five times the sum is the exact mean of the two, with one more decimal.
     let tenths = middles
         .iter()
         .map(|middle| middle.map(|(lower, upper)| lower.saturating_add(upper).saturating_mul(5)));

@@ -80,6 +80,9 @@ impl<'s> Key<'s> {
                     }
                     class
                 };
+
+                // Neighbouring rows often share a class, so a whole chunk is tested before each
+                // code.
                 for codes in classes.chunks_mut(RUN_ROWS) {
                     let class = codes.first().copied().map_or(0, class_of);
                     let run = first_of(class).unwrap_or(0)..first_of(class + 1).unwrap_or(u32::MAX);
@@ -215,6 +218,7 @@ impl Numbering {
 /// Counts the groups of some rows. Returns `None` if that needs more than `groups_max` of them in
 /// memory.
 pub(crate) fn count_groups(rows: &Bits, keys: &[Key<'_>], groups_max: usize) -> Option<usize> {
+    // If the possible combinations are few enough, each gets a bit, and no groups are built.
     let bound = keys.iter().map(|key| key.width).fold(1, usize::saturating_mul);
     if bound > BITS_MAX.min(rows.count().saturating_mul(BITS_PER_ROW_MAX)) {
         return Some(Numbering::new(rows, keys, groups_max, |_, _, _, _| {})?.count);

@@ -207,6 +207,8 @@ impl<'s> Detector<'s> {
             (Evidence::Label, labelled),
             (Evidence::Numbers, by_numbers),
         ];
+
+        // The kinds are listed from the strongest evidence to the weakest.
         let evidence = kinds.iter().find(|(_, codes)| !codes.is_empty())?.0;
         let codes: BTreeSet<u32> = kinds.into_iter().flat_map(|(_, codes)| codes).collect();
         let codes = Vec::from_iter(codes);

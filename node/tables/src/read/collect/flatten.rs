@@ -53,6 +53,7 @@ fn add_cells<'a>(
     let is_absent =
         value.get() == "null" || object.as_ref().is_some_and(|members| members.0.is_empty());
     let is_new = !is_split.contains_key(&*path) && is_split.len() < COLUMNS_MAX;
+    // Whether a path is split is decided once, so that all later rows get the same columns.
     if let Some(field) = field
         && is_new
         && field.has_fields()

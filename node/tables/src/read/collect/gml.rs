@@ -128,6 +128,7 @@ impl Reader {
     }
 
     fn properties(&self, node: Node<'_, '_>, prefix: &str, feature: &mut Feature) -> Option<()> {
+        // `boundedBy` is only the feature's bounding box.
         for property in elements(node).filter(|it| name(*it) != "boundedBy") {
             let key = format!("{prefix:.200}{}", name(property));
             let value = match elements(property).next() {
@@ -141,6 +142,7 @@ impl Reader {
                     continue;
                 }
                 None if property.has_children() => json!(text(property)).to_string(),
+                // An empty element may refer to its value by `xlink:href`.
                 None => json!(attribute(property, "href")).to_string(),
             };
 

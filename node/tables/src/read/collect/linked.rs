@@ -136,6 +136,7 @@ fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<Strin
     };
     let damage = [WarningCode::RowsUneven, WarningCode::QuoteUnclosed];
     let is_damaged = table.warnings().iter().any(|warning| warning.is_any_of(&damage));
+    // Every page must have the same header and the same kind of ending as the first.
     if is_damaged || *first.get_or_insert_with(|| form.clone()) != form {
         return None;
     }

@@ -96,6 +96,7 @@ pub(super) fn collect(
     let page_rows = if may_be_sample { PAGE_ROWS } else { stated };
     let mut pager = Pager::new(api, url, page_rows, server, writer, options);
     let mut result = pager.run();
+    // The stated size is tried only if the full page failed before any row was written.
     if result.is_err() && may_be_sample && pager.writer.rows() == 0 {
         pager = Pager::new(api, url, stated, pager.server, pager.writer, options);
         result = pager.run();

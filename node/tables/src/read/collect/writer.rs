@@ -180,6 +180,7 @@ impl<'a> RowWriter<'a> {
                 Cell::Json(value) => raw::text(value),
                 Cell::Geometry("null", _) => continue,
                 Cell::Geometry(shape, crs) => {
+                    // The coordinate system becomes the first member of the geometry's object.
                     let start = format!("{{{}", crs.map_or_default(crs_member));
                     shape.replace([' ', '\n', '\r'], "").replacen('{', &start, 1).into()
                 }
@@ -193,6 +194,7 @@ impl<'a> RowWriter<'a> {
         let mut geometry = None;
         let table = &mut self.table;
         for (name, cell) in cells {
+            // The first row decides whether the file is GeoJSON.
             let takes_geometry = table.rows == 0 || table.format == Some(FileFormat::GeoJson);
             match cell {
                 Cell::Geometry(shape, crs) if geometry.is_none() && takes_geometry => {
@@ -278,6 +280,8 @@ impl Collected {
             }
             Some(FileFormat::Csv) => {
                 writeln!(out, "{}", csv_line(&self.columns))?;
+
+                // Rows that were written before a column was added are padded with empty cells.
                 let mut parts = spool.split(END);
                 while let Some((cells, line)) = parts.next().zip(parts.next()) {
                     let cells: usize = String::from_utf8_lossy(&cells?).parse().unwrap_or(0);

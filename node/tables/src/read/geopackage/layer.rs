@@ -45,6 +45,7 @@ impl Layer<'_> {
         let is_geometry = |column: &Declaration| {
             self.geometry_column.is_some_and(|name| name.eq_ignore_ascii_case(&column.name))
         };
+        // The sort is stable, so it only moves the geometry column last.
         columns.sort_by_key(is_geometry);
         let attributes = columns.iter().take_while(|column| !is_geometry(column)).count();
 

@@ -166,6 +166,8 @@ impl Paging {
                 let links = raw::items(value).into_iter().flatten().filter_map(Members::of);
                 let mut links: Vec<_> =
                     links.filter(|link| is_listed(&link.text("rel"), RELATIONS)).collect();
+                // Links to JSON are read first, because the first link to a next page is the one
+                // that is kept.
                 links.sort_by_key(|link| !link.text("type").contains("json"));
                 for link in links.iter().filter(|link| !link.text("href").is_empty()) {
                     self.mark(Sign::Link, true);

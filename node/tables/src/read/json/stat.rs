@@ -78,6 +78,8 @@ pub(super) fn read(dataset: &Members<'_>, left: &mut GridBudget) -> Result<Table
 
     let stated: BTreeSet<usize> =
         values.keys().chain(statuses.iter().flat_map(Cells::keys)).collect();
+
+    // Every combination gets a row, unless the cube is both large and mostly empty.
     let is_filled = matches!(values, Cells::Dense(_))
         || size <= SPARSE_CELLS_MIN.max(stated.len().saturating_mul(SPARSE_FILL_MAX));
     let all = 0..if is_filled { size } else { 0 };
@@ -91,6 +93,7 @@ pub(super) fn read(dataset: &Members<'_>, left: &mut GridBudget) -> Result<Table
             break;
         }
     }
+
     *left = cube.grid.left;
     let mut table = cube.into_table();
     table.title = dataset.first_text(&["label"]).map(|label| excerpt(&label));

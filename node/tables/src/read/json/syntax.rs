@@ -111,6 +111,7 @@ pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
     let found = found.as_bytes().get(column.saturating_sub(1));
     let reason = error.to_string();
 
+    // `serde_json` does not expose the exact cause, so it is recognised by its message.
     let (swedish, english) = match found {
         _ if error.is_eof() => ("filen är avkortad", "the file is cut off"),
         Some(b'\'') => ("text står inom enkla citattecken", "a text has single quotation marks"),

@@ -94,6 +94,7 @@ fn below_blocks_of_facts(rows: &[Row<'_>]) -> Option<usize> {
     }
 
     let [(_, facts @ [names, _]), others @ ..] = blocks.as_slice() else { return None };
+    // `max_by_key` returns the last of equals, so the reversal prefers the first block.
     let (start, largest @ [header, data @ ..]) =
         others.iter().rev().max_by_key(|(_, block)| block.len())?
     else {
@@ -134,6 +135,7 @@ fn is_page_heading(rows: &[Row<'_>], position: usize) -> bool {
         return false;
     };
 
+    // A stamp is a page number, as in `Sida 1`, or a text that ends with a date.
     let has_stamp = row.filled().any(|(_, cell)| {
         let Some((words, last)) = cell.text.rsplit_once(' ') else { return false };
         let is_page =

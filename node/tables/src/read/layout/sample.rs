@@ -24,6 +24,7 @@ pub(super) enum Look {
 impl Look {
     fn of(text: &str) -> Self {
         let is_date = || date::value(text, false).or_else(|| date::value(text, true)).is_some();
+        // A lone `#` is not a missing value here, because it is a common heading for row numbers.
         if text.is_empty() {
             Self::Blank
         } else if text != "#" && kind::is_missing(text) {

@@ -92,6 +92,9 @@ struct Sections<'a> {
 impl<'a> Sections<'a> {
     fn of(page: &'a Page, leaf: &Leaf) -> Option<Self> {
         let mut input = Input(page.buffer());
+
+        // Version 1 puts a length before each list of levels, and omits it if its greatest level is
+        // 0. Version 2 has the lengths in the page header.
         let (repetitions, definitions) = match *page {
             Page::DataPage { rep_level_encoding, def_level_encoding, .. } => {
                 let mut levels = |greatest, encoding| match greatest {
@@ -133,6 +136,7 @@ impl Chunk<'_> {
         let sections = Sections::of(page, self.leaf).ok_or(Failure::Damaged)?;
         let defined = self.leaf.defined;
         let definitions = levels(sections.definitions, defined, count)?;
+        // Only an entry at the greatest definition level has a value in the page.
         let present = definitions.iter().filter(|level| **level == defined).count();
         let mut values = self.values(page.encoding(), sections.values, present)?.into_iter();
         let mut value = |level| if level == defined { values.next() } else { None };
@@ -203,6 +207,8 @@ impl Chunk<'_> {
         let mut item = value.map_or("null", |number| self.items.values.text(number));
         for filled in self.leaf.lists.iter().skip(repetition) {
             if definition < *filled {
+                // One level short means that the list is empty. Any lower level means that it is
+                // null.
                 item = if definition + 1 == *filled { "[]" } else { "null" };
                 break;
             }

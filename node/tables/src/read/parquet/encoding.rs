@@ -154,6 +154,7 @@ pub(super) fn values(
             .into_iter()
             .try_for_each(|length| found(input.take(length_of(length))?)),
         (Encoding::DELTA_BYTE_ARRAY, _) => {
+            // Each value is a prefix of the previous one, followed by a suffix of its own.
             let prefixes = deltas(&mut input, count)?;
             let suffixes = deltas(&mut input, count)?;
             let mut value = Vec::new();
@@ -166,6 +167,7 @@ pub(super) fn values(
         (Encoding::BYTE_STREAM_SPLIT, Width::Bytes(length))
             if count.checked_mul(length) == Some(data.len()) =>
         {
+            // The page has the first bytes of all values, then all second bytes, and so on.
             let value = |index| data.iter().skip(index).step_by(count).copied().collect::<Vec<_>>();
             (0..count).try_for_each(|index| found(&value(index)))
         }

@@ -82,6 +82,7 @@ fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mu
         return paths.push(path);
     }
 
+    // A list or map wraps its items in extra groups, whose names are left out of the column's name.
     let children = field.get_fields();
     let inner = match about.converted_type() {
         _ if children.len() > 1 => Wrapping::None,

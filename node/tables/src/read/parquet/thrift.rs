@@ -49,6 +49,7 @@ fn check_schema(input: &mut Input<'_>) -> Option<()> {
 
 /// Returns the total size of the pages in a column chunk after decompression.
 pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
+    // These are Thrift field ids in `PageHeader`. The last two are in its `DataPageHeaderV2`.
     const UNCOMPRESSED: i64 = 2;
     const COMPRESSED: i64 = 3;
     const VERSION_2: i64 = 8;

@@ -187,12 +187,14 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
 
     let is_negative = bytes.first().is_some_and(|first| *first >= 0x80);
     if is_negative {
+        // Inverting the bits and adding one gives the magnitude.
         let mut carry = true;
         for byte in bytes.iter_mut().rev() {
             (*byte, carry) = (!*byte).overflowing_add(u8::from(carry));
         }
     }
 
+    // Each long division by ten yields one digit, the least significant first.
     let mut reversed = String::new();
     let mut digits = 0;
     while digits <= usize::from(scale) || bytes.iter().any(|byte| *byte != 0) {

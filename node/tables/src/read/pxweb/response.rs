@@ -133,6 +133,8 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     };
 
     let wanted: BTreeSet<&str> = wanted.iter().copied().collect();
+
+    // A language fits by how many wanted variables it names. The URL breaks a tie.
     let fit = |names: &[String], language: &str| {
         let marks = [format!("/{language}/"), format!("lang={language}")];
         let is_in_address = marks.iter().any(|mark| address.contains(mark));
@@ -191,6 +193,7 @@ fn swapped(
                 first.extend(["LANGUAGE=\"", language, "\";\r\n"]);
             }
             (None, Some(translation), _) => {
+                // `append` empties the list, so a keyword's translations are written only once.
                 first.append(translation);
                 last.extend([keyword, "[", default, "]", rest]);
             }

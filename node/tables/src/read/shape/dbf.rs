@@ -112,6 +112,8 @@ impl<'a> File<'a> {
                 let digits = field.raw(record);
                 digits.len() > EXACT_DIGITS && digits.iter().all(u8::is_ascii_digit)
             };
+            // The dBASE types are `N` and `F` for numbers, `D` for dates and `L` for logical
+            // values.
             let declared = match field.kind {
                 b'N' | b'F' if self.records.iter().any(is_long) => Kind::Code,
                 b'N' | b'F' => Kind::Number,
@@ -155,6 +157,7 @@ impl Field<'_> {
     fn format(&self, text: String) -> String {
         let is_all = |mark: char| text.chars().all(|other| other == mark);
         match self.kind {
+            // A number that is missing or too wide is written as asterisks.
             b'N' | b'F' if is_all('*') => String::new(),
             b'N' | b'F' => match text.split_once('.') {
                 Some((_, decimals))

@@ -148,6 +148,7 @@ impl Reader {
         match element.local_name().as_ref() {
             b"table" if self.is_content => self.begin_sheet(element),
             _ if self.depth == 0 => self.styles.begin(element),
+            // Hidden sheets, and tables nested in a cell, are skipped.
             _ if self.sheet.is_none() || self.depth > 1 => {}
             b"table-column" => {
                 let repeated = count(element, "number-columns-repeated").unwrap_or(1);

@@ -48,6 +48,7 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>,
     }
 
     reader.text(rest);
+    // A table that is still open means that the file was cut off.
     if let Some(sheet) = &mut reader.sheet {
         sheet.is_broken_off = true;
         reader.end_table();
@@ -214,6 +215,8 @@ impl Reader {
             let rows = self.row..=self.row + cell.rows - 1;
             sheet.merged.push(Merged { rows, column: begin });
         }
+
+        // As in a browser, runs of white space collapse within each line.
         let lines = cell.text.split('\n');
         let lines = lines.map(|line| line.split_ascii_whitespace().collect::<Vec<_>>().join(" "));
         let text = lines.collect::<Vec<_>>().join("\n").trim().to_owned();

@@ -153,6 +153,8 @@ impl<'a> CompoundFile<'a> {
     fn read(&self, (first, length): (usize, usize)) -> Vec<u8> {
         const SMALL: usize = 64;
         let mut read = Vec::new();
+
+        // A short stream is stored in the mini stream, which has its own chains of 64-byte sectors.
         if length >= self.small_below {
             read = self.chain_up_to(first, length);
         } else {
@@ -252,6 +254,7 @@ impl<'a> StringReader<'a> {
     fn text<const BYTES: usize>(&mut self) -> Option<String> {
         let mut letters = self.number::<BYTES>()?;
         let mut flags = self.number::<1>()?;
+        // Flag 8 announces formatting runs, 4 phonetic data, and 1 two bytes for each character.
         let runs = if flags & 8 == 0 { 0 } else { self.number::<2>()? };
         let phonetic = if flags & 4 == 0 { 0 } else { self.number::<4>()? };
 
@@ -259,6 +262,7 @@ impl<'a> StringReader<'a> {
         while letters > 0 {
             let before = self.piece;
             let mut rest = self.rest()?;
+            // A string that continues in another record begins there with new flags.
             if self.piece > before {
                 flags = self.number::<1>()?;
                 rest = self.rest()?;
@@ -311,8 +315,11 @@ impl Book {
 
         for (record_type, record) in records(stream) {
             match record_type {
+                // FILEPASS: the workbook is encrypted.
                 0x002f => return Err(protected()),
+                // DATEMODE: the year from which dates are counted.
                 0x0022 => book.from_1904 = number::<2>(record, 0) == Some(1),
+                // FORMAT: a custom number format.
                 0x041e => {
                     let code =
                         record.get(2..).and_then(|text| StringReader::new(vec![text]).text::<2>());
@@ -320,11 +327,13 @@ impl Book {
                         own.insert(id, Format::parse(&code));
                     }
                 }
+                // XF: a cell style, which refers to a number format.
                 0x00e0 => {
                     let id = place::<2>(record, 2).unwrap_or(0);
                     book.formats
                         .push(own.get(&id).cloned().unwrap_or_else(|| Format::built_in(id)));
                 }
+                // BOUNDSHEET: a sheet's offset, visibility, type and name.
                 0x0085 => {
                     let name =
                         record.get(6..).and_then(|text| StringReader::new(vec![text]).text::<1>());
@@ -337,11 +346,13 @@ impl Book {
                         ));
                     }
                 }
+                // SST: the shared strings, which may go on in CONTINUE records.
                 0x00fc => strings.push(record),
                 0x003c if last == 0x00fc => {
                     strings.push(record);
                     continue;
                 }
+                // EOF: the end of the workbook's global records.
                 0x000a => break,
                 _ => {}
             }
@@ -349,6 +360,7 @@ impl Book {
         }
 
         let mut strings = StringReader::new(strings);
+        // The shared strings begin with two counts of four bytes each.
         strings.skip(8);
         book.strings = core::iter::from_fn(|| strings.text::<2>()).collect();
         Ok(book)
@@ -359,6 +371,7 @@ impl Book {
         let mut rows: BTreeMap<usize, Vec<(usize, Value<'_>)>> = BTreeMap::new();
         let mut hidden = BTreeSet::new();
         let mut waiting = None;
+        // The sheet counts as cut off until its EOF record is seen.
         sheet.is_broken_off = true;
 
         for (record_type, record) in sheet_records(stream) {
@@ -370,13 +383,16 @@ impl Book {
                     sheet.is_broken_off = false;
                     break;
                 }
+                // ROW, COLINFO and NOTE: hidden rows, hidden columns and comments.
                 0x0208 if field(12) & 0x20 != 0 => _ = hidden.insert(row),
                 0x007d if field(8) & 1 != 0 => sheet.hide_columns(field(0)..=field(2)),
                 0x001c => sheet.comments += 1,
+                // MERGEDCELLS: a count, and then eight bytes for each range.
                 0x00e5 => sheet.merged.extend((0..field(0)).map(|range| {
                     let at = 2 + 8 * range;
                     Merged { rows: field(at)..=field(at + 2), column: field(at + 4) }
                 })),
+                // MULRK: adjacent numbers, each with two bytes of style and four of value.
                 0x00bd => {
                     for cell in 0..record.len().saturating_sub(6) / 6 {
                         let packed = number::<4>(record, 6 + 6 * cell).unwrap_or(0);
@@ -384,6 +400,7 @@ impl Book {
                         rows.entry(row).or_default().push((column + cell, value));
                     }
                 }
+                // STRING: the text result of the preceding FORMULA record, which is 0x0006.
                 0x0207 => {
                     let text = StringReader::new(vec![record]).text::<2>();
                     if let (Some((row, column)), Some(text)) = (waiting.take(), text) {

@@ -157,6 +157,7 @@ impl Book {
                     own.insert(id, Format::parse(&code));
                 }
             }
+            // Named styles have `xf` elements too, but cells refer only to those in `cellXfs`.
             b"cellXfs" => is_of_cells = true,
             b"cellStyles" | b"dxfs" => is_of_cells = false,
             b"xf" if is_of_cells => {
@@ -289,6 +290,7 @@ impl<'a> Reader<'a> {
                 Event::Start(element) => self.begin(&element),
                 Event::End(end) => match end.local_name().as_ref() {
                     b"c" => self.end_cell(),
+                    // The grid is full, which is not damage to the file.
                     b"row" if !self.end_row() => {
                         self.sheet.is_broken_off = false;
                         return Ok(self.sheet);
@@ -319,6 +321,7 @@ impl<'a> Reader<'a> {
                 self.has_formula = false;
             }
             b"f" => self.has_formula = true,
+            // The sheet counts as cut off until this element ends.
             b"sheetData" => self.sheet.is_broken_off = true,
             b"col" if is_set(element, "hidden") => {
                 let [first, last] = ["min", "max"].map(|name| count(element, name).unwrap_or(1));

@@ -76,6 +76,7 @@ struct Reader {
 
 impl Reader {
     fn begin(&mut self, element: &BytesStart<'_>) {
+        // `Index` counts from 1, and may be left out if the element follows the previous one.
         let place = |now: usize| count(element, "Index").map_or(now, |at| at.saturating_sub(1));
         let covers = |name| count(element, name).unwrap_or(0);
         match element.local_name().as_ref() {

@@ -70,6 +70,7 @@ impl<'t> Encoder<'t> {
                     append_amounts(bytes, codes, amounts, extent.amount_width);
                 })?;
             }
+            // Some columns also have a copy of their text in row order.
             if extent.row_text_bytes > 0 {
                 let mut ends = Vec::with_capacity(column.codes.len());
                 write_rows(column, out, |bytes, codes| {

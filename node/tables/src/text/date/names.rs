@@ -47,12 +47,15 @@ enum Part {
 pub(super) fn span(text: &str) -> Option<Span> {
     use Part::{Month, Ordinal, Quarter, Year};
 
+    // Most texts are rejected cheaply here, because such a date needs a four-digit year and a
+    // letter.
     let mut numbers = text.as_bytes().split(|byte| !byte.is_ascii_digit());
     if !numbers.any(|number| number.len() == 4)
         || !text.bytes().any(|byte| byte.is_ascii_alphabetic())
     {
         return None;
     }
+
     let mut rest = text;
     let first = next_part(&mut rest, true)?;
     let second = next_part(&mut rest, false)?;

@@ -55,6 +55,7 @@ impl Usual {
             number.may_group = may_group && number.decimals == 3;
         }
 
+        // The bytes `c2 a0` are a no-break space in UTF-8.
         let is_end = matches!(rest, [] | [b'%'] | [b' ', b'%'] | [0xc2, 0xa0, b'%']);
         (is_end && number.count <= DIGITS_MAX).then_some(number)
     }

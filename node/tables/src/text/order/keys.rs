@@ -161,6 +161,8 @@ impl Keys {
                 self.add_character(character);
                 continue;
             }
+
+            // A number sorts by its length first. Its digits follow, packed two to a byte.
             let (digits, after) = split_digits(from_here);
             let length = u8::try_from(digits.len()).unwrap_or(u8::MAX);
             self.add_character('0');

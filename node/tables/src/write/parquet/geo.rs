@@ -72,6 +72,7 @@ impl GeoColumn {
                     .into_iter()
                     .map(|location| Some(location.into_shape()?.to_wkb().into()));
                 let shapes: Vec<Option<ByteArray>> = shapes.collect();
+                // The definition level is 1 for a value and 0 for null.
                 let levels: Vec<i16> = shapes.iter().map(|shape| shape.is_some().into()).collect();
                 let values: Vec<ByteArray> = shapes.into_iter().flatten().collect();
                 out.typed::<ByteArrayType>().write_batch(&values, Some(&levels), None)?;

@@ -45,6 +45,8 @@ impl Detector<'_> {
         let mut labels = self.weigh(cells, named, &candidates, &by_file);
         let families = large_families(&labels, ordinary_size);
         let large_here = self.large_among(cells, &candidates, rows);
+
+        // First, keep the values that appear to be totals.
         labels.retain(|label| {
             label.is_whole
                 || !label.runs.is_empty()
@@ -59,6 +61,8 @@ impl Detector<'_> {
             labels.iter().filter(|label| !label.is_whole).map(|label| label.size).sum();
         let are_nested = subtotals > ordinary_size * (1.0 + TOLERANCE);
         let shares_file = !has_ordinary_row && self.has_two_values_in_a_file(cells, rows);
+
+        // Then keep those whose parts are among the selected rows too.
         labels.retain(|label| {
             if label.is_whole {
                 has_ordinary_row || shares_file

@@ -65,6 +65,7 @@ fn field(element: Node<'_, '_>) -> Option<(String, FieldType)> {
         "string" | "normalizedString" | "token" => FieldType::Text,
         "decimal" | "double" | "float" | "integer" | "long" | "int" | "short" => FieldType::Number,
         "dateTime" => FieldType::Instant,
+        // GML's geometry types have such names, as in `PointPropertyType`.
         geometry if geometry.ends_with("PropertyType") => return None,
         _ => FieldType::Other,
     };

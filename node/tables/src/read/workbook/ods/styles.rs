@@ -133,6 +133,8 @@ impl NumberStyle {
             self.code.push('.');
             self.code.push_str(&"0".repeat(decimals));
         }
+
+        // In an Excel code, each trailing comma divides the number by 1,000.
         let factor = count(element, "display-factor").unwrap_or(1);
         self.code.extend((0..factor.checked_ilog(1_000).unwrap_or(0)).map(|_| ','));
     }
