@@ -245,6 +245,8 @@ impl<'a> MarkFinder<'a> {
         let label = labels.into_iter().find(|(mark, _)| Some(*mark) == label_mark);
 
         let own = value.text().map(|text| (reading.mark(text), text));
+        // A label that closes the link always wins. Otherwise the value's own mark wins if it is
+        // clear.
         let (mark, text) = match (own, label) {
             (_, Some(label @ (Mark::Closed, _))) => label,
             (Some(own @ (Mark::Closed | Mark::Suspect | Mark::Open, _)), _) | (Some(own), None) => {
@@ -368,6 +370,8 @@ impl Marks {
                     let is_served = endpoints.iter().any(|endpoint| url.starts_with(endpoint));
                     is_served.then(|| (*hold).clone().at(SERVICE))
                 });
+                // Several distributions may have one URL, which then gets the strictest of their
+                // holds.
                 let url_hold = strictest(serving.chain([held.remove(&*url), hold.clone()]));
                 if let Some(url_hold) = url_hold {
                     held.insert(url.into_owned(), url_hold);

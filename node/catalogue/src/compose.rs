@@ -106,6 +106,7 @@ pub fn description(
     graph.contact(&dataset, new)?;
 
     let licence = given(new.licence.as_deref()).map(licence_iri).transpose()?;
+    // The licence belongs on the distributions, and on the dataset only if there are none.
     if new.distribution.is_empty()
         && let Some(licence) = &licence
     {

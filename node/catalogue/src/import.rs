@@ -262,6 +262,7 @@ fn split_entries<E>(
     warnings.extend(identity::name(&mut graph, &kinds, agency, form.has_identifiers())?);
     warnings.truncate(FINDINGS_MAX);
 
+    // The entities are found again, because naming the blank ones changed their term IDs.
     let entities = split::Entities::find(&graph);
     let has_private = warnings.iter().any(|remark| remark.not_public_counts().is_some());
     if entities.is_empty() && !has_private {

@@ -195,6 +195,7 @@ fn file_name(link: &Link<'_>, mark: &str) -> String {
     let place = address.split(['?', '#']).next().unwrap_or_default();
     let place = place.split_once("://").map_or(place, |(_, place)| place).trim_end_matches('/');
     let (host, path) = place.split_once('/').unwrap_or((place, ""));
+    // The user name and the port are left out.
     let host = host.rsplit('@').next().unwrap_or_default().to_lowercase();
     let host = host.split(':').next().unwrap_or_default();
 

@@ -65,6 +65,7 @@ fn split_form(name: &str) -> (Option<Level>, String) {
 
 impl Area {
     fn named(level: Level, name: &str) -> Self {
+        // The Swedish genitive, as in `Stockholms län`, adds an `s`.
         let bare = name.trim_end_matches('s');
         let code = match level {
             Level::Municipality => municipalities::named(name).map(|known| known.code),

@@ -162,6 +162,7 @@ impl EntryFacts {
 
         let stated = description.entity_objects(term::DCTERMS_PUBLISHER).iter();
         let stated = stated.map(|object| StatedPublisher::read(&description, object));
+        // The first publisher that has a name is preferred.
         let mut publisher = stated.min_by_key(|publisher| publisher.party.name.is_empty());
         if entry.kind == RecordKind::Catalogue
             && let Some(publisher) = &mut publisher

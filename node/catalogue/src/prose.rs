@@ -157,6 +157,7 @@ impl Reader {
                     self.kind = Kind::Heading;
                     line = heading;
                 } else if self.keeps_lines && !begin.starts_with(char::is_lowercase) {
+                    // The break is kept unless a lower-case start shows that the sentence goes on.
                     self.end_line();
                 }
             }

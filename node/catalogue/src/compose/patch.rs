@@ -119,6 +119,7 @@ impl<'a> Editor<'a> {
         }
         if let Some(rights) = &patch.access_rights {
             self.set_iris(term::DCTERMS_ACCESS_RIGHTS, [rights], access_rights_iri)?;
+            // The DCAT-US access level is removed, because it could contradict the new rights.
             self.set(&format!("{POD}accessLevel"), []);
         }
 
@@ -404,6 +405,7 @@ impl<'a> Editor<'a> {
         for property in &old.properties {
             let is_kept = match &*property.predicate {
                 term::DCAT_DOWNLOAD_URL | term::DCTERMS_FORMAT => false,
+                // Access rights are always kept, so that replacing a distribution cannot open it.
                 term::DCTERMS_ACCESS_RIGHTS => true,
                 term::DCAT_MEDIA_TYPE => has_same_data(&old.name) && has_same_format(&old.name),
                 other => has_same_data(&old.name) && stated.objects(&node, other).is_empty(),

@@ -240,6 +240,7 @@ impl Entity<'_> {
                 known.map(|(level, _)| *level)
             }
         };
+        // An access right that is not recognised is treated as the strictest.
         level.unwrap_or("non-public").to_owned()
     }
 

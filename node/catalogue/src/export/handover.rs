@@ -33,6 +33,7 @@ pub fn taken_over(
     let entry = Node::Iri(original.iri().to_owned());
 
     let publishers = named.entity_objects(term::DCTERMS_PUBLISHER);
+    // The successor replaces the former agency as publisher, but never a third party.
     if publishers.iter().all(|publisher| is_agency(&named, publisher, number, former)) {
         triples.retain(|(subject, predicate, _)| {
             *subject != entry || predicate != term::DCTERMS_PUBLISHER

@@ -31,6 +31,7 @@ pub(super) fn merge<'a>(
         let names = name_blanks(description, &mut trees);
         let keys = trees.keys();
         let mut own: HashMap<u32, u32> = HashMap::new();
+        // Blank nodes with the same key become one node, also across descriptions.
         let mut number = |blank: u32| {
             let number = match keys.get(&blank) {
                 Some(key) => shared.entry(*key),
@@ -163,6 +164,7 @@ impl<'a> BlankTrees<'a> {
         statements.sort_unstable();
         let mut hasher = blake3::Hasher::new();
         for bytes in statements {
+            // The length prefix keeps different lists of statements from giving the same bytes.
             hasher.update(&u64::try_from(bytes.len()).unwrap_or(u64::MAX).to_le_bytes());
             hasher.update(&bytes);
         }

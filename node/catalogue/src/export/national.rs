@@ -254,6 +254,7 @@ impl Export {
         if let Some(email) = &self.email
             && added.triples().any(|(_, predicate, _)| predicate == term::DCAT_CONTACT_POINT)
         {
+            // The address is percent-encoded for the `mailto:` IRI, apart from its `@`.
             let email = files::segment(email).replace("%40", "@");
             added.say(&contact, term::RDF_TYPE, iri(term::VCARD_ORGANIZATION));
             added.say(&contact, term::VCARD_HAS_EMAIL, iri(format!("mailto:{email}")));

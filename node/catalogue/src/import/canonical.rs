@@ -33,6 +33,7 @@ pub(super) fn number(
         .flat_map(|[subject, _, object]| [*subject, *object])
         .filter(|term| graph.is_blank(*term));
     let Some(first) = blanks.next() else { return Ok(HashMap::new()) };
+    // A single blank node needs no canonicalisation.
     if blanks.all(|term| term == first) {
         return Ok(HashMap::from([(first, 0)]));
     }
@@ -47,6 +48,7 @@ pub(super) fn number(
     Ok(labels
         .into_iter()
         .filter_map(|(from, to)| {
+            // The input labels are `b` and a term ID. The canonical ones are `c14n` and a number.
             let term = from.as_str().strip_prefix('b')?.parse().ok()?;
             let number = to.as_str().strip_prefix("c14n")?.parse().ok()?;
             Some((term, number))
@@ -174,6 +176,8 @@ fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
             for (edge, other) in neighbours.get(&node).into_iter().flatten() {
                 let number = groups.entry(*edge).or_default();
                 *number += 1;
+                // The product grows to the factorial of the size of each group of similar
+                // references.
                 orders = orders.saturating_mul(*number);
                 stack.push(*other);
             }

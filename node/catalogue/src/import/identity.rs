@@ -80,6 +80,7 @@ pub(super) fn name(
             .or_else(|| (only_catalogue == Some(entity)).then(|| ("catalogue", String::new())))
     };
 
+    // Entities without a unique key are told apart by their content.
     let mut contents = HashMap::new();
     for entity in unnamed.iter().filter(|entity| unique_key(**entity).is_none()) {
         contents.insert(*entity, subjects.content(*entity, entities)?);

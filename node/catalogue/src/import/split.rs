@@ -67,6 +67,7 @@ impl Entities {
             .filter_map(|(rank, (class, _))| Some((*ids.get(class)?, rank)))
             .collect();
 
+        // A subject with several classes gets the one that comes first in `CLASSES`.
         let mut ranks: BTreeMap<TermId, usize> = BTreeMap::new();
         if let Some(rdf_type) = ids.get(term::RDF_TYPE) {
             for [subject, predicate, object] in graph.ids() {
@@ -164,6 +165,7 @@ struct Walk<'a> {
 
 impl<'a> Walk<'a> {
     fn new(graph: &'a Graph, entities: &'a Entities) -> Self {
+        // The triples are sorted by subject, so each term's triples are one range.
         let mut starts = Vec::with_capacity(graph.term_count() + 1);
         let mut at = 0;
         for term in 0..=graph.term_count() {

@@ -246,6 +246,7 @@ pub(super) fn recognise(header: &str) -> Option<Heading> {
     let is_language = |word: &&str| SWEDISH.contains(word) || ENGLISH.contains(word);
     let stated = words.iter().chain([&hint]).map(String::as_str).find(is_language);
 
+    // `pa` is the folded Swedish word in `Titel på engelska`.
     let is_filler = |word: &&str| ["pa", "in", "dct", "dcterms", "dcat"].contains(word);
     let rest = words.iter().map(String::as_str);
     let rest: String = rest.filter(|word| !is_language(word) && !is_filler(word)).collect();

@@ -154,6 +154,7 @@ fn pair(editor: &Editor<'_>, nodes: &[Node], wanted: &[Wanted<'_>]) -> Vec<Optio
         }
     }
 
+    // The best matches are paired first: by equal URLs, then by format, and then by position.
     candidates.sort_by_key(|(likeness, ..)| core::cmp::Reverse(*likeness));
     let mut pairs = vec![None; wanted.len()];
     let mut is_taken = vec![false; nodes.len()];

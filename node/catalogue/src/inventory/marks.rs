@@ -86,6 +86,8 @@ impl MarkColumn {
             || name.first().is_some_and(|word| word == "status");
 
         let is_secrecy = has(&SECRECY_PARTS);
+        // These Swedish stems mean "assessed" or "reviewed", which reverses the answer that holds a
+        // row back.
         let is_reviewed = has(&["provad", "granskad", "bedomd"]);
         let holding_answer = if is_secrecy || has(&WARNING_PARTS) {
             Some(is_negated == is_reviewed)

@@ -84,6 +84,7 @@ impl Row {
             [term::RDF_TYPE, term::DCAT_CLASS_DATASET].map(|iri| builder.iri(iri.to_owned()));
         builder.add([row, rdf_type, class])?;
         for (field, Cell { column, text }) in self.cells {
+            // The column's name is in hexadecimal, so that any header is valid in an IRI.
             let column = data_encoding::HEXLOWER.encode(column.as_bytes());
             let predicate = builder.iri(format!("{CELL}{}:{column}", field.key()));
             let text = builder.plain(text);

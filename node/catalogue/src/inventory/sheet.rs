@@ -168,6 +168,8 @@ impl<'a> Sheet<'a> {
     /// Chooses the column of each field.
     fn fields(&self, problems: &mut Problems) -> BTreeMap<Field, usize> {
         let mut headings = self.headings.clone();
+        // Exact headers choose before vague ones, and those that state a language before the
+        // others.
         headings.sort_by_key(|(_, heading)| (heading.is_vague, !heading.has_language));
         let has_email = headings.iter().any(|(_, heading)| heading.field == Field::ContactEmail);
         let mut chosen: BTreeMap<Field, (usize, Heading)> = BTreeMap::new();
@@ -427,6 +429,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
     };
 
     let mut sheets: Vec<Sheet<'_>> = tables.iter().filter_map(Sheet::find).collect();
+    // Sheets that have rows come first.
     sheets.sort_by_key(|sheet| sheet.rows().next().is_none());
     match sheets.as_slice() {
         [] => (is_workbook || tables.iter().any(is_data)).then(|| Err(not_an_inventory())),

@@ -45,6 +45,7 @@ fn character(name: &str) -> Option<char> {
             None => number.parse().ok()?,
         };
         return match code {
+            // As in browsers, these control codes are read as Windows-1252.
             0x80..=0x9f => WINDOWS.chars().nth(usize::try_from(code - 0x80).ok()?),
             _ => char::from_u32(code),
         };

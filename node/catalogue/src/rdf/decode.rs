@@ -92,6 +92,7 @@ pub(crate) fn decode<'a>(
     }
 
     let mut bytes = bytes;
+    // The UTF-8 byte order mark is removed, also if it is repeated.
     while let Some(rest) = bytes.strip_prefix(b"\xEF\xBB\xBF") {
         bytes = rest;
     }
@@ -112,6 +113,7 @@ pub(crate) fn decode<'a>(
             ParseError::new(None, message, HINT_UTF_8)
         });
     }
+    // An error without a length means that the file ends in the middle of a character.
     if error.error_len().is_none() {
         return Err(truncated(line));
     }

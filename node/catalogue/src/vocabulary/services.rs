@@ -100,6 +100,7 @@ pub fn service(address: &str) -> Option<Service> {
     let is_file = last.contains('.');
 
     let is_pxweb =
+        // `doris` is part of the path of Statistics Sweden's API.
         has("doris") || (has("pxweb") && has("api")) || (host == "data.ssb.no" && has("table"));
     let is_pxweb = is_pxweb || is_pxweb_2 || has_route;
     Some(match () {

@@ -176,6 +176,7 @@ impl Existing {
         let new_publisher = if is_named { issuer } else { None };
         let (written, faults) = self.write(draft, new_publisher);
 
+        // A fault that the published value already had does not block an edit of other fields.
         let is_preexisting = |fault: &FieldFault| {
             let text_and_fault =
                 |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
@@ -188,6 +189,7 @@ impl Existing {
             return Err(EditError::Fields(faults));
         }
 
+        // Values that a field had no room to show are never changed.
         let fits = |(subject, predicate, object): &&Triple| {
             !self.read.overflow.iter().any(|extra| extra.has(subject, predicate, object))
         };
@@ -201,6 +203,7 @@ impl Existing {
         let is_kept = |triple: &Triple| {
             let (subject, predicate, object) = triple;
             let is_empty = object.text().is_some_and(|text| text.trim().is_empty());
+            // A published empty text gives way to a value that is added for the same property.
             let is_filled =
                 is_empty && added.iter().any(|(s, p, _)| (s, p) == (subject, predicate));
             !removed.contains(self.respelled(triple))

@@ -45,6 +45,7 @@ impl PublisherFields {
 
         let objects = |predicate| description.objects(&node, predicate);
         let names = objects(term::FOAF_NAME).iter().filter(|name| name.as_node().is_none());
+        // A Swedish name is preferred, because `false` sorts first.
         let shown_name = names.min_by_key(|name| !is_swedish(name)).cloned();
         let name = values::cleaned(shown_name.as_ref().and_then(Object::text).unwrap_or_default());
 
@@ -124,6 +125,7 @@ impl PublisherFields {
                 self.number != typed.number && object.text().is_some_and(is_number)
             }
             term::RDF_TYPE => false,
+            // Other facts are dropped only if both the number and the name changed.
             _ => is_other_organisation && is_renamed,
         };
 

@@ -335,6 +335,8 @@ impl Writer<'_> {
             }
         }
 
+        // The licence belongs on the distributions. The dataset gets it only if there are none, or
+        // if it had one before.
         if (used.is_empty() || self.target.parts.has_licence)
             && let Some(licence) = licence
         {

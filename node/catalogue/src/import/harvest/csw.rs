@@ -73,6 +73,7 @@ pub(super) fn by_response(
     let (address, owners) = address::split_owners(source);
     if rdf::is_web_page(&document.body) {
         let Some(endpoint) = address::of_front_page(document) else { return Ok(None) };
+        // GeoNetwork's web page has its route in the fragment, such as `#/metadata/ID`.
         let view = address.split_once('#').map_or("", |(_, view)| view);
         if let Some(id) = view.strip_prefix("/metadata/") {
             let id = percent_encoding::percent_decode_str(Url::new(id).base).decode_utf8_lossy();

@@ -105,11 +105,13 @@ fn read_once(
         let document = &response.document;
         let mut page = response.with_links(later_page(document, form, &requested)?);
         total = total.or(page.paging.total);
+        // A total that differs between pages shows that the catalogue has changed.
         if page.paging.total.is_some() && page.paging.total != total {
             return Ok(None);
         }
 
         progress.add(&page);
+        // Empty pages may be identical without being a loop.
         if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
             return end_at_loop(&requested, merger, form, total, next);
         }

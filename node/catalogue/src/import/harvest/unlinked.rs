@@ -44,6 +44,7 @@ pub(super) fn follow(
         (limit.is_some() || first.form == Form::DcatUs, "page", false),
     ] {
         if applies && candidates.iter().all(|known| known.name != name) {
+            // Offsets count from 0, and page numbers from 1.
             let value = u64::from(!is_offset);
             candidates.push(Position { name: name.to_owned(), value, is_offset });
         }
@@ -59,6 +60,7 @@ pub(super) fn follow(
         }
     }
 
+    // No parameter gave more pages, but a full first page may still be only a part.
     if limit == Some(first.items()) {
         return Err(HarvestError::Answer {
             address: address.to_owned(),

@@ -147,6 +147,8 @@ impl Reader {
         let own = fields.text("uri").filter(|uri| is_iri(uri));
         let mut iri = own.map(str::to_owned).or_else(|| address.clone());
         let mut dataset = self.map.node(iri.as_deref());
+
+        // If another package has claimed the URI, this one is named by its address instead.
         if let Some(uri) = own
             && !self.map.claim(dataset, package, path)
         {

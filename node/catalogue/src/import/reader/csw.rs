@@ -164,6 +164,7 @@ impl Envelope<'_> {
             }
             "RDF" | "Dataset" | "DatasetSeries" | "DataService" | "Catalog" | "CatalogRecord" => {
                 let graph = self.dcat(&element, source).map_err(|error| ParseError {
+                    // The parser counts lines from the start of the element, not of the response.
                     line: Some(line().saturating_add(error.line.unwrap_or(1).saturating_sub(1))),
                     ..error
                 })?;
@@ -208,6 +209,7 @@ impl Envelope<'_> {
             ));
         }
 
+        // The inherited declarations are inserted after the element's name.
         let end = source.find(|c: char| c.is_whitespace() || "/>".contains(c));
         let (name, rest) = source.split_at(end.unwrap_or(0));
         let document = format!("<?xml version=\"1.0\"?>{name}{inherited}{rest}");

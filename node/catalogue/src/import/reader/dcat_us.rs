@@ -148,6 +148,7 @@ impl Reader {
         let root = Path::Root;
         let list = if file.members().is_empty() { root } else { root.member("dataset") };
         let datasets = datasets(file).unwrap_or_default();
+        // All datasets are named first, because `isPartOf` may refer to a later one.
         let named = datasets.iter().enumerate();
         let nodes: Vec<TermId> =
             named.map(|(at, dataset)| self.name(dataset, &list.item(at))).collect();
@@ -300,6 +301,7 @@ impl Reader {
         for item in value.items() {
             let Some(text) = self.map.text(item, ValueType::Either, path) else { continue };
             match text.split_once('/') {
+                // In ISO 8601, `R` begins a repeating interval, which is not a single period.
                 Some((start, end)) if !start.starts_with('R') && !end.contains('/') => {
                     let bound =
                         |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());

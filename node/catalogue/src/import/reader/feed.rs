@@ -122,6 +122,8 @@ impl Feed {
         for (activity, about) in activities {
             self.take(page, activity, about, number)?;
         }
+        // A page with neither activities nor relations is an entry point, so its views are
+        // followed.
         self.links = if nodes.is_empty() && has_no_activities { views } else { nodes };
         Ok(self.links.clone())
     }
@@ -162,6 +164,7 @@ impl Feed {
             _ => return refuse("is not a Create, Update or Delete activity"),
         };
 
+        // Activities are ordered by their time, and then by their page.
         let at = (published, number, activity);
         let mut is_created = about.kind.as_deref() == Some("Create");
         if let Some(known) = self.entities.get_mut(&object) {

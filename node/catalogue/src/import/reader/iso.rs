@@ -223,6 +223,7 @@ impl Collection {
     pub(in crate::import) fn finish(mut self, paging: Paging) -> Result<Page, ParseError> {
         for (subject, property, key) in &self.references {
             match self.nodes.get(key) {
+                // A parent that is not a series is ignored.
                 Some((_, class))
                     if *property == term::DCAT_IN_SERIES && *class != term::DCAT_DATASET_SERIES => {
                 }
@@ -233,6 +234,7 @@ impl Collection {
         }
 
         let annotations = &mut self.mapping.builder.annotations;
+        // The notices about the catalogue are placed before those taken from single records.
         let of_records = core::mem::take(annotations);
         annotations.format = of_records.format;
         self.notices.into_iter().for_each(|notice| annotations.notice(notice));

@@ -205,6 +205,7 @@ fn json_error(response: &Value) -> Option<String> {
         return None;
     }
 
+    // Every response of CKAN's API has these two members.
     let summary = if fields.contains_key("success") && fields.contains_key("help") {
         "this is an error from CKAN"
     } else {

@@ -149,6 +149,7 @@ impl<'a> Scan<'a> {
         self.added = contexts.added;
 
         let mut depth = 0_usize;
+        // This is the depth of the key whose value has a scoped context, while that value is read.
         let mut inside = None;
         loop {
             match self.next()? {

@@ -68,6 +68,7 @@ impl<'a> Listing<'a> {
     }
 
     fn add_list(&mut self, packages: &'a [Value], group: Option<&'a str>, total: Option<&Value>) {
+        // A package may be listed under several groups, and is added only once.
         let is_new = |package: &&'a Value| {
             group.is_none() || package.text_of("id").is_none_or(|id| self.grouped.insert(id))
         };

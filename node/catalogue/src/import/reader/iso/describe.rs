@@ -173,6 +173,7 @@ impl Describer<'_> {
         let best = reachable().map(|(party, _)| rank(party)).min();
         for (party, email) in reachable().filter(|(party, _)| Some(rank(party)) == best) {
             let name = party.name.first().map_or("", |(name, _)| name.as_str());
+            // The `(0)` in `+46 (0)8` is not dialled after a country code.
             let number = party.telephone.unwrap_or_default().replace("(0)", "");
             let number: String = number.chars().filter(|c| !" -.()".contains(*c)).collect();
             let iri = content_iri("contact", [name, email, &number]);
@@ -267,6 +268,7 @@ impl Describer<'_> {
     fn boxes(&mut self) -> Done {
         let mut polygons = BTreeSet::new();
         for area in self.record.about.all("extent/*/geographicElement/EX_GeographicBoundingBox") {
+            // A false `extentTypeCode` marks an area that the data does not cover.
             let is_excluded = matches!(area.value_at("extentTypeCode"), Some("false" | "0"));
             let sides = [
                 "westBoundLongitude",

@@ -131,6 +131,7 @@ impl<'a> Repairs<'a> {
                 .any(|attribute| attribute.key.local_name().as_ref() == name.as_bytes())
         };
 
+        // `link` is the attribute that names the node in this position, and `rival` excludes it.
         let (link, rival) = if is_property { ("resource", "parseType") } else { ("about", "ID") };
         let mut is_taken = has(link) || has(rival) || has("nodeID");
         let mut pending = None;
