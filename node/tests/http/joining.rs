@@ -61,6 +61,7 @@ impl<'a> JoiningClerk<'a> {
         page.text()
     }
 
+    /// Follows up to two redirects, and returns the page.
     async fn page(&self, redirect: &Answer) -> String {
         let mut page = self.browser.follow(redirect).await;
         if page.status == StatusCode::SEE_OTHER {
@@ -118,6 +119,7 @@ async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations(
     let clerk = JoiningClerk::new(&node).await;
     let form = clerk.page(&clerk.browser.begin_with_file("", "beaches.csv", BEACHES).await).await;
     assert_has(&form, &["Filen liknar specifikationen Beaches", "Kopplade kolumner: 4 av 5."]);
+
     let draft = hidden_field(&form, "draft");
     let choice = format!("specification:{}", clerk.specification);
     let target = ("draft", draft.as_str());
@@ -127,6 +129,7 @@ async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations(
     let mapping = clerk.submit("/share/dataset?lang=en", target, &typed).await;
     assert_has(&mapping, &["Map columns to Beaches", "combined table leaves out: Deepest."]);
 
+    // The field `t4` maps the specification's fifth column, `depth`, here to the file's fifth.
     let result = clerk.submit(MAPPING, target, &[("t4", "4"), ("do", "map")]).await;
     assert_has(
         &result,
@@ -179,6 +182,8 @@ async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_simi
     let next = BEACHES.replace("<b>deep</b>", "3,5").replace("4,5", "unknown depth");
     let review = clerk.page(&clerk.browser.send_file(&id, "may.csv", &next).await).await;
     assert_has(&review, &["Mapped columns: 5 of 5.", "Row 3: "]);
+
+    // Files that a program uploads get the mapping too.
     put_csv(&node, &id, "june.csv", MORE).await;
     assert!(clerk.depths().await.contains(&"b1=7.5".to_owned()));
     let wider = MORE.replace("b1", "c1").replace('\n', ";Extra\n");
@@ -211,6 +216,8 @@ async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_sche
     put_csv(&node, &id, "a.csv", &MORE.replace("b1", "a9")).await;
     assert_eq!(clerk.depths().await, ["a9=7.5", "b1=7.5"], "an inferred schema keeps it too");
     assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
+
+    // An empty choice unmaps the depth. Without `similar`, the other file keeps its mapping.
     clerk.submit(MAPPING, target, &begin).await;
     clerk.submit(SAVE, target, &[("t4", "")]).await;
     assert_eq!(clerk.depths().await, ["a9=", "b1=7.5"]);
@@ -227,6 +234,8 @@ async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
     let id = clerk.dataset(&[("a.csv", BEACHES)]).await;
     let target = ("dataset", id.as_str());
     clerk.submit(MAPPING, target, &[("name", "a.csv"), ("do", "begin")]).await;
+
+    // The review now has a renamed column, which the clerk has not accepted.
     let rename = [("c4-name", "Bottom"), ("do", "columns")];
     clerk.submit("/share/files/review?lang=en", target, &rename).await;
     assert_has(&clerk.submit(SAVE, target, &[("t4", "4")]).await, &["id=\"review\""]);
@@ -255,6 +264,7 @@ async fn a_specification_is_previewed_published_revised_and_withdrawn() {
     let shown = hidden_field(&faulty, "shown");
     let preview = clerk.draft(&[("title", "Lakes <i>"), ("shown", &shown)], &[]).await;
     assert_has(&preview, &["Lakes &lt;i&gt;", "Columns (5)", "May also be called: Deepest"]);
+    // The one specification is the clerk's own, Beaches.
     assert_eq!(clerk.specifications().await.total, 1, "a preview signs nothing");
     assert_has(&clerk.publish(&preview).await, &["has been published", "template.xlsx"]);
     let id = clerk.specifications().await.specifications[1].id.to_string();
@@ -264,6 +274,7 @@ async fn a_specification_is_previewed_published_revised_and_withdrawn() {
     let fields = [("of", id.as_str()), ("title", "Ponds"), ("version", "2")];
     let revised = clerk.draft(&fields, &[("schema", &schema)]).await;
     assert_has(&revised, &["Replaces Lakes", "New columns:</strong> width", "are removed: 1."]);
+    // The first preview is out of date by now.
     assert_has(&clerk.publish(&preview).await, &["The draft was changed in another window."]);
     clerk.publish(&revised).await;
     let listed = clerk.specifications().await.specifications.remove(1);
@@ -273,6 +284,7 @@ async fn a_specification_is_previewed_published_revised_and_withdrawn() {
     assert_has(&clerk.open(&format!("{path}&id={id}")).await, &["No dataset follows it."]);
     assert_has(&clerk.submit(path, ("id", &id), &[]).await, &["has been withdrawn"]);
     assert_eq!(clerk.specifications().await.total, 1);
+
     let trace: Trace = write(&node, "GET", "/api/v1/trace", "text/plain", "").await.json();
     let logged = trace.deeds.iter().filter(|deed| deed.about.as_ref() == Some(&id));
     let paths: Vec<&str> = logged.map(|deed| deed.path.trim_start_matches("/share/")).collect();
@@ -309,6 +321,7 @@ async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() 
     let list = reader.get("/share/specifications?lang=en").await.text();
     assert!(list.contains("Beaches") && !list.contains("New version"), "{list}");
     assert_eq!(reader.get(DRAFT).await.status, StatusCode::FORBIDDEN);
+
     let fields = [("id", clerk.specification.as_str())];
     for path in [
         MAPPING,

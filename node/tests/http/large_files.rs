@@ -47,6 +47,8 @@ async fn a_file_beyond_the_limit_is_refused_by_its_declared_length() {
         assert_eq!(problem.status, 413, "{path}");
         assert!(problem.detail.contains("1 GiB") && problem.hint.unwrap().contains("split"));
     }
+
+    // The web form has the same limit.
     let browser = Browser::sign_in(&node).await;
     for (language, reason) in [("sv", "större än 1 GB"), ("en", "the limit of 1 GiB")] {
         let page = browser.announce_file(&dataset, language, SHARED_FILE_BYTES_MAX + 4_096).await;
@@ -101,6 +103,9 @@ async fn a_table_that_the_release_stored_but_could_not_query_is_rebuilt() {
     // Release 0.1.0 signed no schema, and refused to load a stored table above 32 MiB.
     let schemas = FileSchemas::iri(&dataset.parse::<EntityId>().unwrap(), "a.csv");
     node.world.lock().unwrap().publish(true, &[Statement::withdraw(&schemas, "")]);
+
+    // The stored tables are replaced by a file of that kind: the length of a JSON head in four
+    // bytes, the head, and a table that is as large as the limit.
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{dataset}")).await.json();
     let edition = &view.files[0].editions[0];
     let head = json!({

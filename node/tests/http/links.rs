@@ -41,6 +41,7 @@ async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
     answer.json()
 }
 
+/// Turns link fetching on or off.
 async fn turn(node: &Node, is_on: bool) {
     let body = format!("{{\"is_on\": {is_on}}}");
     let answer = write(node, "PUT", "/api/v1/links", JSON, &body).await;
@@ -61,6 +62,7 @@ async fn dataset(node: &Node) -> DatasetView {
     get(node, &format!("/api/v1/datasets/{id}")).await.json()
 }
 
+/// Returns the time of the first link check.
 fn begin() -> Timestamp {
     Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap()
 }
@@ -101,11 +103,13 @@ async fn a_linked_file_is_shared_once_link_fetching_is_on() {
     for (hour, editions) in [(0, 2), (1, 2), (25, 3)] {
         let at = again.after(Duration::from_secs(hour * 60 * 60));
         site.serve("/prover.csv", CSV, format!("{PROVER}Alsjön;{hour}\n"));
+        // Turning it on again makes the link due at once.
         reader.links().turn(true, at).unwrap();
         read(&reader, at).await;
         assert_eq!(dataset(&node).await.files[0].editions.len(), editions, "{hour}");
     }
 
+    // The link is removed. `outdated` is the list of files that another node may still have.
     let files = dataset(&node).await.files;
     let mut outdated = dela_protocol::edition::Editions { dataset: view.summary.id, files };
     publish(&node, &[]).await;
@@ -138,6 +142,7 @@ async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
     publish(&node, &expected.map(|(path, _)| site.address(path))).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
+
     let found = links(&node).await;
     for (path, state) in expected {
         let link = found.iter().find(|link| link.address.ends_with(path)).unwrap();
@@ -154,6 +159,8 @@ async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
     site.serve("/a.csv", CSV, PROVER);
     site.serve("/b.csv", CSV, PROVER);
     publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
+
+    // A run of failures like this one would otherwise make the links broken.
     turn(&node, true).await;
     for day in 0..4 {
         read(&node.link_reader, begin().after(DAY * day)).await;
@@ -208,11 +215,14 @@ async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
     let site = Site::start();
     site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");
+    // This is one byte more than the limit of 1 GiB.
     let large = "HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\nConnection: close\r\n\r\n";
     site.raw("/stor.csv", large, false);
+    // This response stalls before its body, and `/borta.csv` is not served at all.
     site.raw("/seg.csv", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
     let paths = ["/sida", "/personer.csv", "/stor.csv", "/borta.csv", "/seg.csv"];
     let mut addresses: Vec<String> = paths.iter().map(|path| site.address(path)).collect();
+    // The fixture allows no private address other than 127.0.0.1.
     addresses.push("http://10.0.0.7/inre.csv".to_owned());
     addresses.push("https://kartor.example/wms?service=WMS".to_owned());
     publish(&node, &addresses).await;
@@ -262,6 +272,8 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
     for day in 0..4 {
         read(&node.link_reader, begin().after(DAY * day)).await;
         let status = status().await;
+        // A link is gone after three failures that span two days. Until then it counts as untested,
+        // as the FTP link always does.
         let gone = u64::from(day >= 2);
         assert_eq!((status.checked, status.met, status.untested), (true, 1, 2 - gone), "{day}");
         let path = "/api/v1/links?gone=true";
@@ -291,6 +303,8 @@ async fn files_stay_within_their_room() {
     site.serve("/a.csv", CSV, table(3));
     site.serve("/b.csv", CSV, table(7));
     publish(&node, &["/a.csv", "/b.csv"].map(|path| site.address(path))).await;
+
+    // This many bytes hold one of the files with its table, but not both.
     let reader = node.links_again(150_000);
     reader.links().turn(true, begin()).unwrap();
     read(&reader, begin()).await;
@@ -304,6 +318,7 @@ async fn files_stay_within_their_room() {
 #[tokio::test]
 async fn a_table_is_read_from_a_server_of_version_2() {
     let node = empty_node();
+    // The table has 4 regions, 2 sexes and 500 years, and a request may have 1,000 cells.
     let server = PxWeb::start(500, 1_000);
     publish(&node, &[format!("{}{TABLE_2}?lang=sv", server.url)]).await;
     turn(&node, true).await;
@@ -351,11 +366,13 @@ async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
     let signed = node.world.lock().unwrap().commands;
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!(server.questions().len(), 1);
+    // A table with unchanged metadata is fetched again after seven days.
     read(&node.link_reader, begin().after(DAY * 8)).await;
     assert_eq!((server.questions().len(), node.world.lock().unwrap().commands), (2, signed));
 
     // The server's rate limit is reached, which does not make the link broken.
     server.next_year();
+    // The server accepts only one more request.
     server.set_patience(1);
     let next = begin().after(DAY * 10);
     read(&node.link_reader, next).await;

@@ -79,6 +79,7 @@ impl Lister {
         format!("; dcat:distribution [ dcat:downloadURL <{url}> ; dct:license <{licence}> ]")
     }
 
+    /// Serves the catalogues as the portal's file, and returns its URL.
     fn serve(&self, catalogues: &[String]) -> String {
         self.site.serve("/portal.ttl", "text/turtle", PREFIXES.to_owned() + &catalogues.concat());
         self.site.address("/portal.ttl")
@@ -89,6 +90,7 @@ impl Lister {
         write(&self.node, method, &format!("/api/v1/{path}"), JSON, &body).await
     }
 
+    /// Sends a request that must succeed, and returns its JSON.
     async fn change(&self, method: &str, path: &str, body: Value) -> Value {
         ok(&self.send(method, path, body).await)
     }
@@ -106,6 +108,7 @@ impl Lister {
         source
     }
 
+    /// Serves the catalogues, and harvests them as a listed source. Returns the source's path.
     async fn list(&self, catalogues: &[String]) -> String {
         self.add(json!({"address": self.serve(catalogues), "listed": true})).await
     }
@@ -151,6 +154,7 @@ impl Lister {
         problems
     }
 
+    /// Returns how many times the node has been asked to sign statements.
     fn commands(&self) -> u64 {
         self.node.world.lock().unwrap().commands
     }
@@ -174,6 +178,7 @@ async fn a_listed_dataset_belongs_to_its_publisher_in_every_interface() {
     assert_eq!(lister.hits(&format!("q=reskontra&agency={}", node.own)).await.len(), 0);
     assert_eq!(lister.hits(&format!("listed_by={}", node.own)).await.len(), 1);
     assert_eq!(lister.hits("publisher=Grannby+kommun").await.len(), 1);
+    // The two amounts in `LEDGER` are 10 and 4.
     assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
 
     let table = get(node, "/api/v1/datasets.csv?q=reskontra").await.text();
@@ -225,6 +230,7 @@ async fn the_listers_exports_and_figures_are_unchanged_and_a_second_harvest_sign
     assert_eq!(read().await, before);
 
     let signed = lister.commands();
+    // The file changes, but none of its entries does.
     lister.serve(&[catalogue("grannby", "Grannby kommun", "") + "# Exported again\n"]);
     lister.harvest(&source).await;
     assert_eq!(lister.commands(), signed);
@@ -258,6 +264,7 @@ async fn a_source_is_the_agencys_own_until_somebody_marks_it() {
 #[tokio::test]
 async fn a_portals_publishers_are_selected_excluded_and_taken_out() {
     let lister = Lister::new().await;
+    // Sjöviks kommun is the node's own agency.
     let all = [("aby", "Aby kommun"), ("beby", "Beby kommun"), ("sjovik", "Sjöviks kommun")];
     let source = lister.list(&all.map(|(key, owner)| catalogue(key, owner, ""))).await;
     let listed = async || each(&lister.read("organisations").await["organisations"], "name");
@@ -271,6 +278,7 @@ async fn a_portals_publishers_are_selected_excluded_and_taken_out() {
     lister.harvest(&source).await;
     assert_eq!(listed().await, ["Beby kommun"]);
 
+    // The portal has no Ceby kommun.
     let change = json!({"excluded_publishers": [], "publishers": ["Aby kommun", "Ceby kommun"]});
     lister.change("PATCH", &source, change).await;
     lister.harvest(&source).await;
@@ -296,6 +304,7 @@ async fn an_excluded_organisation_does_not_return_through_another_source() {
     let counts = lister.read(&other).await["listing"].clone();
     assert!(counts["datasets"] == 1 && !counts.to_string().contains("Aby"), "{counts}");
 
+    // The other source now has a dataset of the excluded organisation too.
     serve(&[catalogue("beby", "Beby kommun", ""), catalogue("ny", "Aby kommun", "")]);
     lister.harvest(&other).await;
     assert_eq!(each(&lister.read("organisations").await["organisations"], "name"), ["Beby kommun"]);
@@ -312,6 +321,7 @@ async fn two_names_can_be_merged_and_departments_of_two_municipalities_stay_apar
         ("port", "Port of Prov", ""),
     ];
     let all = all.map(|(key, owner, more)| {
+        // Each publisher gets its own ids, and amounts that add up to 14.
         let file = lister.file(key, &LEDGER.replace("\nA", &format!("\n{key}")), CC0);
         catalogue(key, owner, &format!("{file} {FOLLOWS} {more}"))
     });

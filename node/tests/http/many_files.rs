@@ -73,6 +73,7 @@ impl Ledger {
     }
 }
 
+/// Returns one row of 28 columns, whose long names make the table's outline large.
 fn wide_table(value: usize) -> String {
     let names: Vec<_> = (0..28).map(|it| format!("k{it}_{}", "x".repeat(96))).collect();
     format!("{}\n{}\n", names.join(";"), vec![value.to_string(); names.len()].join(";"))
@@ -92,11 +93,13 @@ async fn a_table_with_more_than_64_parts_is_whole_and_its_pages_stay_small() {
     let has_rows = |file: &DataFile| !file.editions[0].tables[0].first_rows.is_empty();
     let files = ledger.files().await;
     let with_rows: Vec<_> = (0..count).filter(|it| has_rows(&files[*it])).collect();
+    // Only the first file and the last 12 keep their sample rows.
     assert_eq!(with_rows, [0].into_iter().chain(count - 12..count).collect::<Vec<_>>());
     assert!(files.iter().all(|file| file.editions[0].tables[0].columns.len() == 3));
     let sum = ok(&get(node, &format!("/api/v1/datasets/{id}/rows?belopp__sum")).await);
     assert_eq!(sum["rows"], json!([{ "belopp__sum": 350 * count }]));
 
+    // A page lists 24 files, newest first.
     let first = page(node, &format!("/dataset/{id}?lang=en")).await;
     assert_has(&first, &["files 1–24 of 66", "file/2005-06.csv", "files_from=24"]);
     assert!(first.len() < 100_000 && !first.contains("file/2000-02.csv"), "{}", first.len());
@@ -121,6 +124,7 @@ async fn an_upload_that_does_not_fit_is_refused_until_older_parts_can_lose_their
     }
     assert_eq!(ledger.files().await, before);
 
+    // The files become parts of one table, so the older ones can do without their columns.
     let tables = format!("/api/v1/datasets/{}/tables", ledger.id);
     let change = r#"{"table":"bred","add":["*.csv"]}"#;
     ok(&write(&ledger.node, "PATCH", &tables, "application/json", change).await);

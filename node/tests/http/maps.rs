@@ -33,6 +33,8 @@ fn link(page: &str, name: &str) -> String {
 async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
     let node = empty_node();
     let id = share(&node, BEACHES).await;
+    // Of the four rows by the sea, Udden is swapped, Okänd has no coordinates, and Gammal has them
+    // in metres.
     let first = page(&node, &format!("/dataset/{id}/table?lang=en&Typ=hav")).await;
     for text in [
         "<figcaption>2 places",
@@ -45,11 +47,13 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
     ] {
         assert!(first.contains(text), "{text}: {first}");
     }
+
     let closer = link(&first, "Zoom in");
     assert!(closer.contains("lang=en") && closer.contains("Typ=hav") && closer.ends_with("#map"));
     let moved = page(&node, &link(&page(&node, &closer).await, "Move west")).await;
     assert!(moved.contains("outside this view"), "{moved}");
     assert!(!link(&moved, "Reset the map").contains("_map"));
+
     let opened = page(&node, &link(&first, "Udden")).await;
     let card = between(&opened, "class=\"place-card", "</section>");
     assert!(card.contains("<dd>hav</dd>") && opened.contains("Viken &lt;b&gt;</text>"), "{card}");
@@ -66,6 +70,7 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
 async fn the_page_of_many_places_stays_small() {
     let mut file = "Namn;Lat;Lon\n".to_owned();
     for row in 0..5_000 {
+        // The large primes scatter the places over three degrees in each direction.
         let north = row * 7_919 % 30_000;
         let east = row * 104_729 % 30_011;
         let latitude = 57.0 + f64::from(north) / 1e4;
@@ -74,6 +79,7 @@ async fn the_page_of_many_places_stays_small() {
     }
     let node = empty_node();
     let id = share(&node, &file).await;
+    // A view is a zoom level, a latitude and a longitude.
     for view in ["", "4,60,15", "6,58.5,15", "8,58.5,15", "11,58.5,15"] {
         let page = page(&node, &format!("/dataset/{id}/table?lang=en&_map={view}")).await;
         assert!(page.contains("<figcaption>5,000 places"), "{page}");
@@ -94,6 +100,7 @@ async fn tiles_are_loaded_only_if_they_are_configured_and_the_visitor_asks() {
         let map = format!("/dataset/{id}/table?lang=en&_map=10,63.83,20.26");
         let streets = format!("{map}&_streets=on");
 
+        // A link from elsewhere does not count as the visitor's own choice.
         for (url, sender, is_asked) in [
             (&map, "same-origin", false),
             (&streets, "same-origin", true),
@@ -131,6 +138,7 @@ async fn rows_with_coordinates_download_as_geojson() {
     assert_eq!(document["dela"]["file"], "bad.csv");
     let features = document["features"].as_array().unwrap();
     let positions: Vec<&Value> = features.iter().map(|it| &it["geometry"]["coordinates"]).collect();
+    // Udden's swapped coordinates are corrected. Okänd and Gammal have no usable position.
     assert_eq!(json!(positions), json!([[20.33, 63.75], [20.45, 63.7], null, null]));
     assert_eq!(get(&node, &format!("{rows}&Typ__groupby")).await.status, StatusCode::BAD_REQUEST);
 }

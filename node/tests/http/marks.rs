@@ -23,6 +23,7 @@ async fn check_links(node: &Node) -> LinkList {
 async fn a_marked_link_is_not_fetched_and_a_new_mark_takes_its_file_back() {
     let node = empty_node();
     let site = Site::start();
+    // The marks are those of `a.csv`, `b.csv`, `c.csv` and the catalogue.
     let publish = async |marks: [&str; 4]| -> ImportReport {
         let each = ["/a.csv", "/b.csv", "/c.csv"].iter().zip(marks).map(|(path, mark)| {
             site.serve(path, "text/csv", format!("{TABLE}{path};1\n"));
@@ -42,6 +43,7 @@ async fn a_marked_link_is_not_fetched_and_a_new_mark_takes_its_file_back() {
         let files = get(&node, &path).await.json::<DatasetView>().files.into_iter();
         files.map(|file| file.name.replace("127.0.0.1_", "")).collect()
     };
+
     let report = publish(["PUBLIC", "NON_PUBLIC", "Efter prövning", "PUBLIC"]).await;
     assert!(report.warnings.iter().any(|it| it.rule == "access-unclear"));
     write(&node, "PUT", "/api/v1/links", JSON, "{\"is_on\": true}").await;
@@ -52,9 +54,12 @@ async fn a_marked_link_is_not_fetched_and_a_new_mark_takes_its_file_back() {
     assert_eq!((site.asked("/b.csv"), site.asked("/c.csv")), (0, 0));
     assert_eq!(files().await, ["a.csv"]);
 
+    // The first file gets an unclear mark, and the third becomes public.
     publish(["Under utredning", "NON_PUBLIC", "PUBLIC", "PUBLIC"]).await;
     check_links(&node).await;
     assert_eq!(files().await, ["c.csv"]);
+
+    // A mark on the catalogue applies to all its files.
     publish(["Under utredning", "NON_PUBLIC", "PUBLIC", "RESTRICTED"]).await;
     check_links(&node).await;
     assert!(files().await.is_empty());
@@ -112,6 +117,7 @@ async fn a_private_package_is_withdrawn_at_the_next_harvest_even_if_it_is_the_la
     serve(&[package("skolor", false)]);
     assert_eq!(harvested.file_after_run().await, (true, false), "absence has a grace period");
 
+    // The withdrawal takes effect even if the strict harvest fails.
     let strict = |is_strict: bool| json!({ "strict": is_strict }).to_string();
     let path = format!("/api/v1/sources/{}", harvested.source);
     assert_eq!(write(&harvested.node, "PATCH", &path, JSON, &strict(true)).await.status, 200);
@@ -134,9 +140,13 @@ async fn a_missing_package_is_private_if_its_site_refuses_to_show_only_that_one(
     serve(&[package("brunnar", false), package("skolor", false)]);
     let harvested = Harvested::new(&site.address("/package.json")).await;
     serve(&[package("skolor", false)]);
+
+    // The site refuses to show any package, which says nothing about this one.
     site.raw(&show("brunnar"), forbidden, false);
     site.raw(&show("skolor"), forbidden, false);
     assert_eq!(harvested.file_after_run().await, (true, false));
+
+    // Now it shows the other package, but still not the missing one.
     site.serve(&show("skolor"), JSON, "{}");
     assert_eq!(harvested.file_after_run().await, (false, true));
 }

@@ -48,6 +48,7 @@ async fn titles(node: &Node) -> Vec<String> {
     list.notices.into_iter().map(|notice| notice.title).collect()
 }
 
+/// Returns the staff's start page, which has the to-do list.
 async fn to_do(node: &Node) -> String {
     Browser::sign_in(node).await.get("/share?lang=en").await.text()
 }
@@ -159,6 +160,7 @@ async fn one_member_cannot_flood_the_to_do_list_with_notices() {
     let notices: Vec<_> = (0..30).map(|n| notice("2099-03-12", &format!("Urgent {n}"))).collect();
     other_signs(&node, &notices);
     ok(&post_notice(&node, "2099-12-01", "Meeting").await);
+    // Five of the other member's 30 notices are shown, beside the node's own.
     assert_eq!(titles(&node).await.len(), 6);
     assert_has(&to_do(&node).await, &["2099-12-01: Meeting"]);
 }
@@ -174,6 +176,7 @@ async fn a_question_to_everybody_and_an_answer_to_ours_are_on_the_to_do_list() {
     let list = to_do(&node).await;
     assert!(list.contains("Which format?") && !list.contains("Which licence?"), "{list}");
 
+    // Each agency answers the other's question.
     sign(&node, true, &[answer("a", &theirs, None)]);
     sign(&node, false, &[answer("b", &ours, None)]);
     let list = to_do(&node).await;

@@ -41,6 +41,7 @@ impl Network {
     fn new() -> Self {
         let (node, id) = governed();
         let key = SecretKey::from_bytes(&[9; 32]);
+        // 3 is the seed of the fixture's other agency.
         let card = card(3, OTHER, id, &key);
         let statement = MotionStatement {
             charter: node.index.live().borrow().council.charter().unwrap().id(),
@@ -108,6 +109,7 @@ async fn a_summary_is_kept_when_it_arrives_even_if_nobody_asks_for_the_report() 
     assert_has(&std::fs::read_to_string(saved).unwrap(), &[OTHER]);
 }
 
+/// Returns the previous month by the real clock, as `YYYY-MM`.
 fn last_month() -> String {
     let today = dela_catalogue::calendar::Day::of(dela_os::clock::now()).to_string();
     let first_noon = noon(&format!("{}-01", &today[..7]));
@@ -159,6 +161,7 @@ async fn a_population_table_that_was_handed_over_outlasts_its_first_publisher() 
         .unwrap()
         .iri()
         .to_owned();
+    // The specification names the other agency's dataset, of which the node has a copy.
     let original = EntityId::of(&node.other, &iri).to_string();
     let schema = json!({"fields": [{"name": "a"}], "dela:population": {"dataset": original}});
     let new = json!({"title": "Grants", "schema": schema}).to_string();
@@ -193,6 +196,7 @@ async fn a_summary_that_changes_after_the_report_is_named() {
 
     other_signs(&network.node, &[summary("2026-10", 6, 0)]);
     let second = report(&network.node, "2026-10").await;
+    // The node's own 2 datasets are added to the revised 6.
     assert_eq!(figure(&second, "datasets").value, Some(8));
     assert_has(
         &second.summary.join(" "),
@@ -212,6 +216,7 @@ async fn use_is_credited_to_the_publisher_at_whichever_node_it_was_counted() {
         others: Uses::default(),
         searches: Vec::new(),
     };
+    // The other agency counts views of the node's own dataset, and reports a use of its data.
     other_signs(&node, &[counts.statement()]);
     let about = vec![profile_iri(&node.own)];
     sign(&node, false, &[Note { about, ..note("a", NoteKind::Use, "Badkartan") }]);
@@ -253,6 +258,7 @@ async fn a_campaign_that_has_lost_its_specification_goes_on_when_that_is_publish
     network.other_resigns();
     assert_has(&network.problems().await, &["“All beaches” is not shown"]);
 
+    // The node publishes a specification with the same IRI.
     let new_id = add(node).await;
     assert!(!network.problems().await.contains("All beaches"));
     let path = format!("/api/v1/campaigns/{}", campaign["id"].as_str().unwrap());

@@ -76,6 +76,7 @@ impl<'a> Dataset<'a> {
         format!("/api/v1/datasets/{}{rest}", self.id)
     }
 
+    /// Uploads a file. Further query parameters may follow the name, as in `a.csv&guard=true`.
     async fn try_put(self, name: &str, content: impl Into<Body>) -> Answer {
         let request = Request::post(self.path(&format!("/files?name={name}")));
         let request = request.header("authorization", format!("Bearer {}", super::TOKEN));
@@ -86,6 +87,7 @@ impl<'a> Dataset<'a> {
         ok(&self.try_put(name, content).await)
     }
 
+    /// Uploads a file as a part of the table `year`.
     async fn add(self, name: &str, content: impl Into<Body>) {
         self.put(&format!("{name}&part_of=year"), content).await;
     }
@@ -95,6 +97,7 @@ impl<'a> Dataset<'a> {
         assert!(answer.status.is_success(), "{}", answer.text());
     }
 
+    /// Requests a change to how the files are grouped into tables.
     async fn try_change(self, change: Value) -> Answer {
         write(self.node, "PATCH", &self.path("/tables"), "application/json", &change.to_string())
             .await
@@ -128,11 +131,13 @@ impl<'a> Dataset<'a> {
         self.rows("").await["total"].take()
     }
 
+    /// Returns the sum of the column `Belopp`.
     async fn sum(self) -> Value {
         self.rows("Belopp__sum").await["rows"][0]["Belopp__sum"].take()
     }
 }
 
+/// Returns the codes of a result's warnings.
 fn codes(result: &Value) -> Vec<String> {
     each(&result["warnings"], "code")
 }

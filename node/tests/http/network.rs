@@ -30,10 +30,13 @@ pub(super) fn figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFig
     report.sections.iter().flat_map(|it| &it.figures).find(|it| it.name == name).unwrap()
 }
 
+/// Returns a month's summary with these numbers of datasets and of open ones. Its other figures are
+/// zero.
 pub(super) fn summary(month: &str, datasets: u32, open: u32) -> Statement {
     MonthlySummary::new(month.to_owned(), [&[datasets, open][..], &[0; 18]].concat()).statement()
 }
 
+/// Signs the summaries that are due just after midnight on `day`.
 async fn sign_summary(node: &Node, day: &str) {
     node.publisher
         .sign_summary(Timestamp::parse_rfc3339(&format!("{day}T00:01:00Z")).unwrap())
@@ -76,7 +79,10 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
 
     let january = report(&node, "2026-01").await;
     let february = report(&node, "2026-2").await;
+    // In January, the node has 1 open dataset, and the other agency has 50, of which 5 are open.
     assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
+
+    // The node adds one in February. The other agency's January figures are carried forward.
     let datasets = figure(&february, "datasets");
     assert_eq!((datasets.value, datasets.change), (Some(52), Some(1)));
     assert_eq!(datasets.page.as_deref(), Some("/report/datasets?period=2026-02"));
@@ -104,6 +110,7 @@ async fn a_premature_summary_is_withdrawn_or_replaced() {
     for runs_meanwhile in [true, false] {
         let node = empty_node();
         publish_on(&node, "2026-01-20", "a").await;
+        // The clock is wrongly in April for a moment, and then returns to January.
         sign_summary(&node, "2026-04-10").await;
         publish_on(&node, "2026-01-21", "b").await;
         if runs_meanwhile {
@@ -163,6 +170,8 @@ async fn nothing_is_signed_or_recorded_just_after_the_clock_has_jumped() {
 #[tokio::test]
 async fn months_without_a_valid_summary_are_local_or_unknown() {
     let node = node();
+    // The first four summaries are invalid: more open datasets than datasets, an unreadable body, a
+    // wrong IRI, and too few figures.
     other_signs(
         &node,
         &[
@@ -201,6 +210,7 @@ async fn months_without_a_valid_summary_are_local_or_unknown() {
 async fn current_figures_match_the_statistics_and_link_to_their_entries() {
     let node = node();
     sign(&node, false, &[note("a", NoteKind::Request, "A"), note("b", NoteKind::Use, "B")]);
+    // The name would be a formula in a spreadsheet, and contains the CSV's delimiter.
     other_signs(&node, &[profile(&node.other, "=1+1;x")]);
     let report = report(&node, "").await;
     let insight = ok(&get(&node, "/api/v1/insight").await);
@@ -251,8 +261,11 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
         );
     }
     assert_eq!(request_with(&node, "POST", CAMPAIGNS, &[]).await.status, StatusCode::UNAUTHORIZED);
+
     let id = ok(&announce(&node, "First", "2099/1/5").await)["id"].as_str().unwrap().to_owned();
     assert_eq!(ok(&announce(&node, "<b>Beaches", "2099-02").await)["deadline"], "2099-02-28");
+
+    // The other agency is Habo kommun. Two of the publishers are its departments.
     other_signs(&node, &[profile(&node.other, "Habo kommun")]);
     let publishers = [("a", "Parker"), ("b", "Kultur, Habo kommun"), ("c", "Hjo kommun")];
     let datasets = publishers.map(|(name, publisher)| {
@@ -263,6 +276,7 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
 
     let path = format!("{CAMPAIGNS}/{}", &id[..8]);
     let progress: CampaignProgress = get(&node, &path).await.json();
+    // Without tables, the two municipalities only describe their datasets.
     assert_eq!((progress.joined.len(), progress.describing.len()), (0, 2));
     other_shares_tables(&node).await;
     let report: NetworkReport = get(&node, "/api/v1/report").await.json();
@@ -275,6 +289,7 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     assert_eq!(joined, [("Habo kommun", None), ("Hjo kommun", Some("Habo kommun"))]);
     assert_has(
         &get(&node, &format!("/campaign/{id}?lang=en")).await.text(),
+        // Håbo is another municipality than Habo.
         &["&lt;b&gt;Beaches", "<title>Hjo: Joined", "<title>Håbo: Non-member"],
     );
     ok(&write(&node, "DELETE", &path, "application/json", "").await);
@@ -338,6 +353,7 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
     let overview = browser.get("/share?lang=en").await.text();
     assert_eq!(between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(), 1);
 
+    // Another member's campaign cannot be withdrawn, but it can be hidden.
     let id = node.index.campaigns().unwrap().remove(0).id;
     let withdrawn =
         write(&node, "DELETE", &format!("{CAMPAIGNS}/{id}"), "application/json", "").await;
@@ -372,6 +388,7 @@ async fn a_node_that_was_off_counts_the_months_before_its_first_change() {
     };
     let before = own_datasets(day).await.unwrap();
     assert!(before > 0);
+
     node.world.lock().unwrap().now = now();
     node.publisher.withdraw_all_with_files(false).await.unwrap();
     node.publisher.sign_summary(now()).await.unwrap();

@@ -95,6 +95,7 @@ async fn notes_are_found_by_kind_and_subject() {
     let data: SearchPage = get(&node, "/api/v1/datasets?q=cc0").await.json();
     assert_eq!(data.total, 0);
     let everything: SearchPage = get(&node, "/api/v1/datasets").await.json();
+    // The fixture has four datasets and one data service.
     assert_eq!(everything.total, 5);
     let page = get(&node, "/search?q=badappen&lang=sv").await.text();
     assert!(page.contains("1 inlägg om det här"), "{page}");
@@ -128,6 +129,7 @@ async fn the_addressed_agency_sets_the_state_of_a_request() {
     sign(&node, false, &[wish.clone(), open.clone()]);
     assert_eq!(found(&node, "?unanswered=true").await, ["alla", "djup"]);
 
+    // Neither refusal comes from an agency that the request addresses.
     let declined = Some(RequestState::Declined);
     sign(&node, false, &[answer("annan", &wish, declined)]);
     sign(&node, true, &[answer("avvisar", &open, declined)]);
@@ -178,6 +180,7 @@ async fn a_new_note_is_shown_similar_ones_and_published_once() {
     let title = |text: &str| json!([{ "text": text, "language": "sv" }]);
     let wish =
         json!({ "kind": "request", "title": title("Luftkvalitet i realtid"), "about": ["ENVI"] });
+    // The title is that of a dataset in the fixture.
     let foreseen: NoteReport = write_note(&node, "?dry_run=true", &wish).await.json();
     let mut titles = foreseen.datasets.iter().flat_map(|one| &one.title);
     assert!(titles.any(|title| title.text == "Luftkvalitet i realtid"));
@@ -248,6 +251,7 @@ async fn public_submissions_wait_for_moderation() {
     assert_eq!(status_page.header("cache-control"), "no-store");
     assert_eq!(notes(&node, "").await.total, Some(0));
 
+    // A clerk publishes the request as the agency's own.
     let desk = Browser::sign_in(&node).await;
     let home = desk.get("/share?lang=sv").await.text();
     assert!(home.contains("Fråga</span> Sjödjup"), "{home}");
@@ -306,6 +310,7 @@ async fn public_submissions_wait_for_moderation() {
 async fn the_note_form_shows_existing_notes_first() {
     let node = node();
     let desk = Browser::sign_in(&node).await;
+    // The title is that of a dataset in the fixture.
     let fields = [("kind", "question"), ("title", "Luftkvalitet i realtid"), ("text", "Hur?")];
     let known = desk.post("/share/note?lang=sv", &fields).await;
     assert_eq!(known.status, StatusCode::OK);

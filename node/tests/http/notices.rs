@@ -28,8 +28,10 @@ async fn open_votes_and_applications_are_a_feed() {
     let motion = json!({ "kind": "admit", "card": dela_node::belonging::card_to_text(&ekby) });
     let (status, moved) = post(&node, "/api/v1/federation/motions", &motion.to_string()).await;
     assert_eq!(status, 201, "{}", moved.text());
+
     let feed = get(&node, "/feeds/council.atom?lang=en").await;
     let text = feed.text();
+    // One entry is the motion, and the other is the application.
     assert_eq!(text.matches("<entry").count(), 2, "{text}");
     assert!(text.contains("To vote on: Admit Ekby &lt;b&gt;stad"), "{text}");
     assert!(text.contains("stad&lt;/b&gt; applies for membership"), "{text}");
@@ -116,6 +118,7 @@ fn notice(id: &str) -> Notice {
     }
 }
 
+/// Returns the time that is this many minutes after the start of the notices.
 fn at(minutes: u64) -> Timestamp {
     Timestamp::from_millis(1_790_000_000_000).after(Duration::from_secs(minutes * 60))
 }
@@ -123,6 +126,7 @@ fn at(minutes: u64) -> Timestamp {
 #[test]
 fn a_message_is_retried_until_it_is_accepted_and_then_never_sent_again() {
     let folder = tempfile::tempdir().unwrap();
+    // The first two deliveries fail, since a redirect is not followed.
     let program = Program::start(&[500, 302]);
     let open = |networks: &[&str]| {
         let settings = WebhookSettings {
@@ -179,7 +183,9 @@ fn a_flood_of_applications_is_limited_per_hour() {
             (0..256).map(|number| notice(&format!("application-{round}-{number}"))).collect();
         teller.tell(&many, at(0)).unwrap();
     }
+    // At most 30 messages are sent in an hour.
     assert_eq!(program.ids().len(), 30);
+    // The record of what was sent stays small too.
     let kept = std::fs::metadata(folder.path().join("told")).unwrap().len();
     assert!(kept < 200_000, "{kept}");
 }
@@ -200,6 +206,7 @@ fn a_problem_is_announced_at_its_start_when_it_worsens_and_at_its_end_but_not_wh
         (300, Some("bad"), Some("health")),
         (301, None, Some("resolved")),
         (302, Some("bad"), Some("health")),
+        // The problem flaps, so its end is announced only after an hour without it.
         (303, None, None),
         (304, Some("bad"), None),
         (305, None, None),

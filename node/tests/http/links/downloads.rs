@@ -21,6 +21,7 @@ async fn combined_rows(node: &Node, distributions: &str) -> Value {
     ok(&get(node, &format!("/api/v1/specifications/{specification}/rows")).await)
 }
 
+/// Serves a ledger with two rows for the month, and returns its URL.
 fn serve_month(site: &Site, month: u32) -> String {
     let path = format!("/{month}/ledger.csv");
     let rows = [1, 2].map(|day| format!("{month}{day};2025-0{month}-0{day};Taxi AB;{day}0\n"));
@@ -65,6 +66,7 @@ async fn a_file_and_its_outdated_api_count_once() {
         site.address(api)
     );
     let rows = combined_rows(&node, &distributions).await;
+    // The file has two rows, and the API has only the first of them.
     assert_eq!(rows["total"], 2);
     assert_eq!(rows["partial"], false);
 

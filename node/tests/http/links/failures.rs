@@ -67,12 +67,14 @@ async fn a_link_follows_its_file_to_a_new_name() {
 #[tokio::test]
 async fn a_link_is_fetched_again_after_its_held_edition_is_accepted_or_discarded() {
     let (node, site) = linked("/a.csv", &table(50, 0)).await;
+    // The file shrinks from 50 rows to 10, so the edition is held. It is then discarded.
     site.serve("/a.csv", CSV, table(10, 0));
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!(links(&node).await[0].state, LinkState::Sensitive);
     write(&node, "DELETE", &only_waiting(&node).await.0, JSON, "").await;
     assert_eq!(links(&node).await[0].state, LinkState::Shared);
 
+    // The next check holds the same edition again, and this time it is accepted.
     read(&node.link_reader, begin().after(DAY * 2)).await;
     let accept = format!("{}/accept", only_waiting(&node).await.0);
     assert_eq!(write(&node, "POST", &accept, JSON, "").await.status, 200);
@@ -115,6 +117,7 @@ async fn a_page_of_an_api_is_held_and_stays_marked_once_it_is_accepted() {
     let confirmed = write(&node, "PUT", &schema, JSON, &get(&node, &schema).await.text()).await;
     assert!(confirmed.status == 200 && is_marked().await);
 
+    // The next edition is not held.
     site.serve(ITEMS, CSV, table(10, 1));
     read(&node.link_reader, dela_os::clock::now().after(DAY)).await;
     assert!(waiting(&node).await.is_empty() && is_marked().await);
@@ -127,11 +130,13 @@ async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_inc
         let mut random = oorandom::Rand32::new(seed);
         let (node, site) = linked("/natt.csv", &table(40, 0)).await;
         let program = Program::start(&[]);
+        // The number of rows and the seed of the newest good edition.
         let mut good = (40, 0);
         let mut is_broken = false;
         let mut expected = Vec::new();
         for night in 1..=30 {
             let content = random.rand_range(0..8);
+            // Five of the eight kinds of content are broken.
             let was_broken = is_broken;
             is_broken = content < 5;
             if !is_broken {
@@ -155,6 +160,7 @@ async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_inc
             let served = rows(&node).await;
             let place = format!("seed {seed}, night {night}");
             assert_eq!(served["total"], good.0, "{place}");
+            // The first row of `table` has 101 visits plus the seed.
             assert_eq!(served["rows"][0]["besok"], 101 + good.1, "{place}");
             assert_eq!(waiting(&node).await.len(), usize::from(is_broken), "{place}");
             if is_broken != was_broken {

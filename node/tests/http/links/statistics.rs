@@ -32,11 +32,13 @@ async fn table(node: &Node) -> TableOutline {
     file.editions[0].tables[0].clone()
 }
 
+/// Returns the first link to a PxWeb server that has closed version 1, or null.
 async fn closed(node: &Node) -> Value {
     let list: Value = write(node, "GET", "/api/v1/links", JSON, "").await.json();
     list["closed_pxweb_links"][0].clone()
 }
 
+/// Returns the state of the health check for links, if there is one.
 async fn health(node: &Node) -> Option<Value> {
     let report: Value = write(node, "GET", "/api/v1/health", JSON, "").await.json();
     let check = report["checks"].as_array().unwrap().iter().find(|it| it["part"] == "links");
@@ -48,6 +50,7 @@ async fn version_1_is_read_under_any_application_name_or_route() {
     for path in
         ["/Halsodata/api/v1/sv/A_Data/halsa.px", "/api/v1/sv/stat/RV021", "/egen/rutt/halsa.px"]
     {
+        // The table has 4 regions, 2 sexes and 3 years, and a request may have 1,000 cells.
         let node = checked(&PxWeb::start(3, 1_000), path).await;
         let table = table(&node).await;
         assert_eq!((table.rows, &*table.columns[2].name), (24, "år"), "{path}");
@@ -78,6 +81,8 @@ async fn a_description_or_a_folder_is_never_shared() {
 async fn the_cell_limit_comes_from_the_configuration_or_else_from_refusals() {
     for path in [TABLE, TABLE_2] {
         for (has_config, queries, rows) in [(true, 2, 4_000), (false, 2, 1_000)] {
+            // The table has 4,000 cells, and a request may have 2,400. Without the configuration,
+            // the node falls back to 1,000 cells after a refusal.
             let server = PxWeb::start(500, 2_400);
             server.with(|state| state.has_config = has_config);
             let node = checked(&server, path).await;
@@ -92,6 +97,7 @@ async fn a_table_that_takes_several_requests_has_the_same_rows() {
     for path in [TABLE, TABLE_2, "/api/v1/en/db/people.px"] {
         let mut downloads = Vec::new();
         for (cells_max, queries) in [(1_000, 1), (12, 6)] {
+            // The table has 4 regions, 2 sexes and 9 years, which makes 72 cells.
             let server = PxWeb::start(9, cells_max);
             let node = checked(&server, path).await;
             assert_eq!(
@@ -125,6 +131,7 @@ async fn the_rate_limit_spans_all_tables_of_a_server() {
 
 #[tokio::test]
 async fn a_table_in_its_second_language_is_declared_as_a_part() {
+    // A request may have 64 cells, which is 8 years of 4 regions and 2 sexes.
     let node = checked(&PxWeb::start(500, 64), "/api/v1/en/db/people.px").await;
     let year = table(&node).await.columns.remove(2);
     assert_eq!((&*year.name, &*year.description), ("year", "Tid: 2492–2499, the newest 8 of 500"));
@@ -140,6 +147,8 @@ async fn a_variable_whose_values_are_omitted_is_read() {
         (40, 180, "Region: alla 30"),
         (20, 20, "Region: de första 10 av fler än 10"),
     ] {
+        // The table has 30 regions, 2 sexes and 3 years. The metadata omits the values of a
+        // variable with more than `values_max`.
         let server = PxWeb::start(3, cells_max);
         server.with(|state| {
             state.regions = (0..30).map(|region| format!("R{region}")).collect();
@@ -178,6 +187,7 @@ async fn a_verified_version_2_url_is_offered_when_version_1_closes() {
         assert_eq!(dataset(&node).await.files, shared, "the last edition stays");
         assert_eq!(node.links_again(1 << 30).links().closed().len(), 1, "a restart keeps it");
 
+        // Version 1 opens again.
         server.with(|state| state.closed = None);
         read(&node.link_reader, begin().after(DAY * 6)).await;
         assert_eq!(links(&node).await[0].state, LinkState::Shared);

@@ -11,6 +11,7 @@ async fn shared(node: &Node) -> Vec<(String, usize)> {
     files
 }
 
+/// Returns the name of each file in the trash, with the reason.
 fn trashed(node: &Node) -> Vec<String> {
     let files = node.publisher.trash().unwrap().files.into_iter();
     files.map(|file| format!("{} {}", file.name.unwrap(), file.reason)).collect()
@@ -33,15 +34,19 @@ async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
     site.serve("/gammal.csv", CSV, table(30, 0));
     turn(&node, true).await;
     link_to(&node, &site, &["/gammal.csv"], 0).await;
+
+    // The new link is misspelt, and the site does not serve it.
     link_to(&node, &site, &["/felstavad.csv"], 1).await;
     read(&node.links_again(1 << 30), begin().after(DAY * 2)).await;
     assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
 
+    // The next link delivers only 2 rows instead of 30, so its edition is held.
     site.serve("/ny.csv", CSV, table(2, 0));
     link_to(&node, &site, &["/ny.csv"], 3).await;
     assert_eq!(only_waiting(&node).await.1, "sharp-change");
     assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
 
+    // A plausible file continues the old one as its second edition.
     site.serve("/ny.csv", CSV, table(31, 0));
     read(&node.link_reader, begin().after(DAY * 4)).await;
     assert_eq!((shared(&node).await, trashed(&node)), (vec![file("ny.csv", 2)], vec![]));
@@ -62,6 +67,7 @@ async fn several_changed_links_continue_only_where_the_pair_is_clear() {
     turn(&node, true).await;
     link_to(&node, &site, &["/a.csv", "/b.csv", "/c.csv"], 0).await;
     link_to(&node, &site, &["/ny/a.csv", "/x.csv", "/y.csv"], 1).await;
+    // Only `a.csv` has a successor with the same name. The other two cannot be paired.
     assert_eq!(shared(&node).await, [file("a.csv", 2), file("x.csv", 1), file("y.csv", 1)]);
     let mut trash = trashed(&node);
     trash.sort();

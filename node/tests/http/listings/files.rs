@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, each};
 
 impl Lister {
+    /// Makes the file of `key` respond with this status and no body.
     pub(super) fn fail(&self, key: &str, status: u16) {
         let response =
             format!("HTTP/1.1 {status} No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
@@ -21,6 +22,7 @@ impl Lister {
 #[tokio::test]
 async fn the_owners_server_has_the_last_word_on_its_file() {
     let (mut lister, _) = Lister::with_ledger().await;
+    // The copy outlasts a temporary failure, but not a refusal or a missing file.
     for (status, editions) in [(503, 1), (500, 1), (429, 1), (401, 0), (403, 0), (404, 0), (410, 0)]
     {
         lister.fail("grannby", status);
@@ -28,6 +30,7 @@ async fn the_owners_server_has_the_last_word_on_its_file() {
         lister.check_links().await;
         assert_eq!(lister.editions("grannby").await, editions, "{status}");
 
+        // The file returns with the status in place of the amount 10. The other amount is 4.
         lister.file("grannby", &LEDGER.replace(";10", &format!(";{status}")), CC0);
         lister.change("POST", "links/fetch", json!({})).await;
         lister.check_links().await;
@@ -74,6 +77,7 @@ async fn closed_private_and_broken_files_are_only_counted() {
         .map(|(key, content, licence)| catalogue(key, key, &lister.file(key, content, licence)));
     lister.fail("broken", 404);
     lister.list(&all).await;
+    // A link counts as broken only after three failures that span two days.
     for _ in 0..4 {
         lister.check_links().await;
     }
@@ -94,6 +98,7 @@ async fn a_source_can_be_listed_without_its_files() {
     lister.change("PATCH", &source, json!({"copy_files": false})).await;
     lister.harvest(&source).await;
     lister.check_links().await;
+    // The one request was made by `with_ledger`.
     assert_eq!((lister.editions("grannby").await, lister.site.asked("/grannby.csv")), (0, 1));
 }
 
@@ -101,6 +106,7 @@ async fn a_source_can_be_listed_without_its_files() {
 async fn a_file_that_follows_a_specification_gets_the_room_first() {
     let mut lister = Lister::new().await;
     let mut budget = dela_node::FullConfig::default().listing;
+    // The budget is so small that only one of the three files is copied.
     budget.disk_bytes = 100;
     drop(lister.node.link_reader.links().clone().with_listing_budget(budget));
     let all = [("aby", ""), ("beby", FOLLOWS), ("ceby", "")]
@@ -123,6 +129,7 @@ async fn an_attachment_and_its_mapping_outlast_a_harvest_and_a_new_file() {
     let id = lister.id("grannby").to_string();
     assert_eq!(each(&lister.read("attachment-candidates").await["candidates"], "dataset"), [&*id]);
 
+    // The file has no column "Summa".
     let mut new =
         json!({"dataset": id, "specification": SPECIFICATION, "columns": {"Summa": "belopp"}});
     let refused = lister.send("POST", "attachments", new.clone()).await;
@@ -131,6 +138,7 @@ async fn an_attachment_and_its_mapping_outlast_a_harvest_and_a_new_file() {
     assert_eq!(lister.change("POST", "attachments", new).await["fitting_files"], 1);
     assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
 
+    // The description changes, and the file disappears and returns with 20 in place of 10.
     lister.serve(&[catalogue(
         "grannby",
         "Grannby kommun",

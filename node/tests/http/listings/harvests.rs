@@ -12,6 +12,7 @@ async fn a_dataset_that_the_catalogue_names_without_describing_it_stays() {
     let new = json!({"address": lister.serve(&all), "listed": false, "grace_hours": 0});
     let source = lister.add(new).await;
 
+    // The file is cut off where the last dataset's description begins.
     let description = format!("<{}> a dcat:Dataset", iri("fby"));
     all[5].truncate(all[5].find(&description).unwrap());
     lister.serve(&all);
@@ -20,6 +21,7 @@ async fn a_dataset_that_the_catalogue_names_without_describing_it_stays() {
     assert_eq!(lister.read(&source).await["undescribed"], 1);
     assert_eq!(lister.problems("source").await.len(), 1);
 
+    // The file no longer names that dataset either, so it is withdrawn.
     lister.serve(&all[..5]);
     lister.harvest(&source).await;
     assert_eq!(lister.hits("q=reskontra").await.len(), 5);

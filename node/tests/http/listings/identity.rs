@@ -34,6 +34,7 @@ async fn a_dataset_that_a_portal_has_under_two_iris_is_listed_once() {
     let more = lister.file("grannby", LEDGER, CC0) + FOLLOWS + "; dct:identifier \"resk-1\"";
     let source = lister.list(&["ett", "tva"].map(|key| catalogue(key, OWNER, &more))).await;
     lister.check_links().await;
+    // One copy of `LEDGER` adds up to 14.
     assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
     assert_eq!(lister.read(&source).await["listing"]["repeated"], 1);
 }
@@ -113,6 +114,7 @@ async fn a_confirmed_members_upload_of_a_listed_file_counts_once() {
     let dataset = EntityId::of(&node.other, &iri("egen"));
     let editions = node.index.editions(&node.own, &lister.id("grannby")).unwrap().unwrap();
     other_signs(node, &[Editions { dataset, ..editions }.statement()]);
+
     assert_eq!(lister.sums().await.0.len(), 2, "the member has another name");
 
     lister.confirm().await;
@@ -127,6 +129,7 @@ async fn a_new_member_is_told_of_its_listings_and_takes_them_over_with_their_map
     let file = member.file("sjovik", &renamed_ledger(), CC0);
     let own = catalogue("sjovik", OWN, &file);
 
+    // The other agency lists this member's dataset, and has attached it with a mapping.
     let node = &member.node;
     let listing = EntityId::of(&node.other, &iri("sjovik"));
     let mut group = MarkGroup::default();
@@ -143,6 +146,7 @@ async fn a_new_member_is_told_of_its_listings_and_takes_them_over_with_their_map
     let [told] = member.problems("listing").await.try_into().unwrap();
     assert!(told.to_string().contains("take-over"), "{told}");
 
+    // The member takes over from a portal that also has another publisher's dataset.
     let address = member.serve(&[own, catalogue("beby", "Beby kommun", "")]);
     let report =
         member.change("POST", "organisations/takeovers", json!({"address": address})).await;

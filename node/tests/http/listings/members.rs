@@ -28,6 +28,7 @@ impl Lister {
         dataset
     }
 
+    /// Confirms that the other agency is Grannby kommun, and returns the report.
     pub(super) async fn confirm(&self) -> Value {
         let answer =
             json!({"member": self.node.other.to_string(), "organisation": "Grannby kommun"});
@@ -51,6 +52,7 @@ impl Lister {
 async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
     let (lister, source) = Lister::with_ledger().await;
     let listing = lister.id("grannby");
+    // The other agency claims the dataset by publishing it under the same IRI.
     let own = lister.other_publishes(|_| {});
     let member = lister.node.other.to_string();
     assert_eq!(lister.hits("q=reskontra").await.len(), 2);
@@ -58,6 +60,7 @@ async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
     assert_eq!(lister.problems("listing").await.len(), 1);
     assert_eq!(lister.read("organisations").await["claims"][0]["is_likely"], false);
 
+    // A denial ends the problem, and both datasets stay.
     lister
         .change("POST", "organisations/confirmations", json!({"member": member, "deny": true}))
         .await;
@@ -69,6 +72,7 @@ async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
     let report =
         lister.change("POST", "organisations/confirmations", json!({"member": member})).await;
     assert_eq!((&report["withdrawn"], &report["without_rows"]), (&json!(1), &json!(0)));
+    // The second round follows a new harvest, which must not bring the listing back.
     for _ in 0..2 {
         assert_eq!(each(&json!(lister.hits("q=reskontra").await), "id"), [own.to_string()]);
         assert_eq!(lister.sums().await.0.len(), 1);
@@ -106,12 +110,14 @@ async fn two_listings_of_one_dataset_count_once_and_say_if_their_files_differ() 
         [lister.id("grannby").to_string()]
     );
     let everything = each(&json!(lister.hits("sort=id&limit=100").await), "iri");
+    // Sorting by id shows both listings.
     assert_eq!(everything.iter().filter(|one| **one == iri("grannby")).count(), 2);
     let differs = "listings-differ".to_owned();
     let (sums, warnings) = lister.sums().await;
     assert_eq!((sums, warnings.contains(&differs)), (vec!["Grannby kommun 14".to_owned()], false));
     assert_eq!(lister.read("organisations").await["organisations"][0]["datasets"], 1);
 
+    // The other agency's copy becomes a different file.
     lister.other_publishes(|it| {
         it.files[0].editions[0].file = dela_protocol::id::FileId::from_bytes([7; 32]);
     });
@@ -122,6 +128,7 @@ async fn two_listings_of_one_dataset_count_once_and_say_if_their_files_differ() 
 #[tokio::test]
 async fn a_listing_stays_until_the_members_dataset_has_its_rows() {
     let (lister, source) = Lister::with_ledger().await;
+    // The member's dataset has no file yet, whether or not it follows the specification.
     for more in ["", FOLLOWS] {
         let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", more);
         lister.node.world.lock().unwrap().other_publishes(&turtle);
@@ -186,6 +193,7 @@ pub(super) async fn attached_ledger() -> (Lister, String) {
 #[tokio::test]
 async fn a_listing_stays_until_the_members_file_serves_the_mapped_columns() {
     let (lister, _) = attached_ledger().await;
+    // The member's file has the heading "Utbetalt", but not the lister's mapping to `belopp`.
     lister.other_publishes(|_| {});
     let report = lister.confirm().await;
     assert_eq!((&report["withdrawn"], &report["waiting"]), (&json!(0), &json!(1)), "{report}");
@@ -210,6 +218,7 @@ async fn a_waiting_listing_outlasts_a_file_that_is_down_and_a_narrower_source() 
     assert_eq!(lister.confirm().await["waiting"], 1);
 
     lister.file("grannby", &LEDGER.replace("belopp", "Utbetalt"), CC0);
+    // The source leaves Grannby out for one harvest, and then includes everybody again.
     for publishers in [json!(["Aby kommun"]), json!([])] {
         lister.change("PATCH", &source, json!({"publishers": publishers})).await;
         lister.harvest(&source).await;

@@ -14,6 +14,7 @@ async fn pages_name_the_publisher_first_and_give_no_badge() {
 
     let dataset = page(&format!("/dataset/{id}?")).await;
     assert_has(&dataset, &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"]);
+    // 405 is the highest quality score.
     assert!(!dataset.contains("Verified source") && !dataset.contains("of 405"), "{dataset}");
     assert_has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
     assert_has(
@@ -88,6 +89,7 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
         &["You only list", "Supplier ledger"],
     );
 
+    // The name is misspelt.
     let refused = browser.post("/share/organisations/exclude", &[("organisation", "Granby")]).await;
     assert_eq!(refused.status, 422);
     assert_has(&refused.text(), &["value=\"Granby\""]);

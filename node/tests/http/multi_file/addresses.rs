@@ -26,6 +26,7 @@ async fn the_links_of_a_lone_file_lead_to_the_table_that_it_becomes() {
     let front = page(&node, &format!("/dataset/{}?lang=en", ledger.id)).await;
     assert_has(&front, &[&format!("rows.csv?_file={address}")]);
 
+    // A second month makes it a table of six rows, and the download has a header as well.
     ledger.put("02.csv&part_of=01.csv", month(2)).await;
     assert_eq!(ok(&get(&node, &rows).await)["total"], 6);
     let moved = get(&node, &download).await;
@@ -33,6 +34,7 @@ async fn the_links_of_a_lone_file_lead_to_the_table_that_it_becomes() {
     let whole = get(&node, moved.headers["location"].to_str().unwrap()).await;
     assert_eq!(whole.text().lines().count(), 7);
 
+    // The links also outlast the file that they were made for.
     ledger.remove("01.csv").await;
     assert_eq!(ok(&get(&node, &rows).await)["rows"][0]["Datum"], "2025-02-01");
     assert_eq!(get(&node, &download).await.text(), month(2));

@@ -22,6 +22,7 @@ async fn accept(node: &Node, answers: &str) {
     assert_eq!(waiting(node).await, [] as [Value; 0]);
 }
 
+/// Returns the query parameter that answers that `heading` is the column `known`.
 fn renaming(known: &str, heading: &str) -> String {
     let change = json!({ "rules": [], "renamed_columns": { known: heading } });
     dela_http::url::query([("redact", change.to_string().as_str())])
@@ -32,6 +33,7 @@ fn sum_of(months: &[u32]) -> f64 {
     months.iter().map(|month| f64::from(56_000 * month) + 1_554.0).sum()
 }
 
+/// Returns a month whose last row is its exact total.
 fn with_total(month: u32) -> String {
     let total = sum_of(&[month]).to_string().replace('.', ",");
     format!("{};Summa;;{total}\n", ledger(month, 28))
@@ -50,6 +52,7 @@ async fn a_correction_replaces_its_month_and_so_does_the_next() {
     }
 
     assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+    // Each of the seven suppliers has 8 of a month's 56 rows.
     assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 16);
     let files = ok(&dataset.get("/tables").await)["tables"][0]["files"].take();
     assert_eq!(files, json!(["export-1.csv", "export-2.csv", "export-3.csv"]));
@@ -72,6 +75,8 @@ async fn a_wrong_answer_changes_nothing() {
         assert!(refused.status.is_client_error(), "{answer}");
         assert_has(&refused.text(), &[error]);
     }
+
+    // The two published months have 56 rows each.
     assert_eq!(dataset.count().await, 112);
     assert_eq!(waiting(&node).await.len(), 1);
 }
@@ -80,6 +85,7 @@ async fn a_wrong_answer_changes_nothing() {
 async fn a_short_month_can_be_called_whole() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2]).await;
+    // The file ends on the 12th.
     let questions = hold(dataset, "march.csv", ledger(3, 12)).await;
     assert_eq!(questions, json!([{ "parameter": "whole", "about": "2025-03" }]));
     accept(&node, "whole=true").await;
@@ -136,6 +142,7 @@ async fn a_mask_follows_its_column_to_a_new_heading() {
     accept(&node, &renaming("Leverantör", "Mottagare")).await;
     dataset.put("4.csv&part_of=year&guard=true", renamed(4)).await;
 
+    // Each supplier has 8 rows in each of the four months.
     assert_eq!(dataset.rows("Leverantör=Bolag+2+AB").await["total"], 32);
     assert!(!dataset.get("/rows.csv").await.text().contains("Bolag 1"));
 }
@@ -145,6 +152,7 @@ async fn a_row_of_totals_is_answered_once_for_earlier_and_later_months() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1]).await;
     hold(dataset, "3.csv", with_total(3)).await;
+    // January is replaced without the guard, so its total is published as a row.
     let earlier = dataset.try_put("export-1.csv", with_total(1)).await;
     assert!(earlier.status.is_success());
     assert_has(
@@ -196,6 +204,7 @@ async fn an_amount_that_is_split_by_its_headings_is_a_problem_until_staff_answer
 async fn a_part_that_may_be_misread_is_a_problem_until_it_is_corrected() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1]).await;
+    // One row gets a cell too many.
     dataset.add("2.csv", ledger(2, 28).replacen("Inköp", "Inköp;varor", 1)).await;
     assert_has(&problems_of(&node, "table").await.concat(), &["rows of 2.csv may be misread"]);
     dataset.add("2.csv", ledger(2, 28)).await;
@@ -228,6 +237,7 @@ async fn naming_the_wrong_month_changes_nothing() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2, 3]).await;
     hold(dataset, "ny.csv", ledger(3, 28).replace("Bolag 1", "Firma 1")).await;
+    // The held file has the dates of March.
     let refused = try_accept(&node, "replaces=export-2.csv").await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
 
@@ -252,6 +262,7 @@ async fn a_month_is_held_if_its_usual_total_is_not_found() {
     hold(dataset, "2.csv", with_total(2)).await;
     accept(&node, "last_row_is_total=true").await;
 
+    // The last row has no label, and is not the exact sum, which is 169,554.
     let inexact = format!("{};;;170000,00\n", ledger(3, 28));
     assert_eq!(
         hold(dataset, "3.csv", inexact).await,

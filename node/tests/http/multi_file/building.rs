@@ -16,11 +16,13 @@ pub(super) fn work(node: &Node) -> (u64, u64) {
     (figures.parts_made, figures.merges)
 }
 
+/// Gives the node a new combiner with these settings, as after a restart.
 pub(super) fn restart(node: &mut Node, settings: CombinedSettings) {
     node.app = node.app.clone().with_combined_settings(settings);
     node.router = router(node.app.clone());
 }
 
+/// Returns whether any stored file of a combined table contains `text`.
 pub(super) fn is_stored(node: &Node, text: &str) -> bool {
     let folders = node.dir.path().join("combined").read_dir().unwrap().flatten();
     let files = folders.filter_map(|folder| folder.path().read_dir().ok()).flatten().flatten();
@@ -29,6 +31,7 @@ pub(super) fn is_stored(node: &Node, text: &str) -> bool {
         .any(|bytes| String::from_utf8_lossy(&bytes).contains(text))
 }
 
+/// Waits for a condition, for at most two minutes.
 pub(super) async fn until(condition: impl AsyncFn() -> bool) {
     let mut ticks = tokio::time::interval(Duration::from_millis(20));
     let wait = async {
@@ -48,6 +51,7 @@ async fn a_new_month_reads_only_its_own_file_even_with_a_new_column_or_after_a_r
         (json!(3), (0, 0)),
         "a lone file is not merged"
     );
+
     ledger.add("02.csv", month(2)).await;
     assert_eq!((ledger.count().await, work(&node)), (json!(6), (2, 1)));
     ledger.add("03.csv", month(3).replace('\n', ";Ny\n").replace("Belopp", "BELOPP")).await;
@@ -89,6 +93,7 @@ async fn a_removed_or_restricted_part_leaves_every_answer_and_the_disk() {
 async fn a_part_that_cannot_be_fetched_makes_the_result_partial() {
     let mut node = empty_node();
     let elsewhere = empty_node();
+    // The peer has only January's file, and serves it once `has_january` is true.
     let has_january = with_peer(&mut node, month(1).leak());
     let files =
         Dataset::with_months(&elsewhere, 2, "").await.get("").await.json::<DatasetView>().files;
@@ -148,5 +153,6 @@ async fn a_crawl_of_small_tables_evicts_only_their_own_kind() {
     let figures = node.app.combiner().figures();
     assert!(figures.tables < 18 && figures.bytes <= own_bytes + 70_000, "{figures:?}");
     assert_eq!(ok(&get(&node, &combined).await), before);
+    // The 18 small tables and the specification's table make 19.
     assert_eq!(work(&node), (19, 19), "the specification's table was built once");
 }

@@ -27,6 +27,7 @@ impl Cited {
         result
     }
 
+    /// Asserts that the link is gone for this cause, and points to the latest version.
     async fn assert_ended(&self, node: &Node, cause: &str) {
         let answer = get(node, &self.path).await;
         assert_eq!(answer.status, StatusCode::GONE, "{}", answer.text());
@@ -38,6 +39,7 @@ impl Cited {
     }
 }
 
+/// Returns a month in which each amount is 0.50 higher.
 fn corrected(number: u32) -> String {
     month(number).replace(",25\n", ",75\n")
 }
@@ -47,6 +49,7 @@ async fn a_citation_outlasts_new_corrected_and_renamed_months() {
     let mut node = empty_node();
     let ledger = Dataset::year(&node, 2).await;
     let cited = Cited::new(ledger, TAXI).await;
+    // Taxi AB is paid 201.25 in January and 202.25 in February.
     assert_eq!(cited.rows, json!([{ "Belopp__sum": 403.5 }]));
 
     ledger.add("03.csv", month(3).replace("Konto", "Slag")).await;
@@ -56,6 +59,7 @@ async fn a_citation_outlasts_new_corrected_and_renamed_months() {
 
     ledger.put("01.csv", corrected(1)).await;
     ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+    // Today's sum is 201.75 + 202.75 + 203.25.
     assert_eq!(ledger.rows(TAXI).await["rows"][0]["Belopp__sum"], 607.75);
     later.assert_lasts(&node).await;
     let again = cited.assert_lasts(&node).await;
@@ -200,6 +204,7 @@ async fn earlier_states_reuse_the_parts_and_only_eight_are_kept() {
     }
 
     let (parts, merges) = work(&node);
+    // The link's hash follows its time. It is replaced wholly, and then in part.
     let hash = all[0].path.split_once("Z-").unwrap().1[..48].to_owned();
     for made_up in [format!("{:048}", 0), format!("{hash:.16}{:032}", 0)] {
         let path = all[0].path.replace(&hash, &made_up);
@@ -211,6 +216,7 @@ async fn earlier_states_reuse_the_parts_and_only_eight_are_kept() {
         cited.assert_lasts(&node).await;
         cited.assert_lasts(&node).await;
     }
+    // Each of the ten earlier states is merged once. Eight are kept beside the current table.
     assert_eq!(work(&node), (parts, merges + 10));
     assert_eq!(node.app.combiner().figures().tables, 8 + 1);
 }
@@ -234,6 +240,7 @@ async fn the_page_cites_a_chart_with_its_filters_in_every_form() {
     assert_has(&quote.replace("&amp;", "&"), &[&figures]);
     let before = page(&node, &figures).await;
 
+    // Taxi AB's payment in March is 203.25, which only today's table has.
     ledger.add("03.csv", month(3)).await;
     ledger.put("01.csv", corrected(1)).await;
     assert_eq!(page(&node, &figures).await, before);
@@ -261,6 +268,7 @@ async fn rows_without_a_chart_are_cited_on_the_page() {
     let quote = page(&node, &link_after(&table, "id=\"quote\"")).await;
 
     ledger.add("03.csv", month(3)).await;
+    // The sum for Taxi AB is still that of January and February.
     assert_has(&page(&node, &link_after(&quote, "[Data set]")).await, &["403.5"]);
 }
 
@@ -273,6 +281,7 @@ async fn a_later_page_of_a_citation_stays_on_its_state() {
 
     let first = ok(&get(&node, &cited.path).await);
     let second = ok(&get(&node, &local(&first["next"])).await);
+    // The fifth row has February's amount from before the correction.
     assert_eq!(second["rows"][0]["Belopp"], 202.25);
 }
 
@@ -290,6 +299,7 @@ async fn an_assistant_gets_a_citation_with_its_query() {
     let link = |source: &Value| link_after(source["citation"].as_str().unwrap(), "[Data set]");
 
     ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
+    // The citations have the amounts from before the correction: 201.25 and 202.25.
     assert_has(&page(&node, &format!("{}&lang=en", link(&source))).await, &["403.5"]);
     assert_eq!(ok(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"], 403.5);
     assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202,25"]);
@@ -320,6 +330,8 @@ async fn six_kept_editions_outlast_the_nights_and_leave_room_for_new_ones() {
         assert_eq!(answer.status.is_success(), number <= 6, "{}", answer.text());
         all.push((Cited::new(ledger, "Belopp__sum").await, path));
     }
+
+    // A file has at most 12 editions, so these push out every earlier one that is not kept.
     for number in 8..=20 {
         ledger.put("night.csv", night(number)).await;
     }
@@ -333,6 +345,7 @@ async fn six_kept_editions_outlast_the_nights_and_leave_room_for_new_ones() {
     let editions = ok(&ledger.get("/files").await)["files"][0]["editions"].take();
     assert_eq!(editions.as_array().unwrap().len(), 12);
 
+    // An edition that is no longer kept stays until a new one needs its place.
     let (released, path) = &all[2];
     assert_eq!(ok(&call(&node, "DELETE", path).await)["editions"].as_array().unwrap().len(), 5);
     released.assert_lasts(&node).await;
@@ -365,6 +378,7 @@ async fn a_kept_edition_of_a_masked_file_lasts_until_it_shows_what_the_newest_hi
     }
     cited.assert_lasts(&node).await;
 
+    // The kept edition still shows the row of this date.
     drop_rows("2025-01-28").await;
     cited.assert_ended(&node, "has masked").await;
     assert_eq!(ok(&call(&node, "GET", &ledger.path("/files/kept")).await)["editions"], json!([]));

@@ -8,6 +8,7 @@ use crate::http::share::Browser;
 const MONTH_ROWS: u32 = 56;
 const YEAR_ROWS: u32 = 12 * MONTH_ROWS;
 
+/// Returns one file with the first `months` months of a year.
 fn year_to_date(year: u32, months: u32) -> String {
     let rows = (1..=months).map(|month| ledger(month, 28).replace(HEADER, ""));
     HEADER.to_owned() + &rows.collect::<String>().replace("2025-", &format!("{year}-"))
@@ -24,6 +25,7 @@ async fn start_again(dataset: Dataset<'_>, year: u32) -> Value {
     report
 }
 
+/// Returns a dataset whose file has started on 2023, while 2022 waits for review.
 async fn with_closed_year(node: &Node) -> Dataset<'_> {
     let dataset = Dataset::new(node, "ledger").await;
     start_again(dataset, 2022).await;
@@ -35,6 +37,7 @@ async fn accept(node: &Node) {
     ok(&call(node, "POST", &format!("{held}/accept")).await);
 }
 
+/// Sets what happens to later closed periods.
 async fn answer_for_later(dataset: Dataset<'_>, answer: &str) {
     let change = json!({ "closed_periods": answer }).to_string();
     ok(&write(dataset.node, "PATCH", &dataset.path("/guard"), "application/json", &change).await);
@@ -45,6 +48,7 @@ async fn a_closed_year_outlasts_its_edition_and_joins_the_table_at_the_same_addr
     let node = empty_node();
     let dataset = with_closed_year(&node).await;
     let address = crate::http::requests::address_of("ytd.csv");
+    // Twelve more editions push the one with 2022 out of the file's history.
     for months in 2..=13 {
         let content = year_to_date(2023, 2).replace("Inköp", &format!("Inköp {months}"));
         dataset.put("ytd.csv", content).await;
@@ -83,6 +87,7 @@ async fn the_answer_on_the_page_can_hold_for_later_years() {
     assert!(waiting(&node).await.is_empty());
     assert_eq!(dataset.count().await, 2 * YEAR_ROWS + MONTH_ROWS);
 
+    // From now on closed years are discarded, so 2024 is not added.
     answer_for_later(dataset, "discard").await;
     start_again(dataset, 2024).await;
     assert!(waiting(&node).await.is_empty());
@@ -124,6 +129,7 @@ async fn undoing_the_restart_opens_the_year_again() {
     let dataset = Dataset::new(&node, "ledger").await;
     dataset.put("ytd.csv", year_to_date(2022, 12)).await;
     dataset.put("ytd.csv", year_to_date(2023, 1)).await;
+    // Discarding the published change undoes the restart.
     let change = waiting(&node).await.pop().unwrap();
     ok(&call(&node, "DELETE", &format!("/api/v1/held/{}", change["id"].as_str().unwrap())).await);
 
@@ -177,6 +183,7 @@ async fn a_ledger_without_dates_is_kept_when_it_loses_all_its_rows() {
     let report = dataset.put("ytd.csv", rows(2026, 40)).await;
     assert_has(&report["warnings"].to_string(), &["no longer has its earlier rows"]);
 
+    // The closed file has 300 rows, and the current one has 40.
     accept(&node).await;
     assert_eq!(dataset.count().await, 340);
 }

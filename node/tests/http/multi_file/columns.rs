@@ -41,6 +41,7 @@ impl Dataset<'_> {
     }
 }
 
+/// Returns the result of `amounts` after `correct`.
 fn corrected() -> Value {
     json!(["Kronor", "kr", "Utan moms"])
 }
@@ -62,6 +63,7 @@ async fn a_new_part_inherits_the_columns_the_chart_and_its_title() {
         assert_eq!(schema["dela:chartTitle"], "Vem får mest", "{file}");
         assert_eq!(schema["dela:status"], status, "{file}");
     }
+    // The four months add up to 603.75 + 606.75 + 609.75 + 612.75.
     assert_eq!(ledger.rows("Kronor__sum").await["rows"][0]["Kronor__sum"], 2433.0);
     let front = page(&node, &format!("/dataset/{}?lang=en", ledger.id)).await;
     assert_has(&front, &["Vem får mest", "Utan moms"]);
@@ -93,6 +95,7 @@ async fn one_correction_reaches_all_parts_unless_it_names_a_file() {
 async fn a_correction_that_does_not_fit_every_part_changes_none() {
     let node = empty_node();
     let ledger = Dataset::new(&node, "ledger").await;
+    // Only January has numbers in the column `Konto`.
     ledger.add("01.csv", month(1).replace("Inköp", "4010")).await;
     ledger.add("02.csv", month(2)).await;
     ledger.add("03.csv", month(3)).await;
@@ -120,6 +123,7 @@ async fn a_row_of_totals_is_left_out_of_the_parts_that_have_one() {
     let mut schema = ledger.schema("year").await;
     schema["dela:dialect"] = json!({ "footerRows": 1 });
     ok(&ledger.try_set_schema("_file=year", &schema).await);
+    // Three payments remain of each month, also of February, which has no total.
     assert_eq!((ledger.count().await, ledger.sum().await), (json!(9), json!(1820.25)));
 
     ledger.add("04.csv", with_total(4)).await;
@@ -177,6 +181,7 @@ async fn a_column_keeps_its_type_while_its_values_fit() {
     };
     let first = kinds("Namn;Ruta;Djup\nViken;0114;3\nUdden;1280;4\n").await;
     assert_eq!(first, ["text", "code", "number"]);
+    // Alone, these values would not show that `Ruta` is a code, or that `Depth` is a number.
     assert_eq!(kinds("Namn;Ruta;Djup\nViken;1114;\nUdden;1280;\n").await, first);
     assert_eq!(kinds("Namn;Ruta;Djup\nViken;1115;5\nUdden;1280;6\n").await, first);
     let other = kinds("Namn;Ruta;Djup\nViken;1,5;grunt\nUdden;2,5;djupt\n").await;
@@ -196,6 +201,7 @@ async fn ckan_dates_a_corrected_schema_and_a_removed_edition_as_changes() {
     };
     let is_later = |new: &[String; 2], old: &[String; 2]| new[0] > old[0] && new[1] > old[1];
 
+    // Makes the node sign its records this many hours from now.
     let sign_in_hours = |hours: u64| {
         let later = dela_os::clock::now().after(std::time::Duration::from_secs(hours * 3_600));
         node.world.lock().unwrap().now = later;

@@ -23,6 +23,7 @@ async fn the_pages_lead_to_the_whole_table_and_say_when_they_show_a_part() {
         &["rows of 2 files", "The first rows of 01.csv", "rows.csv?_file=year&amp;_complete=true"],
     );
     assert_has(&page(ledger, "/table?").await, &["6 rows", "2025-02-28", "_file=01.csv"]);
+    // The visit to the table's page has built the table, so its size is now known.
     assert_has(&page(ledger, "?").await, &["6 rows"]);
 
     let part = page(ledger, "/table?_file=02.csv&_search=taxi").await;
@@ -72,11 +73,13 @@ async fn staff_answer_one_question_and_can_change_or_undo_the_answer() {
     assert_eq!(ledger.count().await, 9);
 
     let table = ("table", "fakturor-2025");
+    // The clerk unticks January, which leaves February and March.
     let form =
         submit(&[table, ("was", "01.csv"), ("was", "02.csv"), ("file", "02.csv"), ("do", "files")])
             .await;
     assert_has(&form, &["Belopp</strong> is missing from 03.csv"]);
     submit(&[table, ("old", "Summa"), ("new", "Belopp"), ("do", "rename")]).await;
+    // February and March add up to 606.75 + 609.75.
     assert_eq!(ledger.sum().await, 1216.5);
     submit(&[table, ("do", "dissolve")]).await;
     assert_eq!(ledger.rows("").await["file"], "01.csv");
@@ -100,6 +103,7 @@ async fn a_clerk_adds_a_month_to_the_table_or_keeps_it_apart() {
         clerk.post("/share/files/share", &[("dataset", &id), ("shown", &shown)]).await;
 
         let result = ledger.rows("_strict=true").await;
+        // March is kept apart, so the table has the six rows of two months both times.
         assert_eq!(result["total"], 6);
         assert_eq!(codes(&result), Vec::from_iter(code));
     }

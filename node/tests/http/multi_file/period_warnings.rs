@@ -63,6 +63,7 @@ impl<'a> Dataset<'a> {
         answer.text()
     }
 
+    /// Returns the lines of a chart's CSV, without the header.
     async fn points(self, query: &str) -> Vec<String> {
         self.web("chart.csv", query).await.lines().skip(1).map(str::to_owned).collect()
     }
@@ -71,6 +72,7 @@ impl<'a> Dataset<'a> {
 #[tokio::test]
 async fn stray_dates_neither_hide_a_missing_month_nor_cause_a_warning() {
     let node = empty_node();
+    // February's file has two rows with other dates, one of them in the missing March.
     let strays = "2025-03-03;Taxi AB;Inköp;7\n2023-06-09;Taxi AB;Inköp;8\n";
     let files = [
         ("2025-01", ledger(1, 28)),
@@ -197,6 +199,7 @@ async fn snapshots_use_their_own_year_and_are_no_copies_of_each_other() {
     assert_eq!(table.about_periods("__count").await, "sum-over-periods");
 
     let node = empty_node();
+    // This register is the same every year, and already has a column named `source_period`.
     let register = "Skola;Startdatum;source_period;Belopp\nAlm;1990-08-20;a;1\nEk;1995-08-21;b;2\nLind;2001-08-20;c;4\n";
     let unchanged = Dataset::snapshots(&node, |_| register.to_owned()).await;
     let counts = unchanged.rows("source_period_2__groupby&__count").await;
@@ -214,6 +217,7 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     assert_has(&table.web("table", "_period=all").await, &["12 rows", "from all periods"]);
 
     let by_area = "Område__groupby&Elever__sum";
+    // In 2023, Norr has 103 + 203 pupils and Söder has 303 + 403.
     assert_eq!(table.points(by_area).await, ["Norr,306", "Söder,706"]);
     assert_eq!(table.points(&format!("{by_area}&_period=2021")).await, ["Norr,302", "Söder,702"]);
     assert_has(&table.web("embed", by_area).await, &["from the latest period", "All periods"]);
@@ -243,6 +247,7 @@ async fn files_are_periods_if_a_sum_must_stay_within_one_and_nothing_else_dates_
     assert_eq!(table.about_periods("__count").await, "");
     assert!(!table.web("table", "Område=Norr").await.contains("id=\"total\""));
     let bars = table.points("_along=Område&_measure=Elever__sum").await;
+    // The bars are those of the last file, 2022.
     assert_eq!(bars, ["Söder,704", "Norr,304"]);
 }
 

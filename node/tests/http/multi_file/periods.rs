@@ -85,6 +85,7 @@ async fn half_a_month_is_held_and_stays_partial_until_it_is_replaced() {
     let dataset = with_ledgers(&node, &[1, 2]).await;
     let held = dataset.try_put("march.csv&part_of=year&guard=true", ledger(3, 12)).await;
     assert_has(&held.text(), &["only a part of 2025-03", "2025-03-12"]);
+    // January and February have 56 rows each.
     assert_eq!(dataset.count().await, 112);
 
     // Accepting it states the periods, since readers could not be told otherwise.
@@ -138,6 +139,7 @@ async fn a_second_file_for_a_month_doubles_it_unless_it_adds_to_the_first() {
 async fn a_stated_period_outlasts_a_correction_and_a_wrong_one_is_refused() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 3]).await;
+    // January's file is stated to cover February too.
     let change = json!({ "periods": "month", "period_of": { "export-1.csv": "2025-01/2025-02" }, "whole": ["export-1.csv"] });
     dataset.change(change).await;
     dataset.put("export-1.csv", ledger(1, 28).replace("Inköp", "Varor")).await;
@@ -176,6 +178,7 @@ async fn months_whose_rows_are_mostly_older_go_by_their_names() {
     let dataset = Dataset::new(&node, "cards").await;
     dataset.change(json!({ "table": "year", "add": ["*.csv"], "periods": "month" })).await;
     for (month, own_days) in [(3, 3), (4, 20), (5, 2), (6, 12)] {
+        // Each file has all of the previous month, and only some days of its own.
         let own = ledger(month, own_days).replace(HEADER, "");
         let content = (ledger(month - 1, 28) + &own).replace("Inköp", &format!("Kort {month}"));
         dataset.put(&format!("2025-{month:02}.csv"), content).await;
@@ -246,6 +249,7 @@ async fn a_month_or_a_year_with_a_gap_in_the_middle_is_held() {
     years.add("2023.csv", year(2023)).await;
     let held =
         years.try_put("2024.csv&part_of=year&guard=true", without(year(2024), "2024-06")).await;
+    // The months of `ledger` end on the 28th.
     assert_has(&held.text(), &["no rows from 2024-05-29 to 2024-06-30"]);
     years.put("2024.csv&part_of=year&guard=true", year(2024)).await;
 }
@@ -255,6 +259,7 @@ async fn a_month_that_repeats_the_last_days_of_the_one_before_is_held() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2, 3]).await;
     dataset.change(json!({ "periods": "month" })).await;
+    // These are the rows of 27 and 28 March.
     let repeated = ledger(3, 28).replace(&ledger(3, 26), "");
     let held =
         dataset.try_put("april.csv&part_of=year&guard=true", ledger(4, 28) + &repeated).await;

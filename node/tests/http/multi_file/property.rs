@@ -33,6 +33,7 @@ fn pick<T: Copy>(random: &mut Rand32, choices: &[T]) -> T {
     choices[random.rand_u32() as usize % choices.len()]
 }
 
+/// Returns the payments of one part, most of which are from month `number`.
 fn random_part(random: &mut Rand32, number: u32) -> Vec<Payment> {
     let rows = (0..random.rand_range(2..25)).map(|row| Payment {
         id: 100 * number + row,
@@ -111,6 +112,7 @@ impl Style {
             0 => return ("csv", self.text(payments, ",").into()),
             1 => return ("csv", format!("\u{feff}{}", self.text(payments, ";")).into()),
             2 => {
+                // The cast to bytes encodes the text as Latin-1.
                 return (
                     "csv",
                     self.text(payments, ";").chars().map(|letter| letter as u8).collect(),

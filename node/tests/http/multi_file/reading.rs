@@ -3,6 +3,7 @@
 use super::*;
 use crate::http::mcp;
 
+/// Returns the path and the query of a URL.
 pub(super) fn local(url: &Value) -> String {
     let url = url.as_str().unwrap();
     format!("/{}", url.splitn(4, '/').last().unwrap())
@@ -12,6 +13,7 @@ pub(super) fn local(url: &Value) -> String {
 async fn every_interface_has_all_months_and_can_choose_one() {
     let node = empty_node();
     let ledger = Dataset::year(&node, 3).await;
+    // The three months add up to 603.75 + 606.75 + 609.75.
     assert_eq!(ledger.sum().await, 1820.25);
     let february = ledger.rows("Datum=2025-02&_strict=true").await;
     assert_eq!(each(&february["rows"], "source_file"), ["02.csv"; 3]);
@@ -28,6 +30,8 @@ async fn every_interface_has_all_months_and_can_choose_one() {
         assert_eq!(is_named, format != "jsonl");
         assert_eq!(download.header("x-table-version"), "", "released clients rely on that");
     }
+
+    // The fifth field is `source_file`.
     assert_eq!(each(&ok(&ledger.get("/schema").await)["fields"], "name").len(), 5);
 
     let sum =
@@ -37,6 +41,7 @@ async fn every_interface_has_all_months_and_can_choose_one() {
     let described = mcp::call(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
     assert!(mcp::has_note(&described, "several files") && !mcp::has_note(&described, "only one"));
 
+    // The rowstore API serves only one file, and warns of that.
     let rowstore = get(&node, &format!("/rowstore/dataset/{}/json", ledger.id)).await;
     assert_eq!(ok(&rowstore)["resultCount"], 3);
     assert_eq!(rowstore.header("x-table-warnings"), "one-of-several");
@@ -77,6 +82,7 @@ async fn a_continuation_stays_on_its_rows_or_is_gone() {
         let unnamed = ledger.path(&format!("/rows?_after=4&_edition={edition}&_version={version}"));
         let continuations = [local(&first["next"]), unnamed];
         for path in &continuations {
+            // The fifth row is February's second payment.
             assert_eq!(ok(&get(&node, path).await)["rows"][0]["Datum"], "2025-02-15");
         }
 

@@ -4,6 +4,7 @@ use super::*;
 use crate::http::combined::zip;
 use crate::http::held::only_waiting;
 
+/// Returns the number of open questions about whether similar files are one table.
 async fn questions(node: &Node) -> usize {
     let problems = ok(&call(node, "GET", "/api/v1/problems").await);
     each(&problems["problems"], "kind").iter().filter(|kind| *kind == "like-files").count()
@@ -73,6 +74,7 @@ async fn a_table_is_stated_changed_and_undone_without_changing_a_file() {
     let before = ledger.rows("").await;
 
     let stated = ledger.change(json!({ "add": ["01.csv", "02.csv"] })).await;
+    // The table is named after the dataset's title.
     assert_eq!(stated["tables"][0]["name"], "fakturor-2025");
     assert_eq!(stated["undecided"], json!(["03.csv"]));
     assert_warns(&ledger.rows("").await, "one-of-several", &["03.csv"]);
@@ -126,6 +128,7 @@ async fn a_pattern_adds_later_tables_but_never_overrules_a_person() {
     ledger.put("om.pdf", "%PDF-1.4\n").await;
     ledger.put("02.csv", month(2).replace("Taxi", "Buss")).await;
     ledger.change(json!({ "drop_patterns": ["*"] })).await;
+    // Without the pattern, a later file is not added.
     ledger.put("04.csv", month(4)).await;
     assert_eq!(ok(&ledger.get("/tables").await)["tables"][0]["files"], json!(["01.csv", "03.csv"]));
 }
@@ -138,6 +141,7 @@ async fn a_part_keeps_its_place_under_a_new_name_and_through_a_hold() {
     ledger.put("mars.csv&replaces=03.csv", month(3).replace("Taxi", "Buss")).await;
     assert_eq!(each(&ledger.rows("").await["parts"], "file"), ["01.csv", "02.csv", "mars.csv"]);
 
+    // April is published with another heading, so its corrected edition is held.
     ledger.put("04.csv", month(4).replace("Belopp", "Summa")).await;
     let held = ledger.try_put("04.csv&guard=true&part_of=01.csv", month(4)).await;
     assert_eq!((held.status, ledger.count().await), (StatusCode::CONFLICT, json!(9)));

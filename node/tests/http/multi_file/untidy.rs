@@ -11,6 +11,7 @@ async fn a_renamed_column_is_named_until_the_publisher_joins_the_two() {
     assert_warns(&ledger.rows("Belopp__sum").await, "columns-differ", &["03.csv: Belopp"]);
     let filtered = ledger.rows("Konto=Inköp&__count").await;
     assert_warns(&filtered, "columns-differ", &["03.csv: Konto"]);
+    // The filter cannot judge March's three rows, which have no `Konto`.
     assert_eq!(filtered["basis"][0]["unjudged"], 3);
     for unaffected in ["Leverantör__groupby&__count", "Datum=2025-01&Belopp__sum", "_columns=Datum"]
     {
@@ -27,6 +28,8 @@ async fn a_renamed_column_is_named_until_the_publisher_joins_the_two() {
         ["Datum", "Leverantör", "Slag", "Belopp", "source_file"]
     );
     assert_eq!(ledger.sum().await, 1820.25);
+
+    // An empty name undoes the renaming, so the sum loses March's 609.75.
     ledger.change(json!({ "rename": { "Summa": "" } })).await;
     assert_eq!(ledger.sum().await, 1210.5);
 }
@@ -40,6 +43,7 @@ async fn a_yearly_file_counts_once_beside_its_months_and_can_replace_them() {
     assert_warns(&ledger.rows("_strict=true").await, "counted-once", &["2025.csv"]);
     assert_eq!(ledger.sum().await, 1820.25);
 
+    // One amount is 10 higher in the yearly file, which then no longer just repeats its months.
     ledger.add("2025.csv", year.replace("202,25", "212,25")).await;
     let corrected = ledger.rows("Belopp__sum").await;
     assert_warns(&corrected, "overlapping-periods", &["02.csv", "2025.csv"]);
@@ -65,6 +69,8 @@ async fn equal_parts_without_dates_are_all_kept() {
 async fn a_part_that_is_doubtful_is_named() {
     let node = empty_node();
     let february = month(2);
+    // February has, in turn: another unit in its heading, percentages, a unit in a title row, texts
+    // for amounts, negative amounts, and no table at all.
     let cases = [
         ("columns-differ", february.replace("Belopp", "Belopp (tkr)")),
         ("columns-differ", february.replace(",25", " %")),
@@ -147,6 +153,7 @@ async fn amounts_keep_their_decimals_and_are_compared_by_value() {
     assert_has(&rents.get("/rows.csv").await.text(), &["Skolan,900.50,", "Skolan,900.5,"]);
     assert_has(&rents.get("/rows.csv?Belopp__sum").await.text(), &["2358.30"]);
     assert_eq!(rents.rows("Belopp=900.5").await["total"], 2);
+    // 900.50 equals 900.5 and 250.00 equals 250, which leaves four amounts.
     assert_eq!(rents.rows("Belopp__groupby&__count").await["total"], 4);
     assert_warns(&rents.rows("Belopp__sum").await, "may-count-twice", &["2 rows"]);
 }

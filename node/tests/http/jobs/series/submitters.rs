@@ -7,6 +7,7 @@ use oorandom::Rand32;
 use super::*;
 use crate::http::requests::ok;
 
+/// Returns 40 to 59 random payments in month `number` of 2025.
 fn month(random: &mut Rand32, number: u32) -> String {
     let rows = (0..random.rand_range(40..60)).map(|row| {
         let unit = ["Skola", "Vård", "Gata"][row as usize % 3];
@@ -19,6 +20,9 @@ fn month(random: &mut Rand32, number: u32) -> String {
     format!("ver;datum;enhet;belopp\n{}", rows.collect::<String>())
 }
 
+/// Gives `content` a random fault: the earlier month again, too few rows, a new column, amounts
+/// that are a thousand times too large, doubled rows or a renamed column. One time in seven, it
+/// stays as it is.
 fn with_fault(random: &mut Rand32, content: &str, earlier: &str) -> String {
     let (header, rows) = content.split_once('\n').unwrap();
     match random.rand_range(0..7) {
@@ -90,6 +94,9 @@ async fn a_random_month_has_equal_findings_for_every_submitter() {
 #[tokio::test]
 async fn the_checks_remember_every_month_and_ignore_the_size_of_numbers_that_identify() {
     let ledger = Ledger::new().await;
+
+    // February's transaction numbers are about a billion. In the other months, every ninth row has
+    // an extra cell.
     let random = &mut Rand32::new(2);
     for (number, first, has_uneven_rows) in [(1, 1, true), (2, 1_037_100_000, false), (3, 1, true)]
     {
@@ -115,5 +122,7 @@ async fn a_table_without_its_line_breaks_is_a_failed_export() {
     let refused = put(&content.replace('\n', "")).await;
     assert_eq!(refused.status, 422);
     assert_has(&refused.text(), &["failed-export", "--data-binary"]);
+
+    // A file with only the header is accepted.
     ok(&put(content.split_inclusive('\n').next().unwrap()).await);
 }
