@@ -403,6 +403,7 @@ fn image_media_type(bytes: &[u8]) -> Option<&'static str> {
 fn read_texts(folder: &Path) -> Result<Vec<OwnText>, SiteError> {
     let unreadable =
         |source| SiteError::Unreadable { setting: "texts", path: folder.to_owned(), source };
+    // This only checks that the folder can be read, since missing files are skipped below.
     fs::read_dir(folder).map_err(unreadable)?;
 
     let mut texts = Vec::new();

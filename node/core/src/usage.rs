@@ -288,6 +288,7 @@ impl UsageCounter {
             FILE.encode(&state.stored)
         };
         let saved = sealed.and_then(|text| atomic_file::replace_private(file, &text));
+        // After a failure the counts are marked as changed again, so that the next call retries.
         saved.inspect_err(|_| self.inner.state.lock().is_changed = true)
     }
 

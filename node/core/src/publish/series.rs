@@ -176,6 +176,7 @@ impl<'a> SeriesFinder<'a> {
         })
     }
 
+    /// Returns the dataset's only file, or else its only series of several files.
     fn only_scope(&self) -> Result<Scope, PublishError> {
         let files = self.groups.files();
         let mut all = self.all();

@@ -173,6 +173,8 @@ impl Calendar {
         period_around(self.length, start, day)
     }
 
+    /// Returns consecutive periods that cover all parts, oldest first. If there would be more than
+    /// `PERIODS_MAX`, the earliest are merged into one.
     fn period_days(&self) -> Vec<DayRange> {
         let extent = self.parts.iter().map(|part| part.period).reduce(DayRange::hull);
         let Some(extent) = extent else { return Vec::new() };

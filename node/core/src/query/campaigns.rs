@@ -74,6 +74,8 @@ impl Extract for Label {
 impl Index {
     /// Returns the running campaigns by deadline, and then those that have ended.
     pub fn campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
+        // This maps a campaign's specification to the one that is shown now, which may be a
+        // successor.
         let mut current: BTreeMap<EntityId, EntityId> =
             self.specifications()?.iter().map(|shown| (shown.id, shown.id)).collect();
         let mut labels = self.caches.campaigns.labels.lock();

@@ -184,6 +184,8 @@ impl FromStr for Citation {
 
 impl Citation {
     fn parse(text: &str) -> Option<Self> {
+        // A citation is a time without separators, a hyphen and 48 hexadecimal digits. The first 16
+        // digits identify the editions, and the rest the contents.
         let plain = text.strip_suffix(NAMES_SUFFIX);
         let (time, hash) = plain.unwrap_or(text).split_once('-')?;
         if hash.len() != 48 || !hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {

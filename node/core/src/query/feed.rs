@@ -141,6 +141,7 @@ impl Index {
         self.ensure_recovered()?;
         let reader = &self.parts.reader;
         let first = reader.first_change()?;
+        // A log that begins with the first change has never been pruned.
         if first <= 1 {
             return Ok((Vec::new(), None));
         }

@@ -154,6 +154,8 @@ impl<'a> FileGroups<'a> {
     ) -> Self {
         let mut grouping = grouping.unwrap_or(FileGrouping::new(named.dataset));
         let details = details.unwrap_or(TableDetails::new(named.dataset));
+        // A file that a calendar of snapshots names is a part of that table, even if the grouping
+        // lists it as separate.
         for table in &mut grouping.tables {
             let calendar = details.table(&table.name).and_then(|stated| stated.calendar.as_ref());
             let Some(snapshots) = calendar.filter(|calendar| calendar.has_snapshots) else {
@@ -258,6 +260,7 @@ impl<'a> FileGroups<'a> {
                 .any(|(derived, source)| *derived == api.name && *source == download.name)
         };
         others.retain(|(other_file, other)| {
+            // Another format of the same rows does not count as a similar file.
             let has_same_rows = named.iter().any(|(file, appearance)| {
                 appearance.is_other_format_of(other)
                     || is_made_from(file, other_file)

@@ -120,6 +120,8 @@ impl Index {
         Ok(unfollowed)
     }
 
+    /// Returns unanswered requests about these IRIs. Each further search covers only the members
+    /// that have no request among the results yet, so that one member cannot crowd out the rest.
     fn open_requests(&self, about: Vec<String>) -> Result<Vec<NoteSummary>, IndexError> {
         let unfiltered = NotesRequest::newest(&[NoteKind::Request], REQUESTS_PER_SEARCH)
             .about(about)

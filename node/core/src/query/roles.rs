@@ -87,6 +87,7 @@ impl Index {
     pub fn roles(&self) -> NetworkRoles {
         let topology = self.topology();
         let mut roles = NetworkRoles::default();
+        // A node with a known host accepts connections, which makes it a hub.
         let (hubs, leaves): (Vec<_>, Vec<_>) =
             self.member_nodes().into_iter().partition(|(.., view)| view.host.is_some());
         let leaves: BTreeSet<Option<AgencyId>> =

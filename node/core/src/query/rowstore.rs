@@ -50,6 +50,8 @@ pub fn resolve(
         Err(IndexError::NotFound(_) | IndexError::BadName(_)) => {}
         Err(error) => return Err(error.into()),
     }
+
+    // This agency's own datasets take precedence over those of others with the same RowStore id.
     let mut found = claims(index, id, Condition::Is(Term::Agency, index.own().to_string()))?;
     if found.is_empty() {
         found = claims(index, id, Condition::Everything)?;

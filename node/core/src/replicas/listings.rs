@@ -220,6 +220,7 @@ pub(super) fn is_out(index: &Index, agency: &AgencyId) -> bool {
 }
 
 impl Follower {
+    /// Catches up if anything has changed, and returns whether the follower is current.
     fn refresh(&mut self, shared: &Shared) -> bool {
         let version = Version::of(shared, &shared.index.driver_status());
         if self.version.as_ref() == Some(&version)
@@ -252,6 +253,7 @@ impl Follower {
             if shared.stop.is_cancelled() {
                 return Ok(false);
             }
+            // One follower covers the agency's own catalogue, and the other covers all the rest.
             if (agency == shared.own) == self.is_own {
                 let changed = changes.as_ref().map(|all| all.get(&agency).unwrap_or(&none));
                 is_current &= self.update(shared, catalogue, changed, is_own_whole)?;

@@ -88,6 +88,8 @@ pub(super) fn start(
         };
 
         let mut nodes = shared.cache.downloader().sources(&key);
+        // A leaf is asked only for its own agency's files, and another hub only on behalf of a
+        // leaf.
         nodes.retain(|node| {
             *node != from
                 && connected.contains_key(node)

@@ -142,6 +142,7 @@ impl Runner {
             self.start(action);
         }
 
+        // Waiting callers are released only once the cancelled downloads have ended.
         let is_cancelling = self.downloads.values().any(|(_, cancel)| cancel.is_cancelled());
         if !is_cancelling {
             for done in self.waiting.drain(..) {
@@ -206,6 +207,7 @@ impl Runner {
                 let result = result.map(|received| received.unwrap_or(FetchOutcome::NoSource));
                 self.tasks.push(result.map(move |outcome| Finished::Fetch(key, outcome)).boxed());
             }
+            // `step` passes these to `change_disk`.
             Action::Delete { .. } | Action::Reassign { .. } => {}
         }
     }

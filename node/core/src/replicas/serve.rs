@@ -213,6 +213,8 @@ impl Shared {
         }
     }
 
+    /// Replies to a peer's challenges. Returns no replies if the planner has not taken its first
+    /// step within `STARTUP_WAIT`.
     fn audit(&self, from: &NodeId, challenges: &[Challenge]) -> Vec<Reply> {
         if challenges.is_empty() {
             return Vec::new();

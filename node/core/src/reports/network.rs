@@ -193,6 +193,8 @@ impl Comparison<'_> {
         self.pairs().filter(|(member, ..)| member.belonged_in(self.period.last)).count()
     }
 
+    /// Returns a row with the sum of `value` over all members, and its change. The row links to
+    /// `page` only if its figures are the current ones.
     fn count(
         &self,
         name: &str,
@@ -361,6 +363,7 @@ impl Comparison<'_> {
         Ok(rows)
     }
 
+    /// Returns the members that have gained the most open, machine-readable datasets.
     fn improved(&self) -> Vec<ReportFigure> {
         let gains = self.pairs().filter_map(|(member, before, after)| {
             let count = after.get(Figure::Reusable)?;

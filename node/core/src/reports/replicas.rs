@@ -253,6 +253,7 @@ impl<'a> ReplicaReporter<'a> {
 
         let page = request.page(removals, |removal| {
             let key = FileKey { file: removal.file, agency };
+            // Subtracting the time from the maximum puts the newest first.
             Cursor::new(u64::MAX - removal.removed_at.as_millis(), Some(removal.dataset), key)
         });
 

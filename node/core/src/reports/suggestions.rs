@@ -112,6 +112,7 @@ impl HealthReporter<'_> {
             first_datasets(say)
         };
         let campaigns = campaigns(&self.index.campaigns_for_own()?, &found, say);
+        // A specification that a campaign already suggests is not suggested a second time.
         let covered: Vec<_> = campaigns.iter().map(|campaign| campaign.action).collect();
         let is_free =
             |candidate: &Unfollowed| !covered.contains(&Action::Follow(candidate.specification.id));
@@ -196,6 +197,8 @@ impl HealthReporter<'_> {
         Ok(None)
     }
 
+    /// Suggests delivery to the national portal, unless the agency's details already have a
+    /// licence.
     fn delivery(&self, say: Localiser) -> Option<Suggestion> {
         self.details?.current().get(Field::Licence).is_none().then(|| {
             Suggestion::new(

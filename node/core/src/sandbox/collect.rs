@@ -170,6 +170,7 @@ impl Sandbox {
         spool: &mut Spool,
     ) -> Result<Option<Collected>, CollectError> {
         let progress = spool.progress.clone();
+        // The collector sees only the status of a failed request, so the full error is kept here.
         let mut last_error = None;
         let mut server = |page: &PageRequest| {
             if let Some(first) = first.take() {
@@ -235,6 +236,7 @@ fn page_response(url: String, links: PageLinks, body: Vec<u8>) -> PageResponse {
     response
 }
 
+/// Sends the task to a worker, makes its requests and stores its rows, until it finishes or dies.
 fn serve_worker(
     child: &mut Child,
     task: &Task,

@@ -132,6 +132,7 @@ pub(super) fn serve_owned(
     })
 }
 
+/// Confines this worker to its allowance, and then lets `make` write the result to stdout.
 pub(super) fn serve_confined(
     allowance: Allowance,
     make: impl FnOnce(&mut dyn Write) -> io::Result<()>,

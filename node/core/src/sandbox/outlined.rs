@@ -104,6 +104,8 @@ fn in_signed_order<'a>(
         let rest = tables.get_mut(found.len()..).unwrap_or_default();
         let has_title = |table: &Table| cut(table.title().unwrap_or_default()) == outline.title;
         let has_names = |table: &Table| has_signed_names(table, outline);
+        // The best match has both the title and the column names. Either alone will do, and a sole
+        // outline takes the first table.
         let place = rest.iter().position(|table| has_title(table) && has_names(table));
         let place = place
             .or_else(|| rest.iter().position(|table| has_title(table) && !outline.title.is_empty()))

@@ -93,6 +93,7 @@ impl Sandbox {
         };
 
         let reason = match death {
+            // A worker that cannot write to a full disk exits as if it had a bug.
             Some(WorkerExit::Bug) if !Disk::of(to).takes(0) => {
                 return Err(not_started(io::ErrorKind::StorageFull.into()));
             }
@@ -106,6 +107,7 @@ impl Sandbox {
             },
         };
 
+        // This truncates whatever the failed attempt has written.
         File::create(to).map_err(not_started)?;
         Ok(Report::misfit(&task.redaction, reason))
     }

@@ -110,6 +110,7 @@ fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Res
     let mut out = io::BufWriter::new(io::stdout().lock());
     match result {
         Err(error) => serde_json::to_writer(&mut out, &Head::Err(error))?,
+        // The output is a line of JSON, the encoded table, and then the result of the checks.
         Ok((table, report, checks)) => {
             let encoder = Encoder::new(&table);
             writeln!(out, "{}", serde_json::to_string(&Head::Ok((report, encoder.bytes())))?)?;

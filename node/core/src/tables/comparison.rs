@@ -172,6 +172,7 @@ impl Figures {
         let (mut cursor, tally) = source.table.run_tallied(request)?;
         let mut all = Vec::new();
         while let Some(batch) = cursor.next_batch()? {
+            // If the measure is itself the number of rows, one column serves as both.
             let ([names, values, rows] | [names, values @ rows]) = batch.table().columns() else {
                 break;
             };
@@ -208,6 +209,7 @@ impl Figures {
         }
     }
 
+    /// Turns each total into a percentage of the sum. There are no shares if the signs differ.
     fn divide_by_sum(&mut self) {
         let sum: f64 = self.all.iter().filter_map(|figure| figure.total).sum();
         let opposite =

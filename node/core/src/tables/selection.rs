@@ -244,6 +244,8 @@ const fn warning_code(is_settled: bool) -> WarningCode {
     if is_settled { WarningCode::OtherTables } else { WarningCode::OneOfSeveral }
 }
 
+/// Returns a warning if a result from this file leaves out similar files or other parts of its
+/// table.
 fn about_file(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
     let table = groups.table_of(name).filter(|table| table.files.len() > 1);
     let parts = table.iter().flat_map(|table| &table.files).map(String::as_str);

@@ -205,6 +205,8 @@ impl Reporter {
         let count = earlier.as_ref().map_or(1, |earlier| earlier.count.saturating_add(1));
         let since = earlier.map_or_else(Instant::now, |earlier| earlier.since);
         let pause = self.work.backoff.pause(count);
+        // A failure for one subject lapses unless it recurs, because that subject may never be
+        // retried.
         let lapse_at = self.subject.is_some().then(|| Instant::now() + pause + RETRIED_WITHIN);
 
         if status.failures.len() >= SUBJECTS_MAX {

@@ -58,6 +58,7 @@ pub fn search(
     request: &SearchRequest,
 ) -> Result<(SearchPage, Vec<ValueHit>, WordNotices), IndexError> {
     *index.values_sought_at() = Some(Instant::now());
+    // A leaf may still have the values of an earlier edition. Other nodes accept only the newest.
     let editions = if super::is_leaf(index) { usize::MAX } else { 1 };
     let (page, matches, words) = index.search_with_values(request)?;
     let mut hits = Vec::new();
@@ -95,6 +96,7 @@ pub fn search(
     Ok((page, hits, words))
 }
 
+/// Returns the filters that select a matching value in the combined tables that include its table.
 fn combined_filters(
     index: &Index,
     named: DatasetRef,

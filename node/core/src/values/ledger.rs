@@ -246,6 +246,8 @@ impl Ledger {
                 State::Indexed { .. } => None,
             })
         };
+        // Files with stored values come first, then those of the account that has used the least
+        // time, then those with the fewest failures, and then the smallest.
         let first = waiting().filter(|(due, ..)| *due <= now).min_by_key(|(_, order, _)| *order);
         match first {
             Some((.., source)) => Ok(source.clone()),

@@ -212,6 +212,8 @@ impl DatasetRules<'_> {
         };
 
         let signed_at = signed.editions.iter().filter_map(|(_, json)| time_of(json)).max();
+        // An edition was signed under newer rules than those that are stored, so some have been
+        // lost.
         if signed_at > rules.changed_at {
             rules.is_lost = true;
             rules.changed_at = signed_at;

@@ -108,6 +108,7 @@ impl ContentKind {
         matches!(self, Self::Empty | Self::WebPage | Self::ErrorDocument)
     }
 
+    /// Classifies a text. `is_whole` is false if the text is only the beginning of the file.
     fn from_text(text: &str, is_whole: bool) -> Self {
         let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_lowercase();
         match text.chars().next() {
@@ -124,6 +125,7 @@ impl ContentKind {
 
     fn from_markup(text: &str, is_whole: bool) -> Self {
         let beginning: String = text.chars().take(BEGINNING_CHARS).collect();
+        // These are the names of the first opening tags, without their namespace prefixes.
         let tags = text.split('<').filter(|tag| tag.starts_with(char::is_alphabetic));
         let names = tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
         let names: Vec<&str> = names.filter_map(|name| name.rsplit(':').next()).take(8).collect();
@@ -192,6 +194,7 @@ fn is_error(members: &Map<String, Value>) -> bool {
                 let code = code.as_u64().or_else(|| code.as_str()?.parse().ok());
                 has_status |= code.is_some_and(|code| (400..600).contains(&code));
             }
+            // A list of objects or of lists counts as data.
             (_, Value::Array(items))
                 if items.iter().any(|item| item.is_object() || item.is_array()) =>
             {

@@ -162,6 +162,7 @@ impl OwnFiles {
         }
     }
 
+    /// Deletes the released files that are no longer in use, and marks all the deletions as done.
     fn delete_shared(&self, released: &[(EntityId, FileId)]) -> Result<(), PublishError> {
         let hashes: BTreeSet<FileId> = released.iter().map(|(_, hash)| *hash).collect();
         let unused = &hashes - &self.in_use()?;

@@ -62,6 +62,7 @@ pub fn import_old_stores(data: &Path, removals: Option<&RemovalSet>) -> io::Resu
         })?;
     }
 
+    // The old stores are deleted last, so that an interrupted import can be repeated.
     for old in datasets.values() {
         delete_old_stores(old)?;
     }

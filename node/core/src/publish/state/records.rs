@@ -151,6 +151,8 @@ impl OwnFiles {
         Ok((RecordStamp { records, removals, is_complete }, description))
     }
 
+    /// Returns the event that brings `state` in line with the signed records. It lists the files
+    /// only if the state needs them.
     fn records(
         &self,
         dataset: EntityId,

@@ -312,6 +312,7 @@ impl Memory {
         }
 
         if self.cache.len() >= CACHED_MAX && !self.cache.contains_key(&dataset) {
+            // A full cache keeps only the states that are unsaved or have a proposal.
             self.cache.retain(|_, other| !other.is_saved || other.journal.proposal().is_some());
         }
         self.summaries.insert(dataset, Summary::of(&cached));

@@ -287,6 +287,8 @@ impl OwnFiles {
         };
         let restored_at = RestorePoint::read(&self.data)?.map(|point| point.restored_at);
         let went_back_at = restored_at.max(WentBack::read(&self.data)?.since);
+        // A proposal is repeated only if the node has not gone back in time since it was made, its
+        // records are unchanged, and its files are still there.
         let is_repeatable = went_back_at < Some(publication.proposed_at)
             && self.stamp(dataset)?.0.records == publication.records
             && effects.iter().all(is_stored);

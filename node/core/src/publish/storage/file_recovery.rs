@@ -154,6 +154,7 @@ impl Publisher {
             tracing::warn!(editions, "shared files are missing or damaged; recovering them");
         }
 
+        // Large files are recovered one at a time.
         let large = &Mutex::new(());
         let attempts = futures::stream::iter(bad).map(|bad: BadFile| async move {
             let is_large = bad.edition.bytes > CONCURRENT_BYTES_MAX;

@@ -71,6 +71,8 @@ impl OwnFiles {
             return Ok(());
         }
 
+        // Just after a restore, an edition is still expected even if an attempt to fetch it has
+        // failed.
         let is_just_restored =
             RestorePoint::read(reader.removals().data_folder())?.is_some_and(|point| {
                 (point.restored_at..point.restored_at.after(EXPECTED_AFTER_RESTORE))

@@ -138,6 +138,8 @@ impl Publisher {
             let views: Vec<TrashedFile> = entries.iter().map(Trashed::view).collect();
             let mut by_dataset: BTreeMap<EntityId, BTreeSet<String>> = BTreeMap::new();
             for Trashed { id, origin, .. } in entries {
+                // An entry that belongs to no dataset has no state to update, and is deleted at
+                // once.
                 let Some(TrashOrigin { dataset, .. }) = origin else {
                     own_files.trash.delete(&id)?;
                     continue;

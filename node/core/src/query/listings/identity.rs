@@ -67,6 +67,8 @@ impl DatasetKeys {
         let title = titles.map(fold).min().unwrap_or_default();
 
         let identifier_key = |text: &str| {
+            // A short serial number may be used by several catalogues, so it counts only with the
+            // title.
             let is_serial =
                 text.len() <= SERIAL_DIGITS_MAX && text.bytes().all(|byte| byte.is_ascii_digit());
             if is_serial {
@@ -142,6 +144,7 @@ pub(crate) fn pairs<C: PartialEq>(datasets: &[(C, &DatasetKeys)]) -> Vec<Pair> {
             for second in &owners[place + 1..] {
                 let [(catalogue, keys), (other_catalogue, other)] =
                     [&datasets[*first], &datasets[*second]];
+                // The key counts only if no third dataset in either catalogue has it.
                 let is_beside =
                     |owner: &&usize| [catalogue, other_catalogue].contains(&&datasets[**owner].0);
                 if owners.iter().filter(is_beside).count() == 2 {

@@ -162,6 +162,8 @@ fn apply_aliases(publishers: &mut [ListedPublisher], aliases: &Aliases) {
 /// Gives each organisation one name and one set of decisions, and different ones different names.
 fn unify(publishers: &mut [ListedPublisher]) {
     let mut ordered: Vec<&mut ListedPublisher> = publishers.iter_mut().collect();
+    // The first publisher of each group names it. The order prefers a whole organisation to a
+    // department, then one with an organisation number, and then the shortest name.
     ordered.sort_by_cached_key(|publisher| {
         let identity = &publisher.organisation;
         (

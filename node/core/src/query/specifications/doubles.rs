@@ -67,6 +67,8 @@ impl Index {
         }
     }
 
+    /// Merges those of the groups at `positions` that are one dataset under different IRIs. A
+    /// merged group is left empty.
     fn join_within(
         &self,
         groups: &mut [Vec<Entrant>],

@@ -124,6 +124,8 @@ impl Index {
         Ok(successions)
     }
 
+    /// Returns the ground on which a specification succeeds the one with `iri`. While the former
+    /// author is a member, only a named successor or a consent counts.
     fn claim(
         &self,
         successor: &Specification,

@@ -54,6 +54,7 @@ impl Recorder {
         clock.save()?;
         let time = clock.bounds(now());
         let day = Day::of(time.earliest);
+        // The date is in doubt if the bounds of the trusted time fall on different days.
         if day != Day::of(time.latest) {
             return Ok(RETRY);
         }

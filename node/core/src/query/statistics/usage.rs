@@ -136,6 +136,7 @@ impl Index {
                     continue;
                 }
                 for (dataset, used) in datasets {
+                    // An agency's own report leaves out the datasets that it only lists for others.
                     if agency.is_none() || !month.listed.contains(dataset) {
                         let sum = by_dataset.entry(*dataset).or_default();
                         *sum = sum.and(*used);
@@ -223,6 +224,7 @@ impl Index {
         sought.sort_by_key(|entry| (Reverse((entry.counted_by, entry.days)), entry.words.clone()));
         sought.truncate(SEARCHES_RERUN_MAX);
 
+        // Each search is run again, because a matching dataset may have been published since.
         let mut still_failing = Vec::new();
         for entry in sought {
             let words = entry.words.clone();
@@ -292,6 +294,8 @@ impl Index {
         names: &[String],
     ) -> Result<(u64, BTreeSet<String>), IndexError> {
         let reader = &self.parts.reader;
+        // On the first scan, or if the log has been pruned past `after`, any month may have
+        // changed.
         if after == 0 || after.saturating_add(1) < reader.first_change()? {
             return Ok((reader.last_change()?, names.iter().cloned().collect()));
         }

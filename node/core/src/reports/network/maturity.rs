@@ -11,6 +11,8 @@ const CAVEAT: Words = words(
 
 pub(super) fn evidence(sections: &[ReportSection], language: Language) -> MaturityEvidence {
     let question = |line: &'static str| {
+        // A line has the question's number, the names of the figures that answer it, an optional
+        // page, and its subject in both languages.
         let [number, names, page, swedish, english] = *line.split('\t').collect::<Vec<_>>() else {
             return None;
         };

@@ -65,6 +65,7 @@ impl Organisations {
             found.add_all(signed);
         }
 
+        // An organisation that is a member does not also count as listed.
         if let Some(finished) = finished {
             for member in finished.members.values() {
                 found.listed.remove(&member.key);

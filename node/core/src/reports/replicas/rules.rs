@@ -146,6 +146,8 @@ impl ReplicaReporter<'_> {
         Ok(RulePlan { scope, subject, rule, previous, warnings, language: self.language })
     }
 
+    /// Finds an agency. The ids in the rules are tried first, so that a rule can be removed even if
+    /// the agency's catalogue is gone.
     fn find_agency(&self, name: &str, rules: &Rules) -> Result<AgencyId, IndexError> {
         let digits = name.trim().to_ascii_lowercase();
         let mut ruled = rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| {

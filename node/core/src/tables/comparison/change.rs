@@ -26,6 +26,7 @@ impl ComparedDays {
         for (publisher, coverage) in &source.coverage {
             let days = coverage.days.intersection(window);
             let in_both_years = days.intersection(&coverage.days.shifted(1));
+            // A publisher is compared only if the year before covers all the same months.
             if in_both_years.widened(1) == days.widened(1) {
                 earlier_days.insert(publisher.clone(), in_both_years.shifted(-1));
                 later_days.insert(publisher.clone(), in_both_years);

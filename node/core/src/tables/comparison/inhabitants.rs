@@ -26,6 +26,7 @@ const SEPARATED_MAX: usize = 16;
 /// The municipal codes in each publisher's rows, by the cells that have them.
 type RowCodes = BTreeMap<String, BTreeMap<String, Area>>;
 
+/// Returns the municipalities that each publisher's rows name, with the cell values that name them.
 fn row_codes(source: &CombinedTable) -> Result<RowCodes, QueryError> {
     let mut codes = RowCodes::new();
     let Some(column) = source.specification.definition.municipality_column() else {

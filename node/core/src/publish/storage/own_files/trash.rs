@@ -137,6 +137,7 @@ impl OwnFiles {
             }
             let metadata = unless_missing(folder.symlink_metadata())?.filter(fs::Metadata::is_dir);
             let Some(metadata) = metadata else { continue };
+            // The folder's modification time stands in for the time at which it entered the trash.
             let age = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
 
             let editions = Vec::from_iter(editions_in(&folder)?);

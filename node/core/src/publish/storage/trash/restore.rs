@@ -68,6 +68,8 @@ impl Publisher {
 
         let is_dataset_back = description.is_some();
         let names: Vec<String> = returning.iter().map(|file| file.way.name().to_owned()).collect();
+        // Files that need further redaction are published one at a time, after the lock is
+        // released.
         let (unchanged, to_redact): (Vec<_>, Vec<_>) =
             returning.into_iter().partition(|file| file.missing_rules.is_none());
         let mut reports =
