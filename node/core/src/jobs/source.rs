@@ -140,7 +140,7 @@ impl Source {
     fn from_url(url: &str, file: &str) -> Result<Self, JobError> {
         let url = checked_url(url)?;
         // A WFS URL that names an output format is downloaded as it is, unless the job's file name
-        // asks for a format that Dela can write.
+        // ends in `.csv`, `.json` or `.geojson`.
         let is_export =
             FileFormat::of_name(file).is_none() && url.to_lowercase().contains("outputformat=");
         Ok(match Api::of_url(&url) {

@@ -32,7 +32,7 @@ pub(super) fn declared_links(
         return Ok(Vec::new());
     }
 
-    // A catalogue, a series or a service can carry a mark that applies to its datasets.
+    // Datasets inherit the access marks of their catalogues, series and services.
     let mut above = Vec::new();
     for kind in [RecordKind::Catalogue, RecordKind::DatasetSeries, RecordKind::DataService] {
         for record in index.reader().records_of_kind(&own, kind) {

@@ -55,7 +55,7 @@ impl Publisher {
                 let Some(old) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
                     continue;
                 };
-                // A new file inherits only from a file whose headings it has all of.
+                // A new file inherits from another only if it has all of that file's headings.
                 let can_inherit = previous.is_some() || headers(&old).is_subset(&headers(&main));
                 if can_inherit && let Some(mapped) = with_mapping(&main, &mapping_of(&old)) {
                     return Ok(Some(with_others(mapped)));
