@@ -134,6 +134,7 @@ impl KeysPayload {
         )
     }
 
+    /// Validates the recovery threshold, and converts from the wire format.
     fn read(self) -> Result<Keys, AgencyError> {
         let Self(key, next, recovery_threshold, recovery_keys, issued_at) = self;
         let threshold = usize::from(recovery_threshold);
@@ -159,6 +160,8 @@ impl Keys {
 
     fn open(bytes: &[u8]) -> Result<Self, AgencyError> {
         let opened = cose::open(bytes, STATEMENT_BYTES_MAX)?;
+        // The version follows the one-byte array header. It is read before decoding, because
+        // another version may have other fields.
         let version = opened.payload.get(1).copied();
         if version != Some(VERSION) {
             return Err(AgencyError::UnknownStatement);
@@ -263,6 +266,7 @@ impl Agency {
     }
 
     fn read_change(&self, payload: &[u8]) -> Result<(Keys, Change), AgencyError> {
+        // The version follows the one-byte array header.
         if payload.get(1).copied() != Some(VERSION) {
             return Err(AgencyError::UnknownStatement);
         }
@@ -401,6 +405,8 @@ struct MultiSigned {
 }
 
 impl MultiSigned {
+    /// Splits a statement into its payload and its signatures, without verifying them. Every part
+    /// must have the same payload.
     fn open(statement: &[u8]) -> Result<Self, AgencyError> {
         let parts: Vec<ByteBuf> = codec::decode(statement, SIGNED_BYTES_MAX)?;
         let mut signed = Self { payload: Vec::new(), signatures: Vec::new() };

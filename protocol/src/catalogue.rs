@@ -226,6 +226,7 @@ impl Catalogue {
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
 
         let read = |bytes: ByteBuf| -> Result<Option<Head>, HeadError> {
+            // Empty bytes stand for an absent head.
             if bytes.is_empty() {
                 return Ok(None);
             }

@@ -131,6 +131,7 @@ impl<'a> Items<'a> {
     #[inline]
     pub(crate) fn item(&mut self) -> Result<Item<'a>, CodecError> {
         let [initial] = self.take()?;
+        // The low five bits are the argument, or select its width. Its shortest form is required.
         let (argument, argument_min) = match initial & 0x1f {
             short @ 0..24 => (short.into(), 0),
             24 => (u8::from_be_bytes(self.take()?).into(), 24),
@@ -143,6 +144,7 @@ impl<'a> Items<'a> {
         }
 
         let length = usize::try_from(argument).unwrap_or(usize::MAX);
+        // The high three bits are the major type. In type 7, the simple value 22 is null.
         match initial >> 5 {
             0 => Ok(Item::Unsigned(argument)),
             3 => {

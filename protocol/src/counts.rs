@@ -113,6 +113,7 @@ impl Counts {
         let (month, datasets, others, searches): WireCounts =
             codec::decode(bytes, RECORD_BYTES_MAX)?;
 
+        // The strict order also rules out duplicates. `days` counts days within the month.
         let is_sound = is_month(&month)
             && datasets.len() <= COUNTED_DATASETS_MAX
             && datasets.is_sorted_by(|(dataset, _), (next, _)| dataset < next)

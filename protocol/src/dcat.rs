@@ -330,6 +330,7 @@ impl<'a> Graph<'a> {
         }
     }
 
+    /// Returns an entity's places as IRIs or text. A blank node gives its label, if it has one.
     fn places(&self, entity: &Node) -> Vec<String> {
         self.0
             .objects(entity, term::DCTERMS_SPATIAL)

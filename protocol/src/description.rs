@@ -330,6 +330,8 @@ impl Serialize for Object {
             Self::Blank(number) => return serializer.serialize_u32(*number),
             Self::Literal(literal) => literal,
         };
+
+        // A literal is `[text]`, `[text, language]` or `[text, null, datatype]`.
         let (length, language, datatype) = match &literal.kind {
             LiteralKind::Plain => (1, None, None),
             LiteralKind::Language(language) => (2, Some(language), None),

@@ -434,6 +434,7 @@ impl Federation {
         match act {
             AnyAct::Plain(act) => self.take_plain(act),
             AnyAct::ByRecoveredKey(act) => match self.take_plain(act) {
+                // The card that gives this key its seat may not have arrived yet.
                 Err(FederationError::NoSeat) => Ok(ActOutcome::Deferred),
                 taken => taken,
             },
@@ -490,6 +491,8 @@ impl Federation {
             return Err(FederationError::NoSeat);
         }
 
+        // Unless the next charter is under the lasting rules, a replaced council's motion is
+        // obsolete if that charter does not carry it over.
         let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
         if let Some(charter) = proposed(&motion) {
             let now = council.statement();
@@ -513,6 +516,7 @@ impl Federation {
         let has_seat = match (founding, self.motions.get(&vote.motion())) {
             (Some(first), _) => first.seat(vote.voter()).is_some(),
             (None, Some(motion)) => {
+                // The seats of a proposed charter also vote on the amendment.
                 let sits_on = |council: &Charter| self.seat_of(council, vote.voter()).is_some();
                 let council = self.council_of(motion);
                 let next = proposed(motion);
@@ -526,6 +530,7 @@ impl Federation {
         }
 
         let ballot = self.votes.entry(vote.motion()).or_default();
+        // A key's votes for and against are stored separately, so neither replaces the other.
         let voter_and_side = (*vote.voter().as_bytes(), vote.is_for());
         if ballot.contains_key(&voter_and_side) {
             return Ok(ActOutcome::Known);

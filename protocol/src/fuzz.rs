@@ -492,6 +492,7 @@ pub fn agency(data: &[u8]) {
     agency_as_sent(statements);
 }
 
+/// Returns whether the statements are accepted, and checks the agency's invariants if they are.
 fn agency_as_sent(statements: Vec<Vec<u8>>) -> bool {
     let sent = statements.clone();
     let Ok(agency) = Agency::open(statements) else { return false };

@@ -309,6 +309,7 @@ impl RemovalSet {
         for signed in &bundle.removals {
             let removal = Removal::decode(signed, &agency)?;
             let held = self.entries.get(&removal.key());
+            // A signature that is already held under the same keys has been verified before.
             if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
                 verify(signed, Domain::Removal, &agency)?;
                 verified.push(SignedRemoval { removal, signed: signed.clone(), is_resumed: false });
@@ -320,6 +321,7 @@ impl RemovalSet {
             let held = self.entries.entry(entry.removal.key()).or_insert_with(|| entry.clone());
             match entry.removal.cmp(&held.removal) {
                 Ordering::Greater => *held = entry,
+                // The signed bytes break a tie, so that all nodes keep the same signature.
                 Ordering::Equal if entry.signed > held.signed => held.signed = entry.signed,
                 Ordering::Equal | Ordering::Less => {}
             }

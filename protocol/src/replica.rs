@@ -764,6 +764,7 @@ impl<S: Store> Replica<S> {
             self.outputs.push(Output::Event(Event::Changed { agency, records, from }));
         }
         if has_new_head {
+            // The superseded head is kept, because a head that contradicts it proves a fork.
             let held = self.catalogues.get(&agency).and_then(|held| held.head.clone());
             self.former.entry(agency).or_default().extend(held);
             self.trim_former_heads(agency);

@@ -301,6 +301,8 @@ impl Simulation {
         }
     }
 
+    /// Ends the chaos phase: cancels the planned faults, repairs the network and the disks, and
+    /// restarts the nodes. Dishonest nodes continue to lie.
     fn heal(&mut self) -> Run {
         self.chaotic = false;
         self.healing_since = self.now;
@@ -449,6 +451,7 @@ impl Simulation {
             }
             Happening::Ages => {
                 self.tally.fault(Fault::Ages);
+                // The clocks jump a day past the time for which withdrawals are kept.
                 let day = Duration::from_secs(24 * 60 * 60);
                 self.ages += millis(WITHDRAWAL_KEPT.saturating_add(day));
                 for node in 0..self.nodes.len() {

@@ -127,6 +127,7 @@ impl StatedPart {
         Self { file, period: None, covered: None, is_confirmed: false }
     }
 
+    /// Returns whether the period is within the supported days, and the covered days are within it.
     fn is_valid(&self) -> bool {
         let is_within = |(first, last): Days, (earliest, latest): Days| {
             earliest <= first && first <= last && last <= latest

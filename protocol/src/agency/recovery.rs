@@ -237,6 +237,7 @@ impl RecoveryDraft {
         }
     }
 
+    /// Returns the recovery key that signed `part`, which must be a signature of this draft.
     fn signer_of(&self, part: &[u8]) -> Result<PublicKey, RecoveryError> {
         let opened = cose::open(part, STATEMENT_BYTES_MAX)?;
         if opened.payload != self.payload {

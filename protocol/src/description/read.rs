@@ -98,6 +98,7 @@ pub(super) fn walk<'a>(
     for _ in 0..items.non_empty_array()? {
         items.expect_item(Item::Array(2))?;
         let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
+        // The entity comes first. The other subjects follow in ascending order, without it.
         match entity {
             None => entity = Some(subject),
             Some(entity) if entity == subject => return Err(CodecError::NotDeterministic),
@@ -142,6 +143,8 @@ const fn bounded(name: &str) -> Result<&str, CodecError> {
     if name.len() > IRI_BYTES_MAX { Err(BEYOND_LIMITS) } else { Ok(name) }
 }
 
+/// Reads an object. Text is an IRI, a number is a blank node, and an array is a literal: `[text]`,
+/// `[text, language]` or `[text, null, datatype]`.
 fn object<'a>(items: &mut Items<'a>) -> Result<ObjectRef<'a>, CodecError> {
     Ok(match items.item()? {
         Item::Text(iri) => ObjectRef::Node(NodeRef::Iri(bounded(iri)?)),
@@ -168,6 +171,7 @@ pub(super) fn subjects(bytes: &[u8]) -> Result<Vec<Subject>, CodecError> {
             subjects.push(Subject { name: name.copied(), properties });
         }
         Step::Predicate(predicate, count) => {
+            // A common predicate is borrowed from the static list, which saves an allocation.
             let predicate = match COMMON.iter().find(|common| is_same(common, predicate)) {
                 Some(common) => Cow::Borrowed(*common),
                 None => Cow::Owned(predicate.to_owned()),

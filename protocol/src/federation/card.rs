@@ -133,6 +133,7 @@ impl Card {
 
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
         let key = &agency.current().key;
+        // The payload names the federation, so the signature is not bound to one.
         let anywhere = &FederationId::ANY;
         cose::verify(key, Domain::Card, anywhere, &opened.payload, &opened.signature)?;
 

@@ -314,6 +314,7 @@ struct Fields {
 }
 
 impl Fields {
+    /// Builds the decision of this kind. Fields that the kind does not use must be empty or zero.
     fn read(self, federation: &FederationId) -> Result<Decision, DecisionError> {
         let Self { kind, agency, generation, numbers, object, successor } = self;
         let unused = CodecError::Invalid("a motion with what its kind has no use for");
@@ -334,6 +335,8 @@ impl Fields {
                 Decision::Suspend { agency: whom()?, generation }
             }
             3 => {
+                // The first number is the disposition. Only `Keep` comes with a head, which marks
+                // the last version of the catalogue that is kept.
                 let (disposition, is_pinned) = match numbers {
                     (0, 0) => (Disposition::Keep, true),
                     (1, 0) => (Disposition::Hide, false),

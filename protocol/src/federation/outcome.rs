@@ -70,6 +70,7 @@ impl Federation {
     }
 
     pub(super) fn compute_outcomes(&self) -> Outcomes {
+        // The motions in force are grouped by agency. Amendments concern none.
         let mut decided: BTreeMap<Option<AgencyId>, Vec<&Motion>> = BTreeMap::new();
         for motion in self.motions.values().filter(|motion| self.is_in_force(motion)) {
             decided.entry(motion.statement().decision.agency()).or_default().push(motion);
@@ -186,6 +187,7 @@ impl Federation {
         }
 
         let mut dropped = BTreeSet::new();
+        // The last to arrive are dropped first.
         for act in new.iter().rev() {
             let (AnyAct::Plain(Act::Motion(motion)) | AnyAct::ByRecoveredKey(Act::Motion(motion))) =
                 act
@@ -200,6 +202,7 @@ impl Federation {
             }
         }
 
+        // Each mover's newest failed motions are kept, up to a limit in bytes.
         let mut failed: Vec<&Motion> = self.motions.values().collect();
         failed.retain(|motion| !is_open(motion) && !self.has_passed(motion));
         failed.sort_by_key(|motion| Reverse(motion.statement().issued_at));

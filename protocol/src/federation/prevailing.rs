@@ -187,6 +187,8 @@ pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
 
     match (&one.statement().decision, &other.statement().decision) {
         (Admit { generation, card }, Admit { generation: other_generation, card: other_card }) => {
+            // Between different cards of one generation the motion's id decides, so that all nodes
+            // choose the same one.
             let tie = if card.has_same_details(other_card) {
                 Ordering::Equal
             } else {
@@ -194,6 +196,7 @@ pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
             };
             generation.cmp(other_generation).then(tie)
         }
+        // An admission overrides only the decisions of earlier generations.
         (
             Admit { generation, .. },
             Suspend { generation: other_generation, .. }

@@ -33,6 +33,8 @@ pub(super) fn act_key(card: &Card) -> ActKey {
 }
 
 impl Federation {
+    /// Returns whether a card gives a seat a new key, after a recovery that is later than the first
+    /// charter with the seat's key.
     fn replaces(&self, card: &Card, seat: &Seat) -> bool {
         let is_recovered_since_seated = || {
             let seated_by = self.chain.iter().find(|charter| charter.seat(&seat.key).is_some());
@@ -95,6 +97,7 @@ impl Federation {
     pub(super) fn take_recovered_seat(&mut self, card: Card) -> ActOutcome {
         let mut seats = self.chain.iter().rev().flat_map(|charter| &charter.statement().seats);
         let Some(seat) = seats.find(|seat| self.replaces(&card, seat)) else {
+            // The charter with this seat may not have arrived yet.
             return ActOutcome::Deferred;
         };
 

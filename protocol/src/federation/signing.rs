@@ -48,6 +48,7 @@ impl Federation {
             return Some(Objection::Closed(outcome));
         }
 
+        // Only an amendment concerns no agency.
         let Some(agency) = motion.statement().decision.agency() else {
             let opposed = self.has_voted(key, motion, false).then_some(Objection::Opposed);
             let competing = self.competing_amendment(key, Some(motion.id()));

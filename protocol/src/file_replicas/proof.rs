@@ -74,11 +74,13 @@ impl Proof {
             return false;
         }
 
+        // The path runs from the root down. It is empty for a file of one chunk.
         let mut steps = siblings.iter().zip(&self.path);
         let Some(top) = steps.next() else {
             return blake3::hash(&self.chunk).as_bytes() == file.as_bytes();
         };
 
+        // The hashes are merged from the chunk up. BLAKE3 merges the root with a flag of its own.
         let ordered = |computed: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
             if chunks.start < chunk { (*hash, computed) } else { (computed, *hash) }
         };

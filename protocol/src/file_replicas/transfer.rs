@@ -325,6 +325,8 @@ impl Transfer {
         let mut requests = Vec::new();
         let mut holders: Vec<_> =
             self.sources.iter_mut().filter(|source| source.state == State::Holder).collect();
+        // A reserve is a holder that another has overtaken. It gets new pieces only if every holder
+        // is a reserve or is resting after a failure.
         let needs_reserves =
             holders.iter().all(|holder| holder.is_reserve || holder.rests_until > now);
         let end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
@@ -354,6 +356,7 @@ impl Transfer {
         requests
     }
 
+    /// Requests the piece hashes from untried sources, which shows whether they have the file.
     fn probe(&mut self) -> Vec<(NodeId, PieceQuestion)> {
         let wanted = self.probes_wanted();
         let mut requests = Vec::new();

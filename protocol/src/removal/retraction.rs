@@ -245,6 +245,7 @@ impl RemovalSet {
         for signed in &bundle.removals {
             let retraction = Retraction::decode(signed, &agency)?;
             let held = self.retractions.get(&retraction.key());
+            // A signature that is already held under the same keys has been verified before.
             if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
                 verify(signed, Domain::Retraction, &agency)?;
                 verified.push(SignedRetraction { retraction, signed: signed.clone() });
@@ -254,6 +255,7 @@ impl RemovalSet {
         self.rekey(&agency, is_own);
         for entry in verified {
             let key = entry.retraction.key();
+            // The signed bytes break a tie, so that all nodes keep the same retraction.
             let is_preferred = self.retractions.get(&key).is_none_or(|held| {
                 (entry.retraction.rank(), &entry.signed) > (held.retraction.rank(), &held.signed)
             });

@@ -209,6 +209,7 @@ impl<S: Store> Replica<S> {
             return Ok(false);
         }
 
+        // A relayed application gets a place in a full list only if it outranks another.
         if earlier.is_none() && held.len() >= APPLICATIONS_MAX {
             let evicted = if is_fresh {
                 held.values().min_by_key(|application| application.since)

@@ -489,6 +489,7 @@ impl<S: Store> Replica<S> {
         let gate = &own.gate;
         let agency = own.signer.agency();
         if gate.is_open() {
+            // Our own agency has forked, and only a new epoch supersedes both branches.
             if gate.forked {
                 let newest = gate.newest;
                 self.replace_gate(Gate::open());
@@ -506,6 +507,7 @@ impl<S: Store> Replica<S> {
             || first_answer_at.after(RECOVERY_SETTLE) <= self.now;
         if gate.state == GateState::Confirming {
             let all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
+            // An awaited peer has shown a newer head in its summaries, but has not sent it yet.
             let is_waiting =
                 !gate.awaited.is_empty() && self.now < first_answer_at.after(RECOVERY_PATIENCE);
             if (is_settled || all_answered) && !is_waiting {

@@ -314,6 +314,8 @@ impl<S: Store> Replica<S> {
             if is_complete {
                 Self::adopt_head(&mut catalogue, &head);
             } else {
+                // The remaining records do not match the head, so the fetch starts from the
+                // beginning.
                 catalogue.cursor = Position::START;
                 catalogue.checked = Position::START;
             }

@@ -528,6 +528,8 @@ impl<S: Store> Replica<S> {
             }
             Question::Acts { digest } if *digest == self.shared_digest(&from) => Answer::Noted,
             Question::Acts { digest } => {
+                // The peer may have acts that this node lacks. This node compares in turn, unless
+                // it has just done so for the same digest.
                 let state = self.peers.get_mut(&from);
                 let is_changed =
                     state.is_some_and(|peer| peer.acts_compared.replace(*digest) != Some(*digest));
@@ -550,6 +552,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Returns as many of the requested acts and applications as fit in a page, in the kinds that
+    /// the peer understands.
     fn acts_of(&self, peer: &NodeId, keys: &[ActKey]) -> Vec<Vec<u8>> {
         let wanted: BTreeSet<&ActKey> = keys.iter().collect();
         let mut bytes = 0;

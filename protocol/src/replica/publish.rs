@@ -194,6 +194,7 @@ impl<S: Store> Replica<S> {
         agency: &AgencyId,
         statements: Vec<Statement>,
     ) -> Result<ChangedStatements, PublishError<S::Error>> {
+        // The last statement about an entity wins, and the caller's order is restored at the end.
         let mut last_by_entity = BTreeMap::new();
         for (order, statement) in statements.into_iter().enumerate() {
             if statement.body.len() + ENVELOPE_BYTES_MAX > RECORD_BYTES_MAX {
@@ -216,6 +217,7 @@ impl<S: Store> Replica<S> {
                     held.kind() == statement.kind
                         && (is_withdrawal || held.body() == statement.body)
                 }
+                // There is nothing to withdraw.
                 None => is_withdrawal,
             };
             if !is_unchanged {

@@ -245,6 +245,7 @@ impl<S: Store> Replica<S> {
 
         for record in &records {
             let stored_at = self.store.position(&agency, &record.entity())?;
+            // Another record for this entity would remain in the set.
             if stored_at.is_some_and(|stored_at| !remove.contains(&stored_at)) {
                 return Ok(false);
             }
@@ -261,6 +262,8 @@ impl<S: Store> Replica<S> {
         Ok(true)
     }
 
+    /// Stores the records that a repair has fetched, except where a newer one for the entity is
+    /// known.
     fn store_found(
         &mut self,
         agency: AgencyId,

@@ -23,6 +23,7 @@ impl<S: Store> Replica<S> {
         request: &Request,
     ) -> Result<(), S::Error> {
         let response = match request {
+            // Membership requests precede the access check, because they carry the certificate.
             Request::Membership(question) => {
                 Response::Membership(self.serve_membership(from, question))
             }
@@ -31,6 +32,7 @@ impl<S: Store> Replica<S> {
                 if *root == self.known() {
                     Response::Same
                 } else {
+                    // The peer may also have heads that this node lacks.
                     self.begin_round(from);
                     self.mismatch_response()
                 }
@@ -63,6 +65,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Summarises the newest head of each agency in the wanted buckets, and the losing head of any
+    /// open fork. An agency's bucket is the first byte of its id.
     fn summaries(&self, wanted: impl Fn(u8) -> bool) -> Vec<Summary> {
         let requested = self.catalogues.iter().filter(|held| {
             let [bucket, ..] = *held.id().as_bytes();
@@ -165,6 +169,7 @@ impl<S: Store> Replica<S> {
         for position in positions {
             if let Some(record) = self.store.record(agency, *position)? {
                 total += record.bytes().len();
+                // The first record is sent whatever its size, so that the peer makes progress.
                 if total > PAGE_BYTES && !records.is_empty() {
                     break;
                 }

@@ -127,6 +127,7 @@ impl<S: Store> Replica<S> {
                 continue; // Superseded meanwhile.
             }
             refused += 1;
+            // If the head commits to the invalid record, it must stay for the set to match.
             if is_complete {
                 batch.judged.push((record, Standing::Quarantined));
             } else {

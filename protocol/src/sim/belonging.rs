@@ -217,6 +217,7 @@ impl Simulation {
         ))
     }
 
+    /// Checks that a node ends with no head or record that was signed with the agency's stolen key.
     fn check_theft(&self, index: usize, replica: &Replica<Disk>, agency: &AgencyId) -> Run {
         let theft = self.charter.as_ref().and_then(|charter| charter.theft.as_ref());
         let Some(theft) = theft.filter(|theft| theft.agency == *agency) else { return Ok(()) };

@@ -128,6 +128,7 @@ fn seat_key(seed: u64, index: usize) -> SecretKey {
     SecretKey::from_bytes(&hash("simulated seat", &[&seed.to_be_bytes(), &index]))
 }
 
+/// Signs a node's card with its first key, even if that has been rotated since.
 fn card(seed: u64, index: usize, node: &Node, federation: FederationId, now: Timestamp) -> Card {
     let statement = CardStatement {
         federation,
@@ -155,6 +156,8 @@ impl Simulation {
         simulation
     }
 
+    /// Founds the federation with two thirds of the honest agencies, and picks the founder that
+    /// will rotate its key.
     fn found(&mut self) {
         let founders = (self.honest * 2 / 3).max(2).min(self.honest);
         let seed = self.seed;

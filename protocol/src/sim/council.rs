@@ -360,6 +360,8 @@ impl Simulation {
         }
     }
 
+    /// Queues acts for delivery in 1 to 12 steps. A fifth are lost, and a tenth of the rest arrive
+    /// twice.
     fn post(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) {
         if self.per_mille(200) {
             self.tally.did(Deed::Loss);
@@ -421,6 +423,7 @@ impl Simulation {
         Ok(())
     }
 
+    /// Builds a node from acts alone, with the same planted bugs.
     fn rebuilt(&mut self, acts: &[Vec<u8>]) -> Run<Federation> {
         let mut again = Federation::chartered(self.id);
         if let Some(flaw) = self.flaw {

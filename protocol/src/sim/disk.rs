@@ -94,6 +94,7 @@ impl Disk {
         self.memory.shown(&record.agency(), &record.entity()).as_ref() == Some(record)
     }
 
+    /// Counts one write, and fails if the disk is full.
     fn write(&self) -> Result<(), Full> {
         let mut outside = self.outside.borrow_mut();
         match &mut outside.writes_left {

@@ -34,6 +34,7 @@ impl Simulation {
             return Ok(());
         }
 
+        // A response to a request from before a restart is dropped.
         let is_started = |start| self.nodes.get(to).is_some_and(|node| node.starts == start);
         match message {
             Message::Gossip { bytes } => self.gossip(from, to, &bytes),
@@ -41,6 +42,7 @@ impl Simulation {
                 Ok(request) => {
                     self.next_serving += 1;
                     let token = self.next_serving;
+                    // A dishonest node needs the request later, to tamper with its response.
                     let question = (!self.is_honest(to)).then(|| request.clone());
                     self.serving.insert(token, Serving { to: from, start, id, question });
                     let from = self.node_id(from);
@@ -401,6 +403,7 @@ impl Simulation {
         let now = self.now;
 
         let Some(node) = self.nodes.get_mut(index) else { return };
+        // A wake-up is already scheduled for that time or earlier.
         if node.wakes.is_some_and(|planned| planned <= at && planned > now) {
             return;
         }

@@ -174,6 +174,8 @@ impl Simulation {
         ];
         for (loss, count) in losses {
             for _ in 0..count {
+                // A crash comes in the first nine tenths of the chaos phase, and the node is down
+                // for up to a fifth of the phase's length.
                 let node = self.index(self.nodes.len());
                 let at = self.below(chaos * 9 / 10);
                 let down = self.below(chaos / 5);

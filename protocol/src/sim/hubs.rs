@@ -46,6 +46,7 @@ impl Simulation {
         let mut run = Self::new(seed, faults);
 
         let dishonest = if agencies > 500 { 3 } else { 2 };
+        // The honest nodes have the lowest numbers, so this gives two honest hubs for each liar.
         let hubs: Vec<usize> =
             (0..2 * dishonest).chain(run.honest..run.honest + dishonest).collect();
         let leaves = (0..run.nodes.len()).filter(|index| !hubs.contains(index));

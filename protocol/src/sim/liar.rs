@@ -153,10 +153,12 @@ impl Simulation {
 
         let truth = (response.encode(), Duration::ZERO);
         let Some(node) = self.nodes.get(from) else { return Some(truth) };
+        // Half of the responses are true.
         if below(&mut self.liars.chance, 2) == 0 {
             return Some(truth);
         }
 
+        // A lie may not apply to this request, so up to three are tried.
         for _ in 0..3 {
             let Some(lie) = self.liars.pick(&node.lies) else { break };
             let victim = self.nodes.get(below(&mut self.liars.chance, self.honest))?;

@@ -251,9 +251,12 @@ fn an_entity_is_removed_only_with_its_newest_record<S: Store>(store: &mut S) {
     let new = publisher.dataset(at(2), ONE, "Luftkvalitet i Norrvik");
     let empty = Catalogue::new(publisher.agency.clone());
     let held = commit(store, &publisher, &empty, &[], &[old.clone(), new.clone()]);
+
+    // Removing the older record leaves the entity at the newer one.
     let held = commit(store, &publisher, &held, core::slice::from_ref(&old), &[]);
     assert_eq!(must(store.position(&id, &entity)), Some(at(2)), "an old record took its entity");
     assert_eq!(must(store.record(&id, at(1))), None);
+
     commit(store, &publisher, &held, core::slice::from_ref(&new), &[]);
     assert_eq!(must(store.position(&id, &entity)), None, "an entity outlived its newest record");
     assert_eq!(must(store.positions(&id)), []);
@@ -330,6 +333,7 @@ fn withdrawals_are_listed_separately<S: Store>(store: &mut S) {
     commit(store, &publisher, &empty, &[], &records);
 
     let through = |seq| must(store.withdrawals_through(&id, seq));
+    // Only the sequence number is compared with the bound, whatever the epoch.
     assert_eq!(through(0), []);
     assert_eq!(through(3), [at(1), Position { epoch: 1, seq: 3 }]);
     assert_eq!(through(4), [at(1), at(4), Position { epoch: 1, seq: 3 }]);
@@ -360,6 +364,7 @@ fn unverified_records_are_listed_until_checked<S: Store>(store: &mut S) {
     assert_eq!(seqs(store, 0, 0), [2], "at least one, or nobody would ever get on");
     assert_eq!(must(store.records_after(&id, at(0), usize::MAX)).len(), 6, "all are served");
 
+    // The second record is found valid and the fourth invalid, which leaves the sixth unchecked.
     let [_, second, _, fourth, ..] = &records[..] else { unreachable!("six were made") };
     let checked = Catalogue { checked: at(4), ..held };
     let mut after = Batch::of(checked, Timestamp::from_millis(9));
@@ -412,6 +417,8 @@ fn catalogues_survive_a_round_trip<S: Store>(store: &mut S) {
     let empty = Catalogue::new(publisher.agency.clone());
     must(store.commit(publisher.batch(&empty, &[], &[])));
     assert_eq!(must(store.catalogues()), core::slice::from_ref(&empty));
+
+    // The catalogue gets a record, a held head and a newer claimed head.
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
     let mut batch = publisher.batch(&empty, &[], &[record]);
     batch.catalogue.head = Some(publisher.head(&batch.catalogue, at(2)));

@@ -143,6 +143,7 @@ impl Store for MemoryStore {
         for position in batch.remove {
             if let Some((record, _)) = state.records.remove(&(agency, position)) {
                 let key = (agency, record.entity());
+                // The entity's entry stays if it points to another record.
                 if state.entities.get(&key) == Some(&position) {
                     state.entities.remove(&key);
                 }
@@ -154,6 +155,7 @@ impl Store for MemoryStore {
             state.records.insert((agency, record.position()), (Arc::new(record), standing));
         }
         for (record, standing) in batch.judged {
+            // A judgement is ignored if its record has been replaced since.
             let held = state.records.get_mut(&(agency, record.position()));
             if let Some((_, judged)) = held.filter(|(held, _)| **held == record) {
                 *judged = standing;

@@ -98,12 +98,14 @@ fn put(bytes: &mut Vec<u8>, mut number: u64) {
     }
 }
 
+/// Reads one unsigned LEB128 number.
 fn take(bytes: &mut &[u8]) -> Result<u64, CodecError> {
     let mut number = 0_u64;
     for shift in (0..64).step_by(7) {
         let (&byte, rest) = bytes.split_first().ok_or(MALFORMED)?;
         *bytes = rest;
         let bits = u64::from(byte & 0x7f);
+        // The tenth byte has room for only the last of the 64 bits.
         if shift == 63 && bits > 1 {
             return Err(MALFORMED);
         }

@@ -70,6 +70,8 @@ impl Planner {
         self.askable().map(|(at, _)| at).min()
     }
 
+    /// Sends the queued challenges to the nodes that are due, as far as there are free slots. It
+    /// also forgets the nodes that are no longer needed or have no offer.
     pub(super) fn start_audits(&mut self) {
         let now = self.now;
         let mut ready: Vec<_> = self.askable().filter(|(at, _)| *at <= now).collect();
@@ -119,6 +121,7 @@ impl Planner {
         let Some(peer) = self.peers.get_mut(agency) else { return audited };
         let Some(challenges) = peer.in_flight.take() else { return audited };
 
+        // An answer with the wrong number of replies counts as no answer.
         let Some(answer) = answer.filter(|answer| answer.replies.len() == challenges.len()) else {
             if peer.missed(now, &timing) {
                 self.review_files_of(agency);
@@ -138,6 +141,8 @@ impl Planner {
         if peer.reached(now, &timing) {
             self.review_files_of(agency);
         }
+
+        // The agency's offer names a node that answers for another agency.
         if answer.agency != *agency {
             audited.failed = challenges.len() as u64;
             self.distrust(*agency);

@@ -423,6 +423,8 @@ impl Planner {
         }
     }
 
+    /// Deletes the copies that no dataset lists. A stored copy stays until its publisher's listing
+    /// is complete, unless that agency is excluded.
     pub(super) fn delete_unlisted(&mut self, is_complete: &impl Fn(&AgencyId) -> bool) {
         let mut completeness = BTreeMap::new();
         let unlisted: Vec<FileKey> = self.copies.unlisted.iter().copied().collect();
@@ -469,6 +471,7 @@ impl Planner {
             let is_earlier = listing.as_ref().is_some_and(|listing| !listing.is_newest);
             let role = listing
                 .map_or(Some(copy.role), |listing| self.allowed_role(key, &listing, copy.role));
+            // `false` sorts first.
             let priority = (role != Some(Role::Pinned), is_earlier, !copy.is_stored());
             let due = if let State::Wanted(at) = copy.state { Some(at) } else { None };
             ranked.push((priority, role, due, copy.state == State::Leaving, *key));

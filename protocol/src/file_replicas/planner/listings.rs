@@ -63,6 +63,7 @@ impl Listings {
             }
         }
 
+        // `others` is the number of files in the agency's other datasets.
         let others = self.counts.remove(&agency).unwrap_or(0) - before.len();
         let free = LISTED_FILES_PER_AGENCY_MAX.saturating_sub(others);
         let free = free.min(LISTED_FILES_MAX.saturating_sub(self.files.len()));

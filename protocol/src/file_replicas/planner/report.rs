@@ -102,6 +102,7 @@ impl Planner {
         let mut counts = self.offers.counting(&key.agency);
         for (agency, state) in states.chain(self.own_state(key).map(|state| (self.own, state))) {
             match state {
+                // A leaf cannot be dialled, and only one holder on each host counts as a replica.
                 Ok(_) if !counts(&agency) => {}
                 Err(_) if self.offers.is_leaf(&agency) => {}
                 Ok(checked_at) => status.holders.push((agency, checked_at)),
@@ -113,6 +114,7 @@ impl Planner {
             }
         }
 
+        // The count is only as recent as the oldest audit behind it.
         let is_first_check = status.is_checking && status.holders.is_empty();
         let oldest = status.holders.iter().map(|(_, at)| *at).min();
         let replies = watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
@@ -133,6 +135,7 @@ impl Planner {
         bytes: u64,
     ) -> Result<Timestamp, HolderState> {
         let peer = self.peers.get(agency).ok_or(HolderState::Unchecked)?;
+        // A wrong proof or piece voids all of the agency's earlier results.
         if peer.failed_at.is_some_and(|failed| check.is_none_or(|check| check.at <= failed)) {
             return Err(HolderState::FailedAudit);
         }

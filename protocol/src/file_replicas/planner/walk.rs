@@ -87,6 +87,7 @@ impl Planner {
             watch.endangered_at = Some(now);
         }
 
+        // A small copy of a file that is still small does not make this node responsible for it.
         let is_stored = self.copies.get(key).is_some_and(|copy| match copy.state {
             State::Held => copy.role != Role::SmallCopy || !listing.is_small(),
             State::Leaving => true,
@@ -138,6 +139,7 @@ impl Planner {
         visited.shrink_to_fit();
         watch.checks = visited;
         watch.reviewed_at = Some(now);
+        // This puts the watch back, and schedules its next review.
         *self.watches.review(*key, wake) = watch;
     }
 

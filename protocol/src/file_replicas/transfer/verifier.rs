@@ -103,6 +103,7 @@ impl Verifier {
             return Verdict::Piece(number, None);
         }
 
+        // A file of one piece is checked against its hash directly, without fetched piece hashes.
         let computed = self.is_one_piece().then(|| {
             let mut leaves = Leaves::default();
             leaves.push(piece);
@@ -115,6 +116,8 @@ impl Verifier {
             return Verdict::Wrong;
         }
 
+        // These are the file's true bytes. If their length is wrong, the publisher has signed a
+        // wrong size, and the source is not to blame.
         let length = self.bytes.saturating_sub(u64::from(number) * PIECE_BYTES).min(PIECE_BYTES);
         if u64::try_from(piece.len()) == Ok(length) {
             Verdict::Piece(number, computed)

@@ -105,6 +105,8 @@ impl Simulation {
         }
     }
 
+    /// Signs the closings that a seat owes, and checks that they keep every decision in force from
+    /// an earlier council that no charter lists.
     fn close(&mut self, index: usize) -> Run {
         let node = self.node(index);
         let keys =
@@ -199,6 +201,7 @@ impl Simulation {
         self.give(Sender::Node(peer), index, &missed)
     }
 
+    /// Gives a seat a new key twice: without a recovery, which must not count, and then with one.
     fn lose_key(&mut self, index: usize, lost: &SecretKey) -> Run {
         for recovers in [false, true] {
             let person = self.people.get(index).filter(|person| {

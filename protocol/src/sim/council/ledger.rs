@@ -58,6 +58,9 @@ impl Ledger {
         self.supporters.get(&motion.id()).is_some_and(|keys| keys.contains(key.as_bytes()))
     }
 
+    /// Returns the number of votes that a decision needs. Under the lasting rules, the lower
+    /// threshold applies only to a newcomer's first admission and to a first quota that is not
+    /// below the default.
     pub(super) fn needed(&self, decision: &Decision, council: &Charter) -> usize {
         let terms = council.statement();
         let is_mild = self.lasting.as_ref().is_none_or(|founders| match decision {
@@ -265,6 +268,8 @@ impl<'a> NodeActs<'a> {
             return passes(council) && self.chain.get(at + 1).is_none_or(lists);
         }
 
+        // A succession ends the decision only if the new council has not passed it, and both
+        // councils have enough closings that omit it.
         let ends = |(old, new): (&&Charter, &&Charter)| {
             let omitting = self
                 .closings

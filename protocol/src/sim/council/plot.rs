@@ -208,6 +208,7 @@ impl Simulation {
         }
     }
 
+    /// Sends a known act with one bit flipped.
     fn mutate(&mut self) {
         let node = self.index(NODES);
         let acts = self.node(node).acts();
@@ -252,6 +253,7 @@ impl Simulation {
         }
     }
 
+    /// Moves a decision with the highest possible generation, which no later one could exceed.
     fn name_last_generation(&mut self, key: &SecretKey) {
         let Some(council) = self.some_charter() else { return };
         let about = self.index(self.people.len());

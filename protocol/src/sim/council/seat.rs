@@ -205,6 +205,8 @@ impl Simulation {
         })
     }
 
+    /// Returns a seat's keys for a motion: its key on the council and, for an amendment, its key on
+    /// the proposed council.
     fn keys_for(&self, index: usize, motion: &Motion, council: &Charter) -> Vec<SecretKey> {
         let Some(person) = self.people.get(index) else { return Vec::new() };
         let next = match &motion.statement().decision {
@@ -432,6 +434,7 @@ impl Simulation {
             });
         }
 
+        // The quotas that honest seats propose are all below 10.
         let is_given = |max: u64| max < 1000;
         let quotas = node.members().filter(|(_, member)| is_given(member.records_max)).count();
         deeds.extend(core::iter::repeat_n(Deed::Quota, quotas));

@@ -83,6 +83,7 @@ impl Simulation {
         Ok(())
     }
 
+    /// Returns an honest node's reply to a challenge, and whether it is the true proof.
     fn reply_honestly(
         &mut self,
         node: usize,
@@ -117,6 +118,7 @@ impl Simulation {
 
     pub(super) fn receive_answer(&mut self, audit: &Audit) -> Run {
         let Audit { from, to, agency, .. } = *audit;
+        // The auditor has stopped or restarted since it asked.
         if self.nodes[from].starts != audit.start || self.nodes[from].planner.is_none() {
             return Ok(());
         }
@@ -129,6 +131,7 @@ impl Simulation {
 
         if let Some(answer) = &answer {
             self.nodes[from].unanswered.remove(&agency);
+            // The agency's offer names another agency's node.
             if asked != to {
                 self.tally.lie(Lie::Impersonate);
             }

@@ -94,11 +94,14 @@ impl Simulation {
 
     pub(super) fn resume(&mut self, number: u64) -> Run {
         let Some(download) = self.downloads.get_mut(&number) else { return Ok(()) };
+        // This event has been superseded by one for an earlier time.
         if download.resume_at != Some(self.now) {
             return Ok(());
         }
         download.resume_at = None;
         let Download { node, key, purpose, .. } = *download;
+
+        // The same bytes may be stored for another publisher already.
         if purpose == Purpose::Replica && self.nodes[node].replicas.contains_key(&key.file) {
             self.downloads.remove(&number);
             self.tally.event(Event::SharedBytes);

@@ -183,6 +183,8 @@ impl Simulation {
                 rules.pins.insert(scope);
             }
             (Fault::LoweredRoom, _) => {
+                // The room becomes 0 to 2 times the space in use, in steps of a half, but never
+                // grows.
                 rules.room_bytes = (used * self.chance.below(5) / 2).min(rules.room_bytes);
             }
             _ => {}

@@ -76,6 +76,7 @@ impl Simulation {
             }
         }
 
+        // Finally every listed file is requested for a visitor, and each download must end.
         for key in self.listed_files() {
             if let Some(node) = self.pick_node(Node::is_sound) {
                 self.download(node, key, Purpose::Visit);

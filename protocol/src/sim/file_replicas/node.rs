@@ -318,6 +318,8 @@ impl Simulation {
         self.nodes[node].own.contains_key(file) || self.nodes[node].replicas.contains_key(file)
     }
 
+    /// Discards a node's copies of a file whose damaged piece is among those that `is_read`
+    /// selects.
     fn discard_damaged(&mut self, index: usize, file: &FileId, is_read: impl Fn(u32) -> bool) {
         let is_found = |stored: &Stored| stored.damaged_piece.is_some_and(&is_read);
         if self.nodes[index].own.get(file).is_some_and(is_found) {

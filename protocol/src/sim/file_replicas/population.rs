@@ -77,6 +77,7 @@ impl Simulation {
             }
         }
 
+        // One run in eight has a file of several pieces, and four nodes with room for it.
         let has_large_file = self.seed.is_multiple_of(8);
         if has_large_file {
             for node in honest.iter().rev().take(4) {

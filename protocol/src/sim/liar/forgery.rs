@@ -246,6 +246,7 @@ pub(super) fn put_forged(
     let statement = Statement::withdraw(&iri, "never said");
     let statement = Statement { kind: RecordKind::Later(201), ..statement };
     let mut bytes = Record::sign(signer, federation, position, &statement, now).bytes().to_vec();
+    // The last byte belongs to the signature.
     if let Some(last) = bytes.last_mut() {
         *last ^= 1;
     }

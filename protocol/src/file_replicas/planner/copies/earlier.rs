@@ -37,6 +37,8 @@ impl Planner {
         let mut earlier: Vec<_> = self.copies.earlier.iter().collect();
         earlier.sort_by_key(|(other, since)| (other.agency != key.agency, **since));
 
+        // The copies are released from a clone of the room. One that does not reduce the shortage
+        // is put back.
         let mut room = self.copies.room.clone();
         let mut displaced = Vec::new();
         for (other, _) in earlier {
