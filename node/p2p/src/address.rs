@@ -235,6 +235,7 @@ pub(crate) enum Group {
 /// Returns the network group of a public address. Loopback and private addresses have none, because
 /// many nodes there are no sign of an attack.
 pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
+    // The groups are the /16 network for IPv4, and the /32 network for IPv6.
     let ip_group = |ip: IpAddr| match ip.to_canonical() {
         IpAddr::V4(ip) => {
             let [first, second, ..] = ip.octets();
@@ -254,6 +255,7 @@ pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
         Protocol::Ip6(ip) => Some(ip_group(ip.into())),
         Protocol::Dns(name) | Protocol::Dns4(name) | Protocol::Dns6(name) => {
             let name = name.trim_end_matches('.').to_ascii_lowercase();
+            // A name's group is its last two labels, such as `example.se`.
             let start = name.rmatch_indices('.').nth(1).map_or(0, |(dot, _)| dot + 1);
             Some(Group::Name(name.get(start..).unwrap_or_default().to_owned()))
         }

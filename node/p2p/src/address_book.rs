@@ -237,11 +237,13 @@ impl AddressBook {
     ) -> LearnOutcome {
         let Some(peer) = address::peer_of(&record.node()) else { return LearnOutcome::Nothing };
         let addresses = address::read(record.addresses());
+        // A record with private addresses is accepted only from a peer within that scope.
         let is_in_reach = address::reach(place) <= address::reach_of_all(&addresses);
         if record.check_time(now.wall).is_err() || !is_in_reach {
             return LearnOutcome::Nothing;
         }
 
+        // A newer record of this node is reported, so that the next one can supersede it.
         if peer == self.own {
             let is_newer = self.own_record().is_none_or(|own| own.rank() < record.rank());
             return if is_newer {
@@ -393,6 +395,7 @@ impl AddressBook {
         }
         let (largest_source, count) =
             unreached_counts.into_iter().max_by_key(|(_, count)| *count)?;
+        // `by_source` counts the entries from `source` whose nodes have never been reached.
         if *source != Source::Ours && (largest_source == source || count <= by_source + 1) {
             return None;
         }

@@ -118,6 +118,8 @@ impl Network {
             return ServiceResponse::Deferred(slots, Box::new(respond));
         }
 
+        // A hub passes the inquiry to the holder if it is connected, or else to the other hubs. The
+        // flag is cleared, so that they do not pass it to further hubs.
         let is_for_all_hubs = core::mem::take(&mut inquiry.is_for_all_hubs);
         let holder = address::peer_of(&inquiry.holder);
         let mut nodes = if self.role.is_leaf() {

@@ -78,6 +78,7 @@ impl DialBacks {
         self.tests.get(peer)?.has_reached
     }
 
+    /// Dials all of a peer's addresses at once. The previous result stands until this test ends.
     fn start(&mut self, peer: PeerId, places: Vec<Multiaddr>) {
         let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
         let dial = |place: &Multiaddr| self.transport.dial(place.clone(), options).ok();

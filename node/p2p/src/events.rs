@@ -238,6 +238,7 @@ impl Network {
         self.events.push_back(NetworkEvent::DialFailed { address: place.to_string(), reason });
     }
 
+    /// Records a peer's software, or disconnects the peer if it lacks this federation's protocol.
     fn on_identified(&mut self, peer: PeerId, info: &identify::Info) {
         let now = self.now().instant;
         let Some(link) = self.links.get_mut(&peer) else { return };
@@ -334,6 +335,7 @@ impl Network {
             }
             request_response::Event::InboundFailure { request_id, .. }
             | request_response::Event::ResponseSent { request_id, .. } => {
+                // The finished request may have made room for a request for a page that was held.
                 self.questions.ended(request_id);
                 while let Some(ReleasedRequest { peer, token, request }) =
                     self.questions.next_held()

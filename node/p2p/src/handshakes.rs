@@ -66,6 +66,7 @@ impl PendingHandshakes {
         Abortable::new(guarded, registration)
     }
 
+    /// Aborts the oldest handshake from the network that has the most.
     fn abort_oldest(&mut self) {
         let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
         for pending in &self.all {

@@ -239,6 +239,7 @@ impl Network {
     ) {
         let now = self.now();
         let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
+        // `pages` is 0 for the comparison of roots, and then counts the pages of records.
         match (response, pending.pages) {
             (NodesResponse::Same, 0) => {}
             (NodesResponse::Buckets(theirs), 0) => {
@@ -319,6 +320,7 @@ impl Network {
             return false;
         }
 
+        // The new record must be later than all earlier ones, even if the clock has gone back.
         let latest = current.map(NodeRecord::issued_at).max(Some(self.exchange.newer_than));
         let after = latest.unwrap_or_default().after(Duration::from_millis(1));
         let issued_at = now.max(after);

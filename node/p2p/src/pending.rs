@@ -155,6 +155,7 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         }
 
         let question = PendingRequest { id, peer, channel };
+        // Requests whose response may be a full page have a further limit, and wait for room.
         if !is_for_page(&request) {
             return PushOutcome::Ask(self.wait(question), request);
         }

@@ -123,6 +123,8 @@ impl Network {
         let lives = &self.presences.lives;
         let is_double =
             address::node_of(&peer).is_some_and(|node| lives.is_double(&node, now.wall));
+        // `life` identifies this run of the node. `is_double` reports that two nodes seem to use
+        // the peer's identity.
         let own = Presence { at: now.wall, life: self.presences.life, is_double };
         let id = self.swarm.behaviour_mut().presence.send_request(&peer, Ok(own));
         self.presences.open.insert(id, OpenRequest { peer, sent_at: now, is_probe });

@@ -128,6 +128,7 @@ impl Network {
 
     fn role_message(&self, peer: &PeerId) -> Option<RoleMessage> {
         let link = self.links.get(peer).filter(|link| !link.role.is_old)?;
+        // Loopback and private addresses are sent only to peers within that scope.
         let is_shared = |place: &_| {
             !self.role.is_declined && address::reach(place) >= address::reach(&link.place)
         };

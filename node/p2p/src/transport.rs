@@ -112,6 +112,7 @@ fn over_tcp(key: &identity::Keypair, traffic: &Traffic) -> Result<Connections, N
     secured(ResolvingTcp::new().map(|socket, _| BufferedSocket::new(socket)), key, traffic)
 }
 
+/// Adds Noise encryption, Yamux multiplexing, a handshake timeout and traffic counting.
 fn secured<T>(
     transport: T,
     key: &identity::Keypair,

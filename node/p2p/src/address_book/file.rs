@@ -75,6 +75,7 @@ impl AddressBook {
                 continue;
             }
 
+            // An entry with an invalid record is still loaded, without the record.
             let bytes = HEXLOWER.decode(line.record.as_bytes()).unwrap_or_default();
             let record = NodeRecord::decode(bytes)
                 .ok()
