@@ -175,11 +175,13 @@ impl<'a> PackedRecord<'a> {
     }
 }
 
+/// Decodes a bundle's headers, each with its record's range in the decompressed bytes.
 fn decode_headers(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
     let (encoded, _) = bytes.as_chunks::<HEADER_BYTES>();
     let mut headers = Vec::with_capacity(encoded.len());
     let mut begin = 0_usize;
 
+    // The bytes `a` to `d` are the record's length, and `bits` is its standing.
     for [position @ .., a, b, c, d, kind, bits] in encoded {
         let position = tables::read_position(position)?;
         let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));

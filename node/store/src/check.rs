@@ -41,6 +41,7 @@ pub(crate) fn run_in_subprocess(
     let mut output = String::new();
     if let Some(mut stderr) = examiner.stderr.take() {
         drop((&mut stderr).take(STDERR_BYTES_MAX).read_to_string(&mut output));
+        // The rest is drained, so that the subprocess cannot block on a full pipe.
         drop(std::io::copy(&mut stderr, &mut std::io::sink()));
     }
 

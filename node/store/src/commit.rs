@@ -221,6 +221,7 @@ fn bundles(
         }
 
         contents.sort_unstable_by_key(|(header, _)| header.position);
+        // A bundle's key is its last position, which may change, so the old key is removed.
         if let Some(end) = end {
             writes.insert(tables::record_key(number, end), None);
         }

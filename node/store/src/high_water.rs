@@ -77,6 +77,7 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
         return Err("its checksum does not match".to_owned());
     }
 
+    // Two positions of 12 bytes follow the 8 bytes of `MAGIC`.
     let position = |start: usize| read_position(body.get(start..start + 12)?).ok();
     match (position(8), position(20)) {
         (Some(reserved), Some(published)) => Ok(HighWater { reserved, published }),

@@ -81,6 +81,7 @@ impl LatestPositions {
         let mut changed: BTreeMap<[u8; 16], BTreeSet<Cell>> = BTreeMap::new();
         for (entity, new_position) in moves {
             let old_position = self.position(number, entity);
+            // An entity's cell is removed at its old position and inserted at its new one.
             for (position, is_insertion) in [(old_position, false), (*new_position, true)] {
                 let Some(position) = position else { continue };
                 let (key, cell) = cell(number, position, entity);

@@ -135,6 +135,7 @@ impl Reader {
         self.shared.read(|| self.find_versions(newest))
     }
 
+    /// Returns the versions of an entity that precede `newest`, the latest first.
     fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
         let Some(number) = self.shared.number(&newest.agency()) else { return Ok(Vec::new()) };
         let key = tables::entity_key(&newest.entity(), number);

@@ -279,6 +279,7 @@ impl Removals {
                 }
                 write_checked(&self.folder.join(id.to_string()), set.encode())
             };
+            // A set that could not be written is tried again at the next save.
             write().inspect_err(|_| {
                 self.state.lock().unsaved.insert(id);
             })?;

@@ -58,6 +58,7 @@ pub(crate) fn recover(dir: &Path) -> io::Result<()> {
     finish(dir)
 }
 
+/// Completes a swap from the stage that the subfolder's name records.
 fn finish(dir: &Path) -> io::Result<()> {
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);

@@ -248,6 +248,7 @@ impl Tables {
         if deep {
             self.check_entities()?;
         }
+        // This only checks that the last entry of the change log can be read.
         self.last_commit()?;
         Ok(verified)
     }
