@@ -174,6 +174,7 @@ impl TallyOfSegment {
     fn new(segment: &SegmentReader) -> tantivy::Result<Self> {
         let columns = segment.fast_fields();
         let kind = columns.str(Term::Kind.name())?;
+        // A text column stores ordinals, which differ between segments.
         let number_of = |wanted: DatasetKind| -> tantivy::Result<Option<u64>> {
             let Some(column) = &kind else { return Ok(None) };
             Ok(column.dictionary().term_ord(schema::kind_name(wanted).as_bytes())?)

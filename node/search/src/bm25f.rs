@@ -66,6 +66,7 @@ pub(crate) struct FieldLength {
 /// The lengths in each segment, by the number of the field.
 pub(crate) type FieldLengthCache = SegmentCache<Vec<FieldLength>>;
 
+/// Counts each field's words in a segment, and the entries that have any, by field id.
 fn field_lengths(segment: &SegmentReader, fields: &Fields) -> tantivy::Result<Vec<FieldLength>> {
     let mut lengths = vec![FieldLength::default(); segment.schema().num_fields()];
     for field in Section::ALL.into_iter().flat_map(|section| section.fields(fields)) {

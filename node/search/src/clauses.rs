@@ -168,6 +168,7 @@ impl<'a> FoundWord<'a> {
 
         for form in forms {
             let (mut form, entries) = FoundForm::new(form, index)?;
+            // The first form is the word itself, and no other form may count as rarer.
             let count = form.count.max(found.forms.first().map_or(0, |word| word.count));
             form.rarity = index.rarity(count);
             form.is_common = count > index.entries() / COMMON_ONE_IN;

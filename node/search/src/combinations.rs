@@ -45,6 +45,7 @@ impl Combinations {
         let mut entry_values = Vec::new();
         let of_entries = (0..column.num_docs()).map(|entry| {
             entry_values.clear();
+            // One value beyond the limit is enough to show that an entry has too many.
             entry_values.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
             if let Some(number) = numbers.get(&entry_values) {
                 return *number;

@@ -85,6 +85,8 @@ fn split<'w>(
         let begins = letters >= PREFIX_CHARS_MIN && vocabulary.has_prefix(title_words, first)?;
         let is_last_word = is_known(last, vocabulary)?;
 
+        // A split ranks highest if both parts are known. With only one known part, the last part
+        // must be long enough. A split of rank 0 is rejected.
         let rank = match (is_word, begins, is_last_word || ends(last, vocabulary)?) {
             (true, _, true) => 5,
             (false, true, true) => 4,

@@ -211,6 +211,7 @@ impl Weight for BlockDisMaxWeight {
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
             return Ok(Box::new(EmptyScorer));
         };
+        // A single alternative with a constant score needs no merging.
         if let [(AlternativeScorer::Constant(bits, score), _)] = sources.as_mut_slice() {
             let mut members = Members { bits: core::mem::take(bits), size, doc: 0 };
             members.seek(0);
@@ -339,6 +340,7 @@ impl BlockDisMaxScorer {
 
     /// Moves to the first hit from `target` on, and scores the window that starts there.
     fn move_window(&mut self, target: DocId) {
+        // Each source skips to `target`, and is dropped if it has no more hits.
         self.sources.retain_mut(|(source, block)| {
             block.drain(..block.partition_point(|(doc, _)| *doc < target));
             if block.is_empty() {
@@ -365,6 +367,7 @@ impl BlockDisMaxScorer {
                     *sum += score;
                     found.insert(doc - first);
                 }
+                // A block that reaches beyond the window is kept for the next one.
                 if last >= first + WINDOW {
                     break;
                 }

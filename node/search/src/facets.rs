@@ -67,6 +67,8 @@ impl Numbering {
             }
         }
 
+        // The segments' sorted dictionaries are merged, so that a value has one number in all of
+        // them. `of_segments` maps each segment's ordinals to those numbers.
         let mut values = Vec::new();
         let mut of_segments = vec![Vec::new(); readers.len()];
         let mut least = Vec::new();
@@ -156,6 +158,8 @@ impl NumberingCache {
         let generation = searcher.generation().generation_id();
         let mut cached = self.0.lock();
         let State { generation: cached_generation, numberings, combined } = &mut *cached;
+        // The numberings span all segments, so they end with the searcher's generation. The
+        // combinations last as long as their segment.
         if *cached_generation != generation {
             numberings.clear();
             combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
@@ -230,6 +234,7 @@ impl BrowseCountCache {
         let numbered = (0..).zip(segments.into_iter().map(Arc::unwrap_or_clone));
         let counts = facets.merge_fruits(numbered.collect());
 
+        // The most recently used filters are first, and the last are evicted.
         let mut entries = self.0.lock();
         entries.retain(|(key, _)| key != filters);
         entries.push_front((filters.clone(), cached));
@@ -351,6 +356,7 @@ impl FacetCounter {
         }
     }
 
+    /// Counts hits by their combination of values, or value by value if that has no number.
     fn count(&mut self, hits: &[DocId]) {
         if self.by_combination.is_empty() {
             return self.count_by_value(hits);

@@ -68,6 +68,8 @@ impl Search {
         self.visit_facts_caching(CACHED_MAX, visit)
     }
 
+    /// Visits all facts. They are cached by segment, unless the index has over `cached_max`
+    /// entries.
     fn visit_facts_caching(
         &self,
         cached_max: u64,

@@ -93,6 +93,7 @@ impl Search {
                 labels.into_iter().chain([key.clone()]).map(move |name| (name, key))
             });
             let mut suggestions = Vec::new();
+            // The dictionary may still have values whose entries are deleted.
             for similar in names::similar(value, named) {
                 if self.has_value(term, similar)? {
                     suggestions.push(similar.clone());

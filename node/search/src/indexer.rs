@@ -412,6 +412,7 @@ impl Indexer {
                 let step = follower.step(Instant::now());
                 thread_shared.report((follower.indexed(), follower.read()), &step);
 
+                // An erasure of deleted documents waits until the indexer is idle.
                 let until = match step {
                     Ok(Step::More) => Some(Instant::now()),
                     Ok(Step::CommitAt(due)) => Some(due),

@@ -422,6 +422,7 @@ impl Query {
     /// Returns a hash of the query, with which a cursor from another query is detected.
     fn fingerprint(&self) -> u64 {
         let mut hasher = blake3::Hasher::new();
+        // Each part has its length in front, so that different queries give different bytes.
         let mut part = |text: &str| {
             hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
             hasher.update(text.as_bytes());

@@ -283,6 +283,7 @@ impl<'a> Builder<'a> {
         }
 
         ways.push(Alternative::term(name_words, word, NAME_BOOST));
+        // The folded form has no diacritics.
         let folded = self.analysis.folded(word);
         if !folded.is_empty() {
             ways.push(Alternative::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
@@ -299,6 +300,7 @@ impl<'a> Builder<'a> {
             ways.push(Alternative::term(body_words, word, 1.0));
         }
 
+        // `endings` has reversed stems, so a prefix there finds the compounds that end in the word.
         if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
             ways.push(Alternative::beginning(
                 self.fields.endings,

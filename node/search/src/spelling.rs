@@ -99,6 +99,7 @@ impl<'a> Speller<'a> {
     }
 
     pub(crate) fn finish(self) -> Corrections {
+        // Each word has three versions: as typed, as searched for, and as suggested.
         let query = |version: usize| {
             let words = self.words.iter().filter_map(|word| word.get(version).map(String::as_str));
             words.collect::<Vec<_>>().join(" ")

@@ -154,6 +154,7 @@ impl TokenStream for Terms<'_> {
         while let Some(length) = self.rest.bytes().position(|byte| byte == b' ') {
             let (term, rest) = self.rest.split_at(length);
             self.rest = rest.get(1..).unwrap_or_default();
+            // An empty term gives no token, but still takes up a position.
             self.token.position = self.token.position.wrapping_add(1);
             if !term.is_empty() {
                 term.clone_into(&mut self.token.text);

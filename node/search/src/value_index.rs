@@ -145,6 +145,7 @@ impl FileValues {
             columns.push((table, column.to_owned()));
         }
 
+        // Sorting by the rest of the value from each word lets a binary search find a word.
         starts.sort_by_cached_key(|(start, position)| (line_from(&words, *start), *position));
         let mut starts: Vec<u32> = starts.into_iter().map(|(start, _)| start).collect();
         starts.shrink_to_fit();
@@ -353,6 +354,7 @@ impl ValueIndex {
                 file.text.get(text) == Some(value)
             });
             let indexed_rows = || entries.map(|(_, entry)| u64::from(entry.rows)).sum::<u64>();
+            // The column has rows that are not in the index, and they may have the value.
             if found.is_none() && indexed_rows() < table_rows(*table) {
                 return None;
             }

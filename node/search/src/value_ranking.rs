@@ -54,6 +54,8 @@ impl RankedValues {
             Probe::new(&word.text, word.is_wanted, number == words.len(), &mut vocabulary.analysis)
         };
         let mut overlaps = index.overlaps(&(1..).zip(words).map(probe).collect::<Vec<_>>());
+        // `names` has a bit for each word of the question that names the value. Within one extent,
+        // the overlaps with the most such words come first.
         overlaps.sort_by_key(|overlap| (overlap.extent, overlap.names.count_zeros()));
 
         let wanted = words.iter().filter(|word| word.is_wanted).count();
@@ -73,6 +75,7 @@ impl RankedValues {
         }
 
         for matches in ranked.0.values_mut() {
+            // Subtracting from `u32::MAX` puts the highest total and the most rows first.
             matches.sort_by_key(|(score, overlap)| {
                 let total = (u32::from(*score) + 1) * overlap.names.count_ones();
                 (u32::MAX - total, overlap.extent, u32::MAX - overlap.rows)

@@ -108,6 +108,7 @@ fn synonym(other: &Synonym, weight: f32, vocabulary: &mut Vocabulary<'_>) -> Vec
     let swedish_fields = [title.swedish, keyword.swedish, body.swedish];
 
     let stems = other.words.iter().map(|word| {
+        // The third field is the body, which only translations search.
         let fields = if is_translation { &swedish_fields[..] } else { &swedish_fields[..2] };
         let mut word_terms = terms(fields, swedish(word, analysis).as_deref(), Reach::Itself);
         let english_stem = english(word, analysis);
