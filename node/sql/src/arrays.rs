@@ -68,6 +68,7 @@ impl StoredColumn {
     /// Returns the values of these sorted rows.
     pub(crate) fn read(&self, rows: &[u32]) -> Result<ArrayRef> {
         if let Some(amounts) = self.reader.amounts(rows).map_err(external)? {
+            // `amounts` has `i128::MIN` for a row without a number, which becomes `NULL`.
             if self.data_type == DataType::Int64 {
                 let integers = amounts.into_iter().map(|amount| i64::try_from(amount).ok());
                 return Ok(Arc::new(integers.collect::<Int64Array>()));
@@ -79,6 +80,7 @@ impl StoredColumn {
             return Ok(Arc::new(decimals.with_data_type(self.data_type.clone())));
         }
 
+        // Values are looked up one by one until that has cost as much as loading the dictionary.
         let (values, bytes, is_in_row_order) = self.reader.dictionary_size();
         let read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
         let is_rarely_read = read < values as usize / LOOKUP_COST;

@@ -55,6 +55,7 @@ pub(crate) fn unsupported(form: &str, instead: &str) -> DataFusionError {
     external(replaced(form, instead))
 }
 
+/// Refuses a form and suggests another. A spaced slash in either becomes "or" in each language.
 fn replaced(form: &str, instead: &str) -> SqlError {
     let joined = |text: &str, word| shortened(&text.replace(" / ", word));
     SqlError::new(
@@ -128,6 +129,7 @@ pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -
         other => other.message().into_owned(),
     };
 
+    // The parser puts the position at the end of its message. Other errors may have a span.
     let (text, location) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
     let stated = location
         .split_once(", Column: ")

@@ -105,6 +105,8 @@ pub(crate) fn may_be_misspelt(left: &[String], right: &[String]) -> bool {
     !misspelt(left, right).is_empty() || !misspelt(right, left).is_empty()
 }
 
+/// Warns about the side of a join that loses most rows to differently written codes. Each map has
+/// the number of rows by key.
 fn about_spellings(left: &BTreeMap<String, i64>, right: &BTreeMap<String, i64>) -> Option<Warning> {
     let sides = [(left, right), (right, left)].into_iter().filter_map(|(own, others)| {
         let lost = misspelt(own.keys(), others.keys());

@@ -41,6 +41,7 @@ pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<L
         other => Ok(Transformed::no(other)),
     })?;
 
+    // With the value in place, the filter can be pushed down into its scan.
     Optimizer::with_rules(vec![Arc::new(PushDownFilter::new())]).optimize(
         plan.data,
         state,

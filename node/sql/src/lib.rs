@@ -59,6 +59,8 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 
 async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report, JoinChecks)> {
     let (names, by_case) = Names::readings(tables);
+    // If planning fails, it is tried again with names told apart by letter case. If that fails too,
+    // the first error is reported.
     let Planned { state, plan, mut headings } = match (plan(sql, tables, &names).await, by_case) {
         (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
         (planned, _) => planned?,

@@ -75,6 +75,7 @@ pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
     let mut names = names.clone();
     for token in &mut tokens {
         if let Token::Word(word) = &mut token.token {
+            // A name that no table has keeps the spelling of its first occurrence.
             names.spellings.entry(word.value.to_lowercase()).or_insert_with(|| word.value.clone());
             word.value = names.spelling(&word.value);
             if word.keyword == Keyword::MEMBER {

@@ -118,6 +118,7 @@ impl Walk<'_> {
         self.scans[source.scan].stored.field(&source.name)
     }
 
+    /// Notes what a step of the plan and its inputs use, and returns the sources of its columns.
     fn step(&mut self, plan: &LogicalPlan) -> Result<Output> {
         plan.apply_subqueries(|inner| match inner {
             LogicalPlan::Subquery(inner) => {
@@ -126,6 +127,7 @@ impl Walk<'_> {
             _ => Ok(TreeNodeRecursion::Continue),
         })?;
 
+        // The scans below this step get the indices from `first` on.
         let first = self.scans.len();
         let names = plan.schema().columns();
         let mut input = Output { rows: 1, ..Output::default() };
@@ -157,6 +159,7 @@ impl Walk<'_> {
                 rows = input.rows;
             }
             LogicalPlan::SubqueryAlias(_) | LogicalPlan::Union(_) => {
+                // The inputs' columns are concatenated, and are matched by position.
                 let at = |index| input.columns.iter().skip(index).step_by(names.len());
                 sources = (0..names.len())
                     .map(|index| at(index).flat_map(|(_, inner)| inner.clone()).collect())

@@ -186,6 +186,7 @@ impl VisitorMut for Rewriter {
         if select.top.is_some() {
             return Flow::Break(unsupported("TOP", "LIMIT 10"));
         }
+        // `FROM t` alone means `SELECT * FROM t`.
         if select.flavor == SelectFlavor::FromFirstNoSelect {
             select.flavor = SelectFlavor::Standard;
             select.projection = vec![SelectItem::Wildcard(WildcardAdditionalOptions::default())];

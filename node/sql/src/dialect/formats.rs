@@ -46,6 +46,7 @@ enum Piece<'a> {
     Field(&'a str, (&'static str, &'static str), bool),
 }
 
+/// Splits a pattern into fields and literal text. The prefix `FM` turns off a field's padding.
 fn pieces(pattern: &str) -> Result<Vec<Piece<'_>>> {
     let begins = |text: &str, name: &str| {
         text.get(..name.len()).is_some_and(|start| start.eq_ignore_ascii_case(name))
@@ -88,9 +89,12 @@ pub(super) fn write_time(time: NaiveDateTime, pattern: &str) -> Result<String> {
                 "D" => time.weekday().number_from_sunday().to_string(),
                 "W" => (time.day0() / 7 + 1).to_string(),
                 "WW" => format!("{:02}", time.ordinal0() / 7 + 1),
+                // PostgreSQL pads names to nine characters, the length of the longest.
                 "MONTH" | "DAY" if is_padded => format!("{:9}", time.format(format).to_string()),
                 _ => time.format(format).to_string(),
             };
+            // A fraction of a second keeps its leading zeros. A name gets the letter case in which
+            // its field is written.
             match text.parse::<u32>() {
                 Ok(number) if !is_padded && !format.ends_with('f') => number.to_string(),
                 _ if written == name => text.to_uppercase(),
@@ -109,6 +113,7 @@ pub(super) fn read_time(text: &str, pattern: &str) -> Result<NaiveDateTime> {
     for piece in pieces(pattern)? {
         match piece {
             Piece::Text(text) => format.push_str(&spaced(text)),
+            // A field without a `strftime` equivalent can be written, but not read.
             Piece::Field(written, (_, ""), _) => {
                 return Err(unsupported(&format!("to_date(x, '{written}')"), "period_start(x)"));
             }

@@ -80,6 +80,7 @@ pub(super) fn all() -> Vec<Arc<ScalarUDF>> {
         define("first_element", &[GENERIC], GENERIC, |row| Ok(or_null(row.list()?.first()))),
         define("sorted_mode", &[GENERIC], GENERIC, |row| {
             let values = row.list()?;
+            // `max_by_key` returns the last of equals, so reversing lets the first value win a tie.
             let longest_run = values.chunk_by(ScalarValue::eq).rev().max_by_key(|run| run.len());
             Ok(or_null(longest_run.and_then(<[_]>::first)))
         }),

@@ -30,6 +30,7 @@ pub(super) struct Macro {
     engine: Arc<SessionState>,
 }
 
+/// Parses `macros.txt`, whose lines have the form `NAMES(PATTERNS) = EXPRESSION`.
 pub(super) fn all(engine: &Arc<SessionState>) -> Macros {
     let mut by_name = BTreeMap::<_, Vec<Definition>>::new();
     let lines = include_str!("macros.txt").lines();

@@ -102,6 +102,8 @@ fn count_copies(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
     else {
         return Ok(Transformed::no(step));
     };
+
+    // Without `ALL`, the left side is distinct, and the engine's plan is right.
     if matches!(**left, LogicalPlan::Distinct(_)) {
         return Ok(Transformed::no(step));
     }

@@ -48,6 +48,7 @@ impl Call {
     /// Returns one call for each term of a sum, because `sum(a - b)` adds up both columns.
     fn of(call: &Expr, input: &Arc<LogicalPlan>, groups: &[&Expr]) -> Option<Vec<Self>> {
         let call = call.clone().unalias_nested().data;
+        // Repeated rows do not change a minimum or a maximum.
         let function =
             function(&call).filter(|kind| !matches!(kind, Function::Min | Function::Max))?;
         let columns = value_columns(&call);
@@ -66,6 +67,7 @@ impl Call {
         let mut added = terms(&value);
         added.retain(|term| function == Function::Sum && !term.is_empty());
 
+        // A row for which a summed `CASE` gives 0 adds nothing, however often it is repeated.
         let has_value = if function == Function::Sum && matches!(value, Expr::Case(_)) {
             value.not_eq(lit(0))
         } else {
@@ -276,6 +278,7 @@ fn number_rows(
                 .find(|side| columns.is_empty() || !within(&inputs[*side]).is_empty())
             {
                 if join.join_type == JoinType::Inner || join.join_type.is_outer() {
+                    // The counterpart is the other side of the join, with its keys.
                     let keys = join.on.iter().map(|(left, right)| [right, left][side].clone());
                     counterparts
                         .push((Arc::clone([&join.right, &join.left][side]), keys.collect()));

@@ -124,6 +124,8 @@ fn period_of(expression: &Expr) -> Option<Period> {
         Expr::ScalarFunction(call)
             if !["period_day", "period_start", "to_local_time"].contains(&call.name()) =>
         {
+            // The period is guessed from the call's literal arguments, such as a unit or a date
+            // pattern.
             let literals: String =
                 call.args.iter().filter_map(Expr::as_literal).map(ToString::to_string).collect();
             let has =

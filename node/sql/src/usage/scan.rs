@@ -108,6 +108,7 @@ impl Scanned {
 
         for filter in &self.filters {
             let columns = self.stored.columns_of(filter);
+            // A companion column, `name__text`, has the text of the cells that have another type.
             let has_odd_texts = columns.iter().any(|column| column.reader.column.is_companion);
             let needs_of = |key: &str| {
                 let is_same =

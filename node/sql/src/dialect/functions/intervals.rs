@@ -119,6 +119,8 @@ pub(super) fn date_diff(row: Row<'_>) -> Result<ScalarValue> {
     }))
 }
 
+/// Extracts a field from an interval. For `epoch`, a year has 365.25 days and a month has 30, as in
+/// PostgreSQL.
 pub(super) fn part(row: Row<'_>) -> Result<ScalarValue> {
     let Interval { months, days, seconds } = Interval::of(&row.0[1])?;
     let years = (months / 12.0).trunc();
