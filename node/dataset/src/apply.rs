@@ -31,6 +31,7 @@ struct Change<'a> {
 ///
 /// If the event cannot happen. The state is then unchanged.
 pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<Effect>, Refusal> {
+    // The event is applied to a copy, so that a refusal leaves the state unchanged.
     let mut next = state.clone();
     let mut change = Change { state: &mut next, context, effects: Vec::new() };
 
@@ -139,6 +140,8 @@ impl Change<'_> {
         }
     }
 
+    /// Drops empty trash entries, an unused description, displaced files with nothing in the trash,
+    /// and past files beyond `PAST_FILES_MAX`.
     fn forget_unneeded(&mut self) {
         let state = &mut *self.state;
         state.trash.retain(|entry| !entry.editions.is_empty());

@@ -68,6 +68,7 @@ impl Removals {
         let is_fresh = self.latest.is_none();
         for removal in removals {
             self.latest = self.latest.max(Some(removal.removed_at));
+            // A removal of personal data also applies to the agency's other datasets.
             if removal.dataset != self.dataset && !removal.is_personal_data {
                 continue;
             }

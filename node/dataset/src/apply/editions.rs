@@ -81,6 +81,7 @@ impl Change<'_> {
         self.publish(position, new, supplier)
     }
 
+    /// Moves the held edition of an unpublished file to a public file, with its job and its rules.
     pub(super) fn move_hold(&mut self, from: &str, to: &str, name: String) -> Result<(), Refusal> {
         let outdated = || Refusal::Outdated(from.to_owned());
         let target = self.public_position(to)?;
@@ -195,6 +196,7 @@ impl Change<'_> {
             link.delivered = Some(delivery.fetched);
         }
         let Some(feed) = &mut file.job else { return Ok(()) };
+        // A person has accepted an edition that the job fetched and that was held.
         let is_accepted = feed.withheld == Some(delivery.fetched);
         if is_accepted && feed.interruption == Some(Interruption::PersonalData) {
             let latest = self.context.removals.latest().unwrap_or_default();
@@ -245,6 +247,7 @@ impl Change<'_> {
     fn supersede(&mut self, position: usize, superseded: &BTreeSet<FileId>) {
         let file = &mut self.state.files[position];
         let mut private: Vec<OwnEdition> =
+            // The newest edition is first, and always stays.
             file.editions.extract_if(1.., |edition| superseded.contains(&edition.hash)).collect();
         if private.is_empty() {
             return;
