@@ -236,6 +236,8 @@ impl Storage for CheckedFile {
             let mut blocks = Vec::new();
             for chunk in buffer.chunks_mut(CHUNK_BYTES) {
                 let end = start + chunk.len() as u64;
+                // Checksums cover whole blocks, so those are read and the wanted part is copied
+                // out.
                 read_blocks(raw, self.content_bytes, (start, end), &mut blocks)?;
                 let skipped = usize::try_from(start % BLOCK).map_err(io::Error::other)?;
                 chunk.copy_from_slice(&blocks[skipped..skipped + chunk.len()]);

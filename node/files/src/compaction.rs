@@ -104,6 +104,7 @@ impl Files {
     ) -> io::Result<()> {
         let place = self.place(file);
         let original = stored.file().metadata()?;
+        // The file may be deleted or replaced during the compression, which must not undo that.
         let is_in_place = || place.metadata().is_ok_and(|now| now.ino() == original.ino());
         let draft = self.draft();
         let out = File::create(draft.path())?;

@@ -97,6 +97,7 @@ impl Files {
         self.bytes_of(file).saturating_sub(linked.map_or(0, |metadata| metadata.len()))
     }
 
+    /// Removes the least recently used files, except `spared`, until the rest fit in `bytes_max`.
     fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
         let used_at = |file: &FileId| {
             let path = self.place(file);

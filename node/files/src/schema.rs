@@ -87,6 +87,7 @@ impl EditionSchema {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
 
+        // This undoes the statuses and warnings that `encode` sets for the sake of older releases.
         let mut confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
         confirmed.append(&mut schema.confirmed_with_range);
         for (index, table) in schema.tables.iter_mut().enumerate() {

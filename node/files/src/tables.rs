@@ -182,6 +182,7 @@ fn find(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTa
         return Ok(StoredTable::Absent(contents.refusal));
     };
 
+    // The tables follow the list of contents, one after another.
     let earlier_lengths = contents.lengths.iter().copied().take(index);
     let start = earlier_lengths.fold(reader.position(), u64::saturating_add);
     let range = start..start.saturating_add(*length);
