@@ -351,6 +351,7 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
 
     let browser = Browser::sign_in(&node).await;
     let overview = browser.get("/share?lang=en").await.text();
+    // At most ten suggestions of a kind come from one member, and one of those is hidden.
     assert_eq!(between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(), 1);
 
     // Another member's campaign cannot be withdrawn, but it can be hidden.

@@ -81,10 +81,12 @@ async fn check(node: &Node, name: &str) -> HealthCheck {
     checks.into_iter().find(|check| check.part == name).unwrap()
 }
 
+/// Returns the path at which the node stores a file with this content.
 fn stored(node: &Node, bytes: &str) -> PathBuf {
     node.dir.path().join("files").join(file_id(bytes).to_string())
 }
 
+/// Returns how a report names the dataset `bad` with its file.
 fn named(node: &Node) -> Vec<DatasetFiles> {
     vec![DatasetFiles::new(
         dataset_id(node, "bad"),
@@ -116,6 +118,8 @@ async fn an_add_only_import_withdraws_nothing() {
     let node = with_file().await;
     let report = import(&node, "add_only", &turtle("parker", "")).await;
     assert_eq!((report.created, report.withdrawn), (1, 0));
+
+    // The input is only the first page of a catalogue, which needs `add_only`.
     let page = turtle("leder", "")
         + "<https://data.example.org/?page=1> a <http://www.w3.org/ns/hydra/core#PagedCollection> ; \
            <http://www.w3.org/ns/hydra/core#nextPage> \"https://data.example.org/?page=2\" .";
@@ -184,6 +188,7 @@ async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_wit
 #[tokio::test]
 async fn a_restored_file_does_not_replace_a_newer_one() {
     let node = with_file().await;
+    // This withdraws every dataset, and moves the files to the trash.
     call(&node, "POST", "/api/v1/withdrawals").await;
     import(&node, "", &turtle("bad", "")).await;
     put(&node, "bad", "name=prover.csv", "Plats;Halt\nÅviken;9\n").await;
@@ -214,6 +219,7 @@ async fn only_a_take_back_or_emptying_the_trash_deletes() {
 #[tokio::test]
 async fn editions_past_the_limit_expire_without_filling_the_trash() {
     let node = with_file().await;
+    // A file has at most 12 editions, so these push out the first two.
     for number in 0..12 {
         put(&node, "bad", "name=prover.csv", &format!("Plats;Halt\nA;{number}\n")).await;
     }
@@ -284,6 +290,7 @@ async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back()
     let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
     let stop = tokio_util::sync::CancellationToken::new();
     tokio::spawn(node.publisher.clone().tidy_with(cache, stop));
+    // The node has asked a peer for the lost file, and the request stays unanswered.
     let _unanswered = sent.recv().await;
 
     let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
@@ -295,6 +302,8 @@ async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back()
         assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
         assert!(answer.text().contains("only copy"), "{}", answer.text());
     }
+
+    // An upload repairs the file, and the withdrawal then works.
     assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
     assert_eq!(call(&node, "DELETE", &withdrawal).await.status, StatusCode::OK);
     assert_eq!(call(&node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len(), 1);
@@ -417,6 +426,8 @@ async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
     };
     assert_eq!(files_after(&link).await, 1);
     assert_eq!(files_after("").await, 0, "the clock has not moved");
+
+    // Turning link checking on again makes the link due at once.
     node.link_reader.links().turn(true, now).unwrap();
     assert_eq!(files_after(&format!("{link} {NON_PUBLIC}")).await, 0);
     assert_eq!(site.asked("/prover.csv"), 1, "a restricted dataset's links are not read");

@@ -62,10 +62,12 @@ async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
             let text = visible_text(&answer, status);
             assert!(text.contains(expected), "{address}: {text}");
             assert!(answer.text().contains(&format!("<html lang=\"{language}\">")));
+            // 421 is the response to a host name that is not the node's.
             assert_eq!(answer.text().contains("Sjöviks kommun"), status != 421, "{address}");
             assert_eq!(answer.header("allow").is_empty(), status != 405, "{address}");
         }
     }
+
     let long = visit(&node, "POST", "/ask", "a".repeat(600 * 1024)).await;
     assert!(visible_text(&long, 413).contains("Gränsen är 512 kB."));
     let sorted = get(&node, "/search?q=luft&sort=best").await.text();
@@ -80,6 +82,7 @@ async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
 
 #[tokio::test]
 async fn a_node_that_is_not_ready_says_why_and_offers_a_retry() {
+    // None of the three datasets is indexed yet.
     let node = node_without_search(3);
     let answer = get(&node, "/search?q=luft").await;
     let text = visible_text(&answer, 503);
@@ -101,12 +104,14 @@ async fn a_withdrawn_dataset_names_its_agency_and_date_and_only_to_staff_its_tit
     for page in ["", "/table", "/file/halt.csv"] {
         let answer = visit(&node, "GET", &format!("/dataset/{id}{page}"), String::new()).await;
         let text = visible_text(&answer, 410);
+        // The fixture signs everything on this date.
         let expected = "Sjöviks kommun avpublicerade datamängden den 1 januari 2026.";
         assert!(text.contains(expected) && text.contains("Orsak: Ersatt"), "{text}");
         let page = answer.text();
         assert!(!page.contains("Luftkvalitet"), "{page}");
         assert!(page.contains(&format!("href=\"/agency/{}?lang=sv\"", node.own)), "{page}");
     }
+
     let for_staff = Browser::sign_in(&node).await.get(&format!("/dataset/{id}")).await;
     assert!(visible_text(&for_staff, 410).contains("avpublicerade Luftkvalitet i realtid den"));
     assert!(for_staff.text().contains("name=\"q\" value=\"Luftkvalitet i realtid\""));

@@ -39,6 +39,7 @@ fn bug() -> Result<(), ApiError> {
     panic!("a planted bug on the thread {}", std::thread::current().name().unwrap());
 }
 
+/// Returns a node whose web UI consists of these routes.
 fn node_with(pages: Router<dela_http::App>) -> fixture::Node {
     let web = WebUi {
         pages,
@@ -124,6 +125,7 @@ fn a_panic_in_the_driver_ends_the_process() {
         let next_status = pin!(status.wait_for(|_| false));
         let waker = Waker::from(Arc::new(PanickingWaker));
         assert!(next_status.poll(&mut Context::from_waker(&waker)).is_pending());
+        // The driver sends a status as it stops, which runs the waker on the driver's thread.
         drop(node.stop().await);
     }) else {
         return;

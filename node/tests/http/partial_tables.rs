@@ -19,12 +19,14 @@ fn response(total: usize) -> String {
 
 #[tokio::test]
 async fn the_warning_follows_the_table_everywhere_and_outlasts_a_confirmation() {
+    // The three rows are the whole table at first.
     let (node, api) = sharing("fakturor.json", &response(3)).await;
     let id = api.rsplit('/').next().unwrap();
     let rows = format!("{api}/rows");
     let files = format!("{api}/files?name=fakturor.json");
     assert_eq!(get(&node, &rows).await.header("x-table-warnings"), "");
 
+    // The next edition has the same rows, but states a total of 250.
     let report: Value =
         write(&node, "POST", &files, "application/json", &response(250)).await.json();
     let mut warnings = report["warnings"].as_array().unwrap().iter();
@@ -68,6 +70,7 @@ async fn the_warning_follows_the_table_everywhere_and_outlasts_a_confirmation() 
     let queried = call(&node, "query_rows", json!({ "dataset": id })).await;
     assert!(has_note(&queried, "is partial") && queried.to_string().contains(ENGLISH), "{queried}");
 
+    // A whole table ends the warning.
     write(&node, "POST", &files, "application/json", &response(3).replace("70", "71")).await;
     assert_eq!(get(&node, &rows).await.header("x-table-warnings"), "");
 }

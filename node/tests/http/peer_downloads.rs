@@ -67,6 +67,7 @@ fn leaves_of(content: &[u8]) -> Leaves {
     leaves
 }
 
+/// Returns a mock peer's response. A liar flips one bit, and a peer without the file has none.
 async fn answer(
     mut script: watch::Receiver<Script>,
     content: &[u8],
@@ -137,6 +138,7 @@ impl Setup {
         DatasetRef { agency: self.node.other, dataset: EntityId::of(&self.node.other, iri) }
     }
 
+    /// Signs the file as `a.csv` in the other agency's dataset with this IRI.
     fn share(&self, iri: &str) {
         let files = vec![DataFile { name: "a.csv".into(), editions: vec![self.edition.clone()] }];
         let editions = Editions { dataset: self.named(iri).dataset, files };
@@ -147,6 +149,7 @@ impl Setup {
         self.node.world.lock().unwrap().publish(false, &[Statement::withdraw(iri, "")]);
     }
 
+    /// Withdraws a dataset's list of files, but not the dataset.
     fn take_back(&self, iri: &str) {
         self.withdraw(&Editions::iri(&self.named(iri).dataset));
     }
@@ -158,6 +161,7 @@ impl Setup {
         self.cache.downloader().set_offers(Arc::new(offers.collect()));
     }
 
+    /// Stores `content` as a replica of the file, with the piece hashes of the real content.
     fn hold_replica(&self, content: &[u8]) {
         let path = self.replicas.folder().join(self.edition.file.to_string());
         fs::write(path.with_extension("pieces"), leaves_of(&self.content).bytes()).unwrap();
@@ -253,6 +257,7 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
         assert!(head.header("content-disposition").starts_with("attachment"));
 
         for condition in ["if-range", "if-match"] {
+            // The range crosses the end of the first piece.
             let part = setup.send(with("range", "bytes=1048570-1048580").header(condition, &tag));
             let part = part.await;
             assert_eq!(part.status, StatusCode::PARTIAL_CONTENT);
@@ -271,6 +276,7 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
         }
     };
 
+    // The checks run while the last two pieces are held back, and again when the file is whole.
     check().await;
     let release = async { setup.script.send_modify(|script| script.held_from = None) };
     let (end, ()) = tokio::join!(setup.send(with("range", "bytes=-5")), release);
@@ -286,6 +292,8 @@ async fn a_failed_transfer_is_an_error_status_or_an_aborted_body() {
     let body = setup.read_start().await;
     setup.script.send_modify(|script| (script.liars, script.held_from) = ([PEER].into(), None));
     assert!(rest_of(body).await.is_err());
+
+    // Now the only holder lies from the start, and then there is no holder at all.
     for holders in [[PEER].into(), BTreeSet::new()] {
         setup.script.send_modify(|script| script.holders = holders);
         let answer = setup.send(Request::builder()).await;
@@ -351,12 +359,15 @@ async fn a_background_download_resumes_from_its_verified_pieces() {
     let path = setup.node.dir.path().join("part");
     let downloader = setup.cache.downloader();
     let key = FileKey { file: setup.edition.file, agency: setup.node.other };
+
+    // An earlier attempt has left piece 1 damaged and piece 3 unfinished.
     let mut part = setup.content[..3 * PIECE + 10].to_vec();
     part[PIECE + 1] ^= 1;
     fs::write(&path, &part).unwrap();
     setup.script.send_modify(|script| script.holders.clear());
     let failed = downloader.fetch_in_background(key, setup.edition.bytes, &path).await;
     assert!(matches!(failed, Err(DownloadError::NoSource)));
+
     setup.script.send_modify(|script| script.holders = [PEER].into());
     let leaves = downloader.fetch_in_background(key, setup.edition.bytes, &path).await.unwrap();
     assert_eq!(leaves, leaves_of(&setup.content));
@@ -372,6 +383,7 @@ async fn a_replica_is_downloaded_and_queried_without_any_peer() {
     setup.assert_downloads(FLOWS).await;
     assert_eq!(setup.node.files_in("copies"), 0);
     assert_eq!(setup.rows().await.json::<Value>()["total"], 3_500);
+    // Emptying the cache does not touch the replica.
     setup.cache.files().shrink(0).unwrap();
     setup.assert_downloads(FLOWS).await;
 }
@@ -414,6 +426,7 @@ async fn a_suspended_members_files_are_served_and_an_expelled_members_are_not() 
             assert_eq!(status, StatusCode::CREATED, "{}", answer.text());
         };
         assert_eq!(servable_editions(&node.index, named), None, "its admission is not known");
+        // 3 is the seed of the fixture's other agency.
         let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
         decide(json!({ "kind": "admit", "card": ekby })).await;
         let agency = node.other.to_string();

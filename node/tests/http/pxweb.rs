@@ -52,6 +52,7 @@ type Response = (u16, Vec<u8>);
 
 impl PxWeb {
     /// Starts a server with a table of four regions, two sexes and this many years.
+    /// It refuses a query for more than `cells_max` cells.
     pub(crate) fn start(years: usize, cells_max: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());

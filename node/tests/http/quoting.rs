@@ -30,6 +30,8 @@ async fn only_an_embed_may_be_framed_and_it_ignores_credentials() {
     let signed_in =
         get_with(&node, &format!("{base}/embed"), &[("authorization", "Bearer wrong")]).await;
     assert_eq!(signed_in.text(), embed.text());
+
+    // Nothing else may be framed, not even a path that ends in `embed`.
     for other in ["", "/table", "/quote", "/table/embed", "/file/embed?edition=0"] {
         let answer = get_with(&node, &format!("{base}{other}"), &[("accept", "text/html")]).await;
         assert_eq!(answer.header("x-frame-options"), "DENY", "{other}");
@@ -105,6 +107,7 @@ async fn picked_lines_become_a_filter() {
 #[tokio::test]
 async fn all_municipalities_fit_a_map_of_their_latest_values() {
     let node = node();
+    // Each municipality's value for 2024 is its code. The first two rows are not municipalities.
     let mut file = "region;2022;2023;2024\n00 Riket;900000;900001;900002\nOkänd;1;1;1\n".to_owned();
     for it in municipalities::all() {
         writeln!(file, "{0} {1};1;2;{2}", it.code, it.name, it.code.trim_start_matches('0'))
@@ -116,6 +119,7 @@ async fn all_municipalities_fit_a_map_of_their_latest_values() {
     let map = page(&node, &format!("{table}&_view=map")).await;
     assert_has(&lines, &["region = 00 Riket", "_view=map"]);
     assert_has(&map, &["<title>2480 Umeå: 2,480<", "Period = 2024", "Not on the map: 2 (00 Riket"]);
+    // Sweden has 290 municipalities.
     assert_eq!(map.matches("z\"><title>").count(), 290);
     assert!(lines.len().max(map.len()) < 100_000, "{} and {}", lines.len(), map.len());
 }

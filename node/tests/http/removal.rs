@@ -51,6 +51,7 @@ async fn trashed(node: &Node) -> usize {
     call(node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len()
 }
 
+/// Restores `x.csv` from the trash.
 async fn restore(node: &Node) -> StatusCode {
     call(node, "POST", "/api/v1/trash/x.csv/restore").await.status
 }
@@ -83,6 +84,7 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
         datasets.push(dataset);
     }
     put_csv(&node, &datasets[1], "b.csv", RIGHT).await;
+    // The wrong bytes are now current in `a`, an earlier edition in `b`, and in the trash for `c`.
     withdraw(&node, datasets[2]).await;
     assert_eq!(trashed(&node).await, 1);
 
@@ -132,6 +134,7 @@ async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
     let dataset = publish(&node, "a", &link).await;
     let check = async |day: u64| {
         let begin = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
+        // 27 hours is longer than the interval of a link that is checked daily.
         let at = begin.after(Duration::from_secs(day * 27 * 60 * 60));
         node.link_reader.links().turn(true, at).unwrap();
         while node.link_reader.step(at).await.is_none() {}
@@ -168,6 +171,8 @@ async fn a_web_page_is_no_csv_file_even_without_a_predecessor() {
     let problem: Problem = write(&node, "POST", &path, "text/csv", PAGE).await.json();
     assert_eq!((problem.status, &*problem.findings[0].rule), (422, "failed-export"));
     assert_eq!(editions(&node, dataset).await, []);
+
+    // The page is accepted on request, and under its own extension. So is an HTML table.
     put_csv(&node, &dataset, "x.csv&anyway=true", PAGE).await;
     put_csv(&node, &dataset, "guide.html", PAGE).await;
     put_csv(&node, &dataset, "export.xls", EXPORT).await;
@@ -223,6 +228,7 @@ async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_
     for content in [WRONG, &long] {
         put_csv(&node, &dataset, "x.csv", content).await;
     }
+    // The guard holds this edition, which has far fewer rows.
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
     write(&node, "POST", &path, "text/csv", RIGHT).await;
     remove(&node, dataset, &format!("name=x.csv&edition={}", file_id(WRONG))).await;
@@ -269,6 +275,8 @@ async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     let dataset = publish(&node, "a", "").await;
     put_csv(&node, &dataset, "y.csv", WRONG).await;
     let edition = view(&node, dataset).await.files.remove(0).editions.remove(0);
+
+    // An earlier removal is dated a year ahead. 1 is the seed of the node's own agency.
     let mut misdated = Removal::new(dataset, "x.csv", &edition, now().after(YEAR));
     misdated.is_personal_data = true;
     let removals = node.index.reader().removals();
@@ -301,6 +309,7 @@ async fn removing_a_file_deletes_the_edition_that_is_held_under_its_earlier_name
 async fn a_revert_at_the_limit_on_editions_deletes_none() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
+    // A file has at most 12 editions.
     for number in 0..12 {
         put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
     }
@@ -317,6 +326,7 @@ async fn removing_one_edition_covers_it_in_a_list_from_before_a_rename() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
     put_csv(&node, &dataset, "x.csv", WRONG).await;
+    // This is the list of files that another node may still have.
     let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
     put_csv(&node, &dataset, "y.csv&replaces=x.csv", RIGHT).await;
     remove(&node, dataset, &format!("name=y.csv&edition={}", file_id(WRONG))).await;
@@ -361,6 +371,8 @@ async fn an_expired_edition_is_removed_as_personal_data_by_its_hash_or_with_a_co
         for name in ["x.csv", "copy.csv"] {
             put_csv(&node, &dataset, name, WRONG).await;
         }
+
+        // Another node may still have this list. Twelve more editions make the first one expire.
         let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
         for number in 0..12 {
             put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
@@ -380,6 +392,8 @@ async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash
     let dataset = publish(&node, "a", "").await;
     put_csv(&node, &dataset, "x.csv", WRONG).await;
     withdraw(&node, dataset).await;
+
+    // The only earlier removal is dated 1970. 1 is the seed of the node's own agency.
     let retraction = Retraction::of_file(dataset, "x.csv", now(), false);
     node.index.reader().removals().change(&agency_of(1).0, |set| {
         *set = dela_protocol::removal::RemovalSet::new(agency_of(1).0);
@@ -415,6 +429,7 @@ async fn personal_data_is_removed_from_copies_of_expired_editions_but_not_of_an_
         let other = publish(&node, "b", "").await;
         put_csv(&node, &dataset, "x.csv", WRONG).await;
         put_csv(&node, &other, "copy.csv", WRONG).await;
+        // Twelve more editions make the first one expire.
         for number in 0..12 {
             put_csv(&node, &dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
         }
@@ -482,6 +497,7 @@ async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
     let data = node.dir.path();
     let back_up = |name: &str, made_at| {
         let own = node.index.reader().catalogue(&node.own).unwrap();
+        // A backup is made every 24 hours, and 14 of them are kept.
         let mut receipt = BackupReceipt::new(data, &own.agency, made_at).every(Some(24));
         std::fs::write(data.join(name), "").unwrap();
         receipt.note_kept(&data.join(name), made_at, Some(14));

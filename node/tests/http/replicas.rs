@@ -66,6 +66,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
     let replicas = Replicas::start(data, parts, node.stop.clone()).unwrap();
     node.router = router(node.app.clone().with_replicas(replicas));
 
+    // The mock peer serves `SAMPLES`, whichever file is requested.
     tokio::spawn(async move {
         while let Some(command) = sent.recv().await {
             if let Command::Piece { question, reply, .. } = command {
@@ -75,6 +76,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
         }
     });
 
+    // It also answers audits and requests for removal.
     let agency = node.other;
     let confirming = confirms.subscribe();
     tokio::spawn(async move {
@@ -96,6 +98,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
 }
 
 fn other_offers_room(node: &Node) {
+    // Node 8 is the fixture's connected peer.
     let offer = Offer::new(NodeId::from_bytes([8; 32]), 1 << 30, true);
     node.world.lock().unwrap().publish(false, &[offer.statement()]);
 }
@@ -135,6 +138,7 @@ async fn until(node: &Node, path: &str, pointer: &str, expected: Value) -> Value
     body
 }
 
+/// Returns the health check with this name.
 async fn check(node: &Node, name: &str) -> Value {
     let health: Value = call(node, "GET", "health", "").await.json();
     let mut checks = health["checks"].as_array().unwrap().iter();
@@ -169,6 +173,7 @@ async fn holders_and_shortfalls_are_reported_and_never_reused_from_a_cache() {
     let (node, _) = start();
     other_offers_room(&node);
     let id = share_with_baths(&node, "prover.csv", SAMPLES).await;
+    // The other agency holds the first file, and has no space for this one.
     share_with_baths(&node, "platser.csv", "Plats\nAlsjön\n").await;
     let path = format!("datasets/{id}/replicas");
     until(&node, &path, "/files/0/holders/0/name", json!(OTHER_NAME)).await;
@@ -184,6 +189,7 @@ async fn holders_and_shortfalls_are_reported_and_never_reused_from_a_cache() {
     {
         assert!(page.text().contains(text), "{text}: {}", page.text());
     }
+
     let first: Value = call(&node, "GET", "replicas/shortfalls?limit=1", "").await.json();
     let next = format!("replicas/shortfalls?limit=1&after={}", first["next"].as_str().unwrap());
     let second: Value = call(&node, "GET", &next, "").await.json();
@@ -223,6 +229,7 @@ async fn a_removal_waits_until_the_holder_confirms_it() {
     assert_eq!(failing["state"], "warning");
     assert!(failing["message"].as_str().unwrap().ends_with("the disk is full"), "{failing}");
 
+    // The node's own erasure completes.
     removals.set_failure(None);
     removals.end_erasure(removals.begin_erasure(node.index.reader()));
     assert_eq!(call(&node, "GET", &waiting, "").await.json::<Value>()["total"], 0);
@@ -252,6 +259,8 @@ async fn a_pin_fetches_an_exclusion_deletes_and_both_are_in_the_audit_log() {
     assert_eq!(overview["exclusions"][0]["id"], dataset.to_string());
     let log: Value = call(&node, "GET", "trace", "").await.json();
     assert_eq!(log["deeds"][0]["about"], format!("{} exclude", dataset.short()));
+
+    // A new pin of the agency warns that the exclusion still applies.
     let again: Value = call(&node, "PUT", &of_agency, r#"{"rule": "pin"}"#).await.json();
     assert!(again["warnings"][0].as_str().unwrap().contains("take precedence"), "{again}");
 }

@@ -44,11 +44,14 @@ async fn a_lost_state_does_not_open_a_withdrawn_dataset() {
     let id = EntityId::of(&node.own, IRI);
     import(&node, Some("RESTRICTED")).await;
     ok(&call(&node, "DELETE", &format!("/api/v1/datasets/{id}")).await);
+
+    // The state file is what remembers the restriction after the withdrawal.
     let state = node.dir.path().join(format!("datasets/{id}"));
     fs::write(&state, "trasig").unwrap();
 
     import(&node, None).await;
     assert_eq!(upload(&node).await.status, 422);
+    // The node has set the damaged file aside. Deleting it does not open the dataset either.
     fs::remove_file(state.with_extension("damaged")).unwrap();
     assert_eq!(upload(&node).await.status, 422);
     import(&node, Some("PUBLIC")).await;

@@ -61,6 +61,7 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
         let answer = with(&node, token, method, path, body).await;
         assert_eq!(answer.status.as_u16(), status, "{method} {path}: {}", answer.text());
     }
+
     let refused = with(&node, &watch, "POST", "/api/v1/datasets", DATASET).await.json::<Problem>();
     assert!(refused.detail.contains("`övervakning` has the role `read`"), "{refused:?}");
     assert!(refused.hint.unwrap().contains("dela token add NAME --role publish"));
@@ -86,6 +87,7 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
             format!("{} {} {} {about} {trial} {status}", deed.who, deed.method, deed.path)
         })
         .collect();
+    // The fourth entry is Åsa's publication, and its fourth word is the dataset's id.
     let id = audit_log[3].split(' ').nth(3).unwrap().to_owned();
     assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.status, StatusCode::OK);
     assert_eq!(
@@ -102,6 +104,8 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
             "operator DELETE /api/v1/tokens/{name} Åsa false 200".to_owned(),
         ]
     );
+
+    // No token is stored in plain text.
     for name in ["tokens", "trace"] {
         let text = std::fs::read_to_string(node.dir.path().join(name)).unwrap();
         assert!(![&*watch, &*asa, TOKEN].iter().any(|token| text.contains(token)), "{name}");
@@ -264,6 +268,7 @@ async fn every_route_that_changes_something_has_a_sentence() {
             let log = write(&node, "GET", "/api/v1/trace?limit=1", "text/plain", "").await;
             let entry = &log.json::<serde_json::Value>()["deeds"][0];
             let previous = core::mem::replace(&mut recorded, entry["number"].as_u64().unwrap());
+            // The request left no entry, or the route does not have this method.
             if recorded == previous || answer.status == StatusCode::METHOD_NOT_ALLOWED {
                 continue;
             }

@@ -50,10 +50,13 @@ impl<'a> ReviewingClerk<'a> {
         self.page(&self.browser.post(path, &fields).await).await
     }
 
+    /// Submits changes to the review, and returns the new review. A field such as `c1-name` belongs
+    /// to the column with that index.
     async fn correct(&self, fields: &[(&str, &str)]) -> String {
         self.submit(REVIEW, &[fields, &[("do", "show")]].concat()).await
     }
 
+    /// Opens the review with further query parameters.
     async fn corrections(&self, query: &str) -> String {
         self.browser.get(&format!("{REVIEW}&dataset={}{query}", self.dataset)).await.text()
     }
@@ -124,6 +127,7 @@ async fn a_reading_that_was_not_the_one_shown_is_not_confirmed() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
     let shown = hidden_field(&clerk.upload("bad.csv", VISITS).await, "shown");
+    // The chart is turned off after the page that is submitted below was shown.
     clerk.correct(&[("candidate", "none")]).await;
     assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["Check it again"]);
     assert_eq!(clerk.files().await, []);
@@ -142,6 +146,7 @@ async fn the_header_the_units_and_the_notes_are_corrected() {
         &["Row 1: Provby, Miljökontoret", "Row 3: Bad, Djup"],
     );
 
+    // First the file is read without a header, and then with the right rows.
     let page = clerk.correct(&[("header", ""), ("footer", "0")]).await;
     assert_has(&page, &["column_1", "6 rows"]);
     let rows = [("header", "3"), ("units", "4"), ("footer", "1")];
@@ -168,6 +173,7 @@ async fn the_delimiter_and_the_main_list_are_chosen() {
     assert_has(&clerk.correct(&[("table", "1")]).await, &["Åviken</td>"]);
     clerk.accept().await;
     assert_eq!(clerk.csv().await, "Bad,Djup\nÅviken,12\nAlsjön,4\n");
+    // Only the chosen list is confirmed.
     assert_has(&clerk.public("/table", "&_table=1").await, &[INFERRED]);
 }
 
@@ -175,6 +181,7 @@ async fn the_delimiter_and_the_main_list_are_chosen() {
 async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
+    // The dates can be read with either the day or the month first.
     let file = "Bad;Dag\nÅviken;01/02/2025\nAlsjön;03/04/2025\n";
     assert_has(&clerk.upload("prov.csv", file).await, &["Please note"]);
     let form = clerk.corrections("").await;
@@ -190,6 +197,7 @@ async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
         &["already published"],
     );
     clerk.correct(&[("c1-name", "Provdag"), ("c1-kind", "date-month")]).await;
+    // The public warning stays until the correction is accepted.
     assert_has(&clerk.public("", "").await, &["Please note"]);
     clerk.accept().await;
     let march = clerk.public("/table", "&Provdag=2025-03").await;
@@ -202,6 +210,7 @@ async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
 async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
+    // The rows of "Nämnden" are the totals of the two schools, which have 111 and 222.
     let file = "Skola;Vara;Belopp\nNorra;Mat;100\nNorra;Mat;11\nSödra;Mat;200\nSödra;Bok;22\n\
                 Nämnden;Mat;311\nNämnden;Bok;22\n";
     clerk.upload("inkop.csv", file).await;
@@ -235,10 +244,12 @@ async fn a_wide_table_is_corrected_some_columns_at_a_time() {
         write!(rows[2], ";{}", column + 1).unwrap();
     }
     clerk.upload("bred.csv", &rows.join("\n")).await;
+    // The form shows 50 columns at a time.
     let form = clerk.corrections("&from=240").await;
     assert_has(&form, &["name=\"c249-name\"", "201–250"]);
     assert_lacks(&form, &["name=\"c199-name\""]);
     let names = [("at", "from=240"), ("c248-name", "Bad"), ("c249-name", "Sist")];
+    // "Bad" is already the first column's name. The other new name is kept.
     assert_has(&clerk.correct(&names).await, &["Two columns cannot have the same name"]);
     clerk.accept().await;
     assert_has(&clerk.csv().await, &[",Mått 248,Sist\n"]);
@@ -253,6 +264,7 @@ async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one()
     let corrected = "Bad;Besök\nÅviken;121\nAlsjön;45\nNyvik;7\n";
     let page = clerk.upload("bad_2024_12.csv", corrected).await;
     let place = |name: &str| page.find(&format!("Yes, it replaces {name}")).unwrap();
+    // The file that is most like the new one is offered first.
     assert!(place("bad_2024_11.csv") < place("schema.csv"));
     assert_lacks(&page, &[" checked", PUBLISH]);
     assert_has(&clerk.submit(SHARE, &[]).await, &["Choose one of the answers."]);
@@ -284,6 +296,8 @@ async fn a_correction_that_deletes_text_offers_to_delete_the_earlier_edition() {
     clerk.share("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;Vakten är sjuk\n").await;
     clerk.upload("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;\n").await;
     assert_has(&clerk.submit(SHARE, &[]).await, &["still in the earlier edition"]);
+
+    // An edition that only adds a row gets no such offer.
     clerk.upload("bad.csv", "Id;Bad;Kommentar\n1;Åviken;\n2;Alsjön;\n3;Bergtjärn;\n").await;
     assert_lacks(&clerk.submit(SHARE, &[]).await, &["still in the earlier edition"]);
 }
@@ -343,6 +357,7 @@ async fn the_public_sees_odd_cells_rows_left_out_and_why_a_file_has_no_table() {
     assert_has(&page, &["The file cannot be shown as a table."]);
     assert_has(&clerk.public("/table", "").await, &odd);
     let page = clerk.public("/table", "&Halt__greater=19").await;
+    // The rows are those with 19.5 and 20.5. "<0,5" cannot be compared.
     assert_has(&page, &["2 rows", "1 row has an irregular value"]);
 }
 
@@ -364,6 +379,7 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 250", "go:filled=2"]);
     assert_lacks(&review, &["more text than is shown", "<li>Strand"]);
 
+    // `rows` chooses the table, and `filled` keeps the rows that have a value in a column.
     let first = clerk.corrections("&rows=0").await;
     assert_has(&first, &[">Strand 1<", ">Strand 200<", "go:after=200"]);
     assert_lacks(&first, &[">Strand 201<", ">Previous"]);
@@ -371,6 +387,7 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     assert_has(&last, &[">Strand 201<", ">Strand 250<", "201–250 of 250"]);
     assert_lacks(&last, &[">Next"]);
     assert_has(&clerk.corrections("&rows=0&filled=2").await, &[">Strand 140<", "1–1 of 1"]);
+    // The file has no such table, so its only one is shown.
     assert_has(&clerk.corrections("&rows=7").await, &[">Strand 1<"]);
     assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
 }
@@ -400,6 +417,7 @@ async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
 async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
+    // Lind's 700 happens to be the sum of the rows above it.
     let file = "Nämnd;Hus;Belopp\nSkola;Ek;100\n;Al;200\nOmsorg;Bok;400\n;Lind;700\n";
     assert_has(&clerk.upload("a.csv", file).await, &["may also hold for the empty cells"]);
     let form = clerk.corrections("&view=column-1").await;
@@ -428,6 +446,7 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
 async fn a_range_and_a_title_hold_for_the_next_edition() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
+    // Two tables stand side by side, with an empty column between them.
     let file = "Skola;Elever;;Förskola;Barn\nNorr;320;;Ekorren;45\nSöder;410;;Myran;38\n";
     assert_has(&clerk.upload("skolor.csv", file).await, &["In column D, another table"]);
     let refused = clerk.correct(&[("range", "D1")]).await;
@@ -477,6 +496,7 @@ async fn every_table_is_listed_and_keeps_its_correction() {
     let table = "<table><tr><th>Bad<th>Besök<tr><td>Åviken<td>120\
         <tr><td>Alsjön<td>45<tr><td>Rest<td>8</table>";
     clerk.upload("bad.xls", &format!("<html><body>{}</body></html>", table.repeat(12))).await;
+    // The first table loses its last row, and then the second becomes the main table.
     clerk.correct(&[("range", "A1:B3")]).await;
     clerk.correct(&[("table", "1")]).await;
     clerk.accept().await;

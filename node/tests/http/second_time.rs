@@ -10,16 +10,19 @@ use super::share::{Browser, hidden_field};
 use super::short_form::submit;
 use super::specifications::add;
 
+/// Returns one row for the first day of each of these months of 2025.
 fn visits(months: core::ops::RangeInclusive<u32>) -> String {
     let rows = months.map(|month| format!("2025-{month:02}-01;Pool;{}\n", 300 + month));
     format!("Day;Place;Visits\n{}", rows.collect::<Vec<_>>().concat())
 }
 
+/// Saves the agency's details, and applies them to its datasets.
 async fn save_details(node: &Node, clerk: &Browser<'_>, fields: &[(&str, &str)]) {
     clerk.follow(&clerk.send_files("/share/setup", fields, &[]).await).await;
     node.app.own_details.as_ref().unwrap().update_datasets(&node.publisher).await.unwrap();
 }
 
+/// Signs in, and gives the agency an e-mail address and the misspelt name "Porvby kommun".
 async fn named(node: &Node) -> Browser<'_> {
     let clerk = Browser::sign_in(node).await;
     save_details(node, &clerk, &[("name", "Porvby kommun"), ("email", "a@provby.example")]).await;
@@ -41,6 +44,8 @@ pub(super) async fn update(clerk: &Browser<'_>, name: &str, file: &str, replaces
     answer_and_accept(clerk, &question, replaces).await;
 }
 
+/// Answers that the file replaces the named one, or that it is a further part if the name is empty,
+/// and publishes it.
 pub(super) async fn answer_and_accept(clerk: &Browser<'_>, question: &str, replaces: &str) {
     let (button, value) = match replaces {
         "" => ("joins", hidden_field(question, "joins")),
@@ -59,6 +64,7 @@ async fn described(node: &Node, id: &str) -> Resource {
     get(node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().resource
 }
 
+/// Returns a dataset's title and the last day of its period.
 async fn title_and_end(node: &Node, id: &str) -> [String; 2] {
     let mut resource = described(node, id).await;
     [resource.title.remove(0).text, resource.temporal.remove(0).end.unwrap()]
@@ -71,9 +77,12 @@ async fn the_title_and_the_period_follow_next_months_file() {
     let id = publish(&clerk, "visits oct 2025.csv", &visits(1..=10), &[]).await;
     update(&clerk, "visits nov 2025.csv", &visits(1..=11), "visits oct 2025.csv").await;
     assert_eq!(title_and_end(&node, &id).await, ["Visits nov 2025", "2025-11-01"]);
+
+    // December comes as a further part, with rows for its first 11 days.
     let december = visits(1..=11).replace("-01;", ";").replace("2025-", "2025-12-");
     update(&clerk, "visits dec 2025.csv", &december, "").await;
     assert_eq!(title_and_end(&node, &id).await, ["Visits 2025", "2025-12-11"]);
+
     clerk
         .post("/share/files/take-back", &[("dataset", &id), ("name", "visits dec 2025.csv")])
         .await;
@@ -124,6 +133,7 @@ async fn newest_file(node: &Node, id: &str) -> dela_protocol::edition::DataFile 
 
 #[tokio::test]
 async fn an_earlier_edition_comes_back_with_its_name_title_and_period() {
+    // The earlier edition is made current, or the newest is removed.
     for (path, place) in [("/share/files/current", 1), ("/share/files/take-back", 0)] {
         let node = empty_node();
         let clerk = named(&node).await;
@@ -154,6 +164,7 @@ async fn a_title_keeps_no_period_that_its_file_has_lost() {
     }
 }
 
+/// Returns one row for each of a month's first 28 days.
 fn month(number: u32) -> String {
     let rows = (1..=28).map(|day| format!("2025-{number:02}-{day:02};Pool;{}\n", 300 + day));
     format!("Day;Place;Visits\n{}", rows.collect::<Vec<_>>().concat())
@@ -239,12 +250,17 @@ async fn an_added_file_is_compared_with_its_series_even_with_another_column() {
     let node = empty_node();
     let clerk = named(&node).await;
     publish(&clerk, "april.csv", &month(4), &[]).await;
+
+    // May has an extra column, and its visits are a thousand times too many.
     let scaled = month(5).replace('\n', "000;Open\n").replace("Visits000", "Visits");
     let review = review_of_addition(&clerk, "may.csv", &scaled).await;
     assert_has(between(&review, "role=\"alert\"", "</ul>"), &["Visits"]);
+
     let corrected = month(4).replace(";3", ";4");
     let review = review_of_addition(&clerk, "corrected.csv", &corrected).await;
     assert_has(&review, &["rows for the same period in april.csv"]);
+
+    // One row from April is enough for the warning.
     let review = review_of_addition(&clerk, "may.csv", &(month(5) + "2025-04-28;Pool;328\n")).await;
     assert_has(&review, &["rows for the same period in april.csv"]);
 }

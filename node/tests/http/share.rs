@@ -25,6 +25,7 @@ pub(super) struct Browser<'a> {
     cookie: String,
 }
 
+/// Encodes fields as the body of a form.
 pub(super) fn form(pairs: &[(&str, &str)]) -> String {
     let escape = |text: &str| {
         let byte = |byte: u8| match byte {
@@ -198,6 +199,7 @@ pub(super) fn hidden_field(page: &str, name: &str) -> String {
     rest.split('"').next().unwrap().to_owned()
 }
 
+/// Returns the fields of a valid dataset form about counted bicycles, with its preview button.
 pub(super) fn cycles() -> Vec<(&'static str, &'static str)> {
     vec![
         ("title_sv", "Räknade cyklar"),
@@ -223,11 +225,13 @@ async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
     assert_eq!(page.header("cache-control"), "no-store");
     assert!(page.text().contains("Fråga den som sköter webbplatsen"));
     assert!(!page.text().contains("/var/lib/dela/token"));
+
     let near = Request::get("/share?lang=en")
         .extension(ClientAddress("127.0.0.1:5000".parse().unwrap()))
         .body(Body::empty())
         .unwrap();
     assert!(send(&node.router, near).await.text().contains("/var/lib/dela/token"));
+
     let wrong = [("token", "hemligt")];
     let request = post("/share/sign-in?lang=sv").body(form(&wrong).into()).unwrap();
     let answer = send(&node.router, request).await;
@@ -256,6 +260,7 @@ async fn a_session_opens_the_page_and_not_the_api_and_ends_at_sign_out() {
     );
     let browser = Browser::sign_in(&node).await;
     assert!(browser.get("/share?lang=sv").await.text().contains("Logga ut"));
+
     let id = id_of(&node, "badplatser").await;
     let request = Request::delete(format!("/api/v1/datasets/{id}"))
         .header(header::COOKIE, &browser.cookie)
@@ -265,6 +270,7 @@ async fn a_session_opens_the_page_and_not_the_api_and_ends_at_sign_out() {
     let request = Request::get("/api/v1/sources").header(header::COOKIE, &browser.cookie);
     let request = request.body(Body::empty()).unwrap();
     assert_eq!(send(&node.router, request).await.status, StatusCode::UNAUTHORIZED);
+
     let out = browser.post("/share/sign-out", &[]).await;
     assert!(out.header("set-cookie").contains("Max-Age=0"));
     assert!(browser.follow(&out).await.text().contains("name=\"token\""));
@@ -359,6 +365,7 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("Så här blir det"), "{preview}");
     assert!(preview.contains("&lt;b&gt;&quot;nära&quot;&lt;/b&gt;"), "{preview}");
+    // 405 is the highest quality score.
     assert!(preview.contains("av 405 poäng"), "{preview}");
     assert!(!preview.contains("Måste rättas"), "{preview}");
 
@@ -390,6 +397,7 @@ async fn typed_values_are_kept_beside_their_errors() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let mut fields = cycles();
+    // The form lacks its title, and has an invalid URL.
     fields.retain(|(name, _)| *name != "title_sv");
     fields.push(("d0.access_url", "javascript:alert(1)"));
     fields.retain(|field| *field != ("d0.access_url", "https://sjovik.example/cyklar.csv"));

@@ -44,6 +44,7 @@ const SEARCH: &str = "GET /api/v1/datasets?q=luft HTTP/1.1\nHost: localhost\nCon
 async fn a_half_sent_request_blocks_no_other_response() {
     let node = node();
     let (address, stop) = served(&node).await;
+    // The requests stop before their first byte, within a header, and within two kinds of body.
     let halves = [
         "",
         "GET / HTTP/1.1\nHost: localhost\nX-a",

@@ -31,6 +31,8 @@ async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
     let code = links.create(now()).unwrap();
     let spare = links.create(now()).unwrap();
     let link = format!("/share/sign-in/link?code={code}&lang=en");
+
+    // Opening the link does not use it up.
     for _ in 0..2 {
         let page = get(&node, &link).await;
         assert_eq!(hidden_field(&page.text(), "code"), code);
@@ -39,6 +41,8 @@ async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
             ("", "strict-origin")
         );
     }
+
+    // Nor can another site redeem it.
     let foreign = post("/share/sign-in/link").header("origin", "https://evil.example");
     let foreign = foreign.body(form(&[("code", &code)]).into()).unwrap();
     assert_eq!(send(&node.router, foreign).await.status, StatusCode::FORBIDDEN);
@@ -63,6 +67,8 @@ async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
         let request = post(path).header(header::COOKIE, cookie).body(body.into());
         assert_eq!(send(&node.router, request.unwrap()).await.status, StatusCode::SEE_OTHER);
     };
+
+    // The user creates a personal token, and revokes the spare link.
     submit("/share/access", &[("own", "yes"), ("role", "govern"), ("name", "Eva Ek")]).await;
     submit("/share/access/revoke-links", &[]).await;
     let page = open("/share/access?lang=en").await;

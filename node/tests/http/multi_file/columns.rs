@@ -181,7 +181,7 @@ async fn a_column_keeps_its_type_while_its_values_fit() {
     };
     let first = kinds("Namn;Ruta;Djup\nViken;0114;3\nUdden;1280;4\n").await;
     assert_eq!(first, ["text", "code", "number"]);
-    // Alone, these values would not show that `Ruta` is a code, or that `Depth` is a number.
+    // Alone, these values would not show that `Ruta` is a code, or that `Djup` is a number.
     assert_eq!(kinds("Namn;Ruta;Djup\nViken;1114;\nUdden;1280;\n").await, first);
     assert_eq!(kinds("Namn;Ruta;Djup\nViken;1115;5\nUdden;1280;6\n").await, first);
     let other = kinds("Namn;Ruta;Djup\nViken;1,5;grunt\nUdden;2,5;djupt\n").await;

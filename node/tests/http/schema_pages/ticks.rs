@@ -30,11 +30,13 @@ async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
     let node = node();
     let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
+    // The box `publish-0` is the tick above the first column.
     let done = clerk.press(&review, "publish", &[("publish-0", ""), ("c1-unit", "kr")]).await;
     assert_has(&done, &["The file has been published."]);
     assert_lacks(&clerk.download("lokaler.csv").await, &["Sal", "Lokal"]);
     assert_has(&clerk.public("", "").await, &["(kr)", "Prov Provsson"]);
 
+    // The next edition leaves out the same column.
     let next = clerk.upload("lokaler.csv", &format!("{PREMISES}Sal 3;950;Ny Provsson\n")).await;
     assert_lacks(&next, &["Sal 3"]);
     clerk.press(&next, "publish", &[]).await;
@@ -90,6 +92,8 @@ async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
         format!("<html><body>{}{}</body></html>", table("Bad", "Åviken"), table("Vakt", "Eva"));
     let review = clerk.upload("bad.xls", &file).await;
     assert_has(&clerk.press(&review, "go:rows=1", &[]).await, &[">Eva<"]);
+
+    // The node cannot write HTML, so it offers the remaining sheet as XLSX.
     let review = clerk.press(&review, "publish", &[("sheet-1", "")]).await;
     assert_has(&review, &["Nothing has been published yet", "bad.xlsx"]);
     clerk.press(&review, "publish", &[]).await;

@@ -26,8 +26,10 @@ async fn a_file_is_compared_first_and_then_imported() {
     id_of(&node, "lekplatser").await;
     // An upload can be imported only once.
     assert_eq!(browser.post("/share/import/do", &[]).await.status, StatusCode::NOT_FOUND);
+
     let same = browser.upload(&secret, "katalog.ttl", &new).await;
     assert!(browser.follow(&same).await.text().contains("There is nothing to do"));
+
     let broken = browser.upload(&secret, "katalog.ttl", "<a> <b> .").await;
     let page = browser.follow(&broken).await.text();
     assert!(page.contains("could not be read") && page.contains("line 1"), "{page}");
@@ -74,6 +76,7 @@ async fn sources_are_managed_on_the_page() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
 
+    // The interval is in minutes, and the grace period is in hours.
     let fields = [("address", "https://katalog.example/dcat"), ("every", "360"), ("grace", "72")];
     let added = browser.post("/share/sources?lang=sv", &fields).await;
     let page = browser.follow(&added).await.text();

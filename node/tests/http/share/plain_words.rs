@@ -67,6 +67,7 @@ fn check(language: &str, mut page: Answer, expected: &[[&str; 2]]) {
     assert_plain(language, &page, expected);
 }
 
+/// Checks the error pages of imports. `missing` is a URL that responds with 404.
 async fn failing_imports(browser: &Browser<'_>, language: &str, missing: &str) {
     let cells = "Titel;Beskrivning;Licens\nSkolor;Alla skolor;fri\n;Namnlös;CC0\n";
     let row = ["Rad 2, kolumn C (Licens)", "Row 2, column C (Licens)"];
@@ -88,6 +89,7 @@ async fn failing_imports(browser: &Browser<'_>, language: &str, missing: &str) {
     check(language, page, &[["ingenting på adressen", "nothing at this address"]]);
 }
 
+/// Checks the forms for datasets, files and notes, with and without mistakes.
 async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
     let post = async |path: &str, fields: &[(&str, &str)]| {
         browser.post(&format!("{path}?lang={language}"), fields).await

@@ -19,6 +19,7 @@ fn in_days(days: u64) -> String {
     Day::of(now().after(Duration::from_secs(days * 24 * 60 * 60))).to_string()
 }
 
+/// Creates a token in the web UI that is valid until this date, and returns it.
 async fn create_on_page(node: &Node, session: &Session, name: &str, until: &str) -> String {
     let fields = [("name", name), ("role", "govern"), ("until", until)];
     let page = session.submit(node, "/share/access", &fields).await;
@@ -26,6 +27,7 @@ async fn create_on_page(node: &Node, session: &Session, name: &str, until: &str)
     token[..64].to_owned()
 }
 
+/// Creates a token through the API, with `token` as the creator.
 async fn create(node: &Node, token: &str, name: &str) -> MadeToken {
     let body = json!({"name": name, "role": "govern"}).to_string();
     with(node, token, "POST", "/api/v1/tokens", &body).await.json()
@@ -48,8 +50,10 @@ async fn a_token_that_stems_from_a_work_account_expires() {
     let month = in_days(30);
     let year = in_days(365);
     let token = create_on_page(&node, &session, "a", &month).await;
+    // Without a date, or with a distant one, the token is limited to a year.
     create_on_page(&node, &session, "b", "").await;
     create_on_page(&node, &session, "c", "9999-12-31").await;
+    // A token inherits the expiry of its creator. The operator's tokens have none.
     assert_eq!(create(&node, &token, "d").await.named.until.as_ref(), Some(&month));
     let own = create(&node, TOKEN, "e").await;
     assert_eq!(create(&node, &own.token, "f").await.named.until, None);
@@ -70,6 +74,7 @@ async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_the
     let provider = MockProvider::start().await;
     let mut node = node();
     provider.connect(&mut node, &Value::Null);
+    // The provider's subject has characters that must be escaped in a URL.
     let before = provider.sign_in(&node, "Åsa Ek", "a/b=").await;
     let first = create_on_page(&node, &before, "first", "").await;
     let second = create(&node, &first, "second").await.token;
@@ -84,6 +89,7 @@ async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_the
     let list: SessionList = api(&node, "GET", "sessions").await.json();
     let users = list.users.iter().map(|user| (user.id.as_str(), user.sessions.len()));
     assert_eq!(users.collect::<Vec<_>>(), [("token:third", 1), ("sso:8", 1), ("sso:a/b=", 2)]);
+    // The name alone is ambiguous, since two people have it.
     for (query, status) in [("?user=%C3%85sa+Berg", 409), ("?user=nobody", 404), ("", 400)] {
         assert_eq!(api(&node, "DELETE", &format!("sessions{query}")).await.status, status);
     }
