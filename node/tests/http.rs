@@ -191,8 +191,12 @@ async fn the_status_describes_the_node() {
 async fn a_search_has_facets_filters_and_pages() {
     let node = node();
     snapshot!("search", get(&node, "/api/v1/datasets?q=luftkvalitet").await);
+
+    // The fixture has four datasets, one data service and one catalogue.
     let all: SearchPage = get(&node, "/api/v1/datasets").await.json();
     assert_eq!(all.total, 5, "a catalogue is found where it is asked for");
+
+    // The other agency has two datasets, and is late in confirming its catalogue.
     let path = format!("/api/v1/datasets?agency={}&kind=dataset", node.other);
     let filtered: SearchPage = get(&node, &path).await.json();
     assert_eq!(filtered.total, 2);
@@ -206,6 +210,8 @@ async fn a_search_has_facets_filters_and_pages() {
             .total,
         5
     );
+
+    // The five hits fill one page of four, and only the first page has facets.
     let first: SearchPage = get(&node, "/api/v1/datasets?limit=4").await.json();
     let next = first.next.unwrap();
     let second: SearchPage =
@@ -220,11 +226,13 @@ async fn a_dataset_is_found_by_id_by_id_prefix_and_by_iri() {
     let id = id_of(&node, "luftkvalitet").await;
     let whole = get(&node, &format!("/api/v1/datasets/{id}")).await;
     snapshot!("dataset", whole);
+
     let short = get(&node, &format!("/api/v1/datasets/{}", &id[..9])).await;
     assert_eq!(short.text(), whole.text());
     let iri = "https%3A%2F%2Fdata.sjovik.example%2Fbad";
     let by_iri = get(&node, &format!("/api/v1/datasets/{iri}")).await;
     assert_eq!(by_iri.status, StatusCode::OK);
+
     // Two agencies describe a dataset with the same IRI.
     let both: SearchPage =
         get(&node, "/api/v1/datasets?iri=https://data.sjovik.example/luft").await.json();
@@ -240,8 +248,11 @@ async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation(
     let one: DatasetQuality = get(&node, &format!("/api/v1/datasets/{id}/quality")).await.json();
     let met = one.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Met);
     assert_eq!(one.points, met.map(|one| one.points).sum::<u32>());
+    // This is the highest score in the EU's Metadata Quality Assessment.
     assert_eq!(one.points_max, 405);
     snapshot!("quality", get(&node, "/api/v1/quality?language=sv").await);
+
+    // The figures of the two agencies add up to those of the federation.
     let own: QualityReport =
         get(&node, &format!("/api/v1/quality?agency={}", node.own)).await.json();
     let other: QualityReport =
@@ -255,6 +266,7 @@ async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation(
         };
         assert_eq!(of(&own) + of(&other), score.met, "{name}");
     }
+
     let page = get(&node, &format!("/quality?agency={}&lang=sv", node.own)).await.text();
     assert!(page.contains("Det här ger mest"), "{page}");
     assert_eq!(get(&node, "/api/v1/quality?agency=00000000").await.status, 404);
@@ -275,12 +287,14 @@ async fn the_proof_and_the_signed_bytes_are_those_of_the_record() {
 async fn agencies_are_listed_and_their_catalogues_exported() {
     let node = node();
     snapshot!("agencies", get(&node, "/api/v1/agencies").await);
+
     let first: dela_protocol::api::AgencyList = get(&node, "/api/v1/agencies?limit=1").await.json();
     let next = first.next.unwrap();
     let second: dela_protocol::api::AgencyList =
         get(&node, &format!("/api/v1/agencies?limit=1&after={next}")).await.json();
     assert_eq!(second.agencies.len(), 1);
     assert_eq!(second.next, None);
+
     snapshot!("agency", get(&node, &format!("/api/v1/agencies/{}", node.own)).await);
     let path = format!("/api/v1/agencies/{}/catalogue?format=turtle", node.other.short());
     snapshot!("agency_catalogue", get(&node, &path).await);
@@ -306,6 +320,8 @@ async fn a_dataset_is_returned_in_the_format_that_the_client_accepts() {
         assert_eq!((answer.status, answer.header("content-type")), (StatusCode::OK, media_type));
         assert_eq!(answer.header("access-control-allow-origin"), "*");
     }
+
+    // Without an extension, the `Accept` header decides, and the default is HTML.
     let request = Request::get(format!("/dataset/{id}"))
         .header(header::ACCEPT, "text/turtle")
         .body(Body::empty())
@@ -321,6 +337,8 @@ async fn the_same_import_twice_changes_nothing() {
     let node = empty_node();
     let first = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     snapshot!("import", first);
+
+    // The file has three records: the catalogue and two datasets.
     let again: ImportReport =
         write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await.json();
     assert_eq!((again.created, again.changed, again.withdrawn, again.unchanged), (0, 0, 0, 3));
@@ -331,17 +349,20 @@ async fn the_same_import_twice_changes_nothing() {
 #[tokio::test]
 async fn an_import_withdraws_missing_datasets_and_a_dry_run_only_reports_them() {
     let node = node();
+    // One dataset gets a new IRI, so it counts as one created and one withdrawn.
     let smaller = OWN.replace("bad>", "badet>");
     let dry: ImportReport =
         write(&node, "POST", "/api/v1/imports?dry_run=true", "text/turtle", &smaller).await.json();
     assert_eq!((dry.created, dry.changed, dry.withdrawn, dry.unchanged), (1, 0, 1, 2));
     assert_eq!(node.world.lock().unwrap().commands, 0);
+
     let id = id_of(&node, "badplatser").await;
     let done: ImportReport =
         write(&node, "POST", "/api/v1/imports", "text/turtle", &smaller).await.json();
     assert_eq!(done.changes, dry.changes);
     let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(gone.status, StatusCode::GONE);
+
     // The profile is not part of the file, so it is not withdrawn.
     let agency: dela_protocol::api::AgencySummary =
         get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
@@ -363,6 +384,7 @@ async fn import_warnings_are_in_the_requested_language() {
     assert!(english.message.contains("is not a valid IRI"), "{english:?}");
     assert!(swedish.message.contains("är ingen giltig IRI"), "{swedish:?}");
     assert!(!english.why.is_empty() && !swedish.why.is_empty());
+    // The download URL is on line 27 of `own.ttl`.
     assert_eq!((english.line, swedish.line), (Some(27), Some(27)));
 }
 
@@ -382,11 +404,14 @@ async fn a_catalogue_that_shrinks_suspiciously_is_refused_unless_allowed() {
         let path = format!("/api/v1/imports{query}");
         write(&node, "POST", &path, "text/turtle", &many(count)).await
     };
+
+    // An import is refused if it loses at least 5 datasets and keeps less than 80 %.
     assert_eq!(status(30, "").await.status, StatusCode::OK);
     assert_eq!(status(24, "").await.status, StatusCode::OK);
     let refused = status(10, "").await;
     snapshot!("shrink", refused);
     assert_eq!(node.world.lock().unwrap().commands, 2);
+
     let dry: ImportReport = status(10, "?dry_run").await.json();
     assert_eq!((dry.withdrawn, dry.warnings[0].rule.as_str()), (14, "shrink"));
     assert_eq!(status(10, "?allow_shrink=true").await.status, StatusCode::OK);
@@ -418,14 +443,19 @@ async fn one_dataset_is_published_changed_and_withdrawn() {
     let created = write(&node, "POST", "/api/v1/datasets", "application/json", form).await;
     snapshot!("publish", created);
     let created: PublishReport = created.json();
+
+    // The same form again changes nothing.
     let again: PublishReport =
         write(&node, "POST", "/api/v1/datasets", "application/json", form).await.json();
     assert_eq!((again.change, again.position), (None, created.position));
+
+    // The fixture already has a dataset with this IRI.
     let turtle = "<https://data.sjovik.example/bad> a <http://www.w3.org/ns/dcat#Dataset> ; \
                   <http://purl.org/dc/terms/title> \"Bad\"@sv .";
     let changed: PublishReport =
         write(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await.json();
     assert_eq!(changed.change, Some(dela_protocol::api::ChangeKind::Changed));
+
     let path = format!("/api/v1/datasets/{}?reason=Ersatt", created.id);
     let withdrawn = write(&node, "DELETE", &path, "text/plain", "").await;
     assert_eq!(withdrawn.status, StatusCode::OK);
@@ -478,6 +508,8 @@ async fn a_node_that_lost_its_store_reports_that_instead_of_empty_results() {
         let problem: Problem = answer.json();
         assert_eq!(problem.problem_type, "/problems/recovering", "{path}");
     }
+
+    // The start page is unavailable too, but monitoring still works.
     assert_eq!(get(&node, "/").await.status, StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(get(&node, "/healthz").await.status, StatusCode::OK);
     assert_eq!(get(&node, "/metrics").await.status, StatusCode::OK);
@@ -495,11 +527,13 @@ async fn an_incomplete_search_index_is_never_served() {
     }
     let page = get(&node, "/").await;
     assert_eq!(page.status, StatusCode::SERVICE_UNAVAILABLE);
+
     // Requests that do not need the search index are served.
     let status: dela_protocol::api::Status = get(&node, "/api/v1/status").await.json();
     assert_eq!(status.state, dela_protocol::api::NodeState::CatchingUp);
     let one = get(&node, "/api/v1/datasets/urn:x:7").await;
     assert_eq!(one.status, StatusCode::OK);
+
     // A node that was ready stays ready when its index lags behind new records.
     let ready = node_without_search(0);
     assert_eq!(get(&ready, "/readyz").await.status, StatusCode::OK);
@@ -535,6 +569,8 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     let node = node();
     let number = |change| node.app.index.reader().event_number(change);
     let id = |change| format!("id: {}\n", number(change));
+
+    // Changes 1 to 4 are the own agency's records, and 5 to 8 are the other agency's.
     let request = Request::get(format!("/api/v1/events?after={}", number(4)))
         .header(header::ACCEPT, "text/event-stream")
         .body(Body::empty())
@@ -548,12 +584,15 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     }
     // There are four changes, but the agency's profile produces no event.
     assert_eq!(seen.matches("event: published\n").count(), 3, "{seen}");
+
+    // The open stream also gets later events.
     let new = "<https://data.alvar.example/ny> a <http://www.w3.org/ns/dcat#Dataset> ; \
                <http://purl.org/dc/terms/title> \"Ny\"@sv .";
     node.world.lock().unwrap().other_publishes(new);
     let next = stream.next().await.unwrap().unwrap();
     let next = core::str::from_utf8(&next).unwrap();
     assert!(next.contains(&id(9)) && next.contains("\"title\":\"Ny\""), "{next}");
+
     node.stop.cancel();
     assert!(stream.next().await.is_none());
 }
@@ -561,6 +600,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
 #[tokio::test]
 async fn an_event_number_from_a_lost_log_is_gone() {
     let node = node();
+    // The fixture's log ends with change 8.
     let newest = format!("the newest is {}", node.app.index.reader().event_number(8));
     for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
         let answer = get(&node, path).await;
@@ -578,6 +618,7 @@ async fn head_requests_work_and_other_sites_may_read_but_not_write() {
         assert_eq!((head.status, head.body.len()), (StatusCode::OK, 0), "{path}");
         assert_eq!(head.header("x-content-type-options"), "nosniff", "{path}");
     }
+
     assert_eq!(get(&node, "/api/v1/status").await.header("access-control-allow-origin"), "*");
     let import = write(&node, "POST", "/api/v1/imports?dry_run", "text/turtle", OWN).await;
     assert_eq!(import.header("access-control-allow-origin"), "");
@@ -595,11 +636,15 @@ async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
         english.contains("<html lang=\"en\">")
             && english.contains("<mark>Air</mark> quality in real time")
     );
+
+    // One of this dataset's distributions has a `javascript:` URL.
     let id = id_of(&node, "luftkvalitet").await;
     let dataset = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
     assert!(dataset.contains("Tekniska uppgifter"));
     assert!(!dataset.contains("href=\"javascript:"));
     assert!(dataset.contains("<code>javascript:alert(1)</code>"));
+
+    // This dataset's title contains HTML.
     let id = id_of(&node, "badplatser").await;
     let hostile = get(&node, &format!("/dataset/{id}")).await.text();
     assert!(!hostile.contains("</script><b>"));
@@ -607,6 +652,7 @@ async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
         let page = get(&node, path).await;
         assert_eq!(page.header("content-type"), "text/html; charset=utf-8");
     }
+
     // The page for a missing dataset does not mention the API.
     let missing = get(&node, "/dataset/0badc0de").await;
     let missing = missing.text();
@@ -699,8 +745,10 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
 async fn wrong_input_gives_a_problem_with_a_hint() {
     let node = node();
     let own = id_of(&node, "luftkvalitet").await;
+    // This finds a dataset of the other agency, which this node may not withdraw.
     let other = id_of(&node, "vattenfl").await;
     let foreign = format!("/api/v1/datasets/{other}");
+    // A reason may have at most 1,000 characters.
     let long_reason = format!("/api/v1/datasets/{own}?reason={}", "x".repeat(1_001));
     let of_this_node =
         [("DELETE", foreign.as_str(), NO_TYPE, ""), ("DELETE", long_reason.as_str(), NO_TYPE, "")];
@@ -761,6 +809,7 @@ async fn wrong_headers_give_a_problem_with_a_hint() {
         insta::assert_snapshot!("wrong_headers", responses.concat());
     });
 
+    // The fixture allows this host name.
     let named = Request::get("/api/v1/status").header("host", "data.example.org:80");
     let answer = send(&node.router, named.body(Body::empty()).unwrap()).await;
     assert_eq!(answer.status, StatusCode::OK);

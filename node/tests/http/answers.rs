@@ -120,6 +120,7 @@ async fn the_downloads_of_a_partial_table_are_labelled() {
 
     let page = table.web("table", "").await.text();
     assert_has(&page, &["Download these rows (the table is partial)"]);
+    // The buttons download the partial table, but the code samples below them require a whole one.
     let (buttons, samples) = page.split_once("id=\"live\"").unwrap();
     assert!(!download_urls(buttons).is_empty());
     for url in download_urls(buttons) {
@@ -153,6 +154,7 @@ async fn a_ranking_keeps_a_sum_that_lacks_a_cell_and_marks_it() {
 
     for query in ["_along=kommun&_measure=elever__sum", "kommun__groupby&elever__sum"] {
         let bars = table.chart(query).await;
+        // The second municipality has the last two schools, with 59 and 60 pupils.
         assert_eq!(bars[..2], ["Storstad,900,(incomplete sum)", "Ort 29,119,"], "{query}");
     }
 }
@@ -170,9 +172,12 @@ async fn a_month_is_not_zero_if_its_rows_may_only_be_hidden() {
     let table = Shared::new("a.csv", &ledger()).await;
     let undated = Shared::new("a.csv", &format!("{},Plogen,9,Snö\n", ledger())).await;
 
+    // The filter hides March, whose sum is 28 × 300 + (1 + … + 28) = 8,806.
     let small_sums =
         table.chart("datum__groupby=month&belopp__sum&belopp__sum__differs=8806").await;
     assert_eq!(small_sums[2], "2025-03,");
+
+    // The payment without a date could belong to any month.
     let points = undated.chart("mottagare=Plogen&datum__groupby=month&belopp__sum").await;
     assert_eq!(points, ["2025-02,600", "2025-03,", "2025-04,", "2025-05,701"]);
 }
@@ -214,6 +219,7 @@ async fn a_year_that_a_statistic_lacks_is_a_gap() {
 async fn a_date_that_many_rows_lack_shows_missing_months_only_if_the_query_uses_it() {
     let mut text = "nummer,avregistrerad\n".to_owned();
     for (month, day) in (1..=12).flat_map(|month| (1..=28).map(move |day| (month, day))) {
+        // August's rows have no date.
         let date = if month == 8 { String::new() } else { format!("2025-{month:02}-{day:02}") };
         writeln!(text, "B{month}-{day},{date}").unwrap();
     }
@@ -229,6 +235,7 @@ async fn a_chart_has_the_warning_of_its_grouped_request() {
     let table = Shared::new("a.csv", &ledger()).await;
 
     let grouped = ok(&table.api("datum__groupby=month&belopp__sum").await);
+    // The ledger ends on 5 December, so its last month is incomplete.
     assert_eq!(each(&grouped["warnings"], "code"), ["partial-period"]);
     let message = grouped["warnings"][0]["message"]["en"].as_str().unwrap();
     for form in ["table", "embed"] {
@@ -249,6 +256,7 @@ async fn equally_many_payments_on_each_day_are_drawn_by_month() {
     let table = Shared::new("a.csv", &text).await;
 
     let points = table.chart("_along=datum&_measure=belopp__sum&_by=-").await;
+    // Each month has 1 + … + 28 = 406 to Alm, and 28 times its own number to Ek.
     assert_eq!(points, ["2025-01,434", "2025-02,462", "2025-03,490"]);
 }
 
@@ -283,6 +291,7 @@ async fn a_few_repeated_rows_are_a_note_and_a_repeated_file_is_a_warning() {
     let once = Shared::new("a.csv", &format!("{rows}2025-05-11,Plogen,1,Snö\n")).await;
     let twice = Shared::new("a.csv", &format!("{rows}{}", rows.split_once('\n').unwrap().1)).await;
 
+    // Repeats are a warning only if they are at least a fifth of the rows that come from a file.
     let few = ok(&once.api("belopp__sum").await);
     assert_eq!(few["warnings"], json!([]));
     assert!(each(&few["notes"], "code").contains(&"repeated-rows".to_owned()), "{few}");

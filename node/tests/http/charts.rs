@@ -65,6 +65,7 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
         ],
     );
 
+    // Districts 1 to 7 sum to 728. In 2023 the last one's 107 is withheld, which leaves 621.
     let page = get(&node, &format!("{table}&_how=sum&Omr%C3%A5de__differs=Del+0")).await.text();
     let address = crate::http::requests::address_of("antal.csv");
     let link =
@@ -86,6 +87,7 @@ async fn a_table_without_a_default_chart_offers_to_make_one() {
     let image = get(&node, &format!("/dataset/{id}/chart.svg")).await;
     assert_eq!(image.status, StatusCode::NOT_FOUND);
 
+    // Each place has two rows, so a chart needs a way to combine them.
     let chosen = format!("{table}&_measure=Halt&_along=Plats");
     assert_has(&get(&node, &chosen).await.text(), &["This choice gives no chart."]);
     let page = get(&node, &format!("{chosen}&_how=mean")).await.text();
@@ -109,6 +111,7 @@ async fn an_image_names_its_source_and_edition() {
     let (_, text) = parse(&image.text());
     assert_has(
         &text,
+        // In the newest edition, district 7 has 200 + 7.
         &["Antal efter Område", "Värden som i filen. Urval: År = 2024.", "207 Del 7"],
     );
     assert_has(&text, &[&view.summary.agency_name, "Utgåva: "]);

@@ -73,6 +73,8 @@ async fn queries_and_filters_select_the_matching_packages() {
     };
     let own = organization("sjoviks-kommun");
 
+    // `BATHS` and `AIR` are in `own.ttl`, and the others in `other.ttl`. All but `JOINED` have the
+    // theme `envi`, and all were signed at 2026-01-01T08:00:00Z.
     let all = [BATHS, JOINED, AIR, FLOWS];
     let cases: Vec<(&str, String, &[&str])> = vec![
         ("", String::new(), &all),
@@ -167,6 +169,7 @@ async fn facets_count_the_hits() {
                 \"res_format\",\"license_id\"]&facet.limit=2";
     let path = path.replace('"', "%22").replace('[', "%5B").replace(']', "%5D");
     let found = result(&node, &path).await;
+    // Of the fixture's four datasets, three have the theme `envi` and two have no licence.
     assert_eq!(found["facets"]["groups"], json!({ "envi": 3 }));
     assert_eq!(found["facets"]["license_id"]["notspecified"], 2);
     let groups = &found["search_facets"]["groups"];
@@ -276,15 +279,19 @@ async fn a_search_fails_as_in_ckan_while_the_index_is_behind() {
 #[tokio::test]
 async fn other_sites_may_call_actions_in_every_form() {
     let node = node();
+    // The `callback` parameter requests JSONP, and must be a plain name.
     let answer = get(&node, "/api/3/action/site_read?callback=jQuery1_2").await;
     assert!(answer.header("content-type").starts_with("application/javascript"));
     assert!(answer.text().starts_with("/**/jQuery1_2({"), "{}", answer.text());
     assert_eq!(answer.header("x-content-type-options"), "nosniff");
     let bad = get(&node, "/api/3/action/site_read?callback=alert(1)").await;
     assert_eq!(bad.status, StatusCode::BAD_REQUEST);
+
     let posted = post(&node, "/api/3/action/package_search", &json!({ "q": "luft" })).await;
     assert_eq!(posted.header("access-control-allow-origin"), "*");
     assert_eq!(posted.json::<Value>()["result"]["count"], 2);
+
+    // This is a browser's CORS preflight request.
     let asked = Request::options("/api/3/action/package_search")
         .header("access-control-request-method", "POST");
     let asked = asked.body(Body::empty()).unwrap();

@@ -34,6 +34,7 @@ async fn packages_are_sorted_and_filtered_by_their_creation() {
     let (node, undated) = maps().await;
     // This moves metadata_modified only.
     upload(&node, &undated, "a.csv", "text/csv", "Plats;Halt\nNorr;1\n").await;
+    // A dataset without a date counts as created when it was signed, at 2026-01-01T08:00:00Z.
     assert_eq!(titles(&node, "sort=metadata_created+desc").await, ["utan", "syd", "norr"]);
     let by_two = "sort=score+desc,metadata_created+asc";
     assert_eq!(titles(&node, by_two).await, ["norr", "syd", "utan"]);
@@ -54,13 +55,16 @@ async fn packages_are_sorted_and_filtered_by_their_creation() {
 #[tokio::test]
 async fn a_bounding_box_finds_the_packages_that_it_intersects() {
     let (node, _) = maps().await;
+    // A box is west, south, east and north.
     for (bbox, expected) in [
         ("10,55,25,70", vec!["norr", "syd"]),
         ("20,64,20.1,64.1", vec!["norr"]),
         ("21,65,30,70", vec!["norr"]),
         ("12,55,14,56", vec!["syd"]),
         ("12,63,14,65", vec![]),
+        // Longitudes wrap around, so 372 is 12.
         ("372,55,374,56", vec!["syd"]),
+        // This box crosses the antimeridian.
         ("170,-90,15,90", vec!["syd"]),
         ("-400,-90,400,90", vec!["norr", "syd"]),
     ] {
@@ -88,6 +92,8 @@ async fn resources_are_found_by_parts_of_their_fields() {
     assert_eq!((&second["count"], &second["results"]), (&json!(3), &json!([all["results"][1]])));
     let last = result(&node, &format!("{path}&order_by=url&offset=2")).await;
     assert!(matches!(&column(&last["results"], "url")[..], [url] if url.ends_with("-c.csv")));
+
+    // The fixture's distribution "Timvärden" has this size.
     let sized = result(&node, "resource_search?query=size:1234567").await;
     assert_eq!(column(&sized["results"], "name"), ["Timvärden"]);
     let none = result(&node, &format!("{path}&query=name:saknas")).await;
@@ -97,6 +103,7 @@ async fn resources_are_found_by_parts_of_their_fields() {
 #[tokio::test]
 async fn tags_groups_and_facets_honour_their_parameters() {
     let node = node();
+    // The fixture's tags are "air", "luft" and "miljö", and three of its datasets are in `envi`.
     let tags = result(&node, "tag_search?query=I&offset=1").await;
     assert_eq!(
         (&tags["count"], column(&tags["results"], "name")),
@@ -118,6 +125,7 @@ async fn tags_groups_and_facets_honour_their_parameters() {
         result(&node, path).await["facets"]["tags"],
         json!({ "air": 0, "luft": 0, "miljö": 0 })
     );
+
     let whole = result(&node, "package_search?q=luftkvalitet").await["results"].take();
     let names: Vec<String> = whole[0].as_object().unwrap().keys().cloned().collect();
     let path = format!("package_search?q=luftkvalitet&fl={}", names.join(","));
@@ -158,6 +166,7 @@ async fn a_parameter_is_honoured_or_rejected() {
         assert_eq!(result(&node, &format!("{action}{usual}")).await, plain, "{action}");
     }
 
+    // The query string and the body are merged, but may not contradict each other.
     let path = "/api/action/package_search?rows=1";
     let both: Value = post(&node, path, &json!({ "q": "luft" })).await.json();
     assert_eq!(

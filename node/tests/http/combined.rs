@@ -44,6 +44,7 @@ struct Ledgers {
     id: String,
 }
 
+/// Describes a dataset and its publisher. `more` has further properties, each after a semicolon.
 fn turtle(name: &str, publisher: &str, more: &str) -> String {
     format!(
         "@prefix dct: <http://purl.org/dc/terms/> .\n\
@@ -85,6 +86,8 @@ impl Ledgers {
         EntityId::of(&self.node.own, &format!("https://data.example/{name}"))
     }
 
+    /// Publishes a dataset of the own agency. `JOINS` in `more` makes it part of the combined
+    /// table.
     async fn describe(&self, name: &str, publisher: &str, more: &str) {
         let turtle = turtle(name, publisher, more);
         ok(&write(&self.node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await);
@@ -123,6 +126,8 @@ impl Ledgers {
         self.node.router = router(self.node.app.clone());
     }
 
+    /// Returns the combined table's files of one kind: `part` for the rows of one source file,
+    /// `table` for their merge, or `export`.
     fn stored(&self, extension: &str) -> Vec<PathBuf> {
         let folder = self.node.dir.path().join("combined").join(&self.id);
         let paths = std::fs::read_dir(folder).into_iter().flatten().map(|it| it.unwrap().path());
@@ -130,6 +135,7 @@ impl Ledgers {
     }
 }
 
+/// Returns one text field of each item in a list.
 pub(super) fn each(list: &Value, field: &str) -> Vec<String> {
     let all = list.as_array().unwrap().iter();
     all.map(|one| one[field].as_str().unwrap_or_default().to_owned()).collect()
@@ -149,6 +155,7 @@ async fn until(is_done: impl Fn() -> bool) {
 #[tokio::test]
 async fn the_rows_of_all_publishers_are_one_table_that_names_its_sources() {
     let ledgers = Ledgers::with_files().await;
+    // This dataset follows the specification, but has no file.
     ledgers.describe("linked", "Länkby", JOINS).await;
     let answer = ledgers.get("rows").await;
     let page = ok(&answer);
@@ -187,11 +194,13 @@ async fn a_new_edition_costs_one_reading_and_ends_the_paging_of_the_old_version(
     assert_eq!(ledgers.ids().await.len(), 4);
     assert_eq!(ledgers.work(), (3, 1), "changes that leave the rows alone cost nothing");
 
+    // A new edition is read alone, and then merged with the parts that exist.
     ledgers.put("north", "ledger.csv", format!("{NORTH}N2,2025-01-06,Taxi AB,7.00\n")).await;
     assert_eq!(ledgers.ids().await, ["N1", "N2", "A1", "A2", "A3"]);
     assert_eq!(ledgers.work(), (4, 2));
     assert_eq!(get(&ledgers.node, &next).await.status, StatusCode::GONE);
 
+    // The table also follows a change without any request.
     ledgers.put("north", "ledger.csv", NORTH).await;
     until(|| ledgers.work() == (5, 3)).await;
 }
@@ -203,17 +212,21 @@ async fn withdrawn_restricted_and_hidden_rows_are_gone_at_once() {
     assert_eq!(ledgers.stored("export").len(), 1);
     let south = ledgers.dataset("south");
     let north = ledgers.dataset("north");
+
+    // A removed file takes its part and the outdated export with it.
     ledgers.delete(&format!("/api/v1/datasets/{south}/files?name=2025-02.csv")).await;
     assert_eq!(ledgers.ids().await, ["N1", "A1", "A2"]);
     let counts = || ["part", "table", "export"].map(|kind| ledgers.stored(kind).len());
     assert_eq!(counts(), [2, 1, 0]);
 
+    // The operator hides a dataset, and then shows it again.
     let hidden = format!("/api/v1/hidden/{south}");
     ok(&write(&ledgers.node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await);
     assert_eq!(ledgers.ids().await, ["N1"]);
     assert!(!ledgers.get("coverage").await.text().contains("Sydby"));
     ledgers.delete(&hidden).await;
 
+    // Restricted rows do not belong in the table, so it is not partial without them.
     let rights = "<http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
     ledgers.describe("south", "Sydby", &format!("{JOINS} ; dct:accessRights {rights}")).await;
     let page = ok(&ledgers.get("rows").await);
@@ -223,6 +236,7 @@ async fn withdrawn_restricted_and_hidden_rows_are_gone_at_once() {
     );
     assert_eq!(each(&page["missing"], "reason"), ["not-public"]);
 
+    // The last public dataset is withdrawn, and then the specification.
     ledgers.delete(&format!("/api/v1/datasets/{north}")).await;
     until(|| ledgers.stored("part").is_empty()).await;
     assert_eq!(ledgers.ids().await, [""; 0]);
@@ -239,6 +253,7 @@ async fn a_restart_reads_nothing_again_and_a_damaged_part_is_remade() {
     ledgers.restart(CombinedSettings::default());
     assert_eq!((ledgers.get("rows").await.body, ledgers.work()), (before.clone(), (0, 0)));
 
+    // One of the three parts and the merged table are damaged, and only those are rebuilt.
     for path in [ledgers.stored("part").remove(0), ledgers.stored("table").remove(0)] {
         let mut bytes = std::fs::read(&path).unwrap();
         bytes[40] ^= 1;
@@ -261,10 +276,12 @@ async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
         kinds.iter().copied().for_each(damage);
         // The first query would be answered from the cache.
         let query = &format!("{query}&_limit={}", 10 + kinds.len());
+        // The request that finds the damage fails, and the next one gets a rebuilt table.
         assert_eq!(ledgers.get(query).await.status, StatusCode::SERVICE_UNAVAILABLE);
         assert_eq!(ok(&ledgers.get(query).await), sound);
     }
     assert_eq!(ledgers.work(), (4, 3), "only the damaged files are rebuilt");
+
     let parquet = ledgers.get("rows.parquet").await.body;
     assert!(replace_silently(&ledgers.stored("export")[0], "Norrby", "Vorrby"));
     assert_eq!(ledgers.get("rows.parquet").await.body, parquet);
@@ -291,20 +308,25 @@ async fn a_page_of_an_api_makes_the_table_partial_unless_a_whole_file_replaces_i
 async fn rows_that_were_withdrawn_while_the_node_was_down_are_deleted_at_the_start() {
     let mut ledgers = Ledgers::with_files().await;
     ledgers.ids().await;
+
+    // The stored files are saved, and put back after the withdrawal, as if the node had missed it.
     let folder = ledgers.node.dir.path().join("combined");
     let saved = tempfile::tempdir().unwrap();
     let files = [ledgers.stored("part"), ledgers.stored("table")].concat();
     for file in &files {
         std::fs::copy(file, saved.path().join(file.file_name().unwrap())).unwrap();
     }
+
     ledgers.delete(&format!("/api/v1/datasets/{}", ledgers.dataset("south"))).await;
     assert_eq!(ledgers.ids().await, ["N1"]);
     for file in &files {
         let name = file.file_name().unwrap();
         std::fs::copy(saved.path().join(name), folder.join(&ledgers.id).join(name)).unwrap();
     }
+
     ledgers.restart(CombinedSettings::default());
     ledgers.node.app.combiner().start();
+    // Only Norrby's part is still valid.
     until(|| files.iter().filter(|file| file.exists()).count() == 1).await;
     assert_eq!((ledgers.stored("part").len(), ledgers.work()), (1, (0, 0)));
 }
@@ -313,11 +335,14 @@ async fn rows_that_were_withdrawn_while_the_node_was_down_are_deleted_at_the_sta
 async fn one_representation_counts_with_all_its_parts() {
     let ledgers = Ledgers::with_files().await;
     let south = ledgers.dataset("south");
+    // The workbook and `year.csv` repeat Sydby's months, `konton.csv` is an unrelated table, and
+    // `ledger.tsv` is Norrby's file with one amount changed.
     let path = format!("/api/v1/datasets/{south}/rows?_file=2025-01.csv&_format=xlsx");
     ledgers.put("south", "januari.xlsx", get(&ledgers.node, &path).await.body).await;
     ledgers.put("south", "year.csv", format!("{JANUARY}A3;2025-02-03;Skolmat AB;1,25\n")).await;
     ledgers.put("south", "konton.csv", "konto;namn\n4010;Mat\n4020;Resor\n").await;
     ledgers.put("north", "ledger.tsv", NORTH.replace(',', "\t").replace("100", "101")).await;
+
     assert_eq!(ledgers.ids().await, ["N1", "A1", "A2", "A3"]);
     let coverage = ok(&ledgers.get("coverage").await);
     assert_eq!(
@@ -332,6 +357,7 @@ async fn one_representation_counts_with_all_its_parts() {
     assert_eq!(each(&coverage["warnings"], "code"), ["representations-differ"]);
     assert_eq!(coverage["partial"], false);
 
+    // A month with other headings cannot be read, so it is missing rather than skipped.
     ledgers.put("south", "2025-03.csv", "nr;dag;namn;kr\nA4;2025-03-01;Taxi AB;3\n").await;
     let page = ok(&ledgers.get("rows").await);
     assert_eq!(
@@ -352,6 +378,9 @@ pub(super) fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
         crc.update(content);
         let sum = crc.sum().to_le_bytes();
         let size = long(content.len());
+        // The local header and the central directory share these fields: the version, empty flags,
+        // method and time, the checksum, both sizes, and the lengths of the name and the extra
+        // field.
         let fields: [&[u8]; 7] =
             [&[20, 0], &[0; 8], &sum, &size, &size, &short(name.len()), &[0; 2]];
         let fields = fields.concat();
@@ -384,6 +413,7 @@ async fn an_unreadable_member_of_an_archive_makes_the_table_partial() {
 #[tokio::test]
 async fn a_sum_over_overlapping_files_has_a_warning() {
     let ledgers = Ledgers::with_files().await;
+    // Invoice A2 is also in Sydby's January file.
     ledgers
         .put("south", "extra.csv", "id;datum;leverantör;belopp\nA2;2025-01-20;Taxi AB;4,00\n")
         .await;
@@ -427,6 +457,8 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     let mut ledgers = Ledgers::with_files().await;
     let elsewhere = Ledgers::with_files().await;
     let has_file = with_peer(&mut ledgers.node, FAR);
+
+    // A second node only supplies the list of editions, which the other agency then signs.
     elsewhere.put("north", "ledger.csv", FAR).await;
     let path = format!("/api/v1/datasets/{}", elsewhere.dataset("north"));
     let files = get(&elsewhere.node, &path).await.json::<DatasetView>().files;
@@ -436,6 +468,8 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
         world.other_publishes(&turtle("far", "Bortby", JOINS));
         world.publish(false, &[Editions { dataset, files }.statement()]);
     }
+
+    // The peer does not have the file yet, so only the four local rows are there.
     let page = ok(&ledgers.get("rows").await);
     assert_eq!((&page["partial"], &page["total"]), (&json!(true), &json!(4)));
     assert_eq!(each(&page["missing"], "reason"), ["unreachable"]);
@@ -453,6 +487,7 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     until(|| ledgers.work() == (4, 2)).await;
     assert_eq!(ok(&ledgers.get("rows?_complete=true").await)["total"], 5);
 
+    // Neither the peer nor the cache has the file any longer.
     has_file.send_replace(false);
     for entry in std::fs::read_dir(ledgers.node.dir.path().join("copies")).unwrap() {
         std::fs::remove_file(entry.unwrap().path()).unwrap();
@@ -464,6 +499,7 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
 #[tokio::test]
 async fn the_bytes_do_not_depend_on_the_node_or_on_its_state() {
     let one = Ledgers::with_files().await;
+    // The second node gets the same files in another order, and builds a table in between.
     let other = Ledgers::new().await;
     other.describe("north", "Norrby", &format!("{JOINS} {CC0}")).await;
     other.put("north", "ledger.csv", NORTH).await;
@@ -475,12 +511,15 @@ async fn the_bytes_do_not_depend_on_the_node_or_on_its_state() {
     let second = other.get("rows?_format=csv").await;
     assert_eq!(first.text(), second.text());
     assert_eq!(first.header("x-table-version"), second.header("x-table-version"));
+
+    // Neither the host name nor a shortened id changes the bytes.
     for query in ["_limit=1", "_format=parquet", "_format=xlsx"] {
         let path = format!("/api/v1/specifications/{}/rows?{query}", &one.id[..8]);
         let request = Request::get(path).header("host", "data.example.org").body(Body::empty());
         let by_other_name = send(&one.node.router, request.unwrap()).await;
         assert_eq!(by_other_name.body, one.get(&format!("rows?{query}")).await.body, "{query}");
     }
+
     let path = format!("/api/v1/specifications/{}/rows.parquet", one.id);
     let request = Request::get(path).header("range", "bytes=0-3").body(Body::empty());
     let range = send(&one.node.router, request.unwrap()).await;
@@ -516,12 +555,14 @@ async fn a_full_room_evicts_the_other_table_which_is_rebuilt_on_request() {
         ledgers.describe(name, publisher, &format!("{JOINS}, <{OTHER}> {CC0}")).await;
     }
     ledgers.restart(settings);
+
     for (requested, evicted) in [(&first, &second), (&second, &first), (&first, &second)] {
         ledgers.id.clone_from(requested);
         assert_eq!(ledgers.ids().await, ["N1", "A1", "A2", "A3"]);
         assert!(!ledgers.node.dir.path().join("combined").join(evicted).exists());
         assert!(ledgers.node.app.combiner().figures().bytes <= settings.room_bytes);
     }
+    // Each of the three requests has read three files and merged them.
     assert_eq!(ledgers.work(), (9, 3));
 }
 
@@ -530,6 +571,7 @@ async fn an_assistant_finds_describes_and_sums_a_combined_table() {
     use super::mcp::{call, has_note};
 
     let ledgers = Ledgers::with_files().await;
+    // Uddaby's file has other columns, which makes the table partial.
     ledgers.describe("odd", "Uddaby", JOINS).await;
     ledgers.put("odd", "a.csv", "konto;namn\n4010;Mat\n4020;Resor\n").await;
     let node = &ledgers.node;

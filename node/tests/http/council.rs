@@ -24,6 +24,8 @@ const VOTES: &str = "/api/v1/federation/votes";
 const MOTIONS: &str = "/api/v1/federation/motions";
 const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
+/// Returns the card of the agency whose keys come from `seed`. Seed 1 is the fixture's own agency,
+/// and seed 3 is its other one.
 pub(super) fn card(
     seed: u8,
     name: &str,
@@ -94,9 +96,12 @@ async fn moving_and_voting_need_the_token_and_a_seat() {
         let without = Request::post(uri).body(Body::from(motion)).unwrap();
         assert_eq!(send(&node.router, without).await.status, StatusCode::UNAUTHORIZED, "{path}");
     }
+
     node.govern(Federation::chartered(id));
     let (status, _) = post(&node, "/api/v1/federation/motions", motion).await;
     assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "its charter is not known");
+
+    // In this federation, another agency has the only seat.
     let stranger = SecretKey::from_bytes(&[44; 32]);
     let founding = Founding {
         name: "Andras".to_owned(),
@@ -121,6 +126,8 @@ async fn motions_are_counted_and_reported() {
     let (status, answer) = post(&node, "/api/v1/federation/motions", &own).await;
     assert_eq!(status, StatusCode::CONFLICT);
     assert!(answer.json::<Problem>().detail.contains("was a founder"), "{}", answer.text());
+
+    // The only seat's motion passes at once.
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}", "reason": "De har ansökt"}}"#);
     let (status, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
@@ -133,6 +140,7 @@ async fn motions_are_counted_and_reported() {
     assert!(member.organisation_number_is_sound);
     assert_eq!((report.federation.id, &*report.federation.name), (id, "Provet"));
 
+    // A motion may name an agency by a prefix of its id.
     let begins = &member.agency.to_string()[..8];
     let quota = format!(r#"{{"kind": "quota", "agency": "{begins}", "records_max": 7}}"#);
     assert_eq!(post(&node, "/api/v1/federation/motions", &quota).await.0, StatusCode::CREATED);
@@ -181,6 +189,7 @@ async fn a_doubtful_vote_needs_confirmation() {
     // An amendment ends decisions only under a charter that an earlier release wrote.
     let (node, _, other) = governed_by_two();
     let terms = node.index.live().borrow().council.charter().unwrap().statement().clone();
+    // Setting `review_by` drops the mark by which a charter adopts the lasting rules.
     let first = Charter::write(&CharterStatement { review_by: NOW, ..terms }).unwrap();
     let id = first.federation();
     let founding = MotionId::founding(&first.id());
@@ -189,6 +198,8 @@ async fn a_doubtful_vote_needs_confirmation() {
     for key in [&council_key(), &other] {
         deliver_act(&node, &Act::Vote(Vote::sign(key, &id, founding, true, NOW)));
     }
+
+    // The other seat proposes an amendment.
     let said = CharterStatement {
         name: "Provet två".to_owned(),
         number: 2,
@@ -250,6 +261,7 @@ async fn custom_thresholds_are_kept_and_a_seat_has_the_newest_key() {
         assert_eq!(status, StatusCode::CREATED, "{body}: {}", answer.text());
     };
     let newest = SecretKey::from_bytes(&[77; 32]);
+    // Ekby is admitted twice, the second time with a new council key.
     for key in [&council_key(), &newest] {
         let ekby = card_to_text(&card(3, "Ekby", id, key));
         post(&format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#)).await;
@@ -305,6 +317,7 @@ async fn a_blocked_agency_is_shown_nowhere_and_the_policy_is_saved() {
     assert_eq!(open, NodePolicy::default());
     let agency = format!("/api/v1/agencies/{}", node.other);
     assert_eq!(get(&node, &agency).await.status, StatusCode::OK);
+
     let blocked = put(format!(r#"{{"blocked": ["{}"]}}"#, node.other)).await;
     assert_eq!(blocked.status, StatusCode::OK, "{}", blocked.text());
     let policy: NodePolicy = get(&node, uri).await.json();
@@ -312,12 +325,15 @@ async fn a_blocked_agency_is_shown_nowhere_and_the_policy_is_saved() {
     assert_eq!(get(&node, &agency).await.status, StatusCode::NOT_FOUND);
     let all = get(&node, "/api/v1/agencies").await.text();
     assert!(!all.contains(&node.other.to_string()), "{all}");
+
     let own = put(format!(r#"{{"blocked": ["{}"]}}"#, node.own)).await;
     assert_eq!(own.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(own.json::<Problem>().detail.contains("its own agency"));
     for wrong in [r#"{"blocked": ["x"]}"#, r#"{"barred": []}"#] {
         assert_eq!(put(wrong.to_owned()).await.status, StatusCode::UNPROCESSABLE_ENTITY);
     }
+
+    // An empty list of allowed agencies hides all others.
     let allowed = put(r#"{"allowed": []}"#.to_owned()).await;
     assert_eq!(allowed.status, StatusCode::OK);
     assert_eq!(get(&node, &agency).await.status, StatusCode::NOT_FOUND, "nobody is allowed");
@@ -423,6 +439,7 @@ async fn a_premature_key_change_is_refused_and_keeps_the_key() {
 #[tokio::test]
 async fn a_federation_is_founded_with_founding_cards() {
     let node = node();
+    // A founder's card cannot name a federation, because the new one has no id yet.
     let wrong = card_to_text(&card(3, "Ekby", FederationId::open("test"), &council_key()));
     let found = format!(r#"{{"name": "Alla tillsammans", "cards": ["{wrong}"]}}"#);
     let (status, answer) = post(&node, "/api/v1/federation/found", &found).await;

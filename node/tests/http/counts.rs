@@ -105,6 +105,7 @@ async fn only_deliberate_searches_without_results_are_counted() {
     };
     let none = ("x-nothing", "");
     assert!(search(1, "xylofonkurser", none).await.contains("data-in-vain"));
+    // Text that is still being typed, a repeated search and an email address do not count.
     search(2, "xylofonk", ("x-typing", "1")).await;
     search(1, "xylofonkurser", none).await;
     search(2, "anna%40provby.example", none).await;
@@ -117,6 +118,7 @@ async fn only_deliberate_searches_without_results_are_counted() {
 fn last_month(datasets: &[(EntityId, u64)], words: &[&str]) -> Counts {
     let today = clock::now().to_string();
     let day: u64 = today[8..10].parse().unwrap();
+    // Going back by the day of the month gives the last day of the previous month.
     let millis = clock::now().as_millis() - day * 24 * 60 * 60 * 1_000;
     let uses = |opened| Uses { opened, files: 1, tables: 0 };
     let mut datasets: Vec<DatasetCounts> = datasets
@@ -148,6 +150,7 @@ async fn signed_counts_of_agencies_are_summed() {
 
     let path = format!("/api/v1/counts?dataset={id}");
     let one: CountReport = get(&node, &path).await.json();
+    // `last_month` adds one download from each agency.
     assert_eq!((one.uses, one.counted_by), (Uses { opened: 13, files: 2, tables: 0 }, 2));
     assert_eq!((one.months.len(), one.counted.len()), (12, 2));
     assert_eq!(one.months[11].uses, one.uses);
@@ -157,6 +160,7 @@ async fn signed_counts_of_agencies_are_summed() {
     assert_eq!((of_agency.uses, of_agency.datasets.len()), (one.uses, 1));
     let all: CountReport = get(&node, "/api/v1/counts").await.json();
     assert_eq!((all.uses.opened, all.datasets.len()), (1_013, 1), "what is not known has no name");
+    // The page adds the 13 views and the 2 downloads.
     assert!(get(&node, &page).await.text().contains("Minst 15 gånger på tolv månader"));
     let csv = get(&node, "/insight/uses.csv").await.text();
     assert!(csv.contains(&id.to_string()) && csv.contains(",13,2,0,2\r\n"), "{csv}");
@@ -192,6 +196,8 @@ async fn the_annual_report_shows_only_known_figures() {
         let shown = before.replace("http://www.w3.org/2000/svg", "");
         assert!(!shown.contains(absent), "{absent}: {shown}");
     }
+
+    // With the one download that `last_month` adds, this makes 1,234 uses.
     let counts = last_month(&[(id, 1_233)], &[]);
     node.world.lock().unwrap().publish(false, &[counts.statement()]);
     let after = sheet(node.own).await;

@@ -69,6 +69,7 @@ async fn assert_recovers(node: &Node, dataset: &str, tables: &Path) {
     CheckedFile::open(tables).unwrap().verify().unwrap();
 }
 
+/// Damages the stored tables in `folder` in three ways: a changed digit, truncation and deletion.
 async fn assert_survives_damage(node: &Node, dataset: &str, folder: &str) {
     assert_eq!(get(node, &format!("{dataset}/rows?belopp__sum&_format=csv")).await.text(), SUM);
     let tables = stored(node, folder, "tables");
@@ -107,6 +108,7 @@ async fn tables_without_checksums_are_no_fault_and_are_never_queried() {
     let (node, dataset) = sharing("stod.csv", GRANTS).await;
     let tables = stored(&node, "files", "tables");
     let content_bytes = CheckedFile::open(&tables).unwrap().content_bytes();
+    // The checksums follow the content, so this cuts them off.
     File::options().write(true).open(&tables).unwrap().set_len(content_bytes).unwrap();
     assert!(replace_silently(&tables, "1357913", "9357913"));
     let files = Files::own(node.dir.path()).unwrap();
@@ -118,6 +120,7 @@ async fn tables_without_checksums_are_no_fault_and_are_never_queried() {
 
 #[tokio::test]
 async fn a_damaged_parquet_export_is_never_sent_whole() {
+    // Random letters keep the export large in spite of compression.
     let mut large = String::from("a;b\n");
     for row in 0..300 {
         let mut noise = [0; 4_000];
@@ -125,6 +128,8 @@ async fn a_damaged_parquet_export_is_never_sent_whole() {
         let letters = noise.iter().flat_map(|byte| [b'a' + byte / 16, b'a' + byte % 16]);
         writeln!(large, "{row};{}", letters.map(char::from).collect::<String>()).unwrap();
     }
+
+    // Damage in a small export is found before the response starts. A large one is aborted.
     for (file, is_aborted) in [(GRANTS, false), (large.as_str(), true)] {
         let (node, dataset) = sharing("stod.csv", file).await;
         let path = format!("{dataset}/rows.parquet");

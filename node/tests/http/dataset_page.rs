@@ -41,12 +41,15 @@ async fn related_resources_are_listed_and_linked() {
     let members = ["Året 2024", "Året 2025"].map(|title| (Relation::Member, title.to_owned()));
     assert_eq!(related(&series), members);
     assert!(page.contains("I serien") && page.contains("Året 2025"), "{page}");
+
     let (year, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
     assert_eq!(
         related(&year),
         [(Relation::Series, "Årsserien".to_owned()), (Relation::Service, "Års-API".to_owned())]
     );
     assert!(page.contains("<svg class=\"map\"") && page.contains("59,00–60,00 °N"), "{page}");
+
+    // The service also names a dataset that does not exist, which is left out.
     let (service, _) = entry_and_page(&node, "https://data.alvar.example/tjanst").await;
     assert_eq!(related(&service), [(Relation::Served, "Året 2024".to_owned())]);
     let (_, page) = entry_and_page(&node, "https://data.alvar.example/2025").await;
@@ -95,12 +98,15 @@ async fn earlier_versions_of_an_entry_are_listed() {
     let (first, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
     assert_eq!(first.earlier, []);
     assert!(!page.contains("Tidigare versioner"));
+
     let changed = SERIES.replace("Året 2024", "Hela året 2024");
     node.world.lock().unwrap().other_publishes(&changed);
     let (second, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
     assert_eq!(second.earlier.len(), 1);
     assert_eq!(second.earlier[0].record, first.summary.provenance.record);
     assert!(page.contains("Tidigare versioner"), "{page}");
+
+    // Ids, keys and epochs appear only in the folded technical section.
     let (before, rest) = page.split_once(" id=\"technical\">").unwrap();
     let (folded, after) = rest.split_once("</article>").unwrap();
     assert!(folded.contains("Myndigheten för älvar") && !page.contains("erifierad"), "{folded}");

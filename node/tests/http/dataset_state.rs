@@ -42,6 +42,7 @@ impl Ledger {
         self.send("POST", &format!("/files?{query}"), content).await;
     }
 
+    /// Uploads a table of two rows, which is held for review because the file has lost most rows.
     async fn hold(&self, name: &str) {
         let answer =
             self.request("POST", &format!("/files?name={name}&guard=true"), &table(2, 0)).await;
@@ -102,6 +103,7 @@ impl Ledger {
 #[tokio::test]
 async fn any_later_edition_supersedes_a_hold() {
     let renamed = "name=b.csv&replaces=a.csv";
+    // The later edition is a renamed file with new or the same rows, or else a revert.
     for (query, content) in [(renamed, table(22, 0)), (renamed, table(21, 0)), ("", String::new())]
     {
         let ledger = Ledger::new().await;
@@ -158,6 +160,7 @@ async fn a_withdrawn_dataset_returns_with_all_its_files_in_one_action() {
     assert_eq!((ledger.files().await, total().await), (before.clone(), json!(50)));
     assert_eq!(ledger.trash().await, json!([["fel.csv", "removed"]]));
 
+    // One file can also be restored alone, and the rest later.
     ledger.send("DELETE", "?reason=Fel", "").await;
     let report = ledger.restore("2026-02.csv").await.text();
     assert!(report.contains("still in the trash: 2026-01.csv"), "{report}");
@@ -169,6 +172,7 @@ async fn a_withdrawn_dataset_returns_with_all_its_files_in_one_action() {
 async fn a_dataset_stays_withdrawn_if_one_of_its_files_needs_a_review() {
     let ledger = Ledger::new().await;
     ledger.put("name=a.csv", &table(20, 0)).await;
+    // This file has a personal identity number, so its return needs a new confirmation.
     ledger.put("name=b.csv&anyway=true", "Namn;Personnummer\nTolvan;19121212-1212\n").await;
     ledger.send("DELETE", "?reason=Fel", "").await;
 
@@ -184,6 +188,8 @@ async fn a_restore_keeps_what_was_trashed_after_the_backup_and_not_what_was_eras
         ledger.put(&format!("name={name}"), &table(20, seed)).await;
     }
     let backup = ledger.back_up();
+
+    // After the backup, `a.csv` is trashed, `b.csv` erased, and `c.csv` trashed and then erased.
     ledger.send("DELETE", "/files?name=a.csv&trash=true", "").await;
     ledger.send("DELETE", "/files?name=b.csv", "").await;
     ledger.send("DELETE", "/files?name=c.csv&trash=true", "").await;
@@ -215,6 +221,7 @@ async fn a_damaged_state_takes_no_files_but_lets_data_be_taken_down() {
     assert_eq!(ledger.trash().await, json!([["b.csv", "withdrawn"]]));
     assert_eq!(ledger.restore("b.csv").await.status, 422);
 
+    // The node has set the damaged state aside, and takes files again once that is deleted.
     fs::remove_file(ledger.state_path().with_extension("damaged")).unwrap();
     assert_eq!(ledger.restore("b.csv").await.status, 200);
 }
@@ -294,6 +301,8 @@ async fn an_interrupted_publication_is_repeated_but_not_after_a_restore() {
             RestorePoint::record(ledger.node.dir.path(), dela_os::clock::now()).unwrap();
         }
         assert_eq!(waiting(&ledger.node).await.len(), 1);
+        // The next change to the dataset finishes the interrupted publication, unless it was
+        // restored.
         ledger.put("name=b.csv", "Ort;Antal\nAby;1\n").await;
         let editions = if is_restored { 1 } else { 2 };
         assert_eq!(ledger.files().await, json!([["a.csv", editions], ["b.csv", 1]]));

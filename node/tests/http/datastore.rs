@@ -41,6 +41,7 @@ impl Datastore {
         answer.json::<Value>()["result"].take()
     }
 
+    /// Returns the `_id` of each matching row, which is its number in the file, counted from 1.
     async fn ids(&self, arguments: Value) -> Vec<u64> {
         let found = self.search(arguments).await;
         let records = found["records"].as_array().unwrap();
@@ -165,6 +166,7 @@ async fn unsupported_and_excessive_queries_are_rejected() {
         json!({ "filters": filters })
     };
 
+    // A filter may have at most 100 comparisons and 10 levels.
     assert_eq!(store.ids(many(100)).await, [4]);
     assert_eq!(store.ids(nested(10)).await, [4]);
 
@@ -199,17 +201,22 @@ async fn a_dump_has_the_rows_in_each_format() {
     let lines = "_id,Namn,Yta (km2)\r\n1,\"=Ö & <å>, väst\",1.5\r\n2,Havet,\r\n3,Ån,20\r\n";
     assert_eq!((csv.text().as_str(), csv.header("x-total-count")), (lines, "3"));
     assert!(csv.header("content-disposition").ends_with(&format!("{}.csv", store.id)));
+
+    // An apostrophe keeps a spreadsheet from running the cell as a formula.
     let for_excel = store.dump("format=tsv&bom=True&limit=1&fields=Namn").await;
     assert_eq!(for_excel.text(), "\u{feff}Namn\r\n'=Ö & <å>, väst\r\n");
+
     let filters = encoded(r#"{"_id": {"gt": 1}}"#);
     let found: Value =
         store.dump(&format!("format=json&sort=_id+desc&filters={filters}")).await.json();
     assert_eq!(found["records"], json!([[3, "Ån", 20], [2, "Havet", null]]));
     assert_eq!(found["fields"][2], json!({ "id": "Yta (km2)", "type": "numeric" }));
+
     let xml = "<data xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\">\n\
         <row _id=\"1\"><Namn>=Ö &amp; &lt;å&gt;, väst</Namn><Yta_km2>1.5</Yta_km2></row>\n\
         <row _id=\"2\"><Namn>Havet</Namn><Yta_km2 xsi:nil=\"true\" /></row>\n</data>\n";
     assert_eq!(store.dump("format=xml&limit=2").await.text(), xml);
+
     for query in ["format=xlsx", "sort=Djup", "Namn=Havet", "limit=-1", "records_format=csv"] {
         assert_eq!(store.dump(query).await.status, 400, "{query}");
     }

@@ -21,6 +21,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
     let node = node();
     let all = get(&node, "/api/v1/datasets.csv").await;
     assert_eq!(all.header("content-type"), "text/csv; charset=utf-8; header=present");
+    // The fixture has six entries: four datasets, a data service and a catalogue.
     assert_eq!((ids(&all.text()).len(), all.header("link")), (6, ""));
 
     let found = get(&node, "/api/v1/datasets.csv?q=realtid&format=CSV").await.text();
@@ -69,6 +70,8 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let (node, _confirms) = super::replicas::start();
     let description: Value = get(&node, "/api/v1/openapi.json").await.json();
 
+    // The endpoints need something to refer to: a file with two editions, a held edition, a
+    // specification and a campaign.
     let id = super::id_of(&node, "realtid").await;
     let file = format!("/api/v1/datasets/{id}/files?name=prover.csv");
     for edition in ["Plats;Halt\nNorr;1\n", "Plats;Halt\nNorr;1\nSöder;2\n"] {
@@ -116,5 +119,6 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
         }
     }
 
+    // The loop must not pass by finding nothing to try.
     assert!(tried > 100, "{tried}");
 }

@@ -80,6 +80,7 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let mut fields = cycles();
+    // The fields that begin with `d0.` describe a link to the data.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
     assert!(without.contains("+20 Download URL"), "{without}");

@@ -21,6 +21,7 @@ async fn a_compressed_edition_keeps_its_bytes_ranges_and_rows() {
     upload(&node, &id, "a.csv", "text/csv", &first).await;
     upload(&node, &id, "a.csv", "text/csv", &second).await;
     let path = format!("/dataset/{id}/file/a.csv?edition={hash}");
+    // The ranges cover the whole file, the boundary at 1 MiB, the end, and a start beyond the end.
     let ranges =
         ["bytes=0-", "bytes=1048570-1048600", "bytes=-9", "bytes=1048576-", "bytes=9999999-"];
     let read_all = async || {
@@ -36,12 +37,14 @@ async fn a_compressed_edition_keeps_its_bytes_ranges_and_rows() {
         all
     };
     let plain = read_all().await;
+
     let files = node.app.publisher.files();
     files.compact(&hash, &|| false).unwrap();
     assert!(files.bytes_of(&hash) < first.len() as u64 / 4);
     assert_eq!(read_all().await, plain);
     let api = format!("/api/v1/datasets/{id}");
     let sum = ok(&get(&node, &format!("{api}/rows?Belopp__sum&_edition={hash}")).await);
+    // The amounts 0 to 9 occur 4,000 times each.
     assert_eq!(sum["rows"][0]["Belopp__sum"], 180_000);
 
     // It becomes the newest again, and passes through the trash.
@@ -78,6 +81,7 @@ async fn an_edition_is_named_by_a_prefix_of_its_hash() {
         assert_eq!(ok(&short), ok(&whole), "{path}");
     }
 
+    // A prefix needs at least 8 digits.
     assert_eq!(get(&node, &format!("{api}/rows?_edition={hash:.7}")).await.status, 400);
     assert_eq!(get(&node, &format!("{api}/rows?_edition=00000000")).await.status, 410);
 }

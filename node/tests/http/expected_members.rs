@@ -99,6 +99,7 @@ impl Seat {
         Card::sign(&agency, &key, statement).unwrap()
     }
 
+    /// Makes this the only application, and returns the applicant's id.
     fn apply(&self, seed: u8, details: Details) -> AgencyId {
         let card = self.card(seed, details);
         self.node.hears_of(card.clone());
@@ -117,6 +118,7 @@ impl Seat {
         state.motions().iter().filter_map(|state| state.motion.admitted()).map(Card::id).collect()
     }
 
+    /// Returns for each entry of the list the agency that got its vote.
     fn used_for(&self) -> Vec<Option<AgencyId>> {
         self.council().expected().unwrap().members.iter().map(|entry| entry.used_for).collect()
     }
@@ -132,12 +134,15 @@ impl Seat {
 #[tokio::test]
 async fn a_vote_needs_every_detail_of_one_entry_and_a_proof_over_https() {
     let seat = Seat::expecting(&[[" Aby ", "4120001070", "ABY.example"], BEBY]).await;
+    // An application that mixes the details of two entries is not even checked.
     for field in 0..3 {
         let mut mixed = ABY;
         mixed[field] = BEBY[field];
         seat.apply(10, mixed);
         assert!(!seat.round(Confirmed).await, "{mixed:?}");
     }
+
+    // Letter case, spaces and the hyphen do not matter, but the proof does.
     let aby = seat.apply(10, ["Aby", "4120001070", "Aby.Example"]);
     for outcome in [Missing, Other, Failed] {
         assert!(seat.round(outcome).await);
@@ -272,6 +277,7 @@ async fn a_domain_without_a_proof_is_checked_with_backoff() {
         seat.council().admit_expected(&mut tried, |_| None).await.unwrap()
     };
     assert!(is_checked_after(0).await);
+    // The delay doubles from 15 seconds up to 15 minutes.
     for wait in [15, 30, 60, 120, 240, 480, 900, 900] {
         assert!(!is_checked_after(wait - 1).await, "before {wait} s");
         assert!(is_checked_after(1).await, "after {wait} s");
@@ -284,8 +290,10 @@ async fn an_invalid_list_is_refused_whole() {
     let seat = Seat::expecting(&[ABY]).await;
     for (entry, expected) in [
         ([" ", BEBY[1], BEBY[2]], "needs the name"),
+        // The check digit is wrong.
         (["Beby", "412000-1089", BEBY[2]], "valid organisation number"),
         (["Beby", BEBY[1], "https://beby.example"], "needs a domain"),
+        // This is Aby's number without its hyphen.
         (["Beby", "4120001070", BEBY[2]], "repeats"),
     ] {
         let error = seat.expect(&[ABY, entry]).await.unwrap_err();
@@ -301,6 +309,7 @@ async fn an_invalid_list_is_refused_whole() {
 #[tokio::test]
 async fn a_restored_list_gives_no_vote_until_a_person_gives_it_again() {
     let seat = Seat::expecting(&[ABY]).await;
+    // This marks the data folder as restored from a backup.
     dela_os::data_folder::went_back::set(seat.node.dir.path(), None).unwrap();
     let aby = seat.apply(10, ABY);
     seat.round(Confirmed).await;

@@ -31,6 +31,7 @@ fn text(markup: &str) -> String {
     texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("|").replace('\u{a0}', " ")
 }
 
+/// Returns the sentence with the total, which stands above the rows.
 fn answer(page: &str) -> String {
     text(between(page, "id=\"total\"", "</p>")).replace('|', "")
 }
@@ -43,6 +44,7 @@ async fn filtered_rows_open_with_their_total_and_the_columns_that_matter() {
     assert!(shown.find("id=\"total\"") < shown.find("id=\"rows\""));
 
     let first_row = between(between(&shown, "<tbody>", "</tbody>"), "<tr>", "</tr>");
+    // The classes `tablet` and `laptop` mark the cells that need a wider screen.
     let on_phone =
         first_row.split("<td").filter(|it| !it.contains("tablet") && !it.contains("laptop"));
     assert_eq!(text(&on_phone.collect::<Vec<_>>().join("<td")), "Alfa AB|2025-01-10|100,50");
@@ -54,6 +56,7 @@ async fn filtered_rows_open_with_their_total_and_the_columns_that_matter() {
 #[tokio::test]
 async fn an_opened_row_has_all_values_and_filters_by_each() {
     let (node, dataset) = node_with_ledger().await;
+    // `_open` counts rows from zero.
     let opened = page(&node, &format!("{dataset}/table?lang=en&_open=2")).await;
     assert_has(&text(between(&opened, "<dl class=\"record\"", "</dl>")), &["Id|3|", "Projekt|P3|"]);
 
@@ -170,6 +173,7 @@ async fn the_answer_is_what_was_paid_unless_a_bar_measured_something_else() {
 async fn a_total_tells_of_the_same_name_in_other_letter_case() {
     let (node, dataset) = node_with_ledger().await;
     let shown = page(&node, &format!("{dataset}/table?lang=en&Leverant%C3%B6r=Alfa+AB")).await;
+    // The ledger has one row for "ALFA AB", of 200.
     assert_has(&shown, &["in other letter case, in 1 row. With them, the sum is <strong>260.50<"]);
     let all = page(&node, &link(&shown, "Include them")).await;
     assert!(answer(&all).starts_with("Belopp: 260.50 in total for 4 rows"));

@@ -35,6 +35,7 @@ async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
     assert!(page.contains("<strong>2</strong> <span>organisationer publicerar data"), "{page}");
     assert!(page.contains("från 2 organisationer, direkt från källan."), "{page}");
     assert!(page.contains("action=\"/search\"") && !page.contains("class=\"hit"), "{page}");
+
     // The count beside a theme equals the number of hits behind its link.
     let (before, _) = page.split_once("theme=ENVI").unwrap();
     let count = page[before.len()..].split("<span class=\"number\">").nth(1).unwrap();
@@ -42,10 +43,12 @@ async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
     let hits = get(&node, "/search?lang=sv&theme=ENVI").await.text();
     let hit_count = hits.split("<h2 class=\"count\">").nth(1).unwrap();
     assert!(hit_count.starts_with(&format!("{count} träff")), "{count}: {hit_count}");
+
     // Old search URLs on the start page still work.
     for old in ["/?q=luft", "/?theme=ENVI", "/?sort=title"] {
         assert!(get(&node, old).await.text().contains("class=\"hit\""), "{old}");
     }
+
     let empty = get(&empty_node(), "/").await.text();
     assert!(empty.contains("Här finns inga datamängder än") && !empty.contains("<code"), "{empty}");
     assert!(empty.contains("<a class=\"button\" href=\"/share?lang=sv\">Logga in"), "{empty}");
@@ -62,6 +65,7 @@ async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
         get(&node, "/?lang=sv").await.text()
     };
     assert!(!start().await.contains("Nyligen delade tabeller"));
+
     let file = "År;Antal\n2022;137\n2023;414\n2024;520\n";
     let shared =
         write(&node, "POST", &format!("{dataset}/files?name=a.csv"), "text/csv", file).await;
@@ -71,6 +75,7 @@ async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
     assert!(page.contains("De första raderna") && page.contains(">414<"), "{page}");
     assert!(page.contains("(3 rader)") && !page.contains("<figure"), "{page}");
 
+    // Saving the inferred schema confirms it.
     let schema = get(&node, &format!("{dataset}/schema")).await.text();
     let confirmed =
         write(&node, "PUT", &format!("{dataset}/schema"), "application/json", &schema).await;
@@ -133,18 +138,23 @@ async fn an_agency_can_brand_the_site() {
         let page = get(&node, path).await.text();
         assert!(page.contains("Exempelby i siffror") && page.contains("src=\"/logo\""), "{page}");
     }
+
+    // The logo contains a script, which must not run.
     let logo = get(&node, "/logo").await;
     assert_eq!(logo.header("content-type"), "image/svg+xml");
     assert_eq!(logo.header("x-content-type-options"), "nosniff");
     assert!(logo.header("content-security-policy").contains("sandbox"));
     assert!(get(&node, "/style.css").await.text().contains("--accent: #8a1538"));
     assert!(get(&node, "/icon.svg").await.text().contains("#8a1538"));
+
+    // The agency's own text exists only in Swedish, so the English page shows that.
     let about = get(&node, "/about?lang=en").await.text();
     assert!(about.contains("<div lang=\"sv\"><h2>Öppettider</h2>"), "{about}");
     assert!(about.contains("href=\"https://exempelby.example/hitta\""), "{about}");
     assert!(
         about.contains("&lt;b&gt;Välkommen") && about.contains("mailto:data@exempelby.example")
     );
+
     let statement = get(&node, "/accessibility?lang=sv").await.text();
     assert!(statement.contains("30 november 2026") && statement.contains("Granskarna AB"));
     assert_eq!(get(&empty_node(), "/logo").await.status, StatusCode::NOT_FOUND);

@@ -62,6 +62,7 @@ async fn copy(node: &Node) -> Copied {
     copied.into_iter().map(|(iri, (_, done, said))| (iri, (done, said))).collect()
 }
 
+/// Returns the type of an entity's last activity, such as `<Create>`.
 fn done<'a>(copied: &'a Copied, iri: &str) -> Option<&'a str> {
     copied.get(&format!("<{iri}>")).map(|(done, _)| done.as_str())
 }
@@ -84,6 +85,7 @@ async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
     let bad = id_of(&node, "badplatser").await;
     let copied = copy(&node).await;
     assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Update>"));
+
     let path = format!("/api/v1/datasets/{bad}?reason=stängt");
     let answer = write(&node, "DELETE", &path, "text/plain", "").await;
     assert!(answer.status.is_success(), "{}", answer.text());
@@ -97,6 +99,7 @@ async fn even_a_full_page_is_revalidated_because_a_withdrawal_changes_it() {
     let node = empty_node();
     let many: String = (0..250).map(dataset).collect();
     node.world.lock().unwrap().other_publishes(&many);
+    // The root links to stretches, and those to pages of 100 changes each.
     let stretch = follow(&get(&node, "/feed").await.text()).remove(0);
     let pages = follow(&get(&node, &stretch).await.text());
     assert_eq!(pages.len(), 3, "{pages:?}");
@@ -104,6 +107,7 @@ async fn even_a_full_page_is_revalidated_because_a_withdrawal_changes_it() {
         assert_eq!(get(&node, page).await.header("cache-control"), "no-cache");
     }
     assert_eq!(copy(&node).await.len(), 250);
+
     // A page that does not exist yet, and a page of another log.
     let next = pages[2].replace(".p2", ".p3");
     assert_eq!(get(&node, &next).await.status, 404);
@@ -129,6 +133,8 @@ async fn the_feed_includes_changes_from_before_the_log() {
         let turtle = format!("{new}{}", again.replace("Nummer", "Ny"));
         node.world.lock().unwrap().other_publishes(&turtle);
     }
+
+    // The log keeps only the last 50 changes. The page `b` has the entries from before them.
     let root = get(&node, "/feed").await.text();
     assert_eq!(root.matches("LessThanRelation").count(), 1, "{root}");
     assert_eq!(copy(&node).await.len(), 300);

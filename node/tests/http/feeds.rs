@@ -33,6 +33,7 @@ async fn a_feed_is_atom_with_stable_ids() {
         text.lines().filter(|line| line.contains("<id>")).map(str::to_owned).collect()
     };
     assert_eq!(ids(&answer), ids(&elsewhere));
+    // The two ids are those of the feed and of its only entry.
     assert_eq!(ids(&answer).len(), 2);
     assert!(elsewhere.text().contains("href=\"http://data.example.org/dataset/"));
 }
@@ -40,6 +41,8 @@ async fn a_feed_is_atom_with_stable_ids() {
 #[tokio::test]
 async fn feeds_are_where_ckan_has_them_and_for_every_search() {
     let node = node();
+    // The fixture has four datasets, a service and a catalogue. Two of the datasets are the own
+    // agency's, three have the theme `envi`, and one has the tag "luft".
     assert_eq!(entries(&node, "/feeds/dataset.atom").await, 4);
     assert_eq!(entries(&node, "/feeds/dataset.atom?page=2").await, 0);
     assert_eq!(entries(&node, "/feeds/custom.atom?q=luft&tags=luft").await, 1);
@@ -88,6 +91,7 @@ async fn an_unchanged_feed_is_not_sent_again() {
     assert_eq!(since.status, StatusCode::NOT_MODIFIED);
     let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
     assert_eq!((head.status, head.header("etag")), (StatusCode::OK, first.header("etag")));
+
     let turtle = "<urn:x:ny> a <http://www.w3.org/ns/dcat#Dataset> .\n";
     node.world.lock().unwrap().other_publishes(turtle);
     let changed = get_with(&node, path, &[("if-none-match", first.header("etag"))]).await;

@@ -29,6 +29,8 @@ async fn a_figure_keeps_its_tag_until_its_edition_changes_or_is_removed() {
 
         upload(&node, &id, "bad.csv", "text/csv", &VISITS.replace("Viken", "Holmen")).await;
         assert!(get_with(&node, &path, &known).await.text().contains("Holmen"), "{form}");
+
+        // The cached figure goes while the dataset is hidden, and when its file is removed.
         let hidden = format!("/api/v1/hidden/{id}");
         write(&node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await;
         assert!(get(&node, &path).await.status.is_client_error(), "{form}");
@@ -56,6 +58,8 @@ async fn a_repeated_figure_does_not_read_the_table_and_has_its_own_language() {
         async |language| get_with(&node, &path, &[("accept-language", language)]).await.text();
     let before = [embed("sv").await, embed("en").await];
     assert!(before[0].contains("Källa") && before[1].contains("Source"));
+
+    // Without the stored files, only the cache can answer.
     std::fs::remove_dir_all(node.dir.path().join("files")).unwrap();
     assert_eq!([embed("sv").await, embed("en").await], before);
 }
@@ -76,6 +80,8 @@ async fn only_public_text_without_ranges_is_compressed() {
     {
         assert!(is_compressed(path, &[gzip]).await && !is_compressed(path, &[]).await, "{path}");
     }
+
+    // A file is served in ranges, and the other two responses are not public.
     assert!(!is_compressed(&format!("/dataset/{id}/file/bad.csv"), &[gzip]).await);
     assert!(!is_compressed("/share", &[gzip]).await);
     assert!(

@@ -56,6 +56,7 @@ async fn an_embed_draws_the_first_offer_as_automatic_with_only_its_own_warnings(
     for form in ["embed", "chart.svg"] {
         let figure = page(&node, &format!("{base}/{form}?lang=en")).await;
         assert_has(&figure, &["Kostnad by Skola", "Automatic chart."]);
+        // The cell "~100" is in a column that this chart does not use.
         assert!(!figure.contains("~100"), "{figure}");
     }
 }
@@ -104,6 +105,7 @@ async fn the_form_divides_one_sum_by_another() {
     let submitted = get(&node, &format!("{base}/table?lang=en&{form}")).await;
     let location = submitted.header("location").trim_end_matches("#result").to_owned();
     let result = page(&node, &location).await;
+    // Norr has 6,000 / 40, Syd has 1,900 / 23, and both together have 7,900 / 63.
     assert_has(&result, &["Kostnad per Elever by Län", ">150.00<", ">82.61<", "<strong>125.40<"]);
 
     let id = base.trim_start_matches("/dataset/");
@@ -133,11 +135,13 @@ async fn rows_that_are_alike_only_where_they_are_masked_are_no_repeats() {
     let (node, base) = sharing(&format!("Datum;Leverantör;Enhet;Belopp\n{rows}")).await;
     let id = base.trim_start_matches("/dataset/");
     let sum = ok(&get(&node, &format!("/api/v1/datasets/{id}/rows?Belopp__sum")).await);
+    // Only the second row of Alfa AB counts. The masked rows may have had different suppliers.
     assert_eq!(sum["basis"][0]["repeated"], 1);
 }
 
 #[tokio::test]
 async fn a_yearly_average_warns_of_a_year_that_is_not_complete() {
+    // The fifteen months are all of 2024 and the first quarter of 2025.
     let months = (0..15).flat_map(|month| {
         (1..29).map(move |day| {
             format!("{}-{:02}-{day:02};{day},5\n", 2024 + month / 12, month % 12 + 1)

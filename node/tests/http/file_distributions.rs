@@ -183,8 +183,10 @@ async fn the_review_does_not_ask_for_the_url_or_format_of_an_attached_file() {
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
     let mut fields = cycles();
+    // The fields that begin with `d0.` describe a link to the data.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
+    // Advice about the URL or the format links to the section `#where`.
     assert!(without.contains("#where"), "{without}");
 
     let sent = browser.begin_with_file("", "prover.csv", SAMPLES).await;
@@ -274,6 +276,8 @@ async fn the_sitemap_follows_editions_and_the_ldes_feed_only_descriptions() {
         assert!(after.text().contains(&entry), "{}", after.text());
         assert_ne!(before.header("etag"), after.header("etag"));
     }
+
+    // The root links to the stretch `{log}.s0`, and the first page is `{log}.p0`.
     let root = get(&node, "/feed").await.text();
     let (log, _) = root.split_once(".s0>").unwrap();
     let (_, log) = log.rsplit_once('/').unwrap();

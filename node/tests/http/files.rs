@@ -61,6 +61,7 @@ async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
     let part = send(&node.router, part).await;
     assert_eq!((part.status, part.text().as_str()), (StatusCode::PARTIAL_CONTENT, "Badplats"));
 
+    // A client with the current tag gets nothing, and one that resumes another edition gets it all.
     let held = fetched.header("etag").to_owned();
     let again = Request::get(&file).header("if-none-match", &held).body(Body::empty()).unwrap();
     assert_eq!(send(&node.router, again).await.status, StatusCode::NOT_MODIFIED);
@@ -195,11 +196,13 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
         page.contains("Nothing has been published yet") && page.contains("Check this before"),
         "{page}"
     );
+
     let give_up = [("dataset", id.as_str()), ("do", "give-up")];
     let done = browser.post("/share/files/share?lang=en", &give_up).await;
     assert!(browser.follow(&done).await.text().contains("Nobody else has seen it"));
     assert_eq!(node.files_in("files"), 0);
 
+    // The identity number must be confirmed with `anyway`, which the first attempt leaves out.
     browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
     let fields = [("dataset", id.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/files/share?lang=en", &fields[..1]).await;
@@ -208,12 +211,14 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
     let done = browser.post("/share/files/share?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("The file has been published."));
     assert_eq!(get(&node, &view).await.json::<DatasetView>().files.len(), 1);
+
     // The dataset's own page also offers the upload form, but only to signed-in users.
     let path = format!("/dataset/{id}?lang=en");
     let own = browser.get(&path).await;
     assert!(own.text().contains("/share/files/send") && own.header("cache-control") == "no-store");
     assert_eq!(own.header("referrer-policy"), "same-origin");
     assert!(!get(&node, &path).await.text().contains("/share/files/send"));
+
     let fields = [("dataset", id.as_str()), ("name", "a.csv")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("is in the trash"));
@@ -236,11 +241,14 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     assert!(browser.follow(&sent).await.text().contains("value=\"Prover\""));
 
     let mut fields = cycles();
+    // The file takes the place of the link that the `d0.` fields describe.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     fields.push(("draft", &draft));
     let sent = browser.post("/share/dataset?lang=sv", &fields).await;
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("har personnummer i 1 rad"), "{preview}");
+
+    // The identity number must be confirmed with `anyway`, which the first attempt leaves out.
     let publish = [("draft", draft.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/dataset/publish?lang=sv", &publish[..1]).await;
     assert!(browser.follow(&unsaid).await.text().contains("eller kryssa i rutan"));
@@ -257,6 +265,7 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
 async fn a_short_file_with_a_huge_response_does_not_exhaust_memory() {
     let node = node();
     let id = dataset_of(&node, node.own).await;
+    // Every one of the 40,000 rows repeats two labels of 1,000 letters, which makes 80 MB of CSV.
     let values = |mark: char| -> Vec<String> {
         (0..200).map(|number| format!("\"{number}{}\"", mark.to_string().repeat(1_000))).collect()
     };

@@ -53,6 +53,7 @@ async fn the_guide_follows_the_node_until_all_steps_are_done() {
     assert_eq!([&member.name, &charter.name, &charter.seats[0].name], ["Havsviks kommun"; 3]);
     assert_eq!(member.organisation_number, "999999-9999");
 
+    // A second member completes the last step, which ends the guide.
     let applicant = card(3, "Ekby", id, &council_key());
     node.hears_of(applicant.clone());
     let overview = browser.get("/share?lang=en").await.text();
@@ -76,6 +77,7 @@ async fn refused_details_are_explained_and_kept_and_a_setting_wins() {
         "{page}"
     );
 
+    // A logo may have at most 200 kB.
     let large = format!("<svg>{}</svg>", " ".repeat(300 * 1024));
     for (field, logo, message) in [
         (("number", "999999-9998"), LOGO, "not a valid organisation number"),
@@ -93,6 +95,7 @@ async fn refused_details_are_explained_and_kept_and_a_setting_wins() {
     let unnamed = browser.send_files("/share/setup?lang=sv", &[("name", " ")], &[]).await.text();
     assert!(unnamed.contains("Skriv organisationens namn"), "{unnamed}");
     assert_eq!(get(&node, "/logo").await.status, StatusCode::NOT_FOUND);
+    // The last step counts as done, because the fixture is already in a federation.
     assert_eq!(steps(&browser).await, Some([false, false, true]), "nothing was saved");
 
     browser.post("/share/setup/dismiss", &[]).await;
@@ -124,6 +127,7 @@ async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
         assert!(page.contains(message) && page.contains(kept.trim_end_matches('>')), "{page}");
     }
 
+    // The email has quoted the invitation and broken it across two lines.
     let email = "Hello,\r\n> $ dela federation join ‘dela:annan?name=Norr&peer=/ip4/127.0.\r\n\
                  > 0.1/tcp/4801’\r\nAnna";
     let checked = browser.post(PASTE, &[("invitation", email)]).await;
@@ -144,6 +148,7 @@ async fn staff_set_a_welcome_a_legible_colour_and_the_map_tiles() {
     let tiles = ("tiles", "https://tiles.havsvik.example/{z}/{x}/{y}.png");
     let name = ("name", "Havsvik");
     let credit = ("attribution", "© Havsvik");
+    // The first colour is too light, the second is no colour, and the tiles lack an attribution.
     for fields in [[name, ("accent", "#ffff99")], [name, ("accent", "red; }")], [name, tiles]] {
         let refused = browser.send_files(SETUP, &fields, &[]).await;
         assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{fields:?}");

@@ -189,6 +189,7 @@ fn federation() -> FederationId {
 }
 
 impl TestAgency {
+    /// Derives the keys from `seed`. The agency's heads promise a new confirmation by `confirm_by`.
     fn new(seed: u8, confirm_by: &str) -> Self {
         let key = SecretKey::from_bytes(&[seed; 32]);
         let inception = Keys {
@@ -368,6 +369,7 @@ pub(crate) fn profile(agency: &AgencyId, name: &str) -> Statement {
     Statement::describe(RecordKind::Profile, &Description::new(&iri, triples).unwrap())
 }
 
+/// Returns the initial status: one connected peer, and one node that has been cut off.
 fn live() -> Live {
     let peer = Peer {
         node: NodeId::from_bytes([8; 32]),
@@ -531,6 +533,8 @@ impl Source for EmptyLog {
     }
 }
 
+/// Starts an empty node. If `stalled` is set, its search index never follows the store. `pause` is
+/// the timeout for a stalled source.
 fn start(stalled: bool, options: Options, pause: Duration) -> Node {
     start_at(stalled, options, pause, |_| (), None)
 }
@@ -622,6 +626,7 @@ fn start_at(
         Indexer::start(SearchSource::new(shown.clone()), &search).unwrap()
     };
 
+    // The other agency's deadline has passed, so its catalogue counts as stale.
     let own = TestAgency::new(1, "2100-01-01T00:00:00Z");
     let other = TestAgency::new(3, "2026-01-02T00:00:00Z");
     let own_id = own.id();
@@ -746,6 +751,7 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
         };
 
         world.commands += 1;
+        // An IRI with this word lets a test exceed the quota without a million records.
         let answer = if statements.iter().any(|said| said.iri.contains("too-many")) {
             Err(PublishRefused::TooMany { records: 1_000_001, records_max: 1_000_000 })
         } else {

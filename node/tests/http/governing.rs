@@ -37,6 +37,7 @@ async fn nobody_governs_without_the_secret_of_a_session_and_errors_say_why() {
 #[tokio::test]
 async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
     let (node, id) = governed();
+    // Seed 3 makes Ekby the fixture's other agency, which has datasets.
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
     assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);
@@ -62,6 +63,8 @@ async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
     let again = browser.follow(&wrong).await.text();
     assert!(again.contains("name does not match") && again.contains("Expel Ekby?"), "{again}");
     assert_eq!(standing().await, StandingView::Member);
+
+    // Letter case and surrounding spaces do not matter.
     let fields = [("agency", agency.as_str()), ("records", "purge"), ("typed", "ekby ")];
     let done = browser.post(path, &fields).await;
     let page = browser.follow(&done).await.text();
@@ -93,6 +96,7 @@ async fn outstanding_votes_are_shown_before_and_after_voting() {
 #[tokio::test]
 async fn an_applicant_is_refused_with_a_reason_and_can_still_be_admitted() {
     let (node, id) = governed();
+    // Seed 3 makes Ekby the fixture's other agency.
     node.hears_of(card(3, "Ekby", id, &council_key()));
     let browser = Browser::sign_in(&node).await;
     let agency = node.other.to_string();
@@ -152,6 +156,8 @@ async fn the_only_deciding_seat_must_confirm_that_it_leaves() {
     let (status, answer) = post(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);
     assert!(answer.text().contains("no other members"), "{}", answer.text());
+
+    // With another member, leaving would end the council.
     let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
     assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);

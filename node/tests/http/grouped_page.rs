@@ -82,6 +82,7 @@ async fn the_form_sums_by_supplier_with_the_largest_first() {
 #[tokio::test]
 async fn each_group_links_to_its_rows() {
     let (node, table) = node_with_ledger().await;
+    // Each count is the number of rows behind one group's link.
     for (query, counts) in [
         ("Leverant%C3%B6r__groupby&__count__greater=1", vec![3, 1, 1]),
         ("Datum__groupby=year&Enhet__groupby&_view=table", vec![1, 2, 2]),
@@ -96,6 +97,7 @@ async fn each_group_links_to_its_rows() {
         }
         assert_eq!(found, counts, "{query}");
     }
+
     let grouped = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}")).await;
     let rows = page(&node, &link(&grouped, "Back to the rows")).await;
     assert_has(&rows, &[">3 rows</h2>", "Enhet = Skola"]);
@@ -104,6 +106,7 @@ async fn each_group_links_to_its_rows() {
 #[tokio::test]
 async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
     let (node, table) = node_with_ledger().await;
+    // The page starts at the second group, but the downloads and the chart have both.
     let shown = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}&_after=1")).await;
     assert_eq!(cells(&shown), ["Alfa AB|1,000.25"]);
     let csv = "Leverantör,Belopp__sum\r\nBeta <AB>,2000000.25\r\nAlfa AB,1000.25\r\n";
@@ -175,6 +178,7 @@ const LARGE_ROWS: usize = 4_000;
 
 fn large_table() -> String {
     let mut file = "Ort;Antal;lat;lon;Text\n".to_owned();
+    // The texts together are just over the limit for a table in memory.
     let filler = "ord ".repeat(usize::try_from(LOADED_BYTES_MAX).unwrap() / LARGE_ROWS / 4 + 1);
     for row in 0..LARGE_ROWS {
         let place = ["Åby", "Berga"][row % 2];
@@ -194,10 +198,12 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
     assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "Sum of Antal</option>"]);
     assert_eq!(all.matches("<figure").count(), 1, "a map, and no chart");
     assert!(all.contains("<figcaption>") && all.len() < 100_000, "{}", all.len());
+    // 40 rows have this count, and they share 7 latitudes.
     assert_has(&page(&node, &format!("{table}&Antal=7")).await, &["<figcaption>7 places"]);
     let image = get(&node, &format!("/dataset/{id}/chart.svg?Ort=Berga")).await;
     assert_eq!(image.status, StatusCode::NOT_FOUND);
     let summed = page(&node, &format!("{table}&_along=Ort&_measure=Antal&_how=sum")).await;
+    // Berga has the odd counts below 100 and Åby the even ones, 40 times each.
     assert_has(&summed, &["100,000", "98,000"]);
     let sums = page(&node, &format!("{table}&Ort__groupby&Antal__sum")).await;
     assert_eq!(cells(&sums), ["Berga|100,000", "Åby|98,000"]);

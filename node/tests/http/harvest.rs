@@ -94,6 +94,7 @@ async fn a_page_states_its_position_in_both_vocabularies() {
 
     let all = get(&node, "/catalog.nt").await.text();
     assert_eq!(link(&all, "next"), None);
+    // The fixture has six entries: four datasets, a data service and a catalogue.
     assert!(all.contains("totalItems> \"6\""), "{all}");
 
     // With numbered pages, each starts where the previous one ended.
@@ -164,6 +165,7 @@ async fn a_page_is_not_sent_again_until_something_changes() {
         let since = [("if-modified-since", whole.header("last-modified"))];
         assert_eq!(request_with(&node, "GET", &path, &since).await.status, 304, "{path}");
 
+        // Another profile is another representation, so the tag does not match.
         let path = format!("{path}?profile=dcat-ap");
         let other = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!(other.status, 200, "{path}");
@@ -178,6 +180,7 @@ async fn a_page_is_not_sent_again_until_something_changes() {
 #[tokio::test]
 async fn the_list_can_be_limited_to_changes_since_a_time() {
     let node = node();
+    // All six entries of the fixture were signed at 2026-01-01T08:00:00Z.
     for (since, expected) in [
         ("2026-01-01", "6"),
         ("2026-01-01T08:00:00Z", "6"),
@@ -239,6 +242,7 @@ async fn the_sitemap_has_every_dataset_and_robots_txt_names_it() {
     let id = id_of(&node, "realtid").await;
     let page = format!("<loc>http://localhost/dataset/{id}</loc><lastmod>2026-01-01T08:00:00Z<");
     assert!(part.contains(&page), "{part}");
+    // The fixture's data service and catalogue have pages too, beside its four datasets.
     assert_eq!(part.matches("/dataset/").count(), 6, "{part}");
     assert_eq!(get(&node, "/sitemap/1.xml").await.status, 404);
     assert_eq!(get(&node_without_search(1_100), "/sitemap.xml").await.status, 503);
@@ -272,6 +276,8 @@ async fn every_dataset_is_known_by_an_identifier_of_its_own() {
         let lines = text.lines().filter_map(|line| line.split_once(property));
         lines.map(|(iri, name)| (iri[1..].to_owned(), name.replace("\" .", ""))).collect::<Vec<_>>()
     };
+
+    // The European profile replaces the identifiers, which may collide, by the IRIs.
     let all = identified(get(&node, "/catalog.nt?profile=dcat-ap").await);
     assert_eq!(all.len(), 6, "one each, of two agencies' shared one too: {all:?}");
     assert!(all.iter().all(|(iri, name)| iri == name), "{all:?}");

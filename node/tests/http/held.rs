@@ -125,6 +125,8 @@ async fn a_released_script_may_empty_a_table_or_change_its_columns() {
         if rows.is_some() {
             assert_eq!(public_rows, rows);
         }
+
+        // Rejecting the published change brings back the last good edition.
         let (path, _) = only_waiting(&nightly.node).await;
         assert_eq!(write(&nightly.node, "DELETE", &path, JSON, "").await.status, 200);
         assert_eq!((nightly.rows().await, waiting(&nightly.node).await.len()), (Some(50), 0));
@@ -135,6 +137,7 @@ async fn a_released_script_may_empty_a_table_or_change_its_columns() {
 async fn the_last_good_edition_outlasts_the_limit_on_editions() {
     let nightly = Nightly::new().await;
     let good = nightly.editions().await.remove(0);
+    // A file keeps 12 editions, so 14 nights would normally push the good one out.
     for night in 1..=14 {
         assert_eq!(nightly.put(&table(3, night), "").await.status, 200);
     }
@@ -170,15 +173,19 @@ async fn a_guarded_upload_is_held_until_it_is_accepted_discarded_or_superseded()
         assert_eq!(get(node, &format!("{path}/file")).await.status, 401);
         assert_eq!(nightly.rows().await, Some(50));
     }
+
+    // A sound upload supersedes the held one.
     let (superseded, _) = only_waiting(node).await;
     assert_eq!(nightly.put(&table(46, 0), "&guard=true").await.status, 200);
     assert_eq!((waiting(node).await.len(), node.files_in("held")), (0, 0));
     assert_eq!(write(node, "POST", &format!("{superseded}/accept"), JSON, "").await.status, 404);
 
+    // The next one is discarded.
     nightly.put(&table(1, 0), "&guard=true").await;
     assert_eq!(write(node, "DELETE", &only_waiting(node).await.0, JSON, "").await.status, 200);
     assert_eq!((nightly.rows().await, node.files_in("held")), (Some(46), 0));
 
+    // The last one is accepted, with 2 of the 46 rows left.
     nightly.put(&table(2, 0), "&guard=true").await;
     let (path, _) = only_waiting(node).await;
     let compared: Value = write(node, "GET", &path, JSON, "").await.json();
@@ -190,13 +197,16 @@ async fn a_guarded_upload_is_held_until_it_is_accepted_discarded_or_superseded()
 #[tokio::test]
 async fn the_guard_of_a_dataset_holds_uploads_and_can_allow_fewer_rows() {
     let nightly = Nightly::new().await;
+    // With `ask`, a sharp change is refused (422). With the guard, it is held (409).
     assert_eq!(nightly.put(&table(1, 0), "&ask=true").await.status, 422);
     nightly.send("PATCH", "/guard", r#"{"hold_uploads":true}"#).await;
     assert_eq!(nightly.put(&table(0, 0), "").await.status, 409);
+
     let guard = nightly.send("PATCH", "/guard", r#"{"allow_shrink":true}"#).await;
     assert_eq!(guard.text(), r#"{"hold_uploads":true,"allow_shrink":true,"closed_periods":"ask"}"#);
     assert_eq!(nightly.put(&table(0, 0), "").await.status, 200);
     assert!(waiting(&nightly.node).await.is_empty());
+    // Other columns are still held.
     assert_eq!(nightly.put("ort;antal\nA;1\n", "").await.status, 409);
 }
 
@@ -230,6 +240,7 @@ async fn a_clerk_reviews_a_held_edition_and_goes_back_to_an_earlier_one() {
     assert!(review.text().contains("45 rows removed"), "{}", review.text());
     assert!(review.text().contains("The file replaces natt.csv"), "{}", review.text());
 
+    // Without `anyway`, the form returns with a request for confirmation.
     let unanswered = browser.post("/share/files/share?lang=en", &[dataset]).await;
     assert!(unanswered.header("location").contains("unsaid"));
     assert_eq!(nightly.rows().await, Some(50));

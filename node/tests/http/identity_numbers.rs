@@ -69,6 +69,7 @@ async fn the_page_warns_before_a_description_or_a_note_is_signed() {
     let browser = Browser::sign_in(&node).await;
     for (text, is_warned) in [("Antal cyklar.", false), (TEXT, true)] {
         let mut fields = cycles();
+        // The second field is the description.
         fields[1] = ("description_sv", text);
         let sent = browser.post("/share/dataset?lang=sv", &fields).await;
         assert_eq!(browser.follow(&sent).await.text().contains(WARNING), is_warned);

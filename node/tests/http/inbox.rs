@@ -36,12 +36,14 @@ async fn an_answer_reaches_only_the_sender_and_does_not_replace_a_colleagues_uns
     desk.post(INBOX, &[("id", &id), ("answer", "<b>In May")]).await;
     assert_has(&receipt(&node, &id).await, &["&lt;b&gt;In May", "not been published", NUMBER]);
 
+    // A colleague answers from a form that did not show the current answer.
     let late =
         desk.post(INBOX, &[("id", &id), ("shown", "earlier"), ("answer", "In June")]).await.text();
     assert_has(&late, &["answered meanwhile", "In May", "In June"]);
     let shown = hidden_field(&late, "shown");
     desk.post(INBOX, &[("id", &id), ("shown", &shown), ("answer", "In June")]).await;
     assert_has(&receipt(&node, &id).await, &["In June"]);
+    // Nothing was signed.
     assert_eq!(node.index.own_position().unwrap(), position);
 }
 
@@ -59,6 +61,8 @@ async fn every_field_is_checked_before_a_message_is_published() {
         ("page", &link),
         ("answer", "Call 070-174 06 05"),
     ] {
+        // The deed `own` publishes the message as the agency's own note. The empty text replaces
+        // the one with the number.
         let page = desk.post(INBOX, &[field, ("id", &id), ("deed", "own"), ("text", "")]).await;
         assert_has(&page.text(), &["confirm that it may be public", field.1]);
     }
@@ -79,10 +83,12 @@ async fn a_published_message_is_corrected_and_taken_down_with_its_answer() {
     let edited = [("id", &*id), ("deed", "own"), ("text", ""), ("answer", "For all")];
     let published = desk.post(INBOX, &edited).await;
     let note = between(published.header("location"), "/note/", "?");
+    // The message and its answer each have the link.
     assert_eq!(desk.follow(&published).await.text().matches("Edit or take down").count(), 2);
     assert!(!get(&node, published.header("location")).await.text().contains("take down"));
 
     desk.post("/share/note/edit", &[("id", note), ("title0", "Lakes")]).await;
+    // This edit has an identity number, so it must not be published.
     desk.post("/share/note/edit", &[("id", note), ("title0", NUMBER)]).await;
     let notes = public_notes(&node).await;
     assert_has(&notes, &["Lakes", "For all"]);

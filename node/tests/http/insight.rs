@@ -98,22 +98,27 @@ async fn agencies_are_compared_in_the_requested_order() {
 async fn changes_are_counted_daily_and_existing_datasets_are_not_new() {
     let node = node();
     record_history(&node, "2026-05-01");
+    // The first entry has nothing to be compared with.
     assert_eq!(churn(&node), (None, None, None));
+
     node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny"));
     node.world.lock().unwrap().other_publishes(&dataset("ny2", "Också ny"));
     record_history(&node, "2026-05-02");
     assert_eq!(churn(&node), (Some(2), Some(0), Some(0)));
+
     node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny igen"));
     let id = id_of(&node, "badplatser").await;
     let gone = write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
     record_history(&node, "2026-05-03");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
+
     // Nothing has changed since then.
     record_history(&node, "2026-05-03");
     record_history(&node, "2026-05-04");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
     assert_eq!(node.history.of(None).last().unwrap().date, "2026-05-03");
+
     let all: InsightReport = get(&node, "/api/v1/insight").await.json();
     assert_eq!(all.history.len(), 3);
     let csv = get(&node, "/insight/history.csv").await.text();
@@ -159,6 +164,7 @@ async fn the_federation_report_has_states_and_latest_changes() {
     let node = node();
     let report: FederationReport = get(&node, "/api/v1/federation").await.json();
     assert_eq!((report.agencies, report.peers, report.nodes), (2, 1, 2));
+    // The fixture's other agency is late in confirming its catalogue.
     assert_eq!((report.states.complete, report.states.stale), (1, 1));
     assert_eq!(report.peers_same_root, 0);
     let ask = async |query: &str| -> AgencyList {
@@ -224,9 +230,12 @@ async fn the_page_of_an_agency_shows_its_freshness_and_folds_technical_details()
     assert!(own.contains("Den här webbplatsen har inte hunnit räkna ändringar än."));
     let technical = own.find("Tekniska uppgifter").unwrap();
     assert!(own.find(&format!("<code class=\"id\">{}", node.own)).unwrap() > technical);
+
+    // The other agency's confirmation was due on 2 January 2026.
     let other = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(other.contains("Next confirmation was due by:") && other.contains("2 January 2026"));
     assert!(other.contains("Unknown. The catalogue arrived through other servers"));
+
     record_history(&node, "2026-05-01");
     let counted = get(&node, &format!("/agency/{}?lang=en", node.other)).await.text();
     assert!(counted.contains("no changes"), "{counted}");
@@ -250,6 +259,7 @@ async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
                 assert!(page.len() < 100_000, "{path}: {} bytes", page.len());
                 assert!(!page.contains("style=\"") && !page.contains("<style"), "{path}");
                 assert!(!page.contains("onclick") && !page.contains("<b>&"), "{path}");
+                // Every header cell has a scope, for screen readers.
                 let headers = page.matches("<th").count() - page.matches("<thead").count();
                 assert_eq!(page.matches("scope=\"").count(), headers, "{path}");
             }

@@ -51,11 +51,13 @@ async fn publish(node: &Node, fields: &Value) -> String {
     format!("{DATASETS}/{}", report["id"].as_str().unwrap())
 }
 
+/// Returns a table with one row for each number, such as `F7,7`.
 fn invoices(numbers: std::ops::Range<u32>) -> String {
     let rows: Vec<_> = numbers.map(|number| format!("F{number},{number}\n")).collect();
     format!("namn,belopp\n{}", rows.concat())
 }
 
+/// Uploads a table as the dataset's file `f.csv`.
 async fn share(node: &Node, dataset: &str, table: &str, headers: &[(&str, &str)]) -> Answer {
     let headers = [headers, &[("content-type", "text/csv")]].concat();
     change(node, "POST", &format!("{dataset}/files?name=f.csv"), &headers, table).await

@@ -39,10 +39,12 @@ async fn rows_are_published_and_a_removed_row_is_withdrawn() {
     let node = empty_node();
     let answer = write(&node, "POST", "/api/v1/imports", "text/csv", INVENTORY).await;
     assert_eq!(changes(&answer), (2, 0, 0));
+    // "Handläggare" is not a column of the inventory.
     assert_eq!(answer.json::<ImportReport>().warnings[0].rule, "inventory-unknown-column");
     assert_eq!(changes(&import(&node, "", INVENTORY).await), (0, 0, 0));
     let workbook = export(&node, "format=xlsx").await.body;
     assert_eq!(changes(&import(&node, "", workbook).await), (0, 0, 0));
+
     let shorter = INVENTORY.split("Skolor").next().unwrap();
     assert_eq!(changes(&import(&node, "?add_only=true", shorter).await), (0, 0, 0));
     assert_eq!(changes(&import(&node, "", shorter).await), (0, 0, 1));
@@ -103,6 +105,7 @@ async fn the_import_page_offers_the_template_and_the_export() {
         browser.get("/share/import").await.text().contains("/share/import/inventory?file=template")
     );
     let csv = browser.get("/share/import/inventory?file=csv&lang=sv").await;
+    // The apostrophe keeps a spreadsheet from running the description as a formula.
     assert!(csv.text().contains("\r\nSkolor;'=1+1;"), "{}", csv.text());
     let template = browser.get("/share/import/inventory?file=template&lang=sv").await;
     assert_eq!(template.header("content-disposition"), "attachment; filename=\"mall.xlsx\"");
@@ -121,6 +124,7 @@ async fn marked_rows_are_left_out_and_renumbered_rows_are_refused() {
         [("inventory-marked", 3), ("inventory-marked", 4), ("inventory-unclear-status", 5)];
     assert_eq!(held.collect::<Vec<_>>(), expected);
 
+    // A new first row has pushed "Bad" from number 1 to number 2.
     let shifted = import(&node, "", file("1;Avfall;Text;Klar\n2;Bad;Text;Klar\n")).await;
     let detail = shifted.json::<Problem>().detail;
     assert!(detail.contains("row 3, column B (Titel): \"Bad\" is published with the identifier 1"));

@@ -96,6 +96,7 @@ impl Steward {
         get(&self.node, &format!("/dataset/{}/file/natt.csv", self.dataset)).await.text()
     }
 
+    /// Sends a request that must succeed, as a person would. `path` follows that of the dataset.
     async fn send(&self, method: &str, path: &str, body: &str) {
         let path = format!("/api/v1/datasets/{}{path}", self.dataset);
         let response = write(&self.node, method, &path, "text/csv", body).await;
@@ -203,6 +204,7 @@ async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
 #[tokio::test]
 async fn a_correction_outlasts_the_schedule_and_a_request() {
     let mut steward = Steward::new().await;
+    // A person's correction stays through a scheduled run, and a requested run needs a review.
     steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
@@ -218,6 +220,7 @@ async fn a_correction_outlasts_the_schedule_and_a_request() {
 async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
     let mut steward = Steward::new().await;
     steward.site.serve("/export", "text/csv", table(21, 0));
+    // This marks the data folder as restored from a backup.
     dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     for _ in 0..2 {
         steward.restart_overdue().await;
@@ -329,6 +332,8 @@ async fn the_same_rows_from_an_api_in_another_order_are_no_change() {
     for _ in 0..2 {
         assert_eq!(steward.run().await.state, "unchanged");
     }
+
+    // The response states a total of 20, but has 19 rows.
     serve((1..=19).collect());
     assert_eq!(steward.failure().await, "incomplete");
 }
@@ -342,6 +347,8 @@ async fn a_failure_keeps_the_public_file_and_is_retried_soon_only_if_it_is_tempo
         (404, "address", false),
         (403, "forbidden", false),
     ] {
+        // The body is shorter than its stated length, so even the status 200 is a temporary
+        // failure.
         let cut_off = format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{}", table(20, 1));
         steward.site.raw("/export", cut_off, false);
         assert_eq!(steward.failure().await, reason);
@@ -363,6 +370,7 @@ async fn a_removal_stops_the_job_until_a_person_resumes_it() {
     let job = steward.jobs.get(&steward.id).unwrap();
     assert_eq!((job.state.as_str(), job.next_at), ("removed", None));
     assert_eq!(steward.failure().await, "removed");
+    // The only request was that of the first run, in `Steward::new`.
     assert_eq!(steward.site.asked("/export"), 1);
 
     steward.send("DELETE", "/files?name=natt.csv", "").await;
@@ -377,6 +385,7 @@ async fn a_job_does_not_bring_back_a_withdrawn_dataset() {
     let steward = Steward::new().await;
     steward.send("DELETE", "?reason=Fel", "").await;
     assert_eq!(steward.failure().await, "dataset");
+    // The only request was that of the first run, in `Steward::new`.
     assert_eq!(steward.site.asked("/export"), 1);
 }
 
@@ -385,12 +394,14 @@ async fn a_recovering_node_fetches_nothing() {
     let steward = Steward::new().await;
     steward.node.world.lock().unwrap().recover();
     assert_eq!(steward.failure().await, "node");
+    // The only request was that of the first run, in `Steward::new`.
     assert_eq!(steward.site.asked("/export"), 1);
 }
 
 #[tokio::test]
 async fn a_pause_cancels_the_current_run_and_outlasts_a_restart() {
     let mut steward = Steward::new().await;
+    // The body never arrives, so the run is still going on when the job is paused.
     steward.site.raw("/export", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
     let (job, _) = tokio::join!(steward.run(), async {
         poll_until(|| steward.site.asked("/export") == 2).await;
@@ -406,6 +417,7 @@ async fn a_pause_cancels_the_current_run_and_outlasts_a_restart() {
 #[tokio::test]
 async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
     let steward = Steward::new().await;
+    // The first row is taken for headings, so a message about changed columns quotes the name.
     let headerless = "Berit Zyx;Storgatan\nArne;Lillgatan\nBo;Nygatan\n";
     steward.send("POST", "/files?name=natt.csv", headerless).await;
     let (change, _) = only_waiting(&steward.node).await;
@@ -473,10 +485,15 @@ async fn a_link_header_gives_the_whole_table_or_a_failure() {
     respond(200, "next", &first);
     assert_eq!(steward.run().await.state, "published");
     assert_eq!(steward.public().await, table(21, 0).replace(';', ","));
+
+    // The two pages have only 21 rows.
     respond(200, "next\r\nX-Total-Count: 22", &first);
     assert_eq!(steward.failure().await, "incomplete");
+
+    // A link to a previous page shows that this is not the first.
     respond(200, "prev", &first);
     assert_eq!(steward.failure().await, "incomplete");
+
     respond(400, "help", "<Report>No such layer</Report>");
     let message = steward.run().await.last_run.unwrap().message.unwrap();
     assert!(message.ends_with("the server says: No such layer"), "{message}");

@@ -14,6 +14,8 @@ struct Waiting {
 }
 
 impl Waiting {
+    /// Changes are merged in batches from `batch_rows` rows on, so 0 turns batching on for this
+    /// small table, and 1,000 turns it off.
     async fn new(batch_rows: u64) -> Self {
         let mut ledgers = Ledgers::with_files().await;
         with_peer(&mut ledgers.node, FAR).send_replace(true);
@@ -26,6 +28,7 @@ impl Waiting {
 
         let elsewhere = Ledgers::with_files().await;
         let path = format!("/api/v1/datasets/{}", elsewhere.dataset("north"));
+        // The peer has only the first of these editions, so the row F2 never arrives.
         for content in [FAR.to_owned(), format!("{FAR}F2;2025-01-10;Taxi AB;3,00\n")] {
             elsewhere.put("north", "ledger.csv", content).await;
             waiting.files = get(&elsewhere.node, &path).await.json::<DatasetView>().files;
@@ -53,6 +56,7 @@ async fn an_earlier_edition_stays_with_its_date_and_holds_up_no_other_publisher(
                 format!("/specification/{}{form}?lang=en&id__groupby&belopp__sum", ledgers.id);
             assert!(get(&ledgers.node, &path).await.text().contains("is being updated"), "{path}");
         }
+
         ledgers.put("north", "ledger.csv", NORTH.replace("N1", "N2")).await;
         assert_eq!(ledgers.get("rows?_complete=true").await.status, 503);
         assert_eq!(ledgers.ids().await, ["F1", "N2", "A1", "A2", "A3"]);
@@ -64,6 +68,7 @@ async fn an_earlier_edition_stays_with_its_date_and_holds_up_no_other_publisher(
 async fn an_earlier_edition_goes_as_soon_as_it_is_removed() {
     for batch_rows in [0, 1_000] {
         let mut waiting = Waiting::new(batch_rows).await;
+        // The newest edition comes first, so this removes the one whose row is in the table.
         waiting.files[0].editions.truncate(1);
         waiting.announce();
         let page = ok(&waiting.ledgers.get("rows").await);

@@ -63,6 +63,8 @@ async fn a_suspended_member_that_never_arrived_is_named_in_every_interface() {
     let (ledgers, deby) = Ledgers::with_absent_member().await;
     let node = &ledgers.node;
     let id = &ledgers.id;
+
+    // While the node agrees with its peer, a member without a catalogue is no gap.
     ledgers.catch_up();
     ledgers.assert_whole().await;
     let tag = get(node, "/catalog.ttl").await.header("etag").to_owned();
@@ -93,6 +95,7 @@ async fn a_suspended_member_that_never_arrived_is_named_in_every_interface() {
         assert_eq!(get(node, path).await.header(HEADER), format!("{deby}=suspended"), "{path}");
     }
     assert_ne!(get(node, "/catalog.ttl").await.header("etag"), tag);
+    // The own agency's catalogue is still complete.
     for path in ["/datasets/dcat", &format!("/catalog.ttl?agency={}", node.own)] {
         let own = get(node, path).await;
         assert_eq!((own.status, own.header(HEADER)), (StatusCode::OK, ""), "{path}");
@@ -166,6 +169,7 @@ async fn a_table_is_partial_while_a_removal_has_erased_a_list_of_files() {
             &[turtle("far", "Bortby", JOINS), turtle("link", "Länkby", JOINS)].join("\n"),
         );
         world.publish(false, &[Editions { dataset, files }.statement()]);
+        // Seed 3 is the fixture's other agency.
         node.index.reader().removals().change(&agency_of(3).0, |set| set.add_own(removal));
         world.erase(&Editions::iri(&dataset));
     }

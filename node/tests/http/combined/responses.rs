@@ -77,6 +77,7 @@ impl Transcript {
         let text = VARIABLE.iter().fold(text, |text, (pattern, placeholder)| {
             Regex::new(pattern).unwrap().replace_all(&text, *placeholder).into_owned()
         });
+        // Line breaks before block elements make a page's snapshot readable.
         Regex::new("<(h[1-3]|p|tr|li|form|g|figure|details)[ >]")
             .unwrap()
             .replace_all(&text, "\n$0")

@@ -30,16 +30,19 @@ async fn the_short_form_cuts_the_lists_and_counts_them() {
         writeln!(empty, "{}", super::turtle(&format!("empty-{number}"), "Östby", JOINS)).unwrap();
     }
     ok(&write(&ledgers.node, "POST", "/api/v1/imports", "text/turtle", &empty).await);
+    // This file has other columns, and is missing along with the 101 datasets without a file.
     ledgers.put("north", "ledger-2.csv", "a;b\n1;2\n").await;
 
     ledgers.get("rows").await;
     until(|| ledgers.node.app.combiner().figures().files_waiting == 0).await;
 
     let whole = ok(&ledgers.get("rows?belopp__sum").await);
+    // The archive has 99 tables, and the fixture has 3 other files.
     assert_eq!(each(&whole["editions"], "file").len(), 102);
     assert_eq!(each(&whole["missing"], "reason").len(), 102);
     assert_eq!(whole.get("counts"), None);
 
+    // The short form lists at most 100 of each.
     let counts = json!({"editions": 102, "files": 4, "publishers": 3, "missing": 102});
     let short = ok(&ledgers.get("rows?belopp__sum&_short=true").await);
     assert_eq!(short["counts"], counts);

@@ -22,6 +22,7 @@ fn year(random: &mut Rand32) -> Vec<Invoice> {
         .collect()
 }
 
+/// Writes invoices with their amounts divided by `unit`. Credits appear as `(5)`, `5-` and `-5`.
 fn csv(header: &str, invoices: &[Invoice], unit: i64) -> String {
     let line = |(number, amount): &Invoice| {
         let amount = match (amount / unit, number % 3) {
@@ -53,10 +54,12 @@ impl Ledgers {
         Self { id: ok(&added)["id"].as_str().unwrap().to_owned(), node }
     }
 
+    /// Publishes a dataset that follows the specification, from a publisher with the same name.
     async fn join(&self, name: &str, more: &str) {
         self.describe(name, name, &format!("{JOINS} {CC0} {more}")).await;
     }
 
+    /// Returns the codes of the warnings about the sum of the amounts.
     async fn codes(&self, query: &str) -> Vec<String> {
         each(&ok(&self.get(&format!("rows?belopp__sum&{query}")).await)["warnings"], "code")
     }
@@ -74,6 +77,7 @@ async fn split(
     fault: u64,
     random: &mut Rand32,
 ) -> Option<&'static str> {
+    // The middle file has the invoices `from..to`, and `some` is the number of repeated rows.
     let [from, to, some] = [41..90, 140..200, 1..20].map(|it| random.rand_range(it) as usize);
     let part = &all[from..to];
     let put = async |file, text: String| ledgers.put(name, file, text).await;
@@ -88,6 +92,8 @@ async fn split(
     put("a.csv", csv(HEADER, &all[..from], 1)).await;
     put("c.csv", csv(HEADER, &all[to..], 1)).await;
 
+    // In fault 1 the middle file is only a link, in 2 to 6 it is in thousands, in 7 it has other
+    // headings, and in 8 it is missing. Faults 9 and 10 repeat rows. Case 0 is sound.
     let (file, text, warning) = match fault {
         1 => return Some("linked-only"),
         2 => ("b.csv", csv(HEADER, part, 1_000), Some("unit-doubtful")),
@@ -103,6 +109,8 @@ async fn split(
     };
     put(file, text).await;
 
+    // In faults 11 and 12 another publisher has some of the rows. Cases 13 and 14 are harmless: a
+    // file that repeats January, and an unrelated table.
     let copy = match fault {
         11 => csv(HEADER, &part[..some], 1),
         12 => csv(HEADER, part, 1).replace("Firma", "AB"),
@@ -127,6 +135,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
     let check = async |seed| {
         let ledgers = Ledgers::in_kronor().await;
         let mut random = Rand32::new(seed);
+        // The first seeds try each fault alone, and the others add a random one.
         let second = if seed < FAULTS { 0 } else { u64::from(random.rand_u32()) % FAULTS };
 
         let mut right = 0;
@@ -171,6 +180,7 @@ async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
     let mut random = Rand32::new(1);
     let whole = year(&mut random);
     let other = year(&mut random);
+    // Beby has only the first half of the year, and Region has the same rows as Aby.
     for (name, invoices) in [("Aby", &whole[..]), ("Beby", &other[..120]), ("Region", &whole)] {
         ledgers.join(name, "").await;
         ledgers.put(name, "a.csv", csv(HEADER, invoices, 1)).await;
@@ -198,6 +208,7 @@ async fn a_selected_period_that_a_publisher_or_a_file_lacks_has_a_warning() {
     let ledgers = Ledgers::in_kronor().await;
     let mut random = Rand32::new(2);
     let invoices = year(&mut random);
+    // Aby's ledger lacks May and ends with September. Beby's is for the year before.
     let with_hole = [&invoices[..80], &invoices[100..180]].concat();
     let last_year = csv(HEADER, &year(&mut random), 1).replace(";2025-", ";2024-");
     for (name, text) in [("Aby", csv(HEADER, &with_hole, 1)), ("Beby", last_year)] {
@@ -228,9 +239,11 @@ async fn a_selected_period_that_a_publisher_or_a_file_lacks_has_a_warning() {
 #[tokio::test]
 async fn only_rows_that_are_identical_in_their_file_count_as_repeated() {
     let ledgers = Ledgers::in_kronor().await;
+    // These rows differ only in the column `rad`, which the specification does not have.
     let lines = (1..=9).map(|line| format!("F{};2025-01-02;Firma;100;{line}\n", line % 3));
     let file = format!("{HEADER};rad\n{}", lines.collect::<String>());
     ledgers.join("Aby", "").await;
+    // Repeats are a warning from a fifth of the rows on, and otherwise a note.
     for (repeated, codes) in [(0, ""), (1, ""), (3, "repeated-rows")] {
         let more = "F1;2025-01-02;Firma;100;1\n".repeat(repeated);
         ledgers.put("Aby", "a.csv", format!("{file}{more}")).await;
@@ -246,6 +259,7 @@ async fn a_ledger_with_a_file_for_each_account_has_no_warning() {
     let ledgers = Ledgers::in_kronor().await;
     let mut random = Rand32::new(1);
     ledgers.join("Aby", "").await;
+    // The files cover the same year, with amounts of very different sizes and signs.
     for (file, unit) in
         [("rent.csv", 1), ("food.csv", 100), ("postage.csv", 1_000_000), ("credits.csv", -10)]
     {

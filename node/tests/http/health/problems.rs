@@ -63,6 +63,7 @@ fn announced(node: &Node, program: &Program, word: &str) -> Vec<String> {
 #[tokio::test]
 async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
     let node = empty_node();
+    // The site serves nothing yet, so the link gives 404.
     let site = Site::start();
     let program = Program::start(&[]);
     let address = site.address("/bad.csv");
@@ -70,6 +71,7 @@ async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
     write(&node, "PUT", "/api/v1/links", JSON, r#"{"is_on": true}"#).await;
     let begin = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
     for (day, messages) in [(0, 0), (2, 0), (4, 1), (6, 1)] {
+        // A step returns `None` as long as there is more to do at that time.
         while node.link_reader.step(begin.after(DAY * day)).await.is_none() {}
         assert_eq!(announced(&node, &program, &address).len(), messages, "day {day}");
     }
@@ -86,6 +88,7 @@ async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
 
     site.serve("/bad.csv", "text/csv", "Bad;Besök\nÅviken;120\n");
     while node.link_reader.step(begin.after(DAY * 8)).await.is_none() {}
+    // Dispatching twice shows that the resolution is sent only once.
     announced(&node, &program, &address);
     let texts = announced(&node, &program, &address);
     assert!(texts.len() == 2 && texts[1].starts_with("No longer a problem: The link"), "{texts:?}");
@@ -101,6 +104,8 @@ async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() 
     let new = json!({ "address": site.address("/dcat?key=hemlig") }).to_string();
     let id = write(&node, "POST", "/api/v1/sources", JSON, &new).await.json::<Source>().id;
     let mut starts = Vec::new();
+
+    // A source becomes urgent with its third failure in a row.
     for state in [HealthState::Warning, HealthState::Warning, HealthState::Bad] {
         node.keeper.run(&id, false).await.unwrap();
         let source = problems(&node, "source").await.remove(0);
@@ -153,6 +158,7 @@ fn a_dataset_is_overdue_only_by_its_stated_frequency_and_dates() {
         ..Resource::default()
     };
 
+    // The grace period is half the interval, but at least 3 days and at most 90.
     for (frequencies, modified, expected) in [
         (&["DAILY"][..], "2026-06-17", Some(false)),
         (&["DAILY"], "2026-06-16", Some(true)),
@@ -182,6 +188,7 @@ fn a_dataset_is_overdue_only_by_its_stated_frequency_and_dates() {
 #[tokio::test]
 async fn problems_beyond_the_limit_are_counted_and_displace_none() {
     let node = empty_node();
+    // At most 100 problems of one kind are listed.
     let mut datasets = vec![monthly("2023-01-15"); 100];
     import(&node, &datasets).await;
     let listed = problems(&node, "overdue").await;
@@ -269,6 +276,7 @@ async fn an_interrupted_withdrawal_is_urgent_until_the_dataset_is_withdrawn() {
     node.withdrawals.postpone(id.parse().unwrap(), "Besök", "", now()).unwrap();
     assert_eq!(problems(&node, "withdrawal").await, []);
 
+    // After a restart, the pending withdrawal counts as interrupted.
     node.app = node.app.clone().with_withdrawals(node.withdrawals_again());
     node.reopen_data_folder();
     let problem = problems(&node, "withdrawal").await.remove(0);
@@ -313,6 +321,7 @@ fn governed_alone() -> Node {
 #[tokio::test]
 async fn a_token_in_use_is_a_problem_before_it_expires() {
     let node = empty_node();
+    // A token is a problem in its last 28 days, but only if it has been used.
     let until = format!("{:.10}", now().after(7 * DAY).to_string());
     let new = json!({"name": "natt", "role": "read", "until": until}).to_string();
     let made: serde_json::Value = write(&node, "POST", "/api/v1/tokens", JSON, &new).await.json();

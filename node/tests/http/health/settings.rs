@@ -42,6 +42,7 @@ async fn the_report_the_page_and_the_metrics_show_what_takes_the_room() {
     let space = checks.iter().find(|check| check.part == "space").unwrap();
     assert_eq!(space.state, HealthState::Good);
     assert!(space.message.contains("of its budget of 200 GB."), "{space:?}");
+    // Replicas get 10 % of the budget, and the cache gets 15 %.
     assert!(space.message.contains("Replicas: 1048 kB of 20 GB."), "{space:?}");
 
     let page = Browser::sign_in(&node).await.get("/share/health?lang=sv").await.text();

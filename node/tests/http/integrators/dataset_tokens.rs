@@ -24,6 +24,7 @@ async fn it_uploads_only_to_its_dataset_and_changes_no_rule() {
     };
 
     assert_eq!(upload(&other, "").await.status, 403);
+    // The last name is `anyway` with an encoded letter.
     for name in ["anyway", "redact", "schema", "replaces", "conforms_to", "upload", "%61nyway"] {
         assert_eq!(upload(&dataset, &format!("&{name}=true")).await.status, 403, "{name}");
     }
@@ -32,6 +33,7 @@ async fn it_uploads_only_to_its_dataset_and_changes_no_rule() {
     ok(&upload(&dataset, "&guard=true").await);
     assert_eq!(ok(&with(&node, &token, "GET", &format!("{dataset}/rows"), "").await)["total"], 21);
     let log = ok(&call(&node, "GET", "/api/v1/trace").await);
+    // The audit log has the eight refused uploads and the accepted one.
     assert_eq!(each(&log["deeds"], "who")[..9], ["natt"; 9]);
 
     ok(&call(&node, "DELETE", "/api/v1/tokens/natt").await);
@@ -44,6 +46,7 @@ async fn every_other_route_that_needs_a_role_refuses_it() {
     let token = token_for(&node, &dataset).await;
     let mut guarded = operations(id_of(&dataset));
     guarded.retain(|(.., operation)| {
+        // The operation `put` is the upload.
         operation["security"].is_array() && operation["operationId"] != "put"
     });
     assert!(guarded.len() > 90);

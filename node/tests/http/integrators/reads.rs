@@ -10,6 +10,8 @@ async fn the_next_page_stays_on_its_edition_in_every_interface() {
     let id = dataset.rsplit('/').next().unwrap();
     let package = read(&node, &format!("/api/3/action/package_show?id={id}")).await;
     let resource = each(&package["result"]["resources"], "id")[0];
+
+    // Each interface gives a link to a later page of the edition with the rows F0 to F199.
     let mut links = Vec::new();
     for (path, next) in [
         (format!("{dataset}/rows?_limit=10"), "/next"),
@@ -37,11 +39,13 @@ async fn the_next_page_stays_on_its_edition_in_every_interface() {
     let page = get(&node, &format!("/dataset/{id}/table?_sort_desc=belopp&_after=100")).await;
     links.push(between(&page.text(), "rel=\"next\" href=\"", "#").replace("&amp;", "&"));
 
+    // The links still lead to the old rows when a new edition has replaced them all.
     ok(&share(&node, &dataset, &invoices(500..700), &[]).await);
     for link in &links {
         let next = get(&node, link).await;
         assert!(next.text().contains("F19") && !next.text().contains("F519"), "{link}");
     }
+
     call(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
     assert_eq!(get(&node, &links[0]).await.status, 410);
 }
@@ -67,6 +71,7 @@ async fn a_new_schema_ends_paging_and_changes_the_entity_tag() {
 #[tokio::test]
 async fn each_part_of_a_query_is_applied_refused_or_named_in_a_warning() {
     let (node, dataset) = node_with_table().await;
+    // The table has the twenty rows F0 to F19, with the amounts 0 to 19.
     for (query, total, warnings) in [
         ("belopp__differs=0+and+belopp%3C10", 20, vec!["filter-unmatched"]),
         ("belopp__in=1,fyra", 1, vec!["filter-unmatched"]),

@@ -34,8 +34,11 @@ async fn only_an_explicit_value_lifts_a_restriction() {
         nightly["access_rights"] = rights.clone();
         publish(&node, &nightly).await;
         assert_eq!(patch(&node, &dataset, json!({"access_rights": rights})).await.status, 422);
+        // The upload is refused as long as the dataset is not public.
         assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
     }
+
+    // Nor does a withdrawal and a new publication lift it.
     ok(&call(&node, "DELETE", &dataset).await);
     publish(&node, &fields()).await;
     assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
@@ -111,9 +114,11 @@ async fn a_write_with_an_outdated_tag_changes_nothing() {
     let (node, dataset) = node_with_table().await;
     let first = get(&node, &dataset).await;
     let matching = [("if-match", first.header("etag"))];
+    // A change to another dataset does not outdate the tag, but the edit does.
     publish(&node, &json!({"title": swedish("Annat"), "description": swedish("Annat.")})).await;
     let edited = change(&node, "PATCH", &dataset, &matching, json!({"frequency": "daily"})).await;
     ok(&edited);
+
     for (method, path, body) in [
         ("PATCH", dataset.clone(), json!({"frequency": "annual"}).to_string()),
         ("POST", DATASETS.to_owned(), fields().to_string()),
@@ -127,6 +132,8 @@ async fn a_write_with_an_outdated_tag_changes_nothing() {
             assert_eq!(answer.status, 412, "{method} {path} {headers:?}: {}", answer.text());
         }
     }
+
+    // The refused writes changed nothing, and each write returns the tag for the next one.
     let current = [("if-none-match", edited.header("etag"))];
     assert_eq!(get_with(&node, &dataset, &current).await.status, 304);
     let shared =
@@ -145,18 +152,26 @@ async fn a_new_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
         assert_eq!(change(&node, "POST", &path, &[], &new).await.status, first.status);
         first
     };
+
+    // The same title and description update the dataset, and keep a keyword that was added.
     let dataset = format!("{DATASETS}/{}", ok(&create("Skolan", 20).await)["id"].as_str().unwrap());
     ok(&patch(&node, &dataset, json!({"keyword": swedish("elever")})).await);
     let repeated = ok(&create("Skolan", 21).await);
     assert_eq!((&repeated["change"], &repeated["removed"]), (&json!("changed"), &Value::Null));
+
+    // Another description under the same title is another dataset.
     assert_eq!(create("Biblioteket", 22).await.status, 409);
     assert_eq!(create("Biblioteket", 20).await.status, 409, "an earlier edition is no correction");
+
+    // A description that was edited meanwhile is kept.
     ok(&patch(&node, &dataset, json!({"description": swedish("Grundskolan")})).await);
     for rows in [21, 22] {
         let report = ok(&create("Skolan", rows).await);
         assert_eq!(report["removed"], Value::Null);
         assert!(each(&report["warnings"], "rule").contains(&"edit-kept"), "{report}");
     }
+
+    // After a change of the title, the request is refused.
     ok(&patch(&node, &dataset, json!({"title": swedish("Statistik 2025")})).await);
     assert_eq!(create("Skolan", 23).await.status, 409);
     assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 22);
@@ -276,6 +291,7 @@ async fn a_dataset_without_files_keeps_its_access_rights_through_a_withdrawal() 
 async fn the_same_title_and_description_do_not_replace_an_unrelated_table() {
     let node = node();
     let new = json!({"title": swedish("Export"), "description": swedish("Öppna data")});
+    // The second table shares no column with the first, and the third shares one.
     for (table, status) in
         [("namn,belopp\nA,1\n", 200), ("plats,djup\nB,2\n", 409), ("namn,summa\nA,3\n", 200)]
     {

@@ -128,6 +128,7 @@ async fn nested_fields_are_columns_and_a_new_one_is_held_but_a_new_id_is_not() {
     assert!(steward.accept().await.contains("plats.adress"));
     assert_eq!(steward.public_rows().await[0]["plats.adress"], "Strandvägen 1");
 
+    // A numeric key is an id, not a new field.
     fields["priser"]["2002"] = json!({"kronor": 7});
     assert_eq!(steward.export(&Steward::with_fields(21, &fields)).await, "published");
 

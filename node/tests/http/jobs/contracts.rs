@@ -10,6 +10,7 @@ use crate::http::requests::call;
 use crate::http::share::{Browser, hidden_field};
 use crate::http::{Answer, get, write};
 
+/// Returns the usual table with one more column, `anteckning`.
 fn with_notes(rows: u64) -> String {
     table(rows, 0).replace('\n', ";klar\n").replace("besok;klar", "besok;anteckning")
 }
@@ -50,6 +51,7 @@ async fn a_new_column_is_held_every_night_until_it_is_accepted() {
     assert_eq!(waiting(&steward.node).await[0]["broken_rules"], json!(["new-columns"]));
     assert!(steward.accept().await.contains("nobody has reviewed: anteckning"));
     assert_eq!(steward.export(&with_notes(23)).await, "published");
+    // The accepted column is now part of the contract, so its absence is held.
     assert_eq!(steward.export(&table(24, 0)).await, "held");
 }
 
@@ -84,6 +86,7 @@ async fn an_accepted_identity_number_passes_until_a_person_takes_it_out() {
     steward.accept().await;
     assert_eq!(steward.export(&ledger(21)).await, "published");
     assert!(!steward.stored_contract().replace('-', "").contains("1212121212"));
+    // Only the number that was reviewed passes.
     assert_eq!(steward.export(&ledger(22).replace("Strand 8;", "101010-1010;")).await, "held");
 
     steward.upload(&table(22, 0)).await;
@@ -100,6 +103,7 @@ async fn a_confirmed_unit_outlives_the_kept_editions() {
     write(&steward.node, "PUT", &path, "application/json", &schema.to_string()).await;
     assert_eq!(steward.export(&with_notes(20)).await, "held");
     steward.accept().await;
+    // A file keeps 12 editions, so the one with the confirmed schema expires.
     for rows in 21..35 {
         assert_eq!(steward.export(&with_notes(rows)).await, "published");
     }
@@ -227,6 +231,7 @@ async fn a_review_warns_of_an_earlier_correction_and_does_not_undo_a_later_one()
 
     steward.upload(&table(20, 2)).await;
     let dataset = steward.dataset.to_string();
+    // The first attempt meets the later correction and publishes nothing. The second one does.
     for expected in [table(20, 2), table(21, 0)] {
         browser
             .post("/share/files/share?lang=en", &[("dataset", &dataset), ("anyway", "yes")])
@@ -240,6 +245,7 @@ async fn an_accepted_file_is_not_held_again_after_it_has_expired() {
     let mut steward = Steward::new().await;
     assert_eq!(steward.export(&with_notes(20)).await, "held");
     steward.accept().await;
+    // A file keeps 12 editions, so these push out the accepted one.
     for rows in 21..33 {
         steward.upload(&with_notes(rows)).await;
     }

@@ -38,11 +38,16 @@ async fn an_unchanged_source_is_fresh_for_one_interval_and_only_at_its_own_node(
         Freshness::of(view, &steward.node.index, Some(&steward.jobs), now().after(DAY * days))
     };
     let mut view = aged(&steward.node, steward.dataset);
+
+    // A held edition confirms nothing.
     assert_eq!(steward.export(&table(2, 0)).await, "held");
     assert!(matches!(after(&view, 0), Some(Freshness::Overdue(_))));
+
+    // A confirmation lasts for the interval of one day, and three days of grace.
     assert_eq!(steward.export(&table(20, 0)).await, "unchanged");
     assert!(matches!(after(&view, 3), Some(Freshness::Confirmed(_))));
     assert!(matches!(after(&view, 5), Some(Freshness::Overdue(_))));
+
     view.summary.agency = agency_of(99).0.id();
     assert!(matches!(after(&view, 0), Some(Freshness::Unconfirmed(_))));
 

@@ -14,6 +14,8 @@ use crate::http::{Answer, get, write};
 /// Every private cell has this word.
 const SECRET: &str = "Zyx";
 
+/// Returns a ledger in which every fifth row is a private person's, and another fifth belongs to
+/// the unit "Social".
 fn ledger(rows: u64) -> String {
     let row = |row: u64| match row % 5 {
         0 => format!("Berit {SECRET};121212-1212;Skola;{};ring {SECRET}\n", 100 + row),
@@ -32,6 +34,7 @@ fn without_social() -> Value {
     json!({"rules": [{"action": "drop-rows", "filter": {"enhet": "Social"}}]})
 }
 
+/// Checks a response's status, and that its body has `text` and no private cell.
 #[track_caller]
 fn expect(answer: &Answer, status: u16, text: &str) {
     let body = answer.text();
@@ -82,8 +85,11 @@ impl Steward {
 async fn jobs_and_scripts_are_redacted_without_being_told() {
     let steward = Steward::with_redaction().await;
     assert_eq!(steward.export(&ledger(41)).await, "published");
+    // Only a column that is left out has changed.
     assert_eq!(steward.export(&ledger(41).replace(";ring", ";mejla")).await, "unchanged");
     assert_eq!(steward.export(&ledger(42)).await, "published");
+
+    // Nine of the 43 rows are masked. The amounts 100 to 142 are all kept, and sum to 5,203.
     expect(&steward.upload(&ledger(43)).await, 200, r#""rows":9"#);
     expect(&steward.rows("").await, 200, r#""redacted""#);
     expect(&steward.rows("belopp__sum").await, 200, "5203");
@@ -124,7 +130,10 @@ async fn lost_damaged_and_outdated_rules_stop_every_edition() {
     let steward = Steward::with_redaction().await;
     let path = steward.rules_file();
     let outdated = fs::read(&path).unwrap();
+    // Eight of the 40 rows belong to "Social".
     expect(&steward.redact("", &without_social()).await, 200, r#""rows":8"#);
+
+    // The rules are in turn outdated, lost and damaged. The round with 43 rows is the last.
     for (rows, content) in (41..).zip([Some(outdated), None, Some(b"trasig".to_vec())]) {
         content.map_or_else(|| fs::remove_file(&path), |bytes| fs::write(&path, bytes)).unwrap();
         if rows == 43 {
@@ -151,6 +160,7 @@ async fn an_added_rule_rewrites_the_public_edition_and_the_job_goes_on() {
     assert!(!steward.public().await.contains("Vård"));
     expect(&steward.rows("belopp__sum").await, 200, "rows-redacted");
     let earlier = changed["file"]["editions_with_findings"].as_array().unwrap();
+    // These are the job's first table and the ledger from before the new rule.
     assert_eq!(earlier.len(), 2);
     for hash in earlier.iter().map(|hash| hash.as_str().unwrap()) {
         let download = format!("/dataset/{}/file/natt.csv?edition={hash}", steward.dataset);
@@ -231,6 +241,7 @@ async fn a_review_of_a_new_file_gets_the_rule_that_a_colleague_adds_meanwhile() 
     post("review", &[("do", "place"), ("placement", "adds")]).await;
     post("review", &[("do", "leave-out"), ("personal", "notering"), ("personal", "orgnr")]).await;
     expect(&steward.redact("", &without_social()).await, 200, "Social");
+    // The first attempt shows the new rule instead of publishing.
     expect(&post("share", &[("anyway", "yes")]).await, 200, "Leave out rows where enhet");
     post("share", &[("anyway", "yes")]).await;
     let public = get(&steward.node, &format!("/dataset/{dataset}/file/maj.csv")).await;

@@ -86,6 +86,8 @@ impl Ledger {
         self.jobs().list().jobs.remove(0).id
     }
 
+    /// Adds a job for the files that match `pattern`. With `*` as `file`, each is published under
+    /// its own name; otherwise the newest is published as `file`.
     async fn add(&self, file: &str, pattern: &str) -> Result<String, Reason> {
         let from = format!("folder:ut/{pattern}");
         let job =
@@ -171,6 +173,7 @@ async fn each_month_has_its_own_editions_and_outlasts_its_source() {
     ledger.restart().await;
     ledger.export(1, &table(21, 1));
     ledger.export(3, &table(20, 3));
+    // A file that is still being written matches the wider pattern, but is ignored.
     fs::write(ledger.path(4).with_extension("csv.part"), "id;bad").unwrap();
     let states = ledger.change(json!({ "from": "folder:ut/m-*" })).await;
     assert_eq!(states, ["published", "unchanged", "published"]);
@@ -185,6 +188,7 @@ async fn each_month_has_its_own_editions_and_outlasts_its_source() {
 #[tokio::test]
 async fn a_held_or_broken_file_is_a_problem_and_stops_no_other() {
     let ledger = Ledger::with_two_months().await;
+    // January loses most of its rows, and March is a link that leads out of the folder.
     ledger.export(1, &table(2, 1));
     let outside = tempfile::NamedTempFile::new().unwrap();
     std::os::unix::fs::symlink(outside.path(), ledger.path(3)).unwrap();
@@ -243,9 +247,12 @@ async fn a_removed_file_returns_under_no_name_without_a_review() {
     assert_eq!(ledger.run().await, ["removed", "unchanged", "published"]);
     assert_has(&ledger.only_problem(), &["m-01.csv", "still in the folder"]);
 
+    // The removed bytes return as April.
     fs::rename(ledger.path(1), ledger.path(4)).unwrap();
     assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
     assert_eq!(ledger.problems(), []);
+
+    // New bytes under the removed name wait until a person resumes the job, and are then held.
     ledger.export(1, &table(21, 1));
     assert_eq!(ledger.run().await[0], "removed");
     assert_eq!(ledger.change(json!({ "is_paused": false })).await[0], "held");
@@ -267,6 +274,7 @@ async fn the_month_after_a_removal_of_personal_data_is_reviewed() {
 #[tokio::test]
 async fn the_month_after_a_restore_needs_one_approval() {
     let mut ledger = Ledger::with_two_months().await;
+    // This marks the data folder as restored from a backup, which pauses the job.
     dela_os::data_folder::went_back::set(ledger.node.dir.path(), None).unwrap();
     ledger.restart().await;
     ledger.export(3, &table(20, 3));
@@ -313,6 +321,7 @@ async fn a_confirmed_table_takes_a_known_heading_and_another_layout_but_no_other
     let schema = get(&ledger.node, &api("schema?_file=m-01.csv")).await.text();
     write(&ledger.node, "PUT", &api("schema?_file=m-01.csv"), "application/json", &schema).await;
 
+    // February renames a column, and the review records the new heading.
     ledger.export(2, &month(2, "Datum;Namn;Netto\n"));
     assert_eq!(ledger.run().await[1], "held");
     let change = json!({ "rules": [], "renamed_columns": { "Belopp": "Netto" } }).to_string();
@@ -320,11 +329,13 @@ async fn a_confirmed_table_takes_a_known_heading_and_another_layout_but_no_other
     let (held, _) = only_waiting(&ledger.node).await;
     assert_eq!(call(&ledger.node, "POST", &format!("{held}/accept?{query}")).await.status, 200);
 
+    // March has the old heading, April another delimiter, and May has text among its amounts.
     ledger.export(3, &month(3, "Datum;Namn;Belopp\n"));
     ledger.export(4, &month(4, "DATUM;Namn;Netto\n").replace(';', ","));
     ledger.export(5, &month(5, "Datum;Namn;Netto\n").replace(";1", ";cirka 1"));
     assert_eq!(ledger.run().await[2..], ["published", "published", "held"]);
     let sum = get(&ledger.node, &api("rows?Belopp__sum")).await.json::<Value>();
+    // Four months are public, and each has 28 × 90 + (1 + … + 28).
     assert_eq!(sum["rows"][0]["Belopp__sum"], 4 * (90 * 28 + 406));
 }
 
@@ -334,6 +345,7 @@ async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
     ledger.send("POST", "name=annan.csv", "kod;namn\n1;Åby\n").await;
     // Indexing so many files would take most of the test's time.
     ledger.node.world.lock().unwrap().stop_notifying_indexer();
+    // With its three files, the dataset then has room for one more.
     add_copies(&ledger.node, ledger.dataset, DATASET_FILES_MAX - 4).await;
     for month in 2..=5_u8 {
         ledger.export(month.into(), &table(21, month.into()));
@@ -356,6 +368,7 @@ async fn a_file_has_one_job() {
 async fn review_first_run(browser: &Browser<'_>, form: &[(&str, &str)]) -> String {
     let started = browser.post("/share/jobs/new?lang=en", form).await;
     let mut progress = browser.follow(&started).await;
+    // The progress page redirects once the fetch has ended.
     while progress.status == 200 {
         progress = browser.follow(&started).await;
     }
@@ -452,6 +465,8 @@ async fn a_new_month_must_follow_the_contract_and_gets_the_schema_of_the_last() 
         write(&ledger.node, "PUT", &path(2), "application/json", &schema.to_string()).await.status,
         200
     );
+
+    // March has in turn a new column, far larger numbers, February's rows and too few rows.
     for (content, rule) in [
         (table(20, 3).replace('\n', ";x\n"), "new-columns"),
         (table(20, 300_000), "magnitudes"),
@@ -500,6 +515,7 @@ async fn a_rule_for_any_month_reaches_the_next_and_one_for_every_file_reaches_al
     drop_row("*", "3").await;
     ledger.export(4, &table(20, 1));
     assert_eq!(ledger.run().await, ["unchanged", "unchanged", "unchanged", "held"], "a copy");
+    // Each month had 20 rows. March has both earlier rules, and all have the last.
     assert_eq!([rows(1).await, rows(2).await, rows(3).await], [18, 18, 17]);
 }
 

@@ -27,6 +27,7 @@ async fn a_combined_table_uses_the_stated_periods_of_a_member() {
     ledgers.join("Aby", "").await;
     let in_month =
         |month: &str| january(2025, 1..=28, month).replace("-01-", &format!("-{month}-"));
+    // One late invoice in January's file makes February look covered until the periods are stated.
     ledgers.put("Aby", "a.csv&part_of=t", in_month("01") + "F1;2025-02-03;Alm;5\n").await;
     ledgers.put("Aby", "c.csv&part_of=t", in_month("03")).await;
     let before = ok(&ledgers.get("rows?belopp__sum").await);
@@ -44,6 +45,7 @@ async fn a_combined_table_uses_the_stated_periods_of_a_member() {
 #[tokio::test]
 async fn a_change_falls_to_zero_only_if_the_later_year_is_covered() {
     let ledgers = Ledgers::in_kronor().await;
+    // All three paid Alm in 2024. In 2025 Beby paid only Ek, and Ceby has no file.
     for (name, supplier) in [("Aby", Some("Alm")), ("Beby", Some("Ek")), ("Ceby", None)] {
         ledgers.join(name, "").await;
         ledgers.put(name, "2024.csv", january(2024, 1..=31, "Alm").replace('F', name)).await;
@@ -79,6 +81,8 @@ async fn a_single_table_counts_its_repeated_rows() {
     let ledgers = Ledgers::in_kronor().await;
     let invoices = year(&mut Rand32::new(1));
     ledgers.join("Aby", "").await;
+    // The ten repeated invoices are from 1 to 5 March, two on each day. They are a warning only
+    // where they are at least a fifth of the selected rows.
     ledgers.put("Aby", "a.csv", csv(HEADER, &[&invoices, &invoices[40..50]].concat(), 1)).await;
     for (filter, repeated, place) in
         [("", 10, "notes"), ("datum=2025-03-01", 2, "warnings"), ("datum=2025-04", 0, "")]

@@ -39,6 +39,7 @@ fn text(invoices: &[Invoice], fault: Fault, year: u32) -> String {
         }
         _ if year == 2024 => sound,
         Fault::NoDates => sound.replace("datum", "bokförd"),
+        // A word is added to the amount that ends the line before each of these invoices.
         Fault::UnreadCells => (41..44).fold(sound, |text, next| {
             text.replace(&format!("\nF{next};"), &format!(" cirka\nF{next};"))
         }),
@@ -86,6 +87,7 @@ struct Selection {
 
 impl Selection {
     fn random(random: &mut Rand32) -> Self {
+        // Each choice is left out half of the time.
         let mut maybe = |count| Some(random.rand_range(0..2 * count)).filter(|pick| *pick < count);
         Self {
             publisher: maybe(3).map(|index| PUBLISHERS[index as usize]),
@@ -108,6 +110,7 @@ impl Selection {
     /// Returns the true sum of each publisher.
     fn sums(self, books: &Books) -> BTreeMap<String, f64> {
         let is_selected = |(number, _): &&Invoice| {
+            // A quarter has 60 invoices, and the seven suppliers take turns.
             self.quarter.is_none_or(|quarter| number / 60 == quarter)
                 && self.supplier.is_none_or(|supplier| number % 7 == supplier)
         };
@@ -124,6 +127,7 @@ impl Selection {
         selected.map(|((name, _), invoices)| ((*name).to_owned(), sum(invoices))).collect()
     }
 
+    /// Returns whether the fault leaves the selected rows alone, so that no warning is allowed.
     fn is_sound(self, fault: Fault) -> bool {
         self.publisher.is_some_and(|name| name != "Beby")
             || match fault {
@@ -224,6 +228,7 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
             wrong += usize::from(!is_right);
         }
 
+        // A fault that never gave a wrong figure would have tested nothing.
         failures.extend(
             ((wrong > 0) != cause.is_some()).then(|| format!("{fault:?}: {wrong} wrong figures")),
         );

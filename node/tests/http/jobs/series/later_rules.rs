@@ -34,6 +34,7 @@ async fn a_renamed_column_keeps_all_rules_and_a_replacement_names_those_that_it_
 
 #[tokio::test]
 async fn back_months_are_held_only_if_a_rule_hides_nothing_in_any() {
+    // The second name is misspelt, so it occurs in no month.
     for (name, expected) in [(SUPPLIER, &["published"; 3][..]), ("Hemlit AB", &["held"])] {
         let ledger = Ledger::masked(0).await;
         ok(&ledger.redact("name=*", &mask(&json!({"namn": name}), &["namn"])).await);
@@ -59,6 +60,7 @@ async fn a_late_rule_knows_the_values_of_all_months() {
     let rule = json!({"rules": [{"action": "drop-rows", "filter": {"enhet": "Social"}}]});
     ok(&ledger.redact("", &rule).await);
 
+    // Only January has had "Fritid", and no month has had "Omsorg".
     ledger.export(4, &with_unit(4, "Fritid"));
     ledger.export(5, &with_unit(5, "Omsorg"));
     assert_eq!(ledger.run().await[3..], ["published", "held"]);
@@ -87,6 +89,7 @@ async fn a_rule_that_matches_no_row_says_that_earlier_editions_may_have_some() {
 #[tokio::test]
 async fn a_month_returns_from_the_trash_under_the_rules_that_its_series_has_now() {
     let ledger = Ledger::masked(4).await;
+    // A restriction moves all files to the trash.
     for rights in ["restricted", "public"] {
         let patch = json!({"access_rights": rights}).to_string();
         let path = format!("/api/v1/datasets/{}", ledger.dataset);

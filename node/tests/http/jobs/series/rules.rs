@@ -135,6 +135,7 @@ async fn a_rule_for_one_file_stays_there_and_reaches_later_months() {
     ledger.run().await;
     let listed = ok(&call(&ledger.node, "GET", &ledger.api("redaction")).await);
     assert_eq!(column(&listed["partial_rules"], "not_in"), [changed["other_files"].clone()]);
+    // Only April still shows the supplier.
     assert_eq!(ledger.everything().await.matches(&format!(";{SUPPLIER};")).count(), 10);
 }
 
@@ -162,12 +163,14 @@ async fn a_rule_takes_both_names_of_a_renamed_column() {
 #[tokio::test]
 async fn a_rule_on_a_column_that_is_left_out_waits_for_the_originals() {
     let ledger = Ledger::masked(1).await;
+    // The supplier's ten rows are marked as secret, in a column that the public edition lacks.
     ledger.export(2, &month(2).replacen("0793;N", "0793;J", 10));
     ledger.run().await;
     let changed = ok(&ledger.redact("", &without_secret_rows()).await);
     assert_eq!(column(&changed["files"], "outcome"), ["awaits-original"; 2]);
     assert_eq!(ledger.redaction_problems().await, 1);
 
+    // The next run reads the original files, and can apply the rule.
     assert_eq!(ledger.run().await, ["unchanged", "published"]);
     assert!(!ledger.everything().await.contains("Hemligt"));
     assert_eq!(ledger.redaction_problems().await, 0);
@@ -211,6 +214,7 @@ async fn an_earlier_edition_stays_public_only_while_the_newest_has_all_its_rows(
 #[tokio::test]
 async fn a_scripts_sharp_change_is_listed_although_the_good_edition_is_private() {
     let ledger = Ledger::masked(1).await;
+    // Only the header and three of the 30 rows are left.
     let cut = month(1).split_inclusive('\n').take(4).collect::<String>();
     ok(&write(&ledger.node, "POST", &ledger.api("files?name=m-01.csv"), "text/csv", &cut).await);
 
@@ -292,6 +296,7 @@ async fn next_years_job_is_previewed_and_gets_all_rules() {
     assert_eq!(post(&format!("/api/v1/jobs{query}")).await.status, 201);
     let tables = rules.replace("redaction?name=*", "tables");
     assert_has(&call(&ledger.node, "GET", &tables).await.text(), &["inköp"]);
+    // The new dataset has the two rules from `masked`, and the supplier's.
     assert_eq!(ok(&call(&ledger.node, "GET", &rules).await)["rules"].as_array().unwrap().len(), 3);
 }
 
