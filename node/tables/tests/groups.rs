@@ -26,6 +26,7 @@ fn refusal(file: &TableFile, parameters: &str) -> String {
     run(file, &request(file, parameters)).unwrap_err().to_string()
 }
 
+/// Returns the codes of a result's warnings, followed by those of its notes.
 fn cautions(file: &TableFile, parameters: &str) -> Vec<String> {
     let cursor = file.run(&request(file, parameters)).unwrap();
     cursor
@@ -57,6 +58,7 @@ fn groups_are_in_the_order_of_their_column_and_have_every_aggregate() {
     assert_eq!(rows(&file, all), expected);
     let cursor = file.run(&request(&file, "leverantör__groupby&belopp__sum")).unwrap();
     let keys: Vec<_> = cursor.fields().iter().map(|it| (it.key(), it.cells_left_out())).collect();
+    // The two cells that are left out are "<5" and the empty one.
     assert_eq!(keys, [("Leverantör", 0), ("Belopp__sum", 2)]);
 }
 
@@ -100,8 +102,12 @@ fn dates_are_grouped_by_the_period_that_a_filter_puts_them_in() {
     assert_eq!(rows(&file, "Datum__groupby=year&__count"), ["2024|1", "2025|4", "okänt|1"]);
     assert_eq!(rows(&file, "Datum__groupby=month&__count&Datum=2025"), ["2025-01|2", "2025-04|2"]);
     assert_eq!(rows(&file, "Datum__groupby=quarter&Datum=2025"), ["2025-Q1", "2025-Q2"]);
+
+    // A time belongs to the day on which it is written, whatever its zone.
     let zones = stored("Tid\n2025-01-01T00:30+01:00\n2024-12-31T23:45Z\n2025-01-01T00:10Z\n");
     assert_eq!(rows(&zones, "Tid__groupby=year&__count"), ["2024|1", "2025|2"]);
+
+    // A week belongs to the month of its Thursday.
     let weeks = stored("Vecka;Antal\n2025-W01;1\n2025-W05;2\n2025-W06;4\n");
     assert_eq!(rows(&weeks, "Vecka__groupby=month&Antal__sum"), ["2025-01|3", "2025-02|4"]);
     assert_eq!(rows(&weeks, "Vecka__groupby=day").len(), 3);
@@ -152,6 +158,7 @@ fn the_number_of_groups_is_limited() {
         refusal(&file, "Ett__groupby&Två__groupby&_limit=250001")
             .contains("more than 250000 groups")
     );
+    // The last row is the only one with "a250", so this leaves exactly the most groups allowed.
     let fewer = request(&file, "Ett__groupby&Två__groupby&Ett__differs=a250");
     assert_eq!(file.run(&fewer).unwrap().total(), GROUPS_MAX);
 }
@@ -160,6 +167,7 @@ fn the_number_of_groups_is_limited() {
 fn the_limit_applies_to_the_page_and_not_to_the_groups_behind_it() {
     let lines: String =
         (0..=GROUPS_MAX).map(|row| ["F", &row.to_string(), ";1\n"].concat()).collect();
+    // Every invoice has an amount of 1, and the last rows raise three of them to 10, 6 and 8.
     let file = stored(&format!("Faktura;Belopp\n{lines}F7 ;9\nF200000;5\nF31;7\nF8;\n"));
     let sums = |rest: &str| format!("Faktura__groupby&Belopp__sum&{rest}");
     let top = sums("_sort_desc=Belopp__sum&_after=1&_limit=3");
@@ -172,6 +180,7 @@ fn the_limit_applies_to_the_page_and_not_to_the_groups_behind_it() {
 
 #[test]
 fn parentheses_and_a_trailing_minus_are_negative_only_among_amounts() {
+    // The cell "100,-" is in neither sum.
     let cells = "a;2 000,50\nb;(1 200,25)\nc;300-\nd;7\ne;8\nf;100,-\ng;1\n";
     assert_eq!(
         rows(&stored(&format!("Ort;Belopp\n{cells}")), "Belopp__sum&Belopp__min"),
@@ -196,18 +205,22 @@ fn a_sum_that_the_schema_does_not_allow_has_a_warning() {
     let parts = "Antal__sum&Kön__differs=totalt";
     assert_eq!(cautions(&stored(PEOPLE), parts), ["sum-unconfirmed"]);
     assert_eq!(cautions(&confirmed(PEOPLE, |_| {}), parts), ["sum-unconfirmed"]);
+
     let never = confirmed(PEOPLE, |it| it.columns[2].meaning.forbids_sums = Some(true));
     assert_eq!(cautions(&never, parts), ["sum-not-allowed"]);
+
     let yearly = confirmed(PEOPLE, |it| it.columns[2].meaning.summing = Summing::WithinPeriods);
     assert_eq!(cautions(&yearly, parts), ["sum-over-periods"]);
     assert_eq!(cautions(&yearly, &format!("{parts}&År=2024")), [""; 0]);
     assert_eq!(cautions(&yearly, &format!("{parts}&År__groupby")), [""; 0]);
+
     let apart = confirmed(PEOPLE, |schema| {
         schema.columns[1].meaning.never_added = true;
         schema.columns[2].meaning.summing = Summing::Always;
     });
     assert_eq!(cautions(&apart, parts), ["mixed-categories"]);
     assert_eq!(cautions(&apart, &format!("{parts}&Kön__groupby")), [""; 0]);
+
     assert_eq!(cautions(&stored(LEDGER), "Belopp__max"), ["cells-left-out"]);
 }
 
@@ -217,13 +230,19 @@ fn a_sum_that_includes_totals_has_a_warning() {
     let file = confirmed(PEOPLE, always);
     assert_eq!(cautions(&file, "Antal__sum&År__groupby"), ["includes-totals"]);
     assert_eq!(cautions(&file, "Antal__sum&Kön=totalt"), [""; 0]);
+
+    // A schema can name a total that no word reveals.
     let stated = confirmed(&PEOPLE.replace("totalt", "K+M"), |schema| {
         always(schema);
         schema.columns[1].meaning.totals = vec!["K+M".to_owned()];
     });
     assert_eq!(cautions(&stated, "Antal__avg"), ["includes-totals"]);
+
+    // A name that merely contains "total" is none.
     let named = confirmed("År;Firma;Antal\n2023;Bygg total;1\n2023;Alm;40\n2024;Berg;9\n", always);
     assert_eq!(cautions(&named, "Antal__sum"), [""; 0]);
+
+    // A total is also found among thousands of distinct labels.
     let entry =
         |row| format!("{};1;2\n", if row == 9 { "Summa".to_owned() } else { format!("V{row}") });
     let long = stored(&format!("Post;Ett;Två\n{}", (0..11_000).map(entry).collect::<String>()));
@@ -258,6 +277,7 @@ fn a_row_that_is_the_sum_of_the_others_has_a_warning_whatever_its_label() {
     assert!(warns_of_totals(&below.replace("170,5", "170,49999999999997"), "Belopp__sum"));
     assert!(!warns_of_totals(&below.replace("170,5", "170,6"), "Belopp__sum"));
     assert!(warns_of_totals(&format!("Firma;Belopp\nProvby;170,5\n{parts}"), "Belopp__sum"));
+    // Among so few or such small numbers, the sum may agree by chance.
     assert!(!warns_of_totals("Firma;Belopp\nAlm;100\nBerg;100\nDal;200\n", "Belopp__sum"));
     assert!(!warns_of_totals("Firma;Antal\nAlm;1\nBerg;1\nDal;1\nEk;3\n", "Antal__sum"));
 }
@@ -270,6 +290,7 @@ fn a_value_that_only_resembles_a_total_has_no_warning() {
     assert!(!warns_of_totals(&text("Firma", "Total Måleri AB", 500), "Belopp__sum"));
     assert!(!warns_of_totals(&text("Text", "Hela huset", 20), "Belopp__sum"));
     assert!(warns_of_totals(&text("Text", "Hela landet", 700), "Belopp__sum"));
+    // "Sverige" is a total only among Swedish regions, not among countries.
     assert!(!warns_of_totals(&text("Födelseland", "Sverige", 900), "Belopp__sum"));
     assert!(!warns_of_totals(&text("Region", "Sverige", 900), "Belopp__sum"));
     assert!(warns_of_totals("Region;Belopp\nSkåne;400\nSverige;900\nHalland;300\n", "Belopp__sum"));

@@ -237,14 +237,17 @@ fn encodings_are_guessed_and_doubts_reported() {
         assert_eq!((cells(again), codes(again)), (cells(table), String::new()));
     }
 
+    // The byte 0xEE is "î" in Windows-1252 and "ī" in Windows-1257, so the warning shows both.
     let message = messages(&tables(b"Ort;Antal\nR\xeega;1\n")[0]);
     assert!(message.contains("Rîga") && message.contains("Rīga"), "{message}");
+
     let dos = &tables(b"Ort;Antal\nV\x8eXJ\x99;1\nLULE\x8f;2\n")[0];
     assert_eq!((&*cells(dos), &*codes(dos)), ("Ort|Antal / VÄXJÖ|1 / LULEÅ|2", ""));
 }
 
 #[test]
 fn a_stated_encoding_is_used_unless_the_file_has_another() {
+    // Each case has a file, the stated encoding, the value, the encoding used, and the warning.
     let cases: [(&[u8], &str, &str, &str, &str); 7] = [
         (b"a\nR\xeega\n", "windows-1257", "Rīga", "windows-1257", ""),
         (b"a\nMalm\x94\n", "cp850", "Malmö", "ibm850", ""),
@@ -265,6 +268,8 @@ const REPORT: &str = "sep=;\r\n# a;b\r\n\r\n\"Bad\r\n2024\"\r\nOrt;Temp\r\n;°C\
 
 #[test]
 fn the_dialect_and_the_head_number_rows_as_a_spreadsheet_does() {
+    // The rows of `REPORT` are: 1 `sep=`, 2 a comment, 4 a title of two lines, 5 the header, 6 the
+    // units, 8 and 9 the data, and 11 the source. The others are empty.
     let table = &tables(REPORT.as_bytes())[0];
     let expected = r#"{"encoding":"utf-8","delimiter":";","backslash_escapes":false,
         "header_rows":[5],"unit_row":6,"first_row":8,"footer_rows":1}"#;
@@ -273,6 +278,7 @@ fn the_dialect_and_the_head_number_rows_as_a_spreadsheet_does() {
     assert_eq!(numbers, [1, 2, 4, 5, 6, 8, 9, 11]);
     assert_eq!(table.head()[1].cells, ["# a", "b"]);
 
+    // The head has at most 70 rows, 26 columns, and 60 characters of each cell.
     let long = format!("{}\n", vec!["å".repeat(100); 30].join(";")).repeat(100);
     let head = tables(long.as_bytes())[0].head().to_vec();
     assert_eq!((head.len(), head[0].cells.len()), (70, 26));
@@ -283,6 +289,8 @@ fn the_dialect_and_the_head_number_rows_as_a_spreadsheet_does() {
 fn stated_rows_are_used_and_misfits_reported() {
     let usual = "Ort|Temp / A|18 / B|19";
     let misfit = "schema-misfit";
+
+    // In `REPORT`, row 5 is the header, 6 has the units, 8 and 9 the data, and 11 the source.
     for (dialect, expected, warning) in [
         (r#"{"header_rows":[5],"unit_row":6}"#, usual, ""),
         (r#"{"unit_row":6}"#, usual, ""),
@@ -351,6 +359,7 @@ fn a_sheet_is_read_by_its_dialect() {
     let table = &tables(&file)[0];
     assert_eq!(table.head().iter().map(|row| row.number).collect::<Vec<_>>(), [3, 4, 9]);
     assert!(messages(table).contains("Row 3 was read as the first row of data"));
+
     let mut schema = table.schema();
     schema.columns.clear();
     schema.dialect.header_rows = Some(vec![3]);

@@ -23,6 +23,7 @@ const LAYER: &str = "/FeatureServer/0";
 /// string and the next page in the `Link` header.
 type Dialogue<'a> = &'a [(&'a str, Value)];
 
+/// Collects a table from a server that follows `dialogue`, and returns it with its file as CSV.
 #[track_caller]
 fn play(api: Api, path: &str, dialogue: Dialogue<'_>) -> Result<(Collected, String), Failure> {
     play_as(FileFormat::Csv, api, path, dialogue)
@@ -101,6 +102,7 @@ fn features(ids: &[u32], mut page: Value) -> Value {
     page
 }
 
+/// Returns the step in which ArcGIS describes a layer with two rows on a page.
 fn layer() -> (&'static str, Value) {
     let fields = json!([{ "name": "nr", "type": "esriFieldTypeOID" }, { "name": "tid", "type": "esriFieldTypeDate" }]);
     ("/0?f=json", json!({ "maxRecordCount": 2, "fields": fields }))
@@ -123,6 +125,7 @@ fn no_schema() -> (&'static str, Value) {
     ("/collections/bad/schema", json!(404))
 }
 
+/// Returns the step in which a WFS counts its rows.
 fn hits(count: u32) -> (&'static str, Value) {
     ("resultType=hits", format!(r#"<FeatureCollection numberMatched="{count}"/>"#).into())
 }
@@ -214,6 +217,7 @@ fn a_fault_in_a_later_page_fails_the_whole_table() {
 
 #[test]
 fn rowstore_may_have_equal_rows_but_must_obey_the_offset_and_stay_unchanged() {
+    // RowStore's status is 3 when a table is ready, and 2 or 4 while it is loading.
     let info = |count: u32| ("/bad/info", json!({ "status": 3, "rowcount": count }));
     let first = ("_limit=1000&_offset=0", rowstore(&[7, 7], 0, 4));
     let second = |offset| ("_offset=2", rowstore(&[7, 7], offset, 4));
@@ -287,6 +291,8 @@ fn links_must_not_loop_leave_the_server_or_go_on_without_rows() {
     ] {
         assert_refused(Api::OData, "/bad", &[("", odata(&[1], Some(link)))], expected);
     }
+
+    // Fifty empty pages in a row are allowed, and a page with rows resets the count.
     let page = |number: u32, ids: &[u32]| ("", odata(ids, Some(&format!("/{number}"))));
     let mut dialogue: Vec<_> = (0..51).map(|number| page(number, &[])).collect();
     assert_refused(Api::OData, "/bad", &dialogue, "pages loop");
@@ -432,6 +438,7 @@ fn plain(ids: &[u32]) -> Value {
 
 #[test]
 fn a_wfs_is_sorted_or_asked_in_its_own_version_if_it_must_be() {
+    // If the server refuses to page, the pager sorts by a described column, or else tries 1.1.0.
     let refused = ("typeNames=bad&count=1&startIndex=1", json!(400));
     let schema = r#"<schema><sequence><element name="nr" type="xsd:int"/>
         <element name="geom" type="gml:PointPropertyType"/></sequence></schema>"#;
@@ -484,12 +491,15 @@ fn a_wfs_that_ignores_the_offset_must_deliver_its_count() {
 #[test]
 fn a_first_page_of_ogc_features_without_a_link_is_not_taken_for_the_last() {
     let page = |ids: &[u32]| features(ids, json!({ "numberMatched": ids.len() }));
+    // A request for one row shows whether `numberMatched` counts the table or only the page.
     let start = [("limit=1000", page(&[1, 2])), no_schema(), ("limit=1", page(&[1]))];
     let rest =
         [("offset=1", page(&[2])), ("limit=1000&offset=2", page(&[3])), ("offset=3", page(&[]))];
     assert_eq!(lines(Api::Features, ITEMS, &[&start[..], &rest].concat()), "nr 1 2 3");
+
     let unable = [("offset=1", page(&[1])), ("startindex=1", json!(400))];
     assert_refused(Api::Features, ITEMS, &[&start[..], &unable].concat(), "neither pages");
+
     let counted =
         [start[0].clone(), no_schema(), ("limit=1", features(&[1], json!({ "numberMatched": 2 })))];
     assert_eq!(lines(Api::Features, ITEMS, &counted), "nr 1 2");
@@ -521,6 +531,7 @@ fn arcgis_without_paging_is_read_by_ids() {
 
 #[test]
 fn arcgis_times_keep_the_day_of_the_layers_zone() {
+    // These are midnight in Stockholm on 1 January and 1 July 2025, in milliseconds.
     const NEW_YEAR: u64 = 1_735_686_000_000;
     const JULY: u64 = 1_751_320_800_000;
     let windows = "W. Europe Standard Time";

@@ -41,6 +41,7 @@ fn luhn(nine: &str) -> String {
     format!("{nine}{}", (10 - sum % 10) % 10)
 }
 
+/// Returns distinct, valid identity numbers of ten digits, for people born from 1950 to 1999.
 fn persons(count: u64) -> Vec<String> {
     (0..count).map(|n| luhn(&format!("{}0{}11238", 50 + n % 50, 1 + n / 50))).collect()
 }
@@ -71,6 +72,7 @@ fn tar(name: &str, content: &[u8]) -> Vec<u8> {
     let mut file = vec![0; 512];
     file[..name.len()].copy_from_slice(name.as_bytes());
     file[124..135].copy_from_slice(format!("{:011o}", content.len()).as_bytes());
+    // The header has the size in octal at offset 124, and the format's signature at 257.
     file[257..265].copy_from_slice(b"ustar\x0000");
     file.extend(content);
     file.resize(file.len().next_multiple_of(512) + 1024, 0);
@@ -132,6 +134,8 @@ fn other_numbers_in_a_column_do_not_hide_identity_numbers() {
         let file = column("Text", &[&others[..], &[added]].concat());
         assert_finding(file, "a.csv", &format!("in 1 row, starting at row {}", others.len() + 1));
     }
+
+    // Ten bare digits among similar numbers are found when there are too many for chance.
     for others in [&invoices, &references] {
         let file = column("Text", &[others.clone(), persons(50)].concat());
         assert_finding(file, "a.csv", "column “Text”");
@@ -142,9 +146,11 @@ fn other_numbers_in_a_column_do_not_hide_identity_numbers() {
 
 #[test]
 fn numbers_that_lost_their_leading_zeros_are_found() {
+    // The number of a child born from 2000 to 2009 begins with a zero, which a spreadsheet drops.
     let born = |year: u64| luhn(&format!("0{year}0{}11238", year.max(1))).parse::<u64>().unwrap();
     let children: Vec<String> = (1..10).map(|year| born(year).to_string()).collect();
     assert_finding(column("Elev", &children), "a.csv", "in 9 rows");
+    // A single short number needs a heading that says what it is.
     assert_finding(column("Personnummer", &children[..1]), "a.csv", "in 1 row,");
     assert_finding(column("Pers.nr", &[born(0).to_string()]), "a.csv", "in 1 row,");
     assert_eq!(messages(column("Löpnr", &children[..1]).as_bytes(), "a.csv"), [""; 0]);
@@ -297,6 +303,7 @@ fn archives_are_searched_at_every_level() {
 fn members_with_names_in_a_dos_code_page_stay_apart() {
     let private = column("Nr", &[NUMBER.to_owned()]);
     let mut file = packed(&[("L#n.csv", private.as_bytes()), ("L%n.csv", b"a;b\n1;2\n")]);
+    // The placeholders become "ä" and "ö" in code page 437, and neither byte is valid UTF-8.
     for at in 0..file.len() - 6 {
         match &file[at..at + 6] {
             b"#n.csv" => file[at] = 0x84,
@@ -318,6 +325,7 @@ fn a_partly_checked_file_is_a_finding() {
     assert_finding(b"\0\x01\x02\x03", "garbled.xlsx", "damaged");
     let mut encrypted = whole.clone();
     let directory = whole.windows(4).position(|four| four == b"PK\x01\x02").unwrap();
+    // The lowest bit of the flags marks a member as encrypted.
     encrypted[directory + 8] = 1;
     assert_finding(encrypted, "a.zip", "encrypted");
 }
@@ -325,6 +333,7 @@ fn a_partly_checked_file_is_a_finding() {
 #[test]
 fn too_deep_or_too_large_archives_are_a_finding() {
     let nested = |levels| (0..levels).fold(b"a;b\n".to_vec(), |inner, _| gzip(&inner));
+    // The check opens at most 8 levels.
     assert_eq!(report(&nested(8), "a.gz"), PrivacyReport::default());
     assert_finding(nested(9), "a.gz", "too many archives");
 
@@ -398,6 +407,7 @@ fn deleted_records_of_a_shapefile_are_searched() {
     let mut members = shapefile(NUMBER);
     let dbase = &mut members[2].1;
     let value = dbase.windows(4).position(|four| four == b"1912").unwrap();
+    // A record that begins with `*` is deleted.
     dbase[value - 1] = b'*';
     assert_finding(packed_vectors(&members), "a.zip", "“k/BAD.DBF”");
 }

@@ -68,6 +68,7 @@ fn odd_cells_sort_last_and_are_counted_when_left_out() {
         "Plats;Halt;Dag\nA;<0,5;03.01.2024\nB;0,45;15.12.2023\nC;0,8;pågår\nD;12,1;20.06.2024\n\
          E;..;\nF;1,3;1.2.2024\n",
     );
+    // The last number counts the rows that a comparison could not judge, as for "<0,5" and "pågår".
     for (question, expected, left_out) in [
         ("Halt__gt=1,26", "D F", 1),
         ("Halt__lt=1&Halt__gt=0", "B C", 1),
@@ -226,6 +227,8 @@ fn a_table_is_the_same_after_it_was_kept() {
     let table = &tables(BATHS.as_bytes())[0];
     let bytes = table.encode();
     assert_eq!(Table::decode(&bytes).as_ref(), Ok(table));
+
+    // A truncated encoding is always refused, and a changed byte never causes a panic.
     for at in 0..bytes.len() {
         assert!(Table::decode(&bytes[..at]).is_err(), "cut at {at}");
         let mut changed = bytes.clone();
@@ -315,6 +318,7 @@ fn a_point_is_ambiguous_in_a_column_that_groups_thousands_with_it() {
         let error = grouped.matching(&Query::parse([(filter, "1.201")]).unwrap()).unwrap_err();
         assert!(format!("{error:?}").contains("write 1201 for the whole number, or 1.2010"));
     }
+    // "1.200" is the text of a cell, and the other operands can be read in only one way.
     for (operand, expected) in
         [("1.200", "C"), ("1201", "C"), ("1.2010", "A B C"), ("950.5", "B C")]
     {

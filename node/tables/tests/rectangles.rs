@@ -68,6 +68,8 @@ fn a_range_gives_one_of_several_tables() {
         assert_eq!(warning_codes(&table), [""; 0], "{range}");
         assert_eq!(confirmed(text, table.schema()), table, "{range}");
     }
+
+    // A chart shows the lines above its own table, but not the footnote of the table before.
     assert_eq!(within(STACKED, "A7:B").default_chart().unwrap().file_lines, ["Investering"]);
     let footnote = STACKED.replace("38\n\nInvestering", "38\nBelopp i mnkr\n");
     assert_eq!(within(&footnote, "A7:B").default_chart().unwrap().file_lines, [""; 0]);
@@ -79,16 +81,21 @@ fn a_range_gives_one_of_several_tables() {
 fn a_table_that_outgrows_its_range_is_followed_or_has_a_warning() {
     let longer = confirmed(&BESIDE.replace(";;;", "Väst;95;;"), within(BESIDE, "A1:B3").schema());
     assert_eq!(longer.rows(), 3);
+
     let schema = within(STACKED, "A2:B4").schema();
     for (last_rows, count) in [("", 1), ("Kultur;38\nFritid;\nTeknik;12\n", 4)] {
         let next = confirmed(&STACKED.replace("Kultur;38\n", last_rows), schema.clone());
         assert_eq!((next.rows(), warning_codes(&next)), (count, vec![]));
     }
+
+    // The table below has another title, or has moved because a row follows a gap.
     for text in
         [STACKED.replace("Investering", "Löner"), STACKED.replace("38\n", "38\n\nLön;410\n")]
     {
         assert_eq!(warning_codes(&confirmed(&text, schema.clone())), ["schema-misfit"]);
     }
+
+    // These ranges cut off a row and a column.
     assert_eq!(warning_codes(&within(STACKED, "A2:B3")), ["rows-skipped"]);
     assert_eq!(
         warning_codes(&within("Ort;Vår;Höst\nAby;31;33\nBeby;12;15\n", "A:B")),

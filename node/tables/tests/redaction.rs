@@ -48,6 +48,7 @@ struct Outcome {
     report: Report,
 }
 
+/// Redacts a file, and checks that the report does not quote "Zyx", which marks private text.
 fn run(task: &Task, file: impl AsRef<[u8]>) -> Outcome {
     let mut bytes = Vec::new();
     let report = redact(&file.as_ref().into(), task, &mut bytes).unwrap();
@@ -103,6 +104,7 @@ fn the_three_rules_change_only_their_own_cells() {
         outcome.text(),
         "leverantör;orgnr;belopp\nProvby Bygg AB;556036-0793;1 200,50\n***;***;300,00\n"
     );
+    // There is one count for each rule and dropped column: one row is masked, and one is dropped.
     assert_eq!(outcome.report.rows, [Some(1), None, None, Some(1)]);
     assert_eq!(outcome.codes(), ["redacted", "rows-redacted"]);
     assert!(outcome.table().warnings().is_empty() && outcome.doubts().is_empty());
@@ -302,6 +304,7 @@ fn each_newly_damaged_row_is_in_doubt() {
     let next = after(usual(), &reviewed);
     assert_eq!(run(&next, &reviewed).doubts(), "");
     for (note, row) in [("ring;Zyx", "cells: 6."), ("ring\nZyx", "cells: 7.")] {
+        // The next private note gets a stray delimiter or line break, and the doubt names its row.
         let doubts = run(&next, reviewed.replacen("ring Zyx", note, 1)).doubts();
         assert!(doubts.contains(row), "{doubts}");
     }
@@ -411,6 +414,7 @@ fn a_list_with_commas_never_spares_a_row_unless_it_is_quoted() {
         let table = run(&task("f.csv", &[drop_rows(parameter, list)]), file).table();
         (0..table.rows()).map(|row| table.columns()[1].value(row)).collect::<String>()
     };
+    // Each digit is the number of a row that is kept.
     assert_eq!(kept("ort__in", "\"ekby, torget\",Alvik"), "24");
     assert_eq!(kept("ort__in", "Ekby, torget,Alvik"), "4");
     assert_eq!(kept("ort__notin", "\"Ekby, torget\",Alvik"), "13");

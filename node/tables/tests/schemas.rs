@@ -88,6 +88,7 @@ fn confirming_unchanged_settles_nothing_that_is_open() {
 
 #[test]
 fn stated_marks_and_types_settle_doubts() {
+    // The flag decides both whether the comma is a decimal mark and whether the month comes first.
     for (is_set, halt, first_day) in
         [(true, "1.250 2.375 3", "01/02/2025"), (false, "1250 2375 3", "03/01/2025")]
     {
@@ -180,6 +181,8 @@ fn columns_match_in_any_order_and_case_or_by_position() {
     let schema = confirmed("Plats;Antal\nA;1\n");
     let table = &read_by(" ANTAL;plats\n2;B\n", &[schema])[0];
     assert_eq!((keys(table), warnings(table)), (vec!["Antal", "Plats"], vec![]));
+
+    // Without a header, the columns match by position.
     let table = corrected("0164;2,5\n0165;3,5\n", |schema| {
         schema.columns[0].name = "Kod".into();
         schema.columns[1].name = "Djup".into();
@@ -212,6 +215,7 @@ fn tables_match_by_source_and_else_by_position() {
         schema.columns = vec![column];
         schema
     };
+    // Each result is a sheet's name and its column's key, with a "!" for each misfit.
     let read = |sheets: &[&str], schemas: &[TableSchema]| {
         let described = |table: &Table| {
             let misfits = table.warnings().iter().filter(|one| one.code == "schema-misfit");
@@ -282,6 +286,7 @@ fn the_primary_key_is_checked() {
 
 #[test]
 fn the_widest_table_is_renamed_and_keyed() {
+    // A table has at most 16,384 columns.
     let row = |text: &str| (0..16_384).map(|n| format!("{text}{n}")).collect::<Vec<_>>().join(";");
     let file = format!("{}\n{}\n", row("k"), row("1"));
     let mut schema = confirmed(&file);

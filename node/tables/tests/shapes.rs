@@ -105,6 +105,7 @@ fn one_missing_label_is_not_filled_from_above() {
 
 #[test]
 fn a_schema_without_conventions_keeps_its_cells_and_names() {
+    // "ï»¿" is a UTF-8 byte order mark that was once read as Windows-1252.
     let columns =
         json!([{"name": "ï»¿Kommun"}, {"name": "Kön"}, {"name": "Antal", "kind": "number"}]);
     let table = read_by(&format!("ï»¿{PIVOT}"), json!({"status": "confirmed", "columns": columns}));

@@ -34,6 +34,7 @@ fn cells<'c>(conformed: &'c Conformed, name: &str) -> Vec<&'c str> {
     (0..conformed.part.rows()).map(|row| column.value(row)).collect()
 }
 
+/// Returns each match as `term<column`, with the way in which it was found.
 fn matches(definition: &Definition, table: &TableFile) -> Vec<(String, MatchedBy)> {
     let matched = definition.mapping(table.schema()).matched.into_iter();
     matched.map(|one| (format!("{}<{}", one.term, one.column), one.by)).collect()

@@ -84,6 +84,7 @@ fn a_stored_table_returns_the_rows_of_the_table_in_memory() {
 /// A window of sorted rows has 262,144.
 #[test]
 fn a_sorted_result_continues_across_windows_and_from_any_offset() {
+    // The multiplication scatters the values, and each of them occurs in many rows.
     let value = |row: u32| row.wrapping_mul(2_654_435_761) % 1_000;
     let rows = (0..300_000).fold(String::new(), |all, row| all + &format!("{}\n", value(row)));
     let file = stored(&format!("Antal\n{rows}"));
@@ -127,6 +128,7 @@ fn a_read_that_fails_never_gives_a_part_of_the_result() {
     let file = TableFile::open(storage.clone(), range).unwrap();
     for parameters in ["Belopp__greater=50&_sort=Text", "Dag__groupby=day&Belopp__sum&Text__max"] {
         let request = request(&file, parameters);
+        // One run counts the reads, and then each of them is made to fail in turn.
         storage.1.store(u64::MAX, Ordering::Relaxed);
         run(&file, &request).unwrap();
         let reads = u64::MAX - storage.1.load(Ordering::Relaxed);
@@ -153,6 +155,7 @@ fn a_column_has_the_type_that_holds_all_its_values() {
         let values = file.fields().iter().zip(table.row(row));
         values.map(|(field, cell)| (field.value_type(), field.value(cell))).collect::<Vec<_>>()
     };
+    // This is the start of 2024 in microseconds. Days are counted from 1970.
     let new_year = 1_704_067_200_000_000;
     let expected = [
         (ValueType::Text, Value::Text("0164")),

@@ -160,6 +160,7 @@ fn a_map_needs_places_that_differ() {
         "namn;lat;lon\nTorget;57,5;12,1\nHamnen;57,6;12,2\nOkänd;;\nNoll;0;0\nFel;570;12\nSamma;57,5;12,1\n",
     );
     let places = table.places(&rows).unwrap();
+    // An empty position, the point (0, 0) and an impossible latitude are no places.
     assert_eq!((places.rows, places.least, places.greatest), (3, (12.1, 57.5), (12.2, 57.6)));
     assert_eq!((places.title.unwrap().key(), places.different()), ("namn", 2));
     assert!(table.places(&[0, 5]).is_none(), "two rows at one place");

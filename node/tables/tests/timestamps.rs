@@ -5,6 +5,7 @@ use dela_tables::{Hint, How, Query, TableFile, Wish, read};
 /// Returns readings from 2025 with their days. `zone` gives the suffix for a month and a row.
 fn readings(rows: u32, zone: fn(u32, u32) -> &'static str) -> TableFile {
     let line = |row: u32| {
+        // The rows are spread evenly over twelve months of 28 days.
         let second = row * (336 * 86_400 / rows);
         let month = second / 86_400 / 28 + 1;
         let day = format!("2025-{month:02}-{:02}", second / 86_400 % 28 + 1);
@@ -55,8 +56,11 @@ fn filters_groups_and_charts_go_by_the_written_day() {
 #[test]
 fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
     let mut text = "Tid;Belopp\n".to_owned();
+    // Each of the four days has a sum and a count of amounts.
     let mut expected = [(0, 0); 4];
     for row in 0..40_000 {
+        // Every 1,001st row strays into the last day, and some rows in the second half have no
+        // amount.
         let day = if row % 1_001 == 0 { 3 } else { row / 10_000 };
         let amount = (row < 20_000 || row % 777 != 0).then_some(row % 97);
         expected[day].0 += amount.unwrap_or(0);

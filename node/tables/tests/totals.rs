@@ -33,6 +33,7 @@ const SIZES: [u32; 10] = [2_113, 4_790, 1_307, 3_571, 2_950, 1_019, 4_441, 3_203
 #[test]
 fn a_first_or_last_value_near_the_sum_of_the_others_is_a_total() {
     let parts = rows("by", &SIZES);
+    // The parts sum to 30,000, so these are within 1.5 % of it.
     for total in [30_060, 30_450, 29_700] {
         let first = format!("Namn;Belopp\nProvland;{total}\n{parts}");
         let last = format!("Namn;Belopp\n{parts}Provland;{total}\n");
@@ -57,6 +58,8 @@ fn a_large_value_is_no_total_if_chance_explains_it() {
     let mut ranking = SIZES;
     ranking.sort_unstable_by(|one, other| other.cmp(one));
     let parts = rows("by", &SIZES);
+    // The cases are: 10 % too large, the top of a ranking, only four parts, one dominant part, the
+    // name of a company, and no large value at all.
     for body in [
         format!("Storby;33000\n{parts}"),
         format!("Storby;30900\n{}", rows("by", &ranking)),

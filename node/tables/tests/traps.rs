@@ -110,6 +110,7 @@ fn every_trap_is_stepped_over() {
         let hint = Hint { name: Some("tabell.csv"), media_type: None };
         let table = &read(file, hint).unwrap_or_else(|error| panic!("{name}: {error}"))[0];
         let mut found = shown(table);
+        // One case has twenty rows, of which only the first is compared.
         found.truncate(expected.len().max(if name.starts_with("one word") {
             3
         } else {

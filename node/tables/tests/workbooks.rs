@@ -26,6 +26,9 @@ pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
         let at = u32::try_from(bytes.len()).unwrap().to_le_bytes();
         let mut checksum = flate2::Crc::new();
         checksum.update(content);
+        // The local header and the directory share these fields: the version, the flags, the method
+        // (8 is deflate), the time, the checksum, both sizes, and the lengths of the name and the
+        // extra field.
         let shared = [
             &[20, 0, 0, 0, 8, 0, 0, 0, 0, 0][..],
             &checksum.sum().to_le_bytes(),
@@ -68,6 +71,8 @@ const BATHS: [&str; 5] = [
 /// Written by openpyxl and xlwt.
 #[test]
 fn a_workbook_gives_displayed_values_and_reports_hidden_content() {
+    // Both files have a hidden row, a hidden column and the hidden sheet "Löner". The xlsx file
+    // also has a comment, and the xls file has a second sheet with long texts.
     let new = tables(include_bytes!("fixtures/badplatser.xlsx"));
     let old = tables(include_bytes!("fixtures/badplatser.xls"));
     assert_eq!((new.len(), old.len()), (1, 2), "hidden and empty sheets are no tables");
@@ -85,6 +90,7 @@ fn a_workbook_gives_displayed_values_and_reports_hidden_content() {
     }
     assert!(new[0].hidden().contains(&Hidden::Comments(1)));
     assert_eq!(findings(&new).len(), 4);
+
     // A text that goes on in the next record, and changes the width of its letters.
     assert_eq!(old[1].rows(), 60);
     for row in 0..60 {
@@ -157,6 +163,7 @@ fn days_count_from_1900_or_1904_as_the_workbook_says() {
 
 #[test]
 fn a_workbook_that_lacks_a_text_or_was_changed_on_its_way_is_refused() {
+    // The cell A2 refers to the eighth shared text, but there is only one.
     let cells = sheet(&[
         &[("A1", SHARED, "0"), ("B1", SHARED, "0")],
         &[("A2", SHARED, "7"), ("B2", "", "1")],
@@ -167,6 +174,8 @@ fn a_workbook_that_lacks_a_text_or_was_changed_on_its_way_is_refused() {
 
     let whole = workbook_with("", texts, cells.replace(">7<", ">0<").as_bytes());
     assert_eq!(tables(&whole)[0].columns()[0].value(0), "a\rb_x000D_");
+
+    // Flipping a bit in any byte almost always gives a refusal or the same table.
     let mut wrong = 0;
     for at in 0..whole.len() {
         let mut changed = whole.clone();

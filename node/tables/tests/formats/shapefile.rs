@@ -80,6 +80,7 @@ fn attributes_and_shapes_become_rows() {
 #[test]
 fn lines_heights_and_holes_are_kept() {
     let point = r#"{"type":"Point","coordinates":[1,2,3]}"#;
+    // The fourth number is a measure, which GeoJSON has no place for.
     assert_eq!(geometry(PointZ::new(1.0, 2.0, 3.0, 4.0)), point);
     let line = Polyline::new(vec![Point::new(1.0, 2.0), Point::new(3.0, 4.0)]);
     assert_eq!(geometry(line), r#"{"type":"LineString","coordinates":[[1,2],[3,4]]}"#);
@@ -108,6 +109,7 @@ fn the_encoding_comes_from_the_cpg_file_or_the_language_driver() {
         let mut dbf = dbf(&["R~ga", "b"]);
         let at = dbf.windows(4).position(|bytes| bytes == b"R~ga").unwrap();
         dbf[at + 1] = byte;
+        // Byte 29 of the header names the code page.
         dbf[29] = driver;
         let table = table(zipped(&[("shp", &points()), ("dbf", &dbf), ("cpg", cpg.as_bytes())]));
         assert_eq!(
@@ -121,6 +123,7 @@ fn the_encoding_comes_from_the_cpg_file_or_the_language_driver() {
 #[test]
 fn a_deleted_record_takes_its_shape_with_it() {
     let mut dbf = dbf(&["Åviken", "Alsjön"]);
+    // Bytes 8 and 9 give the length of the header. A record that begins with `*` is deleted.
     let first = usize::from(u16::from_le_bytes([dbf[8], dbf[9]]));
     dbf[first] = b'*';
     let table = table(zipped(&[("shp", &points()), ("dbf", &dbf)]));
@@ -130,6 +133,7 @@ fn a_deleted_record_takes_its_shape_with_it() {
 #[test]
 fn the_projection_is_a_remark_if_the_map_supports_it() {
     let projected = |prj: &str| -> Table {
+        // This point is in Stockholm.
         let shp = shp(&[Point::new(674_032.0, 6_580_822.0)]);
         table(zipped(&[("shp", &shp), ("dbf", &dbf(&["a"])), ("prj", prj.as_bytes())]))
     };
@@ -137,6 +141,7 @@ fn the_projection_is_a_remark_if_the_map_supports_it() {
     assert_eq!(remarks(&national), ["The coordinates use SWEREF99 TM, not WGS 84."]);
     let (longitude, latitude) = national.places(&[0]).unwrap().points[0].1;
     assert!((longitude - 18.06).abs() < 0.01 && (latitude - 59.33).abs() < 0.01);
+
     let local = projected(r#"PROJCS["SWEREF99_18_00",GEOGCS["GCS_SWEREF99"]]"#);
     assert!(remarks(&local)[0].contains("SWEREF99 18 00"));
     assert_eq!(

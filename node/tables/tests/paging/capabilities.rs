@@ -19,6 +19,7 @@ fn projected_geojson_without_a_system_gets_the_requested_or_the_default_one() {
     assert_eq!(file(WFS, &[capabilities()]).matches("EPSG:3011").count(), 2);
     assert_eq!(file(&format!("{WFS}&SRSNAME=EPSG:3010"), &[]).matches("EPSG:3010").count(), 2);
     assert!(!file(WFS, &[("GetCapabilities", json!(404))]).contains("crs"));
+    // The capabilities have no layer with this name.
     assert!(!file(&format!("{WFS}hus"), &[capabilities()]).contains("crs"));
 
     let failed = [("GetCapabilities", json!("<ExceptionReport>Timed out</ExceptionReport>"))];

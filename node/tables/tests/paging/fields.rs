@@ -28,6 +28,7 @@ const STATED: [Kind; 3] = [Kind::Text, Kind::Code, Kind::Number];
 const INFERRED: [Kind; 3] = [Kind::Number, Kind::Code, Kind::Number];
 const NEW_YEAR: &str = "2025-01-01T00:30:00+01:00";
 
+/// Returns two rows whose `avsnitt` looks like a number, although "1.1" and "1.10" differ.
 fn records() -> [Value; 2] {
     [
         json!({ "avsnitt": "1.1", "kommun": "0180", "djup": "1.125", "tid": "2024-12-31T23:30:00Z" }),

@@ -271,6 +271,7 @@ fn assert_whole_or_nothing(style: Style) {
         }
     }
     assert!(wrong.is_empty(), "{} sources:\n{}", wrong.len(), wrong.join("\n"));
+    // A pager that refused nearly everything would otherwise pass.
     assert!(whole > 3000, "only {whole} sources were collected");
 }
 

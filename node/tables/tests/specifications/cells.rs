@@ -144,6 +144,7 @@ fn amounts_in_another_unit_are_not_summed() {
 fn total_rows_are_kept_and_not_summed() {
     let rows = "datum;leverantor;konto;belopp\n2024-01-02;Bygg Total;4010;100\n\
                 2024-01-03;Prov AB;4010;250\n2024-01-31;Test AB;6110;50\n2024-01-09;Summa AB;6110;7\n";
+    // The four rows sum to 407.
     for total in ["Summa;;;407", ";Totalt;;407", ";;;407", ";Summa januari;;407\n;Totalt:;;407"] {
         let conformed = conform(&ledger(), &format!("{rows}{total}\n"));
         assert_eq!(conformed.part.rows(), 4 + total.lines().count(), "{total}");
@@ -165,18 +166,21 @@ fn the_report_counts_cells_and_rows() {
         {"name": "ort", "constraints": {"required": true}},
     ]));
     let report = conform(&keyed, "id;n\nA;x\nA;x\n;y\n;1\nB;2\nC;3\nD;4\n").report;
+    // The required column `ort` is missing in all seven rows.
     let counts: Vec<_> = report.deviations.iter().map(|it| (it.code.as_str(), it.cells)).collect();
     assert_eq!(counts, [("not-a-number", 3), ("missing-column", 7)]);
     let examples = report.deviations[0].examples.iter().map(|it| (it.row, it.text.as_str()));
     assert_eq!(examples.collect::<Vec<_>>(), [(1, "x"), (3, "y")]);
     assert_eq!((report.rows, report.deviating_rows), (7, 7));
     assert_eq!(report.missing_required, ["ort"]);
+    // One row repeats the key "A".
     assert!(report.warnings[0].message.english.contains("in 1 of the rows"));
 }
 
 #[test]
 fn positions_are_added_and_the_own_columns_stay_as_written() {
     let places = definition(&json!([{"name": "latitude"}, {"name": "longitude"}]));
+    // The second row has its coordinates swapped, and the third is in metres.
     let conformed =
         conform(&places, "latitude;longitude\n63.830;20,26\n20.310;63,79\n7087000;1719000\n");
     assert_eq!(cells(&conformed, "latitude"), ["63.83", "20.31", "7087000"]);
@@ -186,6 +190,7 @@ fn positions_are_added_and_the_own_columns_stay_as_written() {
 
     let csv = "namn;geometry\nA;POINT Z (20.26 63.83 4)\nB;LINESTRING (20.2 63.8, 20.4 63.9)\n";
     for definition in [places, definition(&json!([{"name": "geometry", "type": "geojson"}]))] {
+        // A line is placed at its centre.
         assert_eq!(cells(&conform(&definition, csv), "map_longitude"), ["20.26", "20.3"]);
     }
 }

@@ -58,6 +58,8 @@ fn a_definition_survives_signing_and_export() {
     let (definition, _) = import(&untidy(), &aliases);
     assert_eq!(Definition::decode(&definition.encode()).unwrap(), definition);
     assert_eq!(import(&definition.to_table_schema(), &[]), (definition, Vec::new()));
+
+    // A later release may add formats and fields.
     let later = br#"{"columns": [{"name": "a", "format": "new", "other": 1}], "more": []}"#;
     assert_eq!(Definition::decode(later).unwrap().columns[0].format, Format::Any);
 }
@@ -89,6 +91,7 @@ fn alias_files_are_told_apart_by_their_headers_or_cells() {
         assert_eq!(definition.columns[0].aliases, ["Läge"], "{columns}");
         assert!(warnings.is_empty(), "{columns}");
     }
+
     for values in [
         "pipeline,resource,field,pattern,value\np,,status,klart,klar\n",
         "Fält;Värde;Ersättning\nstatus;klart;klar\n",
@@ -97,6 +100,7 @@ fn alias_files_are_told_apart_by_their_headers_or_cells() {
         let spellings = &import(&schema, &[values]).0.columns[0].value_aliases.spellings;
         assert_eq!(spellings["klar"], ["klart"], "{values}");
     }
+
     let faulty = [
         "alias,column\nYta,size\nstatus,area\n",
         "resource,field,pattern,value\n,area,^(,x\n,area,^a$,\\1\nf1,area,b,1\n",
@@ -171,5 +175,6 @@ fn a_table_conforms_to_the_specification_made_from_it() {
     let csv = "Kod;Namn;Lat;Lon;Dag\n0163;Åviken;59,3;18,1;2024-01-02\n0020;Alsjön;59,4;18,2;\n";
     let conformed = conform(&Definition::of_table(&file(csv)).unwrap(), csv);
     let row: Vec<&str> = conformed.part.row(0).collect();
+    // After its own columns come the row's number, its deviations, and its position on the map.
     assert_eq!(row, ["0163", "Åviken", "59.3", "18.1", "2024-01-02", "1", "", "59.3", "18.1"]);
 }

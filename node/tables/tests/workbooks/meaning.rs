@@ -140,6 +140,7 @@ fn documentation_is_not_the_main_table_and_other_sheets_keep_their_order() {
         (data("Information"), false),
     ] {
         let name = first.0;
+        // Documentation changes places with the first sheet of data.
         let expected = if is_moved { ["B", name, "A"] } else { [name, "B", "A"] };
         for (format, bytes) in workbooks(&[first, data("B"), data("A")]) {
             assert_eq!(sources(&bytes), expected, "{format}");

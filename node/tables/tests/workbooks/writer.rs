@@ -107,6 +107,7 @@ pub(crate) fn xlsx(sheets: &[Sheet<'_>], path: &str) -> Vec<u8> {
 
     let mut codes = String::new();
     let mut styles = String::new();
+    // Custom number formats have ids from 164 on.
     for (id, (code, ..)) in (164..).zip(FORMATS) {
         write!(codes, r#"<numFmt numFmtId="{id}" formatCode="{}"/>"#, escape(code)).unwrap();
         write!(styles, r#"<xf numFmtId="{id}"/>"#).unwrap();
@@ -161,6 +162,8 @@ fn wide(text: &str, length_bytes: usize) -> Vec<u8> {
 
 pub(crate) fn xls(sheets: &[Sheet<'_>]) -> Vec<u8> {
     let streams: Vec<Vec<u8>> = sheets.iter().map(|(_, rows)| xls_sheet(rows)).collect();
+    // The records are the code page (UTF-16), the number formats, the cell formats and the sheets.
+    // They state where each sheet begins, so they are written once to find their length.
     let globals = |mut at: usize| {
         let mut records = vec![record(0x0042, &words(&[1200]))];
         for (id, (code, ..)) in (164..).zip(FORMATS) {
