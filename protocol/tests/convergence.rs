@@ -52,6 +52,7 @@ fn every_fault_strikes_and_every_lie_is_told() {
     for fault in Fault::ALL {
         assert!(tally.faults.get(fault).is_some_and(|count| *count > 0), "no {fault}");
     }
+    // A stolen key occurs only in the simulations with a charter.
     for lie in Lie::ALL.iter().filter(|lie| **lie != Lie::StolenKey) {
         assert!(tally.lies.get(lie).is_some_and(|count| *count > 0), "nobody did: {lie}");
     }
@@ -119,6 +120,7 @@ planted! {
 /// `scripts/pre-release` runs 300 and 1,000 agencies.
 #[test]
 fn leaves_with_two_withholding_hubs_find_another() {
+    // The arguments are the seed, the number of agencies and the limit on rotations of hubs.
     let (cut_off, rotations) = Simulation::with_hubs(1, 60).run_with_hubs(6).unwrap();
     assert!(cut_off > 0 && rotations > 0, "{cut_off} leaves, {rotations} rotations");
     let stuck = Simulation::with_hubs(1, 60).run_with_hubs(0).unwrap_err();

@@ -42,6 +42,7 @@ fn the_same_seed_gives_the_same_council() {
 /// The number of seeds within which a bug in the tally must be found.
 const SEEDS_TO_FIND_IT: u64 = 30;
 
+/// Checks that some seed reports `violation` when `flaw` is planted in the tally.
 fn is_found(flaw: Flaw, violation: Violation) {
     let found = |failure: Failure| failure.violation == violation;
     let is_found = (0..SEEDS_TO_FIND_IT)

@@ -93,6 +93,7 @@ impl Hall {
         Self { id: first.federation(), first, seats }
     }
 
+    /// Returns the first charter, followed by every seat's vote for it.
     fn founding(&self) -> Vec<Vec<u8>> {
         let founding = MotionId::founding(&self.first.id());
         let vote = |seat: &Party| self.cast(seat, founding, true);
@@ -110,6 +111,7 @@ impl Hall {
         Act::Vote(Vote::sign(&voter.council_key, &self.id, motion, is_for, NOW)).encode()
     }
 
+    /// Returns a motion by the seat with index `mover`, under `charter`.
     fn motion(&self, mover: usize, charter: &Charter, decision: Decision) -> Motion {
         let statement = MotionStatement {
             charter: charter.id(),
@@ -128,6 +130,7 @@ impl Hall {
         [Act::Motion(motion).encode()].into_iter().chain(votes).collect()
     }
 
+    /// Returns an admission. `generation` is 1 for the first, and higher for each readmission.
     fn admit(&self, party: &Party, generation: u32) -> Decision {
         Decision::Admit { card: party.card(self.id), generation }
     }
@@ -174,11 +177,14 @@ fn revoke(party: &Party, generation: u32, disposition: Disposition) -> Decision 
     Decision::Revoke { agency: party.id(), generation, disposition, last_head, successor }
 }
 
+/// Returns a quota decision. Within a generation, the highest `serial` prevails.
 fn quota(party: &Party, generation: u32, serial: u32, records_max: u64) -> Decision {
     Decision::Quota { agency: party.id(), generation, serial, records_max }
 }
 
+/// Returns the id of the motion that `Hall::decided` puts first.
 fn id_of(acts: &[Vec<u8>]) -> MotionId {
+    // The first byte of an act is its kind.
     MotionId::of(&acts[0][1..])
 }
 
@@ -228,6 +234,7 @@ fn a_threshold_is_met_by_different_seats_only() {
         Act::Vote(Vote::sign(key, &hall.id, motion.id(), is_for, at)).encode()
     };
     let later = Timestamp::from_millis(NOW.as_millis() + 1);
+    // Seat 0 is the mover, and seat 1 votes repeatedly. An admission needs three seats.
     let votes = [
         Act::Motion(motion.clone()).encode(),
         vote(0, true, NOW),
@@ -239,8 +246,10 @@ fn a_threshold_is_met_by_different_seats_only() {
     federation.take(&votes).unwrap();
     assert_eq!(federation.admittance(&party.id()), Admittance::None);
     assert_eq!(federation.motion(&motion.id()).unwrap().seats_for.len(), 2);
+
     federation.take(&[vote(2, true, NOW)]).unwrap();
     assert_eq!(federation.admittance(&party.id()), Admittance::Full);
+
     let refused = federation.take(&[hall.cast(&party, motion.id(), true)]).unwrap_err();
     assert_eq!(refused.1, FederationError::NoSeat);
 }
@@ -269,6 +278,8 @@ fn revocation_beats_suspension_and_a_higher_generation_beats_both() {
         assert_eq!(federation.admittance(&party.id()), admittance, "after step {number}");
         acts.extend(act);
     }
+
+    // The same acts in reverse give the same result.
     let mut backwards = Federation::chartered(hall.id);
     acts.reverse();
     take_until_nothing_changes(&mut backwards, &acts);
@@ -279,13 +290,17 @@ fn revocation_beats_suspension_and_a_higher_generation_beats_both() {
 fn the_quota_with_the_highest_serial_in_the_generation_prevails() {
     let hall = Hall::new();
     let mut federation = hall.founded();
+    // A founder's generation is 0.
     let party = &hall.seats[4];
     let steps = [
         (quota(party, 0, 2, 50), 50),
         (quota(party, 0, 1, 70), 50),
+        // Of two quotas with one serial, the larger prevails.
         (quota(party, 0, 2, 60), 60),
+        // A quota for a later generation waits for that admission.
         (quota(party, 1, 9, 90), 60),
         (hall.admit(party, 1), 90),
+        // Without a quota of its own, a generation gets the charter's.
         (hall.admit(party, 2), 1000),
     ];
     for (number, (decision, records_max)) in steps.into_iter().enumerate() {
@@ -299,6 +314,7 @@ fn the_quota_with_the_highest_serial_in_the_generation_prevails() {
 fn an_amendment_takes_both_councils() {
     let hall = Hall::new();
     let new: Vec<Party> = (5..8).map(Party::new).collect();
+    // The new council has three seats, of which two must agree.
     let next = successor(&hall.first, &new, Vec::new());
     let acts = hall.decided(&hall.first, Decision::Amend(next.clone()), 4);
     let id = id_of(&acts);
@@ -311,6 +327,7 @@ fn an_amendment_takes_both_councils() {
     federation.take(&[hall.cast(&new[1], id, true)]).unwrap();
     assert_eq!(federation.charter(), Some(&next));
 
+    // Only three of the old seats vote, and an amendment needs four.
     let mut federation = hall.founded();
     federation.take(&acts[..3]).unwrap();
     federation.take(&[hall.cast(&new[0], id, true), hall.cast(&new[1], id, true)]).unwrap();
@@ -325,18 +342,21 @@ fn a_lapsed_motion_ends_and_no_late_vote_revives_it() {
     let carried = hall.decided(&hall.first, hall.admit(&kept, 1), 3);
     let not_carried = hall.decided(&hall.first, hall.admit(&ended, 1), 3);
     let waiting = hall.decided(&hall.first, hall.admit(&late, 1), 3);
+    // The next charter carries over only the first admission. The third lacks one vote.
     let next = successor(&hall.first, &hall.seats[..4], vec![id_of(&carried)]);
     federation.take(&carried).unwrap();
     federation.take(&not_carried).unwrap();
     federation.take(&waiting[..2]).unwrap();
     let members = [&kept, &ended, &late].map(|party| federation.member(&party.id()).is_some());
     assert_eq!(members, [true, true, false]);
+
     federation.take(&hall.decided(&hall.first, Decision::Amend(next.clone()), 4)).unwrap();
     assert_eq!(federation.charter(), Some(&next));
     let is_left = |federation: &Federation| {
         [&kept, &ended, &late].map(|party| federation.member(&party.id()).is_some())
     };
     assert_eq!(is_left(&federation), [true, false, false]);
+
     let digest = federation.digest();
     for acts in [&not_carried, &waiting] {
         assert_eq!(federation.take(acts).unwrap(), []);
@@ -373,6 +393,8 @@ fn superseded_decisions_need_not_be_carried_over() {
     }
     let all = federation.in_force(&hall.first);
     let carried = federation.effective(&hall.first);
+    // The seven are the last admission and quota of `comes_back`, the admissions and last decisions
+    // of `stays` and `goes`, and the founder's last quota.
     assert_eq!((all.len(), carried.len()), (decisions.len(), 7));
 
     let next = successor(&hall.first, &hall.seats, carried.clone());
@@ -417,6 +439,8 @@ fn acts_of_one_batch_may_come_in_any_order() {
     let mut federation = Federation::chartered(hall.id);
     let new = federation.take(&acts).unwrap();
     assert_eq!(evaluation(&federation), evaluation(&reference));
+
+    // The acts are returned in an order in which another node can add them one at a time.
     let passed_on: Vec<Vec<u8>> = new.iter().map(Act::encode).collect();
     let mut other = Federation::chartered(hall.id);
     for act in &passed_on {
@@ -445,6 +469,7 @@ fn a_newcomer_finds_what_has_passed_among_a_flood() {
     let mut federation = hall.founded();
     federation.take(&flood).unwrap();
     federation.take(&admitted).unwrap();
+
     let mut newcomer = Federation::chartered(hall.id);
     let mut acts: Vec<Vec<u8>> = federation.acts().iter().map(Act::encode).collect();
     // Passed motions come before pending ones, wherever the list is truncated.
@@ -482,6 +507,7 @@ fn motions_that_lapse_in_a_batch_do_not_count_against_later_ones() {
     for act in waiting.iter().chain(&batch) {
         one_by_one.take(core::slice::from_ref(act)).unwrap();
     }
+    // Only the amendment and the motion under the new charter remain.
     assert_eq!(at_once.motions().len(), 2);
     assert_eq!(evaluation(&at_once), evaluation(&one_by_one));
 }
@@ -502,6 +528,7 @@ fn of_two_charters_in_one_place_the_one_in_force_stays_and_both_are_named() {
         assert_eq!(federation.charter(), Some(&rivals[first].0), "it was replaced by a rival");
         let named = rivals.iter().all(|(_, acts)| federation.rivals().contains(&id_of(acts)));
         assert!(named && federation.rivals().len() == 2, "{:?}", federation.rivals());
+
         let acts: Vec<Vec<u8>> = federation.acts().iter().map(Act::encode).collect();
         let mut again = Federation::chartered(hall.id);
         again.take(&acts).unwrap();
@@ -521,10 +548,12 @@ fn signatures_for_another_federation_are_refused() {
     for act in [Act::Motion(motion).encode(), vote] {
         assert_eq!(federation.take(&[act]).unwrap_err().1, signature);
     }
+
     let mut statement = first_statement(&hall.seats);
     statement.name = "Another".to_owned();
     let other = Act::Charter(Charter::write(&statement).unwrap()).encode();
     assert_eq!(federation.take(&[other]).unwrap_err().1, FederationError::OtherFederation);
+
     let card = Party::new(9).card(elsewhere.id);
     let statement = MotionStatement {
         charter: hall.first.id(),
@@ -534,6 +563,7 @@ fn signatures_for_another_federation_are_refused() {
     };
     let refused = Motion::sign(&hall.seats[0].council_key, &hall.id, &statement);
     assert!(matches!(refused, Err(DecisionError::Codec(_))), "a card for another federation");
+
     let mut open = Federation::open(FederationId::open("test"));
     let refused = open.take(&[Act::Charter(hall.first.clone()).encode()]);
     assert_eq!(refused.unwrap_err().1, FederationError::Open);
@@ -622,6 +652,7 @@ fn a_federation_of_two_thousand_members_is_read_again_from_its_acts() {
     }
     let mut federation = Federation::chartered(hall.id);
     assert_eq!(federation.take(&acts).unwrap().len(), acts.len());
+    // The five founders are members too.
     assert_eq!(federation.members().count(), 2_005);
     let ids: Vec<MotionId> = federation.motions().iter().map(|one| one.motion.id()).collect();
     let next = successor(&hall.first, &hall.seats, ids);
@@ -690,6 +721,7 @@ fn a_refusal_is_recorded_and_does_not_prevent_admission() {
     let founder = revoke(&hall.seats[4], 0, Disposition::Purge);
     assert_eq!(federation.refused_by(&founder), None, "a founder is expelled by the same");
 
+    // A refusal is a revocation in generation 0, so a first admission prevails over it.
     federation.take(&hall.decided(&first, hall.admit(&applicant, 1), 3)).unwrap();
     assert_eq!(federation.member(&applicant.id()).unwrap().standing, Standing::Member);
     assert!(federation.refusal(&applicant.id()).is_none());
@@ -723,12 +755,14 @@ fn a_member_resigns_by_itself_and_comes_back_by_a_new_card_alone() {
     federation.take(&hall.decided(&hall.first, hall.admit(&party, 2), 3)).unwrap();
     assert_eq!(federation.admittance(&party.id()), Admittance::None, "it took that card back");
 
+    // A card with a later time is a new card, which the resignation does not cover.
     let card = party.card_of(hall.id, NOW.after(core::time::Duration::from_secs(1)));
     let again = Decision::Admit { card: card.clone(), generation: 3 };
     federation.take(&hall.decided(&hall.first, again, 3)).unwrap();
     assert_eq!(federation.admittance(&party.id()), Admittance::Full);
     assert_eq!(federation.take(&[left]).unwrap(), [], "an old resignation is shown again");
     assert_eq!(federation.admittance(&party.id()), Admittance::Full);
+
     // Whoever finds the keys of an agency that was dissolved must not delete its archive.
     federation.take(&hall.decided(&hall.first, revoke(&party, 3, Disposition::Hide), 4)).unwrap();
     federation.take(&[resign(&hall, &party, &card)]).unwrap();
@@ -742,17 +776,21 @@ fn a_seat_that_resigns_keeps_its_votes_and_is_no_longer_awaited() {
     let party = Party::new(40);
     let admission = hall.decided(&hall.first, hall.admit(&party, 1), 2);
     federation.take(&admission).unwrap();
+
+    // Seats 0 and 1 have voted. Seat 0 and seat 2, which has not, resign.
     let founder = |seat: usize| hall.seats[seat].card(FederationId::ANY);
     let leaves = [0, 2].map(|seat| resign(&hall, &hall.seats[seat], &founder(seat)));
     assert_eq!(federation.take(&leaves).unwrap().len(), 2);
     let state = federation.motion(&id_of(&admission)).unwrap();
     let awaited: Vec<AgencyId> = state.awaited.iter().map(|seat| seat.agency).collect();
     assert_eq!((state.seats_for.len(), awaited), (2, vec![hall.seats[3].id(), hall.seats[4].id()]));
+
     let next = successor(&hall.first, &hall.seats[3..], federation.effective(&hall.first));
     let amendment = hall.decided(&hall.first, Decision::Amend(next.clone()), 5);
     federation.take(&amendment).unwrap();
     assert_eq!(federation.charter(), Some(&next));
     assert_eq!(federation.admittance(&hall.seats[0].id()), Admittance::None);
+
     let acts: Vec<Vec<u8>> = federation.acts().iter().map(Act::encode).collect();
     let mut newcomer = Federation::chartered(hall.id);
     newcomer.take(&acts).unwrap();
@@ -765,6 +803,7 @@ fn acts_of_a_later_version_are_skipped_and_the_rest_are_added() {
     let mut federation = hall.founded();
     let applicant = Party::new(40);
     let admitted = hall.decided(&hall.first, hall.admit(&applicant, 1), 3);
+    // The kinds 200 and 255 are unknown to this version.
     let acts = [vec![vec![200, 1, 2, 3], vec![255]], admitted.clone()].concat();
     assert_eq!(federation.take(&acts).unwrap().len(), admitted.len());
     assert!(federation.member(&applicant.id()).is_some());

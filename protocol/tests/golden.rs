@@ -359,6 +359,7 @@ fn roots_and_buckets_keep_their_bytes() {
     let mut store = MemoryStore::default();
     // One more agency than are listed without buckets.
     for number in 0..=u8::try_from(AGENCIES_WITHOUT_BUCKETS_MAX).unwrap() {
+        // The keys begin at 100, apart from those of the other fixtures.
         let key = SecretKey::from_bytes(&[100 + number; 32]);
         let inception = inception(&key).sign_inception(&key);
         let agency = Agency::open(vec![inception]).unwrap();
@@ -369,6 +370,8 @@ fn roots_and_buckets_keep_their_bytes() {
     }
     let mut replica = Replica::open(store, Federation::open(federation()), None, 0, WHEN).unwrap();
     golden("root", replica.root().as_bytes());
+
+    // A request with a differing root is answered with the buckets.
     let request = Request::Status { root: Digest::from_bytes([0; 32]) };
     let asked = Input::Requested { from: NodeId::from_bytes([9; 32]), token: 0, request };
     let outputs = replica.handle(asked, WHEN).unwrap();

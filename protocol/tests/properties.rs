@@ -402,6 +402,8 @@ fn other_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
     let (&first, rest) = bytes.split_first().unwrap();
     assert!((0x80..0x98).contains(&first), "{first:02x} does not begin a short array");
     let count = first & 0x1f;
+    // These are CBOR with a one-byte length, a two-byte length, an indefinite length, a tag before
+    // the array, and a trailing byte.
     vec![
         [&[0x98, count], rest].concat(),
         [&[0x99, 0, count], rest].concat(),
@@ -440,6 +442,7 @@ fn other_payloads(bytes: &[u8]) -> Vec<Vec<u8>> {
     type Sign1 = (ByteBuf, BTreeMap<u8, u8>, ByteBuf, ByteBuf);
     let (protected, unprotected, payload, signature): Sign1 =
         serde_cbor::from_slice(&bytes[1..]).unwrap();
+    // 0xd2 is the CBOR tag of a `COSE_Sign1`, which the line above skips.
     let sign1 = |payload| {
         let parts = (&protected, &unprotected, ByteBuf::from(payload), &signature);
         [vec![0xd2], serde_cbor::to_vec(&parts).unwrap()].concat()
@@ -475,6 +478,7 @@ fn a_signature_cannot_be_turned_into_another_valid_one() {
     ];
     let scribe = Scribe::new(1);
     let mut bytes = scribe.record(1, &dataset("luft", "Luft")).bytes().to_vec();
+    // The signature ends the record, and its last 32 bytes are the little-endian scalar.
     let scalar = bytes.len() - 32;
     let mut carry = 0;
     for (byte, order) in bytes[scalar..].iter_mut().zip(ORDER) {
@@ -529,6 +533,7 @@ fn a_record_before_the_first_position_is_refused() {
     let bytes = record.bytes();
     // Version, agency and entity come before the epoch and the sequence number.
     let seq = bytes.windows(16).position(|window| window == record.entity().as_bytes()).unwrap();
+    // The entity takes 16 bytes, and the epoch one.
     let seq = seq + 17;
     assert_eq!(bytes[seq], 1);
     let mut bytes = bytes.to_vec();

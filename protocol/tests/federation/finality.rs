@@ -19,6 +19,7 @@ impl Meeting {
         meeting
     }
 
+    /// Returns an admission with a card that has this name.
     fn card(&self, name: &str) -> Decision {
         let statement = CardStatement {
             name: name.to_owned(),
@@ -28,6 +29,8 @@ impl Meeting {
         Decision::Admit { card, generation: 0 }
     }
 
+    /// Makes the first seat propose a decision. Its generation and serial are replaced with the
+    /// right ones, so the tests pass 0.
     fn propose(&mut self, decision: Decision) -> MotionId {
         let key = &self.hall.seats[0].council_key;
         let decision = self.federation.ranked(&key.public(), decision);
@@ -64,6 +67,8 @@ fn each_new_name_prevails_and_keeps_the_quota_and_the_suspension() {
         assert_eq!(member.card.statement().name, name);
         assert_eq!((member.records_max, &member.standing), (7, &Standing::Suspended));
     }
+
+    // With an unchanged name, the admission is a readmission.
     meeting.decide(meeting.card("Lillby"));
     assert_eq!(meeting.member().standing, Standing::Member);
 }
@@ -103,6 +108,8 @@ fn a_seat_does_not_support_a_motion_that_its_earlier_vote_could_undo() {
     let mut meeting = Meeting::new();
     let unaware = meeting.federation.clone();
     let purge = meeting.propose(revoke(&meeting.party, 0, Disposition::Purge));
+
+    // Seat 0 supports the purge by proposing it. Seat 4 has not seen it, and proposes to hide.
     let [supporter, other, mover] = [0, 1, 4].map(|seat| &meeting.hall.seats[seat].council_key);
     let later = NOW.after(core::time::Duration::from_secs(600));
     let hide = unaware

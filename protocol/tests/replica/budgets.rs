@@ -212,7 +212,7 @@ fn the_third_strike_cuts_off_and_nothing_more_is_taken_from_the_peer() {
 fn a_strike_an_hour_is_forgiven_for_ever() {
     let mut town = Town::of(1);
     town.stranger_connects(LUFT);
-    // The peer stays one strike ahead, and then gets one more for each that expires.
+    // The peer starts with one strike, and gets a new one for each that expires.
     misbehaved(&mut town, stranger());
     for _ in 0..20 {
         misbehaved(&mut town, stranger());

@@ -21,6 +21,7 @@ fn node(number: usize) -> NodeId {
     NodeId::from_bytes([u8::try_from(number).unwrap(); 32])
 }
 
+/// Returns the rules of a node that offers this much room to every agency.
 fn rules(room_bytes: u64) -> Rules {
     Rules { room_bytes, is_for_everyone: true, ..Rules::default() }
 }
@@ -47,6 +48,8 @@ struct Federation {
 }
 
 impl Federation {
+    /// Creates `count` members with 1 GiB of room each. If `is_small`, the file qualifies for a
+    /// small copy at every node, besides its three replicas.
     fn new(count: usize, is_small: bool) -> Self {
         let content = vec![7; 5_000];
         let file = FileId::from_bytes(*blake3::hash(&content).as_bytes());
@@ -73,6 +76,7 @@ impl Federation {
         federation
     }
 
+    /// Tells every member that the dataset now shares exactly these editions.
     fn list(&mut self, files: &[ListedFile]) {
         for member in &mut self.members {
             member.planner.list(agency(0), DATASET, files, self.now);
@@ -94,6 +98,7 @@ impl Federation {
         self.members[0].planner.offers.order(&self.key).into_iter().map(number).collect()
     }
 
+    /// Brings a member online or takes it offline, and tells all planners.
     fn set_up(&mut self, number: usize, is_up: bool) {
         self.members[number].is_up = is_up;
         let tell = if is_up { Planner::peer_joined } else { Planner::peer_left };
@@ -107,6 +112,7 @@ impl Federation {
         self.order().into_iter().filter(|it| self.members[*it].has_file).collect()
     }
 
+    /// Returns the file's status as one member sees it. Member 0 is the publisher.
     fn status(&self, number: usize) -> FileStatus {
         self.members[number].planner.status(&self.key).unwrap()
     }
@@ -154,6 +160,7 @@ impl Federation {
         }
     }
 
+    /// Returns the answer of member `to` to an audit by `from`, or `None` if it is offline.
     fn answer(&mut self, from: usize, to: usize, challenges: &[Challenge]) -> Option<Answer> {
         let member = Some(&mut self.members[to]).filter(|member| member.is_up)?;
         let replies = challenges.iter().map(|challenge| {
@@ -187,6 +194,7 @@ fn a_new_file_goes_to_the_first_three_within_seconds_and_stays_there() {
     assert_eq!(federation.holders(), federation.order()[..3]);
     let status = federation.status(0);
     assert_eq!((status.holders.len(), status.shortfall, status.is_exhaustive), (3, None, false));
+
     federation.run(10 * DAY);
     assert_eq!(federation.fetches, 3);
     assert!(federation.now.since(federation.status(0).checked_at.unwrap()) < AUDIT_GAP_MAX);
@@ -198,6 +206,7 @@ fn a_small_file_goes_to_every_node() {
     federation.run(2 * SECOND);
     assert_eq!(federation.holders().len(), 6);
     assert_eq!((federation.status(0).holders.len(), federation.status(0).is_exhaustive), (6, true));
+
     // A new edition leaves this one only its three replicas.
     federation.list(&[ListedFile { file: federation.key.file, bytes: 5_000, is_newest: false }]);
     federation.run(MINUTE);
@@ -209,16 +218,21 @@ fn one_absent_holder_is_not_counted_and_is_replaced_after_a_day() {
     let mut federation = Federation::new(7, false);
     let order = federation.order();
     federation.run(HOUR);
+
     federation.set_up(order[1], false);
     federation.run(23 * HOUR);
     let status = federation.status(0);
     assert_eq!((status.holders.len(), status.shortfall), (2, Some(Shortfall::Unreachable)));
     assert_eq!(federation.holders(), order[..3]);
+
+    // After a day's absence, the next in the order takes a copy.
     federation.run(HOUR + MINUTE);
     assert_eq!(
         (federation.holders(), federation.status(0).holders.len()),
         (order[..4].to_vec(), 3)
     );
+
+    // The holder returns, and the surplus copy is released.
     federation.set_up(order[1], true);
     federation.run(4 * DAY);
     assert_eq!(federation.holders(), order[..3]);
@@ -233,8 +247,10 @@ fn the_last_holder_repairs_within_minutes_without_the_publisher() {
         federation.set_up(number, false);
     }
     federation.run(3 * MINUTE);
+    // `holders` includes the offline members, which still have the file on their disks.
     assert_eq!(federation.holders(), order[..5]);
     assert_eq!(federation.status(order[1]).holders.len(), 3);
+
     // Without the publisher, the surplus is kept.
     federation.set_up(order[0], true);
     federation.set_up(order[2], true);
@@ -261,12 +277,15 @@ fn a_holder_that_has_lied_does_not_displace_its_successor_by_passing_again() {
     federation.run(HOUR);
     federation.members[order[0]].forgery = Some(vec![8; 5_000]);
     federation.run(AUDIT_GAP_MAX + MINUTE);
+
+    // A holder that has lied is on probation for 30 days.
     federation.members[order[0]].forgery = None;
     federation.run(20 * DAY);
     assert_eq!(
         (federation.status(0).holders.len(), federation.holders()),
         (4, order[..4].to_vec())
     );
+
     federation.run(20 * DAY);
     assert_eq!(federation.holders(), order[..3]);
 }
@@ -318,6 +337,7 @@ fn an_idle_connection_that_closes_causes_one_probe() {
 fn a_publisher_that_signs_another_size_cannot_discredit_a_holder() {
     let mut federation = Federation::new(4, false);
     federation.run(HOUR);
+    // The file has 5,000 bytes.
     let listed = ListedFile { file: federation.key.file, bytes: 4_999, is_newest: false };
     federation.members[0].planner.list(agency(0), DATASET, &[listed], federation.now);
     federation.run(AUDIT_GAP_MAX);
@@ -330,6 +350,7 @@ fn a_request_from_another_member_does_not_add_a_needless_copy() {
     let mut federation = Federation::new(7, false);
     let order = federation.order();
     federation.run(HOUR);
+    // The fifth in the order asks the sixth to hold a file that has its three replicas.
     let challenge = Challenge { key: federation.key, chunk: 0, is_wanted: true };
     let ask = |it: &mut Federation| it.answer(order[4], order[5], &[challenge]).unwrap().replies;
     assert_eq!(ask(&mut federation), [Reply::Fetching]);
@@ -347,6 +368,8 @@ fn a_small_copy_becomes_a_replica_at_a_members_request_only_if_it_is_needed() {
     federation.answer(order[5], order[3], &[challenge]);
     federation.run(MINUTE);
     assert_eq!(role(&federation), Role::SmallCopy);
+
+    // The publisher and two of the three replicas go offline.
     for number in [0, order[0], order[1]] {
         federation.set_up(number, false);
     }
@@ -358,12 +381,14 @@ fn a_small_copy_becomes_a_replica_at_a_members_request_only_if_it_is_needed() {
 fn a_small_copy_that_outlives_the_publisher_and_the_replicas_repairs_the_file() {
     let mut federation = Federation::new(7, true);
     let order = federation.order();
+    // Small copies get a tenth of the room.
     // These have room for a replica, but none for a small copy.
     for number in [order[3], order[4]] {
         federation.members[number].planner.set_rules(rules(100_000));
     }
     federation.publish_offers();
     federation.run(HOUR);
+
     for number in [0, order[0], order[1], order[2]] {
         federation.members[number].is_up = false;
     }
@@ -376,6 +401,7 @@ fn a_small_copy_that_outlives_the_publisher_and_the_replicas_repairs_the_file() 
 fn a_leaving_copy_counts_towards_its_agencys_share() {
     let file =
         |byte, bytes| ListedFile { file: FileId::from_bytes([byte; 32]), bytes, is_newest: false };
+    // The room is 1 MiB, so the copy of 600,000 bytes is more than one agency's share.
     let mut planner = Planner::new(agency(1), rules(1 << 20), Timing::default(), [1; 32], START);
     let offers = (0..4).map(|it| (agency(it), rules(1 << 20).offer(node(it))));
     planner.set_offers(Arc::new(offers.collect()), START);
@@ -386,6 +412,7 @@ fn a_leaving_copy_counts_towards_its_agencys_share() {
         planner.step(now, |_| true).iter().any(|action| matches!(action, Action::Fetch { .. }))
     };
     assert!(!fetches(&mut planner));
+
     planner.list(agency(0), DATASET, &[file(2, 1)], now);
     assert!(fetches(&mut planner));
 }
@@ -414,6 +441,7 @@ fn an_excluded_copy_goes_at_once_and_the_next_agency_takes_it() {
     assert!(!federation.members[order[0]].planner.may_serve(&federation.key.file));
     federation.run(Duration::ZERO);
     assert_eq!(federation.holders(), order[1..3]);
+
     federation.run(DAY + MINUTE);
     assert_eq!(federation.holders(), order[1..4]);
 }
@@ -428,6 +456,7 @@ fn a_node_that_withdraws_its_room_keeps_the_only_copy_until_the_publisher_is_bac
     federation.publish_offers();
     federation.run(10 * DAY);
     assert!(federation.members[1].planner.copies().any(|copy| copy.is_leaving));
+
     federation.set_up(0, true);
     federation.run(2 * HOUR);
     assert!(!federation.members[1].has_file);
@@ -470,6 +499,7 @@ fn copies_that_wait_for_their_release_share_their_audits() {
         run(&mut planner, 5 * MINUTE);
     }
     run(&mut planner, DAY);
+    // All ten copies share one question an hour.
     assert_eq!(run(&mut planner, DAY), 24);
     assert_eq!(planner.copies().filter(|copy| copy.is_leaving).count(), 10);
 }
@@ -495,6 +525,7 @@ fn a_pin_without_a_source_gives_its_room_to_one_that_can_be_fetched() {
     let pins = [Scope::Agency(agency(0))].into();
     let rules = Rules { room_bytes: 1 << 20, pins, ..Rules::default() };
     let mut planner = Planner::new(agency(1), rules, Timing::default(), [1; 32], START);
+    // The room holds only one of these files, and only file 3 has a source.
     let listed = |byte| ListedFile {
         file: FileId::from_bytes([byte; FileId::BYTES]),
         bytes: 600_000,
@@ -502,6 +533,7 @@ fn a_pin_without_a_source_gives_its_room_to_one_that_can_be_fetched() {
     };
     let mut now = START;
     let mut failures = 0;
+    // Runs for some days, and returns the number of failed downloads.
     let mut run = |planner: &mut Planner, days: u32| {
         let end = now.after(days * DAY);
         let before = failures;
@@ -530,6 +562,7 @@ fn a_restored_copy_is_deleted_only_once_its_catalogue_is_known_to_lack_it() {
     let key = FileKey { file: FileId::from_bytes([1; 32]), agency: agency(0) };
     let mut planner = Planner::new(agency(1), rules(1 << 30), Timing::default(), [1; 32], START);
     planner.restore(key, SMALL_FILE_BYTES_MAX, Role::Replica);
+    // The closure states whether the publisher's catalogue is known in full.
     assert_eq!(planner.step(START.after(DAY), |_| false), []);
     assert!(!planner.may_serve(&key.file));
     let deletion = Action::Delete { key, reason: Deletion::Removed, is_last: true };
@@ -561,6 +594,7 @@ fn files_beyond_an_agencys_limit_are_not_listed() {
     };
     let files: Vec<_> = (0..=LISTED_FILES_PER_AGENCY_MAX).map(file).collect();
     let mut listings = Listings::default();
+    // The closure states whether a file is exempt from the limit.
     assert_eq!(listings.replace(agency(0), DATASET, &files, |_| false).len(), files.len() - 1);
     assert_eq!(listings.replace(agency(0), DATASET, &files, |_| true).len(), 1);
 }

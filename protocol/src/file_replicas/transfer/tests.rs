@@ -45,6 +45,7 @@ impl Run {
         Self::signed_as(length, length, peers)
     }
 
+    /// Prepares the transfer of `length` bytes, whose publisher has signed the size as `signed`.
     fn signed_as(length: usize, signed: usize, peers: &[Peer]) -> Self {
         let mut content = vec![0; length];
         blake3::Hasher::new().finalize_xof().fill(&mut content);
@@ -72,6 +73,7 @@ impl Run {
         }
     }
 
+    /// Returns the milliseconds until a source responds, or `None` if it never does.
     fn delay(&self, index: usize, question: PieceQuestion) -> Option<u64> {
         match (self.peers[index], question) {
             (Peer::Silent, _) | (Peer::Stalling, PieceQuestion::Piece(..)) => None,
@@ -163,6 +165,7 @@ fn holders_share_the_work_and_unlikely_sources_are_left_alone() {
     let mut run = Run::new(48 * PIECE, &peers);
     assert_eq!(run.finish(), Progress::Complete);
     assert!((0..3).all(|index| run.pieces_from(index) >= 12), "{:?}", run.delivered);
+    // Besides the pieces, each of the likely sources gets one probe.
     assert_eq!(run.requests.len(), 48 + LIKELY_SOURCES, "no piece is requested twice");
 }
 
@@ -186,6 +189,7 @@ fn a_transfer_fails_only_after_every_source_was_tried() {
     let mut run = Run::new(2 * PIECE, &bad.repeat(10));
     assert_eq!(run.finish(), Progress::Failed);
     assert!((0..50).all(|index| run.requests_to(index) > 0));
+
     assert_eq!(Run::new(1, &[]).finish(), Progress::Failed);
     let mut run = Run::new(1, &[Peer::Lacking; 200]);
     assert_eq!(run.finish(), Progress::Failed);
@@ -202,6 +206,7 @@ fn liars_are_reported_and_dropped() {
 
 #[test]
 fn a_forged_hash_of_a_single_piece_is_not_kept() {
+    // The source sends a wrong hash, but the right bytes, which match the id of the file.
     let mut run = Run::new(100, &[Peer::WrongLeaves]);
     assert_eq!(run.finish(), Progress::Complete);
     assert_eq!(run.transfer.leaves(), Some(&run.leaves));
@@ -234,6 +239,7 @@ fn the_work_of_a_slow_or_stalling_source_goes_to_another() {
 fn a_slow_source_is_kept_if_it_is_the_only_one() {
     let mut run = Run::new(4 * PIECE, &[Peer::Honest(20_000), Peer::Lacking]);
     assert_eq!(run.finish(), Progress::Complete);
+    // The requests are one probe and four pieces.
     assert_eq!(run.requests_to(0), 5);
 }
 
@@ -249,6 +255,8 @@ fn a_short_interruption_keeps_the_pieces() {
     let mut run = Run::new(8 * PIECE, &[Peer::Away(25, 3_000)]);
     assert_eq!(run.finish(), Progress::Complete);
     assert!(run.now > 3_000);
+
+    // The source never returns. Two pieces arrive before it leaves.
     let mut run = Run::new(8 * PIECE, &[Peer::Away(25, u64::MAX)]);
     assert_eq!(run.finish(), Progress::Failed);
     assert_eq!(run.transfer.verified_bytes(), 2 * PIECE_BYTES);
@@ -265,6 +273,7 @@ fn only_verified_pieces_of_an_earlier_attempt_are_resumed() {
         let piece = if is_intact { run.truth(question) } else { vec![0; PIECE] };
         run.transfer.resume(verifier.check(&question, Some(&piece)));
     }
+    // Only the bytes before the first missing piece are counted.
     assert_eq!(run.transfer.verified_bytes(), PIECE_BYTES);
     assert_eq!(run.finish(), Progress::Complete);
     assert_eq!(run.delivered.into_keys().collect::<Vec<_>>(), [1, 3]);
