@@ -31,6 +31,7 @@ fn text(text: &str, language: Option<&str>) -> Text {
 
 /// Returns a dataset with a Swedish title and description.
 fn document(number: u8, title: &str, description: &str) -> Document {
+    // Even and odd numbers belong to two agencies, and a higher number is modified later.
     let agency = AgencyId::from_bytes([number % 2; 32]);
     let iri = format!("https://data.norrvik.example/d/{number}");
     Document {
@@ -66,6 +67,7 @@ impl Library {
         for document in documents {
             writer.put(document).unwrap();
         }
+        // The argument is the position in the change log that the index has reached.
         writer.commit(1).unwrap();
         let titles = documents
             .iter()
@@ -130,6 +132,7 @@ fn a_phrase_does_not_reach_from_one_text_into_the_next() {
 #[test]
 fn an_exact_match_ranks_above_a_similar_word() {
     let mut folded = document(0, "Mal", "Fjärilar");
+    // The similar word is in the newest dataset, so that recency cannot explain the order.
     folded.modified = "2026-01-01".to_owned();
     let library = Library::of(&[
         folded,
@@ -193,6 +196,7 @@ fn no_query_text_causes_an_error() {
     assert_eq!(library.find("").len(), 1, "no words: everything");
     assert_eq!(library.find(" ?! ").len(), 1);
 
+    // A query has at most 8 KiB and 32 words.
     let long = "a".repeat(9_000);
     assert!(matches!(library.search.query(&words_query(&long)), Err(SearchError::TooLong { .. })));
     let many = "ord ".repeat(40);
@@ -200,6 +204,7 @@ fn no_query_text_causes_an_error() {
     let many = "a-b-".repeat(40);
     assert!(matches!(library.search.query(&words_query(&many)), Err(SearchError::TooManyWords)));
 
+    // A filter has at most 200 values.
     let filter = Query {
         filters: Filters::default().with(Term::Theme, vec![String::new(); 500]),
         ..words_query("luft")
@@ -263,6 +268,7 @@ fn pages_join_without_gap_or_repetition() {
         assert_eq!(paged, whole.ids, "{sort:?} {words:?}");
     }
 
+    // A cursor is valid only for the query that returned it.
     let first = search.query(&Query { limit: 7, ..words_query("prov") }).unwrap();
     let elsewhere = Query { after: first.next, ..words_query("vatten") };
     let error = search.query(&elsewhere).unwrap_err();
@@ -279,6 +285,7 @@ fn a_word_is_found_at_the_end_of_a_longer_one() {
         document(1, "Kvalitet på luft", "x"),
         document(2, "Ståltråd", "tråkvalitet"),
     ]);
+    // The ending matches the stem of "kvalitet", but "tråkvalitet" is only in a description.
     assert_eq!(library.find("kvalitet"), ["Kvalitet på luft", "Luftkvaliteten i Norrvik"]);
     assert_eq!(library.find("luft kvaliteter"), ["Kvalitet på luft", "Luftkvaliteten i Norrvik"]);
 }
@@ -297,6 +304,7 @@ fn a_misspelt_word_is_corrected_to_the_nearest_indexed_one() {
         assert!(meant.starts_with("luftkvalitet"), "{typed}: {meant}");
     }
 
+    // These are correct, have two errors, are empty, or are near no indexed word.
     for typed in [
         "luftkvalitet",
         "lufftkvalitett",
@@ -372,6 +380,7 @@ fn an_index_is_reopened_and_a_damaged_one_is_rebuilt() {
         writer.put(&document(0, "Luft", "x")).unwrap();
         writer.commit(9).unwrap();
     };
+    // Reopens the index, and returns its size and its position in the change log.
     let cursor = || {
         let search = Search::open(&path).unwrap();
         let writer = search.writer().unwrap();
@@ -504,6 +513,7 @@ fn the_changes_of_a_failed_commit_are_indexed_when_the_disk_works_again() {
     assert_eq!(follower.step(later).unwrap(), Step::Idle);
     let found =
         ["luft", "jord", "vatten"].map(|word| search.query(&words_query(word)).unwrap().total);
+    // The log has four changes: three additions and one removal.
     assert_eq!((found, follower.indexed()), ([0, 1, 1], 4));
 }
 
@@ -585,6 +595,7 @@ fn very_many_changes_are_batched_until_they_pause() {
             log.put(document(0, "Luft", "x"));
         }
     };
+    // A step reads 500 changes. With more than 1,000 uncommitted, commits wait for a pause.
     put(2_400);
     let mut follower = Follower::new(log.clone(), &search).unwrap();
     let start = Instant::now();
@@ -620,6 +631,7 @@ fn a_lost_or_truncated_log_causes_a_full_reindex() {
     let dir = tempfile::tempdir().unwrap();
     let log = Log::default();
     let now = Instant::now();
+    // Returns the size of the index, its position in the log and the number of rebuilds.
     let follow = |log: &Log| {
         let search = Search::open(dir.path()).unwrap();
         let mut follower = Follower::new(log.clone(), &search).unwrap();
@@ -633,6 +645,7 @@ fn a_lost_or_truncated_log_causes_a_full_reindex() {
 
     log.remove(&document(0, "", "").id);
     log.put(document(2, "Jord", "x"));
+    // The log now begins at change 4.
     log.inner.lock().unwrap().first = 4;
     assert_eq!(
         follow(&log),
@@ -672,6 +685,7 @@ fn the_thread_follows_reports_and_stops() {
     assert!(notifier.wait_for(last, patience));
     assert_eq!(search.len(), 30);
 
+    // The source fails to return documents, so the indexer cannot advance.
     log.inner.lock().unwrap().broken = true;
     let last = log.put(document(31, "Eld", "x"));
     notifier.notify();
@@ -680,6 +694,7 @@ fn the_thread_follows_reports_and_stops() {
     let begun = Instant::now();
     notifier.wait_for_reading(last, patience);
     assert!(begun.elapsed() < patience, "nobody waits again for what stands still");
+
     log.inner.lock().unwrap().broken = false;
     notifier.notify();
     assert!(notifier.wait_for(last, patience), "it goes on after an error");
@@ -769,6 +784,8 @@ fn a_selection_has_any_order_and_any_offset_across_commits() {
             ..document(number, title, "Natur")
         })
         .collect();
+
+    // Each document gets its own commit, after commit 1 of the empty library.
     let library = Library::of(&[]);
     let mut writer = library.search.writer().unwrap();
     for (number, document) in (2..).zip(&documents) {
@@ -796,12 +813,14 @@ fn a_selection_has_any_order_and_any_offset_across_commits() {
     let ids = |documents: &[Document]| -> Vec<EntityId> {
         documents.iter().map(|document| document.id).collect()
     };
+
     documents.sort_by_key(|document| document.id);
     assert_eq!(select(Condition::Everything, Key::Id, false), ids(&documents));
     documents.reverse();
     assert_eq!(select(Condition::Everything, Key::Id, true), ids(&documents));
     documents.sort_by_key(|document| (core::cmp::Reverse(document.signed_at), document.id));
     assert_eq!(select(Condition::Everything, Key::Signed, true), ids(&documents));
+
     let by_title = ["alger", "Bin", "ekar", "Tall", "Ålar", "Örter"];
     let place = |document: &Document| {
         let title = document.resource.title_in(&["sv"]).unwrap().to_owned();
@@ -821,6 +840,8 @@ fn a_selection_has_any_order_and_any_offset_across_commits() {
     assert_eq!(count(Condition::Any(vec![title("tall"), not(title("bin"))])), 5);
     assert_eq!(count(Condition::Any(Vec::new())), 0);
     assert_eq!(count(Condition::All(Vec::new())), 6);
+
+    // Two documents each were signed at 0, 1 and 2 seconds.
     let second = Timestamp::from_millis(1_000);
     let signed = |from, to| count(Condition::Signed(from, to));
     assert_eq!(signed(Bound::Included(second), Bound::Unbounded), 4);

@@ -66,6 +66,7 @@ fn fill(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
 fn step(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
     let description = sample::dataset(number);
     let statement = Statement::describe(RecordKind::Dataset, &description);
+    // Dataset `n` is at position `2n`, which leaves the next position for a withdrawal.
     let mut put = vec![publisher.sign(at(number * 2), &statement)];
     let mut remove = Vec::new();
     if number.is_multiple_of(3) {
@@ -96,6 +97,7 @@ fn records_come_and_go_anywhere_as_in_memory() {
         let Ok(before) = all(&model);
         let reader = store.reader();
 
+        // A random range of positions is thinned out, and its records are replaced or removed.
         let mut remove = Vec::new();
         let mut put = Vec::new();
         let first = 1 + dice.below(200);
@@ -113,6 +115,7 @@ fn records_come_and_go_anywhere_as_in_memory() {
         let catalogue = catalogue.unwrap_or(Catalogue::new(publisher.agency.clone()).into());
         let batch = publisher.batch(&catalogue, &remove, &put);
 
+        // The commit happens while the reader is halfway through the records.
         let mut reading = reader.records(&agency).map(Result::unwrap);
         let mut read: Vec<Record> = reading.by_ref().take(before.len() / 2).collect();
         model.commit(batch.clone()).unwrap();
@@ -160,6 +163,7 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
     }
     store.flush().unwrap();
     let records = held(&store, &publisher);
+    // The origin is the id of the change log.
     let origin = store.reader().origin();
     let changes = store.reader().last_change().unwrap();
 
@@ -259,6 +263,7 @@ fn readers_see_no_record_before_its_signature_is_verified() {
     assert_eq!(reader.last_change().unwrap(), 0, "nothing changed for who follows the index");
     assert_eq!(held(&store, &publisher), records, "peers are served all the same");
 
+    // Record 1 is found valid and record 2 invalid. Record 3 remains unverified.
     catalogue.checked = at(2);
     let judged =
         vec![(records[0].clone(), Standing::Verified), (records[1].clone(), Standing::Quarantined)];
@@ -343,6 +348,7 @@ fn the_change_log_is_bounded_and_reports_its_first_entry() {
     let reader = store.reader();
     let first = reader.first_change().unwrap();
     let last = reader.last_change().unwrap();
+    // Each of the 30 batches is one change, and every third has a second.
     assert_eq!(last, 40);
     assert!(
         (30..=32).contains(&first),
@@ -405,6 +411,7 @@ fn write_until_killed(dir: &Path) {
         .unwrap()
         .pop()
         .unwrap_or_else(|| Catalogue::new(publisher.agency.clone()));
+    // The child continues after the last stored batch, which has positions from `2n`.
     let begin = catalogue.cursor.seq / 2 + 1;
     for number in begin..=u64::MAX {
         let batch = step(&publisher, &catalogue, number);
@@ -437,6 +444,7 @@ fn run_until_killed(dir: &Path, acknowledgements: usize) -> u64 {
 
 #[test]
 fn a_killed_process_loses_nothing_it_acknowledged() {
+    // The test runs itself again as the child process.
     if let Some(dir) = crate::child::folder() {
         return write_until_killed(&dir);
     }
@@ -554,6 +562,7 @@ fn flipped_bytes_are_detected_and_never_returned_as_data() {
         copy(original.path(), dir.path());
         let mut file =
             OpenOptions::new().read(true).write(true).open(database(dir.path())).unwrap();
+        // Eight bytes are inverted at each of twelve places, spread over the file.
         let offset = length * place / 12 + 977;
         let mut bytes = [0; 8];
         file.seek(SeekFrom::Start(offset.min(length - 8))).unwrap();
@@ -602,6 +611,7 @@ fn a_folder_of_something_else_is_moved_aside_whole() {
     assert!(aside.file_name().unwrap().to_string_lossy().starts_with("store.damaged-"));
     assert_eq!(fs::read(aside.join("semesterbilder.zip")).unwrap(), b"inte en databas");
 
+    // The same applies if one of the store's own files is overwritten.
     for name in ["db", "conf", "version"] {
         let dir = tempfile::tempdir().unwrap();
         let whole = prepare(dir.path());
@@ -614,6 +624,7 @@ fn a_folder_of_something_else_is_moved_aside_whole() {
 fn opens_that_never_end_set_the_store_aside() {
     let dir = tempfile::tempdir().unwrap();
     let whole = prepare(dir.path());
+    // This file counts the attempts to open the store that have not finished.
     let opening = dir.path().join("store").join("opening");
     // One or two power cuts while the store is opening do not count as damage.
     for unfinished in ["1\n", "2\n"] {
@@ -639,10 +650,12 @@ fn a_newer_format_is_left_alone() {
     let dir = tempfile::tempdir().unwrap();
     prepare(dir.path());
     let version = dir.path().join("store").join("version");
+    // The current format is 2.
     fs::write(&version, "3\n").unwrap();
     let error = try_open(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::NewerFormat { found: 3, known: 2, .. }));
     assert!(error.to_string().contains("upgrade delad"), "{error}");
+
     fs::write(&version, "1\n").unwrap();
     open(dir.path());
     assert_eq!(fs::read_to_string(&version).unwrap(), "2\n", "an older delad keeps off it now");
@@ -716,6 +729,7 @@ fn every_incoming_record_becomes_searchable() {
         indexer.notifier().notify();
 
         waiting.extend(records);
+        // After every third page, two thirds of the waiting records are verified, and finally all.
         let judged = waiting.len() * 2 / 3;
         if page % 3 == 2 || page + 1 == PAGES {
             let judged = if page + 1 == PAGES { waiting.len() } else { judged };

@@ -44,10 +44,12 @@ fn facets_count_the_hits_that_another_value_would_give() {
     assert_eq!(counts(&hits.facets, "theme"), [("ENVI", 2), ("TRAN", 2)]);
     assert_eq!(counts(&hits.facets, "format"), [("CSV", 3), ("JSON", 1), ("WMS", 1)]);
     assert_eq!(counts(&hits.facets, "kind"), [("dataset", 4)]);
+    // `document` gives even and odd numbers to two agencies.
     assert_eq!(counts(&hits.facets, "agency").len(), 2);
     let theme = hits.facets.iter().find(|facet| facet.name == "theme").unwrap();
     assert_eq!(theme.values[0].label, "Environment");
 
+    // A filter narrows the counts of the other facets, but not those of its own.
     let csv = Query { filters: Filters::default().with(Term::Format, ["CSV"]), ..all.clone() };
     let hits = library.hits(&csv);
     assert_eq!(hits.total, 3);
@@ -114,13 +116,16 @@ fn counts_follow_the_replacements_and_removals_of_a_later_writer() {
         let hits = library.hits(&Query { facets: true, filters, ..words_query("") });
         assert_eq!(counts(&hits.facets, "theme"), themes);
     };
+    // This agency has the documents with odd numbers.
     let of_one = || Filters::default().with(Term::Agency, [of(1, "ENVI").agency.to_string()]);
     expect(Filters::default(), &[("ENVI", 3)]);
     expect(of_one(), &[("ENVI", 1)]);
+
     let mut writer = library.search.writer().unwrap();
     writer.put(&of(3, "AGRI")).unwrap();
     writer.commit(2).unwrap();
     expect(Filters::default(), &[("ENVI", 3), ("AGRI", 1)]);
+
     writer.put(&of(1, "TRAN")).unwrap();
     writer.put(&of(1, "AGRI")).unwrap();
     writer.remove(&of(0, "ENVI").id);
@@ -146,6 +151,7 @@ fn eu_vocabulary_codes_are_counted_in_any_spelling() {
     assert_eq!(counts(&hits.facets, "access_rights"), [("PUBLIC", 1)]);
     assert_eq!(counts(&hits.facets, "frequency"), [("MONTHLY", 1)]);
     assert_eq!(counts(&hits.facets, "language"), [("SWE", 2), ("ENG", 1)]);
+    // A WMS distribution counts as an API.
     assert_eq!(counts(&hits.facets, "api"), [("true", 1)]);
     assert_eq!(counts(&hits.facets, "quality"), [("bad", 2)]);
     let by_api = Query { filters: Filters::default().with(Term::Api, ["true"]), ..all };

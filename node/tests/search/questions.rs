@@ -7,6 +7,7 @@ use dela_search::{Condition, Document, FileValues, Matching, Query, Selection};
 
 use super::{Library, document, text, words_query};
 
+/// Returns a query that also matches datasets with only some of its words.
 pub(super) fn question(words: &str) -> Query {
     Query { matching: Matching::Most, ..words_query(words) }
 }
@@ -18,6 +19,7 @@ fn published(number: u8, title: &str, publisher: &str) -> Document {
     one
 }
 
+/// Returns a library with a dataset for each title and publisher, and its documents.
 fn library(datasets: &[(&str, &str)]) -> (Library, Vec<Document>) {
     let all = (0..).zip(datasets).map(|(number, (title, by))| published(number, title, by));
     let all: Vec<Document> = all.collect();
@@ -28,6 +30,7 @@ fn library(datasets: &[(&str, &str)]) -> (Library, Vec<Document>) {
 fn with_values(values: &[&str]) -> (Library, Vec<Document>) {
     let titles = ["Utbetalningar", "Biblioteken", "Nordiska invandrare", "Skolmatsedel"];
     let (library, all) = library(&titles.map(|title| (title, "Provverket")));
+    // The first value is in one row, the second in two, and so on.
     let values: Vec<(String, u32)> = values.iter().map(|it| (*it).to_owned()).zip(1..).collect();
     let file = FileValues::new("a.csv", FileId::from_bytes([1; 32]), [(0, "Namn", &*values)]);
     library.search.values().insert(all[0].id, file);
@@ -81,8 +84,12 @@ fn values_leave_ordinary_words_spelling_and_programs_alone() {
     let (library, all) = with_values(&["Bibliotek", "Ekebybadet", "Invandrare och skolor AB"]);
     assert_eq!(library.titles(&question("bibliotek")), ["Biblioteken", "Utbetalningar"]);
     assert_eq!(library.titles(&question("nordiska invandrare")), ["Nordiska invandrare"]);
+
+    // A cell value is not used to correct a spelling.
     let misspelt = library.hits(&question("ekbybadet"));
     assert_eq!((misspelt.total, misspelt.corrected), (0, None));
+
+    // The selections that serve CKAN clients do not search cell values.
     let condition = Condition::Words("Ekebybadet".to_owned());
     let ckan = Selection { condition, order: Vec::new(), offset: 0, limit: 1, counted: Vec::new() };
     assert_eq!(library.search.select(&ckan).unwrap().total, 0);
@@ -105,11 +112,13 @@ fn a_place_ranks_the_hits_on_the_topic() {
         "badplatser i Umeå",
         "Umeås badplatser",
         "badplatser umea kommun",
+        // Umeå is in the county of Västerbotten.
         "var kan man bada i Västerbotten",
         "beaches in Umeå",
     ] {
         let found = library.titles(&question(words));
         assert_eq!(found.len(), 4, "{words}: {found:?}");
+        // The three datasets on the topic come first, and the one with only the place comes last.
         assert_eq!([found[0], found[3]], ["Badplatser och bryggor vid älven", "Budget"], "{words}");
     }
     assert_eq!(library.titles(&question("bada i Havsvik"))[0], "Badplatser i Havsviks kommun");
@@ -133,6 +142,8 @@ fn only_hits_with_the_words_themselves_count_as_having_all_words() {
         assert!(first.total > 1 && second.total == first.total);
         assert_eq!([first.with_all_words, second.with_all_words], [1, 1]);
     }
+
+    // These match only by a part of the question, a translation or a place.
     for words in ["badplatser i Luleå", "beaches", "hur många bor i Umeå"] {
         let hits = library.hits(&question(words));
         assert!(hits.total > 0 && hits.with_all_words == 0, "{words}: {hits:?}");

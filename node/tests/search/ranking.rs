@@ -48,6 +48,7 @@ fn the_rarest_word_is_not_cut_off_by_hits_with_the_common_ones() {
 #[test]
 fn the_weak_tail_is_not_counted() {
     let library = library(&[(12, "Radon", "Halter"), (150, "Budget", "Statistik för kommunen")]);
+    // A hit with less than half of the best score is in the weak tail.
     assert_eq!(library.hits(&question("statistik om radon")).total, 12);
     assert_eq!(library.hits(&question("statistik")).total, 150);
 }
@@ -58,6 +59,7 @@ fn entries_with_only_a_common_word_fill_the_first_page() {
         (0..150).map(|words| format!("statistik {}", "ord ".repeat(words))).collect();
     let mut kinds: Vec<_> = texts.iter().map(|text| (1, "Budget", text.as_str())).collect();
     kinds.push((3, "Radon", "Halter"));
+    // The ten best entries are hits however weak they are.
     let titles = [vec!["Radon"; 3], vec!["Budget"; 7]].concat();
     assert_eq!(library(&kinds).titles(&question("statistik om radon")), titles);
 }
@@ -67,6 +69,7 @@ fn a_strong_match_of_a_common_word_is_a_hit_beside_weak_ones_of_a_rare_word() {
     let long = format!("{} radon", "ord ".repeat(400));
     let library = library(&[(12, "Rapport", &long), (60, "Skolor", "x"), (150, "Annat", "x")]);
     for sort in [Sort::Relevance, Sort::Modified] {
+        // Both the 12 reports and the 60 schools are hits.
         assert_eq!(library.hits(&Query { sort, ..question("skolor radon") }).total, 72, "{sort:?}");
     }
 }
@@ -92,6 +95,7 @@ fn removed_entries_do_not_make_a_word_common_or_known() {
     let query = question("radon buller");
     assert_eq!(library.titles(&query)[0], "Buller");
 
+    // The datasets about radon have the numbers 0 to 39. All but the first are removed.
     let mut writer = library.search.writer().unwrap();
     for number in 1..40 {
         writer.remove(&document(number, "", "").id);
@@ -150,6 +154,7 @@ fn nine_in_ten_single_slips_find_their_dataset() {
         (0..=u8::MAX).zip(&titles).map(|(number, title)| document(number, title, "")).collect();
     let library = Library::of(&all);
 
+    // Each title gives one word with one slip: a swap, an extra, a wrong or a missing letter.
     let slips = all.iter().zip(&titles).enumerate().filter_map(|(number, (dataset, title))| {
         let words = title.split(|letter: char| !letter.is_alphabetic());
         let long: Vec<&str> = words.filter(|word| word.chars().count() >= 6).collect();
@@ -175,6 +180,7 @@ fn nine_in_ten_single_slips_find_their_dataset() {
 
 #[test]
 fn a_long_question_is_searched_by_its_rarest_words() {
+    // The question has more than the 32 words that a query may have.
     let common: Vec<String> = (0..50).map(|number| format!("vanlig{number}x")).collect();
     let common = common.join(" ");
     let library = library(&[(1, "Radon", ""), (100, "Annat", &common)]);
