@@ -30,6 +30,7 @@ fn follow(table: &OpenTable, link: &str) -> (MapData, Links) {
 fn country() -> OpenTable {
     let mut text = "Namn;Typ;Lat;Lon\n".to_owned();
     for index in 0..3_000 {
+        // The prime factors scatter the places over 4 degrees of latitude and 3 of longitude.
         let north = index * 7_919 % 40_000;
         let east = index * 104_729 % 30_000;
         let latitude = 56.5 + f64::from(north) / 1e4;
@@ -56,6 +57,7 @@ fn all_of_sweden_is_the_bulk_and_southern_europe_is_not() {
         writeln!(text, "{};{:.4};{:.4}", one.name, one.centre.1, one.centre.0).unwrap();
     }
     let (data, _) = map(&table(&text), "");
+    // Sweden has 290 municipalities.
     assert_eq!((data.places, data.outside), (292, 2));
 }
 
@@ -63,6 +65,7 @@ fn all_of_sweden_is_the_bulk_and_southern_europe_is_not() {
 fn clusters_count_every_place_once_and_end_in_a_row() {
     let country = country();
     let (mut data, mut links) = map(&country, "");
+    // Each turn follows the link of the largest cluster.
     for _ in 0..6 {
         let counted: usize = data.markers.iter().map(|marker| marker.places).sum();
         assert_eq!(counted + data.outside, data.places);
@@ -94,6 +97,8 @@ fn shapes_are_drawn_at_any_zoom_and_have_a_marker() {
     let (data, _) = map(&shapes, "");
     assert!(data.polygons.data.ends_with('z') && data.lines.data.contains('l'), "{data:?}");
     assert_eq!(data.markers.len(), 2);
+
+    // `_map` is the zoom, the latitude and the longitude. This view lies within the park.
     let (inside, _) = map(&shapes, "_map=21,59.01,18.09");
     assert!((10..60).contains(&inside.polygons.data.len()), "{inside:?}");
     assert_eq!(inside.outside, 1);
