@@ -33,6 +33,7 @@ fn once_exits_after_the_nodes_have_converged_at_the_given_address() {
     // Only Linux has more than one loopback address.
     let address = if cfg!(target_os = "linux") { "127.0.0.2" } else { "127.0.0.1" };
     let ports = free_ports(20).unwrap();
+    // The two nodes listen on consecutive ports.
     let ports = ports.windows(2).find(|pair| pair[0] + 1 == pair[1]).unwrap();
     let place = ["--address", address, "--port", &ports[0].to_string()];
 
@@ -47,6 +48,7 @@ fn once_exits_after_the_nodes_have_converged_at_the_given_address() {
 fn a_port_that_cannot_be_used_is_an_error_with_a_hint() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let taken = taken.local_addr().unwrap().port();
+    // The nodes need consecutive ports, and none follows 65,535.
     for (port, hint) in [(taken, "hint: choose another --port"), (65_535, "hint: choose a lower")] {
         let output = command(PROGRAM).args(["--once", "--port", &port.to_string()]).output();
         let output = output.unwrap();
