@@ -49,10 +49,12 @@ fn an_operator_issues_tokens_and_the_audit_log_survives_a_restart() {
     cluster.wait_for(0, "the node to answer again", |_| true).unwrap();
     done(&cluster, &file, &["links", "off"]);
     let trace = done(&cluster, &operator, &["trace", "--by", "import"]);
+    // The two entries are `links on` before the restart and `links off` after it.
     assert_eq!(trace.matches("PUT /api/v1/links").count(), 2, "{trace}");
     assert!(!trace.contains("operator"), "{trace}");
     let list = done(&cluster, &operator, &["token", "list"]);
     assert!(list.contains("import") && !list.contains(token.trim()), "{list}");
+
     done(&cluster, &operator, &["token", "revoke", "import"]);
     refused(&cluster, &file, &["links", "on"]);
     let trace = done(&cluster, &operator, &["trace", "--limit", "1"]);

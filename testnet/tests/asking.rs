@@ -90,6 +90,8 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
             sender.ask("question", "Billiga klockor", "Se https://klockor.example/");
         }
     };
+
+    // The citizen's request arrives in the middle of the spam.
     rubbish(0..500);
     let address = citizen.ask("request", "Cykelplatser på tågen", "Jag pendlar med lastcykel.");
     assert!(address.starts_with("/ask/"), "{address}");
@@ -123,6 +125,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
         ..NewNote::new(NoteKind::Answer)
     };
     second.client.write_note(&answer, false).unwrap();
+
     // A journalist reports a use of the data on the dataset's page.
     let journalist = Person::at(second, "198.51.100.4");
     let used = [("kind", "use"), ("title", "Artikel om lastcyklar"), ("about", dataset)];
@@ -146,6 +149,7 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     for text in ["Artikel om lastcyklar", "Cykelplatser på tågen"] {
         assert!(page.contains(text), "{text}: {page}");
     }
+
     // The health check warns only about old unanswered requests, and ignores the pending spam.
     let health = first.client.health("sv").unwrap().value.parts;
     let questions = health.iter().find(|part| part.part == HealthPart::Questions).unwrap();

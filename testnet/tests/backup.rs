@@ -52,6 +52,7 @@ impl Scene {
         Self::of(cluster)
     }
 
+    /// Starts the first node, and waits until it is in this state.
     fn start(&mut self, state: NodeState) {
         self.cluster.launch(0).unwrap();
         self.cluster.wait_for(0, "the node's state", |status| status.state == state).unwrap();
@@ -61,6 +62,7 @@ impl Scene {
         self.start(NodeState::Ready);
     }
 
+    /// Starts the first node once with `--reset-catalogue`.
     fn reset_catalogue(&mut self) {
         let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
         self.cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
@@ -72,12 +74,14 @@ impl Scene {
         self.cluster.members[index].stop().unwrap();
     }
 
+    /// Runs `delad` with a verb and its argument on the data folder.
     fn delad(&self, verb: &str, file: &Path) -> Output {
         let mut command = Command::new(PROGRAM);
         command.args(["node", "--", "--data"]).arg(&self.data).arg(verb).arg(file);
         command.output().unwrap()
     }
 
+    /// Writes a backup to `self.tar`, and returns its warnings.
     fn back_up(&self) -> String {
         let output = self.delad("backup", &self.tar);
         let stderr = String::from_utf8(output.stderr).unwrap();
@@ -102,6 +106,7 @@ impl Scene {
         self.client.publish(&dataset, PublishOptions::default()).unwrap().value.id.to_string()
     }
 
+    /// Uploads a file, and returns the path at which the node stores it.
     fn put(&self, dataset: &str, name: &str, content: &str) -> PathBuf {
         let body = &mut content.as_bytes();
         let bytes = content.len().try_into().unwrap();
@@ -123,6 +128,7 @@ impl Scene {
         (output.status.code(), printed.split_whitespace().collect::<Vec<_>>().join(" "))
     }
 
+    /// Checks the exit code of `dela doctor`, and that its output has all these texts.
     fn assert_doctor(&self, code: i32, texts: &[&str]) {
         let (found, printed) = self.doctor();
         assert!(found == Some(code) && texts.iter().all(|it| printed.contains(it)), "{printed}");
@@ -146,6 +152,7 @@ fn download(client: &Client, dataset: &str, name: &str) -> Option<String> {
     Some(content)
 }
 
+/// Returns the path of a file written by release 0.1.0. The folder's README lists its contents.
 fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/7a183b7").join(name)
 }
@@ -198,13 +205,17 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     let dataset = scene.publish("Badvatten");
     scene.back_up();
     scene.assert_doctor(0, &["backup ✓"]);
+
+    // The backup lacks the new key.
     scene.client.change_key(&NewKey::default()).unwrap();
     scene
         .assert_doctor(1, &["backup ✗", "before the key was replaced", "remedy Run `delad backup"]);
+
     // Earlier releases left no receipt.
     fs::remove_file(scene.data.join("backup-receipt")).unwrap();
     scene.assert_doctor(1, &["backup ✗"]);
 
+    // A backup that fails is reported until one succeeds.
     let newer = scene.tar.with_extension("newer");
     fs::write(&newer, "a letter").unwrap();
     assert!(!scene.delad("backup", &newer).status.success());
@@ -212,17 +223,21 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     fs::remove_file(&newer).unwrap();
     assert!(scene.delad("backup", &newer).status.success());
     scene.assert_doctor(0, &["backup ✓"]);
+
     fs::write(scene.data.join("agency-next.key"), "damaged").unwrap();
     scene.assert_doctor(1, &["keys ✗", "agency-next.key"]);
     scene.publish("Skolor");
     scene.cluster.wait_for_agreement(2).unwrap();
 
+    // The first backup has the replaced key.
     scene.restore();
     scene.start(NodeState::Impaired);
     scene.assert_doctor(1, &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"]);
     assert!(!scene.doctor().1.contains("health ✗"), "only the cause is listed");
     let refused = scene.client.withdraw(&dataset, "Fel").unwrap_err();
     assert!(format!("{refused:?}").contains("waiting does not help"), "{refused:?}");
+
+    // The newer backup has the current key, and needs only `dela resume`.
     scene.tar = newer;
     scene.restore();
     scene.start_ready();
@@ -251,6 +266,7 @@ fn newer_records_of_peers_win_over_a_backup() {
     scene.start_ready();
     scene.cluster.wait_for_agreement(1).unwrap();
     assert!(scene.client.dataset(&withdrawn).is_err());
+    // The backup has the file of the dataset that was withdrawn later.
     scene.wait_for_trash(1);
     assert_eq!(scene.file(&kept, "prover.csv").unwrap(), SECOND, "from the peer's copy");
     assert_eq!(fs::read_to_string(newest).unwrap(), SECOND, "so that the next backup has it");
@@ -284,8 +300,10 @@ fn a_node_that_had_peers_uses_its_backup_only_after_a_catalogue_reset() {
     // The backup records that the node had peers, whatever the current settings are.
     scene.cluster.members[0].peers.clear();
     fs::remove_file(scene.data.join("address-book")).ok();
+
     scene.start(NodeState::Recovering);
     assert!(scene.client.dataset(&dataset).is_err());
+
     // The nightly backup runs meanwhile, and loses nothing.
     scene.back_up();
     scene.restore();
@@ -302,6 +320,7 @@ fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
     let good = fs::read(&scene.tar).unwrap();
     scene.stop(0);
     fs::remove_dir_all(scene.data.join("store")).unwrap();
+    // Without its store, the node refuses to replace the backup, whether stopped or running.
     assert!(!scene.delad("backup", &scene.tar).status.success());
     scene.start(NodeState::Recovering);
     assert!(!scene.delad("backup", &scene.tar).status.success());
@@ -312,6 +331,7 @@ fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
     scene.wait_for_trash(1);
     assert_eq!(scene.file(&dataset, "prover.csv"), None);
     assert!(!scene.delad("backup", &scene.tar).status.success(), "it has the lost dataset");
+
     // The trash is in a backup too.
     scene.tar.set_file_name("after-reset.tar");
     scene.back_up();
@@ -345,10 +365,12 @@ fn a_backup_of_release_0_1_0_restores_datasets_and_notes_and_keeps_its_files() {
     assert_eq!(scene.client.status().unwrap().value.datasets, 3);
     let note = scene.client.note("36cec4f8cf141a2e7120864ab919e513").unwrap();
     assert!(note.json.contains("Så räknade vi gungorna"), "{}", note.json);
+    // The backup has four uploaded editions.
     scene.wait_for_trash(4);
 
     let original = fs::read_to_string(fixture("input/second/lekplatser.csv")).unwrap();
     let mut options = RestoreOptions::default();
+    // This is the start of the hash of the second edition of `lekplatser.csv`.
     let hash = "3fb220d0cf19a089";
     assert!(scene.client.restore_trashed(hash, &options).is_err(), "its name is not known");
     options.dataset = Some(PLAYGROUNDS.to_owned());
@@ -374,6 +396,8 @@ fn an_upgrade_withdraws_the_files_of_a_non_public_dataset_and_keeps_their_bytes(
     scene.start_ready();
     assert_eq!(scene.file(PUMPS, "pumpstationer.csv"), None);
     scene.wait_for_trash(1);
+
+    // The record that lists the dataset's editions is withdrawn too.
     let agency = scene.client.status().unwrap().value.agency;
     let client = scene.client.clone();
     let iri = dela_protocol::edition::Editions::iri(&PUMPS.parse().unwrap());
@@ -410,6 +434,7 @@ fn a_specification_that_peers_never_saw_is_restored_with_its_datasets() {
     let put = ["put", &data, "--new", "--description", "Prov", "--conforms-to", iri];
     let put = [&put[..], &["--publisher", "Ekby kommun"]].concat();
     let printed = crate::governing::dela(&scene.cluster, 0, &put);
+    // One of the two rows has a text in the numeric column.
     assert!(printed.contains("2, of which 1 deviate") && printed.contains(id), "{printed}");
 
     scene.back_up();

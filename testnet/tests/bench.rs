@@ -42,6 +42,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         let of_it = rows.iter().filter(|row| row["measurement"] == name);
         of_it.filter(|row| row["target"].is_object()).count()
     };
+    // Each benchmark is listed with the number of its rows that have a target.
     let found = [
         ("catch-up", 1),
         ("newcomer", 1),

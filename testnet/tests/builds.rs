@@ -109,6 +109,7 @@ fn the_examples_of_every_crate_are_run() {
         let Some((folder, _)) = file.path.split_once("/src/") else { continue };
         let lines = file.text.lines().map(str::trim_start);
         let fences = lines.filter(|it| it.starts_with("/// ```") || it.starts_with("//! ```"));
+        // Every second fence opens a block.
         if fences.step_by(2).any(|opening| !opening.ends_with("```text")) {
             crates.insert(format!("-p dela-{}", folder.rsplit('/').next().unwrap()));
         }

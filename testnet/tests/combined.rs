@@ -28,6 +28,7 @@ struct Ledgers {
 }
 
 impl Ledgers {
+    /// Starts four nodes, each with this line in its replica settings.
     fn new(replica_setting: &str) -> Self {
         let scene = Scene::with_replica_setting(FILES.len() + 1, replica_setting);
         let schema = json!({"primaryKey": "id", "fields": [
@@ -89,11 +90,13 @@ fn a_stopped_publishers_rows_come_from_replicas_and_are_the_same_bytes_everywher
     });
     ledgers.scene.cluster.members[1].kill().unwrap();
 
+    // Each of the three files has two rows.
     let is_whole = |rows: &Value| rows["total"] == 6 && rows["partial"] == false;
     for index in [0, 3] {
         ledgers.wait_for(index, "", is_whole);
     }
     let sum = json(&ledgers.url(3, "supplier=Prov+AB&amount__sum")).unwrap();
+    // The supplier's amounts in `FILES` are 10.50, 1,200.25 and 7.
     assert_eq!(sum["rows"][0]["amount__sum"].to_string().trim_matches('"'), "1217.75");
     let formats = ["json", "jsonl", "csv", "csv-semicolon", "parquet", "xlsx"];
     let queries = formats.map(|format| format!("_format={format}"));
@@ -111,6 +114,7 @@ fn a_file_that_no_node_delivers_makes_the_result_partial_until_its_publisher_ret
     let mut ledgers = Ledgers::new("room_bytes = 0");
     ledgers.scene.cluster.members[1].kill().unwrap();
 
+    // Each of the three files has two rows.
     let rows = ledgers.wait_for(3, "", |rows| rows["total"] == 4 && rows["partial"] == true);
     assert_eq!(rows["missing"].as_array().unwrap().len(), 1);
     assert_eq!(rows["missing"][0]["dataset"], ledgers.datasets[1]);

@@ -19,6 +19,8 @@ struct Hall {
 }
 
 impl Hall {
+    /// Starts the nodes. `admit` is the number of votes that an admission needs, if not the
+    /// default.
     fn new(seats: usize, admit: Option<u16>) -> Self {
         Self::of(sample::agencies(seats + 1), admit)
     }
@@ -51,6 +53,7 @@ impl Hall {
         if is_done { Ok(id(serde_json::from_str(&out).unwrap())) } else { Err(out + &error) }
     }
 
+    /// Waits until a node reports this outcome of a motion.
     fn expect(&mut self, seat: usize, motion: &str, outcome: &str) {
         let client = self.cluster.members[seat].client.clone();
         let has_it =
@@ -58,6 +61,7 @@ impl Hall {
         self.cluster.wait_for(seat, outcome, has_it).unwrap();
     }
 
+    /// Votes once the seat has received the motion. An empty `flag` is a plain vote in favour.
     fn vote(&mut self, seat: usize, motion: &str, flag: &str) {
         self.expect(seat, motion, "open");
         self.run(seat, format!("vote {motion} {flag}").trim()).unwrap();
@@ -67,6 +71,7 @@ impl Hall {
         self.cluster.wait_for_council(seat, "the council", holds).unwrap()
     }
 
+    /// Returns the applicant's standing at a node.
     fn standing(&mut self, seat: usize) -> StandingView {
         let members = self.wait(seat, |_| true).members;
         members.iter().find(|it| it.agency.to_string() == self.applicant).unwrap().standing
@@ -93,6 +98,7 @@ fn a_late_vote_ends_no_decision_and_a_closed_motion_takes_no_vote() {
     hall.expect(2, &rejected, "rejected");
     assert!(hall.run(2, &format!("vote {rejected} --force")).unwrap_err().contains("rejected"));
 
+    // The first amendment passes last, after a rival and two motions about the applicant.
     let stale = hall.run(0, "amend --purpose Två").unwrap();
     let competitor = hall.run(1, "amend --purpose Fyra").unwrap();
     let admission = hall.run(0, "admit D").unwrap();
@@ -123,6 +129,7 @@ fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown
     hall.expect(1, &quota, "open");
     assert!(hall.run(1, &format!("withdraw {quota}")).unwrap_err().contains("only the seat"));
 
+    // The revocation supersedes the open suspension.
     let overtaken = hall.run(0, "suspend D").unwrap();
     let revocation = hall.run(0, "revoke D --records purge").unwrap();
     hall.expect(1, &revocation, "open");
@@ -130,10 +137,12 @@ fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown
     hall.expect(0, &overtaken, "superseded");
     assert!(hall.run(1, &format!("vote {overtaken}")).unwrap_err().contains("superseded"));
 
+    // One vote admits a newcomer, but does not readmit a revoked member.
     let readmission = hall.run(1, "admit D").unwrap();
     hall.expect(0, &readmission, "open");
     assert_eq!(hall.standing(0), StandingView::Revoked);
 
+    // A seat at its limit of open motions must withdraw one before it can propose another.
     let client = hall.cluster.members[0].client.clone();
     let mut last = String::new();
     // The first quota is still open.
@@ -156,11 +165,14 @@ fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown
 fn an_application_survives_restarts_and_two_proposals_of_it_become_one_decision() {
     let mut hall = Hall::new(2, None);
     hall.stop(&[2, 1, 0]);
+    // Seat 1 loses the application, and can get it back only from seat 0.
     std::fs::remove_file(hall.cluster.members[1].data.join("applications")).unwrap();
     for seat in 0..2 {
         hall.cluster.launch(seat).unwrap();
         hall.wait(seat, |it| it.applications.len() == 1);
     }
+
+    // Each seat proposes the admission while the other is stopped.
     hall.stop(&[1]);
     let first = hall.run(0, "admit D").unwrap();
     hall.stop(&[0]);
@@ -195,17 +207,21 @@ fn keep_counts_the_files_that_end_and_keeps_what_is_published_during_the_vote() 
     hall.cluster.wait_for(2, "readiness", |it| it.recovery.is_none()).unwrap();
     national::share(&member, "Före", b"\0fil").unwrap();
     replicate(&mut hall.cluster);
+
     let motion = hall.run(0, "revoke D --records keep").unwrap();
     let later = national::share(&member, "Under", b"\0mer").unwrap();
     replicate(&mut hall.cluster);
     hall.expect(1, &motion, "open");
     let (_, _, messages) = run_dela(&hall.cluster, 1, &["federation", "vote", &motion]);
     assert!(
+        // Both files count: the one from before the motion, and the one from during the vote.
         messages.contains("unavailable: 2") && messages.contains("dela help handover"),
         "{messages}"
     );
     for seat in 0..2 {
         hall.wait(seat, |it| {
+            // The admission and the revocation are followed by a renewal that keeps the later
+            // dataset.
             it.motions.len() > 2 && it.motions.iter().all(|it| it.awaited.is_empty())
         });
         assert_eq!(hall.standing(seat), StandingView::Revoked);
@@ -230,6 +246,7 @@ fn a_repeated_or_outdated_card_changes_nothing() {
     let mut hall = Hall::new(1, None);
     hall.run(0, "admit D").unwrap();
     hall.wait(1, |it| it.members.len() == 2);
+    // Each change of the domain gives a newer card.
     let [old, new] = ["nyby", "storby"].map(|name| {
         dela(&hall.cluster, 1, &["agency", "--domain", &format!("{name}.example")]);
         let path = hall.cluster.folder().join(name);
@@ -262,6 +279,7 @@ fn the_copy_of_a_revoked_agency_counts_once_the_council_names_its_successor() {
         )
         .unwrap()
     };
+    // Returns whether the dataset is in the export of the revoked agency, and of the successor.
     let exports = || {
         [&hall.applicant, &own]
             .map(|it| read(format!("/datasets/dcat?agency={it}")).contains("Badplatser"))
@@ -271,6 +289,7 @@ fn the_copy_of_a_revoked_agency_counts_once_the_council_names_its_successor() {
     assert_eq!(exports(), [true, false]);
     hall.run(0, &format!("revoke D --records keep --successor {own}")).unwrap();
     assert_eq!(exports(), [false, true]);
+
     dela(&hall.cluster, 0, &["edit", id, "--title", "Våra Badplatser"]);
     dela(&hall.cluster, 0, &take);
     assert_eq!(read(format!("/dataset/{id}/file/prov.bin")), "\0fil");
@@ -285,6 +304,8 @@ fn rival_charters_are_urgent() {
     let south = hall.run(1, "amend --name Syd").unwrap();
     hall.expect(0, &south, "open");
     hall.expect(2, &north, "open");
+
+    // Each amendment gets its second vote while the other seats are stopped.
     hall.stop(&[1, 2, 3]);
     assert!(hall.run(0, &format!("vote {south}")).unwrap_err().contains("already voted"));
     hall.vote(0, &south, "--force");
@@ -293,6 +314,7 @@ fn rival_charters_are_urgent() {
     hall.wait(2, |_| true);
     assert!(hall.run(2, &format!("vote {north}")).unwrap_err().contains("not synchronised"));
     hall.vote(2, &north, "--force");
+
     hall.cluster.launch(0).unwrap();
     hall.expect(0, &north, "superseded");
     hall.wait(0, |it| it.rivals.len() == 2);

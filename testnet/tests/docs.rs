@@ -106,6 +106,7 @@ impl Reader {
             .unwrap();
         let mut summary = String::new();
         let mut lines = BufReader::new(up.stdout.take().unwrap());
+        // This is in the last line that `up` prints when it is ready.
         while !summary.contains("\nor open ") {
             assert!(lines.read_line(&mut summary).unwrap() > 0, "`up` ended early: {summary}");
         }
@@ -302,6 +303,7 @@ fn expected(command: &str) -> Option<Expected> {
 #[test]
 fn three_colleagues_found_a_federation_word_for_word() {
     let mut reader = Reader::alone();
+    // The tutorial's ports may be in use, so they are replaced with free ones.
     let shown = [":4811", "/4812", ":4821", "/4822", ":4831", "/4832"];
     for (shown, port) in shown.into_iter().zip(free_ports(6).unwrap()) {
         reader.words.insert(shown, format!("{}{port}", &shown[..1]));
@@ -331,6 +333,7 @@ fn three_colleagues_found_a_federation_word_for_word() {
                 reader.words.insert("INVITATION", word(text.lines().next().unwrap()));
             } else if command.contains("--seat") {
                 let motion = text.lines().find(|line| line.trim().starts_with("motion")).unwrap();
+                // The tutorial refers to a motion by the first eight characters of its id.
                 reader.words.insert("MOTION", word(motion)[..8].to_owned());
             }
         }

@@ -69,6 +69,7 @@ fn a_peer_that_may_not_read_records_gets_no_files() {
         assert_eq!(fetch(&cluster.members[index].client, &id, "a.csv").unwrap(), files[0].1);
     }
 
+    // One peer is revoked and the other blocked. Neither has fetched `b.csv` yet.
     let revoked = name(&cluster, 1);
     dela(&cluster, 0, &["federation", "revoke", &revoked, "--records", "purge", "--yes"]);
     dela(&cluster, 0, &["federation", "block", &name(&cluster, 2)]);
@@ -76,6 +77,7 @@ fn a_peer_that_may_not_read_records_gets_no_files() {
         let refused = fetch(&cluster.members[index].client, &id, "b.csv").unwrap_err();
         assert_eq!(refused.status(), Some(503), "node {index}: {refused}");
     }
+
     let blocked = cluster.members[2].client.status().unwrap().value.agency.to_string();
     dela(&cluster, 0, &["federation", "unblock", &blocked]);
     assert_eq!(fetch(&cluster.members[2].client, &id, "b.csv").unwrap(), files[1].1);

@@ -75,6 +75,7 @@ pub(crate) fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> Strin
     printed
 }
 
+/// Runs `dela --json`, which must succeed, and parses its output.
 pub(crate) fn read<T: serde::de::DeserializeOwned>(
     cluster: &Cluster,
     index: usize,
@@ -169,6 +170,7 @@ fn progress(report: &CouncilReport, motion: &str) -> Option<MotionProgress> {
     report.motions.iter().find(|one| one.id.to_string() == motion).map(|one| one.progress)
 }
 
+/// Waits until every node reports this progress of a motion, and checks that all reports agree.
 fn ended(cluster: &mut Cluster, motion: &str, how: MotionProgress) {
     let nodes = cluster.members.len();
     all(cluster, nodes, "the votes to come", |report| progress(report, motion) == Some(how));
@@ -196,6 +198,7 @@ fn confirmed(cluster: &mut Cluster, nodes: &[usize]) {
     }
 }
 
+/// Waits until each of these nodes has caught up, and has exactly `count` datasets.
 fn datasets(cluster: &mut Cluster, nodes: &[usize], count: u64) {
     for index in nodes {
         cluster
@@ -240,6 +243,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     let seventh = name(&cluster, SEVENTH);
     datasets(&mut cluster, &founders, held);
 
+    // Each vote is a node's index and whether it is in favour. The mover counts as in favour.
     let admit = ["admit", &sixth, "--reason", "De har ansökt"];
     let motion = decide(&mut cluster, &admit, &[(1, true), (2, true)]);
     ended(&mut cluster, &motion, MotionProgress::Passed);
@@ -267,6 +271,7 @@ fn seven_agencies_found_admit_refuse_rotate_revoke_and_amend() {
     publish(&cluster, 3, "Strax därefter");
     datasets(&mut cluster, &founders, held + 3);
 
+    // The revoked agency's datasets are still not counted under the new charter.
     amended(&mut cluster);
     publish(&cluster, SIXTH, "Efter stadgan");
     publish(&cluster, 1, "Framtid");
@@ -341,6 +346,7 @@ fn an_agency_that_resigns_leaves_no_records_and_rejoins_with_a_new_card() {
     let printed = dela(&cluster, 0, &["leave", "--yes"]);
     assert!(printed.contains("0 entries withdrawn") && !printed.contains("member"), "{printed}");
 
+    // The agency has resigned with its old card, so it cannot be admitted by that one.
     let catalogue = cluster.members[0].sample.catalogue.unwrap();
     up::import(&cluster.members[0].client, catalogue).unwrap();
     let first = name(&cluster, 0);
@@ -385,6 +391,8 @@ fn a_node_blocks_and_unblocks_an_agency_locally() {
     let held = up::import(&cluster.members[0].client, catalogue).unwrap().datasets;
     publish(&cluster, 1, "Av den andra");
     datasets(&mut cluster, &[0, 1, 2], held + 1);
+
+    // The third node blocks the first agency, and so has only the second one's datasets.
     let first = name(&cluster, 0);
     let printed = dela(&cluster, 2, &["federation", "block", &first]);
     let id = printed.lines().last().unwrap().to_owned();
@@ -393,11 +401,13 @@ fn a_node_blocks_and_unblocks_an_agency_locally() {
     publish(&cluster, 1, "Också av den andra");
     datasets(&mut cluster, &[2], 2);
     datasets(&mut cluster, &[1], held + 3);
+
     cluster.restart(2).unwrap();
     cluster.wait_for_peers(2).unwrap();
     datasets(&mut cluster, &[2], 2);
     let (is_shown, _, _) = run_dela(&cluster, 2, &["search", "--agency", &id]);
     assert!(!is_shown);
+
     dela(&cluster, 2, &["federation", "unblock", &id[..8]]);
     datasets(&mut cluster, &[0, 1, 2], held + 3);
 }

@@ -65,6 +65,7 @@ impl Merger {
 #[test]
 fn urls_and_the_iri_move_only_with_a_consent_to_a_current_copy() {
     let mut merger = Merger::new();
+    // The former publisher cannot consent before the successor has taken a copy.
     assert!(merger.step(FORMER)["error"].to_string().contains("no copy"));
     let copy = merger.step(SUCCESSOR);
     let [id, iri] = ["id", "iri"].map(|field| copy[field].as_str().unwrap());
@@ -72,6 +73,7 @@ fn urls_and_the_iri_move_only_with_a_consent_to_a_current_copy() {
     assert_eq!(merger.exports(iri), [true, false]);
     assert!(merger.read(SUCCESSOR, &format!("/dataset/{id}?lang=en")).contains("is a copy"));
 
+    // An edit makes the copy outdated, so it must be taken again before the consent.
     dela(&merger.cluster, FORMER, &["edit", &merger.dataset, "--title", "Bad"]);
     replicate(&mut merger.cluster);
     assert!(merger.step(FORMER)["error"].to_string().contains("outdated"));
@@ -80,6 +82,7 @@ fn urls_and_the_iri_move_only_with_a_consent_to_a_current_copy() {
     assert_eq!(merger.step(FORMER)["is_changed"], true);
     replicate(&mut merger.cluster);
     assert_eq!(merger.exports(iri), [false, true]);
+
     let repeated = share(&merger.cluster.members[FORMER].client, "Badplatser", b"\0ett");
     assert!(format!("{:#}", repeated.unwrap_err()).contains("handed over"));
     for node in [FORMER, SUCCESSOR] {
@@ -106,6 +109,7 @@ fn an_edited_copy_is_not_replaced_and_both_agencies_learn_of_personal_data_in_it
         merger.step(SUCCESSOR)["error"].to_string().contains("both your copy and the original")
     );
 
+    // The successor's copy still has the file that the former publisher removes.
     dela(
         &merger.cluster,
         FORMER,
@@ -148,6 +152,8 @@ fn a_copy_of_a_withdrawn_dataset_is_a_problem_and_gets_no_visitors() {
     assert!(format!("{:#}", page.unwrap_err()).ends_with("410"));
     let iri = copy["iri"].as_str().unwrap();
     assert_eq!(merger.exports(iri), [false, false]);
+
+    // With `--force`, the successor publishes its copy as its own.
     dela(
         &merger.cluster,
         SUCCESSOR,
@@ -202,6 +208,7 @@ fn a_specification_and_its_campaign_go_on_at_the_successor() {
         &["handover", "take", "--from", &merger.agencies[FORMER], "--all"],
     );
     replicate(&mut merger.cluster);
+    // Until the former publisher consents, both remain its own.
     assert_eq!(authors(&merger, SUCCESSOR), [[merger.agencies[FORMER].as_str()]; 2]);
 
     dela(

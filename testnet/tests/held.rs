@@ -38,11 +38,13 @@ fn a_piped_export_is_published_refused_or_held() {
     let rows = || cluster.members[0].client.rows(id, &[]).unwrap().value.total;
     let guarded = ["--dataset", id, "--name", "natt.csv", "--guard"];
 
+    // The first two arguments lack the file's name, and the first four lack `--guard`.
     let (code, error) = pipe(&cluster, "", &guarded[..2]);
     assert!(code == Some(2) && error.contains("--name"), "{error}");
     assert_eq!((pipe(&cluster, FULL, &guarded).0, rows()), (Some(0), 3));
     let (code, error) = pipe(&cluster, "FEL: anslutningen bröts\n", &guarded[..4]);
     assert!(code == Some(1) && error.contains("is an error message"), "{error}");
+    // A table that has lost all its rows is held.
     let (code, error) = pipe(&cluster, "Plats;Halt\n", &guarded);
     assert!(code == Some(1) && error.contains("dela held show"), "{error}");
     assert_eq!(rows(), 3);
@@ -54,6 +56,7 @@ fn a_piped_export_is_published_refused_or_held() {
     dela(&cluster, 0, &["held", "accept", held]);
     assert_eq!(rows(), 0);
 
+    // After the full edition is restored, the dataset holds such uploads without `--guard` too.
     let files = cluster.members[0].client.dataset(id).unwrap().value.files;
     let first = files[0].editions[1].file.to_string();
     dela(&cluster, 0, &["put", "--revert", "natt.csv", "--edition", &first, "--dataset", id]);

@@ -51,6 +51,7 @@ fn a_hub_passes_on_only_the_files_that_it_would_serve() {
     let invited = publisher.invitation().unwrap().value.peers;
     assert!(invited.iter().all(|it| it.starts_with(&cluster.members[0].p2p)), "{invited:?}");
 
+    // Each file has three pieces, and is too large to be copied to every node.
     let content = |number: u8| [vec![0], vec![number; 2_500_000]].concat();
     let datasets =
         [1, 2, 3].map(|it| share(&publisher, &format!("Fil {it}"), &content(it)).unwrap());
@@ -58,6 +59,7 @@ fn a_hub_passes_on_only_the_files_that_it_would_serve() {
     let urls = datasets
         .each_ref()
         .map(|id| format!("{}/dataset/{id}/file/prov.bin", cluster.members[2].http));
+    // One leaf gets the other's file through the hub.
     assert!(get(&urls[0]).unwrap() == content(1));
     let doctor = run_dela(&cluster, 1, &["doctor", "--json"]).1;
     assert!(
@@ -65,6 +67,7 @@ fn a_hub_passes_on_only_the_files_that_it_would_serve() {
         "{doctor}"
     );
 
+    // The hub passes on no file of a hidden dataset or of a blocked agency.
     hub.hide(&datasets[1], "Personuppgifter").unwrap();
     assert!(format!("{:#}", get(&urls[1]).unwrap_err()).ends_with("503"));
     let blocked = vec![publisher.status().unwrap().value.agency];

@@ -43,6 +43,7 @@ fn the_last_member_publishes_after_a_reboot() {
     cluster.wait_for_council(0, "the resignation", has_resigned).unwrap();
     cluster.members[1].stop().unwrap();
 
+    // The node still has its former peer in its settings.
     cluster.members[0].peers = vec![cluster.members[1].p2p.clone()];
     reboot(&mut cluster, 0, NodeState::Ready);
     publish(&cluster, "Lekplatser");
@@ -63,6 +64,7 @@ fn a_catalogue_reset_lasts_until_a_peer_responds() {
     control.peers = vec![stopped];
     reboot(&mut cluster, 2, NodeState::Confirming);
 
+    // After one reset, the first node is ready at later starts too.
     let with_reset = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
     cluster.members[0].wrapper = with_reset.map(str::to_owned).to_vec();
     reboot(&mut cluster, 0, NodeState::Ready);
@@ -72,6 +74,7 @@ fn a_catalogue_reset_lasts_until_a_peer_responds() {
     let control = cluster.members[2].client.status().unwrap().value;
     assert_eq!(control.state, NodeState::Confirming, "it has waited longer, and still must");
 
+    // A peer returns, which ends the reset.
     cluster.launch(1).unwrap();
     cluster.wait_for_agreement(1).unwrap();
     let declaration = cluster.members[0].data.join(PEERS_GONE);

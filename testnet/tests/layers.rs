@@ -99,10 +99,12 @@ fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
 fn imported_from_root(text: &str, path: &str) -> BTreeSet<String> {
     let code = code(text);
     let mut names = imported(&code, "crate::");
+    // From a file at depth `n`, the crate root is `n` times `super` away.
     names.extend(imported(&code, &"super::".repeat(path.split('/').count())));
     names
 }
 
+/// Checks that each module in `folder` imports only those before it in `order`.
 fn check_layers(folder: &str, order: &str) {
     let order: Vec<&str> = order.split_whitespace().collect();
     let rank = |name: &str| order.iter().position(|layer| *layer == name);

@@ -32,6 +32,8 @@ fn sequence(text: &str) -> Sequence {
     text.replace(',', "\n").parse().unwrap()
 }
 
+/// Returns the model after a sequence, without running any node. In `upload a d1 x`, node `a`
+/// uploads file `x` to dataset `d1`.
 fn model_after(text: &str) -> Model {
     let sequence = sequence(text);
     assert_eq!(disallowed(&sequence), []);
@@ -101,11 +103,13 @@ fn a_wrong_line_is_named() {
 
 #[test]
 fn a_removal_covers_expired_editions_and_reaches_a_leaf_only_through_the_hub() {
+    // Node `a` is the hub, and `b` has index 1.
     let removal =
         "network, publish b d1, upload b d1 x, expire b d1 x, stop a, erase b d1 x, settle";
     for (more, reached) in [("", &[1][..]), (", start a, settle", &[0, 1, 2])] {
         let model = model_after(&format!("{removal}{more}"));
         let secrets = &model.nodes[1].catalogue.secrets;
+        // The removal covers the 12 listed editions, and the first one, which has expired.
         assert_eq!(secrets.len(), 13);
         assert_eq!(secrets[&0].reason, Reason::Erased);
         assert!(secrets[&0].reached.iter().eq(reached));
@@ -127,6 +131,7 @@ fn a_restore_undoes_a_removal_only_without_peers() {
 fn markers_are_found_also_in_compressed_bytes() {
     let model = model_after("single, publish a d1, upload a d1 x, upload a d1 x");
     let compressed = zstd::encode_all(model.editions[1].text().repeat(9).as_bytes(), 19).unwrap();
+    // Without its first byte, the frame is not recognised.
     assert_eq!(markers(&compressed[1..]), BTreeSet::new());
     let bytes = [model.editions[0].text().as_bytes(), &compressed].concat();
     assert_eq!(markers(&bytes), BTreeSet::from([0, 1]));
@@ -161,6 +166,8 @@ fn violated_by(steps: &str, fault: &Fault) -> Invariant {
             run.model.nodes = before.nodes;
         }
     }
+
+    // The fault is permanent, so there is no reason to wait for the node to agree.
     run.system.set_patience(Duration::ZERO);
     let error = run.step(Operation::new(Kind::Settle, [0; 3])).unwrap_err();
     error.downcast::<Violation>().unwrap().invariant
@@ -287,6 +294,7 @@ fn a_client_follows_a_script_and_a_restart_and_lists_again_only_after_a_restore(
     run.finish().unwrap();
     assert_eq!(run.mirrors[0].listings, 2);
 
+    // The check must notice a dataset that the node does not have.
     run.mirrors[0].datasets.insert("stale".to_owned(), "planted".into());
     let error = run.mirrors[0].check(&run.system.apis[0]).unwrap_err();
     assert_eq!(error.downcast::<Violation>().unwrap().invariant, Invariant::ExactCopy);

@@ -61,6 +61,7 @@ fn a_failed_reload_is_reported_until_one_succeeds() {
     let process = node.process_id().unwrap().to_string();
     let file = node.data.join(dela_node::config::FILE_NAME);
     let good = fs::read_to_string(&file).unwrap();
+    // The misspelt key `htp` makes the first reload fail.
     for (settings, state) in
         [(format!("{good}htp = 1\n"), HealthState::Warning), (good, HealthState::Good)]
     {
@@ -80,6 +81,7 @@ fn a_failed_reload_is_reported_until_one_succeeds() {
 
 #[test]
 fn the_template_unit_has_every_restriction_of_the_plain_unit() {
+    // Lines with these keys differ between the two units on purpose.
     let own = ["Description", "Documentation", "RequiresMountsFor", "ExecStart", "User", "State"];
     let template: Vec<&str> = include_str!("../../packaging/dela@.service").lines().collect();
     let missing: Vec<&str> = include_str!("../../packaging/dela.service")

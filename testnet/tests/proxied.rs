@@ -30,6 +30,7 @@ fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
 }
 
 fn tunnel(mut client: TcpStream, targets: &Mutex<Vec<String>>) -> io::Result<()> {
+    // The head is read byte by byte, so that nothing of the tunnelled data is consumed.
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         let mut byte = [0];

@@ -51,6 +51,7 @@ impl Scene {
         scene
     }
 
+    /// Returns the path of a file in the key holders' folder, which is outside every node.
     fn desk(&self, name: &str) -> String {
         self.desk.path().join(name).to_str().unwrap().to_owned()
     }
@@ -113,6 +114,7 @@ impl Scene {
         begin.extend(before);
         assert!(self.done(&begin).contains(&agency));
 
+        // One signature is too few, and the second reaches the threshold.
         self.done(&["recovery", "sign", &draft, "--key", &self.desk(HOLDERS[0]), "--yes"]);
         let refused = self.delad(&["recovery", "finish", &draft]);
         assert_eq!(refused.status.code(), Some(2));
@@ -151,6 +153,7 @@ fn an_agency_that_lost_all_is_recovered_and_gets_its_catalogue_back() {
     scene.publish(0, "Efter återställningen");
     scene.cluster.wait_for_agreement(scene.datasets + 1).unwrap();
     for index in 0..3 {
+        // Key 1 came with the recovery keys, and key 2 with the recovery.
         scene.wait_for_key(index, 2);
         assert_eq!(scene.keys(index).unwrap().recovery_threshold, 2);
     }

@@ -31,6 +31,7 @@ fn has_marker(bytes: &[u8]) -> bool {
 
 /// Returns whether the marker is in these bytes, or in any Zstandard frame among them.
 fn hides_marker(bytes: &[u8]) -> bool {
+    // These four bytes begin every Zstandard frame.
     let starts = bytes.windows(4).enumerate().filter(|(_, it)| *it == [0x28, 0xb5, 0x2f, 0xfd]);
     let mut frames = starts.map(|(start, _)| {
         let frame = zstd::Decoder::with_dictionary(&bytes[start..], DICTIONARY).unwrap();
@@ -99,6 +100,7 @@ impl Leak {
 
         let specification = specification.as_str().unwrap().to_owned();
         let mut leak = Self { scene, dataset, specification, routes };
+        // The marker must first reach every route and folder, or its absence would prove nothing.
         for index in 0..2 {
             for route in leak.routes.clone() {
                 let url = format!("{}{route}", leak.scene.cluster.members[index].http);
@@ -116,6 +118,7 @@ impl Leak {
         self.scene.cluster.members[index].data.clone()
     }
 
+    /// Removes the table as personal data, and checks that its publisher stops serving it at once.
     fn remove(&self) {
         let remove = ["put", "--dataset", &self.dataset, "--remove", FILE, "--personal-data"];
         dela(&self.scene.cluster, 1, &remove);
@@ -234,6 +237,7 @@ impl Leak {
         format!("{}/dataset/{}/file/{FILE}", self.scene.cluster.members[index].http, self.dataset)
     }
 
+    /// Moves the publisher to a new federation of its own.
     fn move_away(&mut self) {
         dela(&self.scene.cluster, 1, &["federation", "found", "--name", "Egen", "--yes"]);
         self.wait_until_ready(1);
@@ -269,6 +273,7 @@ impl Leak {
         self.wait_until_ready(1);
     }
 
+    /// Runs `delad backup` or `delad restore` for the publisher, and returns its warnings.
     fn delad(&self, verb: &str) -> String {
         let mut command = Command::new(PROGRAM);
         command.args(["node", "--", "--data"]).arg(self.data(1)).arg(verb);
@@ -290,6 +295,7 @@ fn shows_marker(url: &str) -> bool {
 fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
     let mut leak = Leak::new();
     leak.delad("backup");
+    // A store that was set aside as damaged must be erased too.
     let aside = leak.data(0).join("store.damaged-1");
     fs::create_dir(&aside).unwrap();
     fs::write(aside.join("db"), MARKER).unwrap();
@@ -299,11 +305,13 @@ fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
         assert!(before.len() >= 12 && before.contains(&"query_rows".to_owned()), "{before:?}");
         assert_eq!(before.iter().filter(|it| it.contains("/sql?")).count(), 2, "{before:?}");
     }
+
     leak.remove();
     leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
     assert_eq!([0, 1].map(|index| leak.routes_with_marker(index)).concat(), Vec::<String>::new());
     assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
     leak.assert_not_served(0);
+    // A `.del` file would mean that the search index has only marked the entry as deleted.
     let mut index = fs::read_dir(leak.data(0).join("search")).unwrap().flatten();
     assert!(!index.any(|file| file.path().extension().is_some_and(|it| it == "del")));
     leak.wait_until_erased(1);
@@ -369,6 +377,7 @@ fn a_removal_after_a_move_reaches_the_former_federation() {
 #[test]
 fn a_node_that_cannot_publish_stops_serving_and_publishes_the_removal_later() {
     let mut leak = Leak::new();
+    // Without its peer, the restarted publisher cannot confirm its catalogue or sign anything.
     leak.scene.cluster.members[0].stop().unwrap();
     let restart = |leak: &mut Leak| {
         leak.scene.cluster.members[1].stop().unwrap();
@@ -398,6 +407,8 @@ fn ordinary_removals_share_one_rewrite_a_day_and_personal_data_do_not_wait() {
     let urls = names.map(|name| leak.share_beside(name, name));
     let client = leak.scene.cluster.members[1].client.clone();
     let unconfirmed = || client.replica_removals(&[("unconfirmed", "true")]).unwrap().value.total;
+
+    // The first removal gets the day's rewrite of the store, and the next two have to wait.
     client.take_back(&leak.dataset, names[0]).unwrap();
     leak.wait_for_removal("the first confirmation", |removal| removal.confirmed.len() == 1);
 
@@ -408,6 +419,7 @@ fn ordinary_removals_share_one_rewrite_a_day_and_personal_data_do_not_wait() {
     leak.scene.wait(0, "the files to stop", || urls.iter().all(|url| download(url).is_none()));
     leak.scene.wait(1, "two waiting removals", || unconfirmed() == 2);
 
+    // The removal of personal data rewrites the store at once, which confirms the others too.
     leak.remove();
     leak.wait_for_removal("the personal data", |removal| removal.name == FILE);
     leak.scene.wait(1, "all confirmations", || unconfirmed() == 0);
@@ -422,6 +434,7 @@ fn a_removal_whose_record_never_arrives_leaves_the_other_files_alone() {
     let content = download(&other).unwrap();
     let replica = leak.data(0).join("replicas").join(blake3::hash(&content).to_string());
     leak.scene.wait(0, "the replica", || replica.exists());
+    // The holder accepts no new records from a suspended member.
     leak.suspend();
 
     leak.remove();
@@ -552,6 +565,7 @@ fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_i
     leak.share_beside("later.txt", "later");
     assert!(!is_waiting());
 
+    // The data folder is replaced with the copy, which lacks the later file.
     leak.scene.cluster.members[1].stop().unwrap();
     fs::remove_dir_all(leak.data(1)).unwrap();
     fs::rename(copy, leak.data(1)).unwrap();
@@ -559,6 +573,7 @@ fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_i
     leak.wait_until_ready(1);
     assert!(is_waiting());
 
+    // `resume` ends the wait, but each token must be enabled by itself.
     let is_disabled = || client.tokens().unwrap().json.contains("is_disabled");
     dela(&leak.scene.cluster, 1, &["resume"]);
     assert!(!is_waiting() && is_disabled());

@@ -43,6 +43,7 @@ pub(crate) struct Scene {
 }
 
 impl Scene {
+    /// Starts nodes that replace an absent holder after 2 seconds instead of a day.
     fn new(nodes: usize) -> Self {
         Self::with_replica_setting(nodes, "replace_after_seconds = 2")
     }
@@ -149,6 +150,7 @@ impl Scene {
         });
     }
 
+    /// Waits until a publisher has its file among its own again, and no longer in its cache.
     fn wait_for_own_file(&mut self, index: usize, file: &SharedFile) {
         let own = self.path(index, "files", file);
         let cached = self.path(index, "copies", file);
@@ -184,12 +186,15 @@ fn files_outlive_their_publisher_and_two_holders_and_the_count_recovers() {
         let knows_all = |status: &Status| status.peers == 5;
         scene.cluster.wait_for(index, "connections to all other nodes", knows_all).unwrap();
     }
+
+    // The publisher and two holders of the first file are killed.
     let killed: Vec<usize> = scene.holders(&files[0]).into_iter().take(2).collect();
     for index in [0, killed[0], killed[1]] {
         scene.cluster.members[index].kill().unwrap();
     }
     let rest: Vec<usize> = others.into_iter().filter(|index| !killed.contains(index)).collect();
 
+    // Each file is downloaded from a node without a replica, if there is one.
     for (file, index) in files.iter().zip(&rest) {
         let lacking = rest.iter().find(|index| !scene.holders(file).contains(index));
         let visited = *lacking.unwrap_or(index);
@@ -247,15 +252,18 @@ fn damage_is_repaired_when_it_is_noticed_or_as_soon_as_a_holder_returns() {
     let client = scene.client(0);
     let own = scene.path(0, "files", &file);
 
+    // A download notices the damage.
     fs::write(&own, "damaged").unwrap();
     assert!(scene.download(0, &file).unwrap() == file.content);
     scene.wait_for_own_file(0, &file);
 
+    // The health check notices the loss.
     fs::remove_file(&own).unwrap();
     let found = files_check(&client).message;
     assert!(found.contains("Recovery from other nodes is in progress"), "{found}");
     scene.wait_for_own_file(0, &file);
 
+    // The only holder is offline when the damage is noticed.
     scene.cluster.members[1].kill().unwrap();
     fs::write(&own, "damaged").unwrap();
     scene.wait(0, "a failed attempt", || {

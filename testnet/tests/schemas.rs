@@ -28,6 +28,7 @@ fn dela(cluster: &Cluster, node: usize, arguments: &str) -> (i32, String) {
     (output.status.code().unwrap(), text)
 }
 
+/// Checks that a command has exited with `wanted` and printed all `parts`. Returns its output.
 #[track_caller]
 fn expect((code, text): (i32, String), wanted: i32, parts: &[&str]) -> String {
     assert_eq!(code, wanted, "{text}");
@@ -52,9 +53,11 @@ fn a_schema_is_proposed_corrected_and_used_by_another_node() {
         expect(dela(&cluster, 1, &command.replace("ID", id)), 0, &[doubt]);
     }
 
+    // The publisher declares the comma as the decimal separator.
     let saved = fs::read_to_string(folder.join("schema.json")).unwrap();
     let edited = saved.replace(r#""type": "any""#, r#""type": "number", "decimalChar": ",""#);
     fs::write(folder.join("schema.json"), edited).unwrap();
+    // The table itself is not a schema.
     expect(dela(&cluster, 0, &format!("schema {id} --set nov.csv")), 1, &["nov.csv: "]);
     expect(dela(&cluster, 0, &format!("schema {id} --set schema.json")), 0, &["(confirmed)"]);
     cluster.wait_for_agreement(1).unwrap();

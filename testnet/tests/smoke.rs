@@ -70,6 +70,7 @@ fn a_restarted_federation_keeps_an_imported_catalogue() {
         u64::try_from(catalogue.matches("a dcat:Dataset ").count()).unwrap()
     };
     let neighbours = u64::try_from(sample::joined::neighbour_datasets().len()).unwrap();
+    // The samples also have one dataset that is listed for an organisation without a node.
     let listed = 1;
     let datasets = format!("({} datasets)", imported + of(1) + of(2) + neighbours + listed);
     let printed = String::from_utf8(output.stdout).unwrap();
@@ -201,6 +202,7 @@ fn a_node_with_nothing_but_its_keys_gets_its_catalogue_back_before_it_signs() {
     };
     cluster.members[0].client.publish(&dataset, PublishOptions::default()).unwrap();
     let last = cluster.wait_for_agreement(first.datasets + 1).unwrap();
+    // After a recovery, an agency continues in a new epoch.
     assert_eq!(last[0].position.map(|position| position.epoch), Some(1));
 }
 
@@ -228,6 +230,7 @@ fn nodes_connect_over_websockets_on_the_http_port() {
              Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n{origin}\r\n"
         )
         .unwrap();
+        // Twelve bytes are the protocol and the status code.
         let mut status = [0; 12];
         stream.read_exact(&mut status).unwrap();
         String::from_utf8(status.to_vec()).unwrap()

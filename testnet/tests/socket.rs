@@ -55,6 +55,7 @@ fn the_client_and_backups_use_the_socket_and_staff_networks_still_apply() {
     assert!(backup.status.success(), "{backup:?}");
 
     let token = std::fs::read_to_string(&token_file).unwrap();
+    // Only the first client is within `staff_networks`.
     for path in ["/api/v1/tokens", "/metrics"] {
         assert_eq!(status_for(&socket, "192.0.2.7", path, token.trim()), "200", "{path}");
         assert_eq!(status_for(&socket, "198.51.100.1", path, token.trim()), "403", "{path}");

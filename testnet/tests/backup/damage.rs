@@ -74,6 +74,7 @@ fn damage(data: &Path, entry: &Declaration, harm: Harm) -> Vec<PathBuf> {
     let mut names: Vec<_> = files(data).into_iter().filter(is_its).collect();
 
     if names.is_empty() {
+        // A made-up number or hash takes the place of the pattern's wildcard.
         let example =
             if entry.pattern.starts_with("rotation") { "1".to_owned() } else { "ab".repeat(32) };
         let mut name = PathBuf::from(entry.pattern.replace('*', &example));
@@ -262,6 +263,7 @@ fn a_damaged_store_without_peers_is_not_served_as_an_empty_catalogue() {
         let db = scene.data.join("store/db");
         let bytes = fs::read(&db).unwrap();
         let other = vec![0xa5; bytes.len()];
+        // Truncation leaves 64 bytes of the database.
         fs::write(&db, if harm == Harm::Truncation { &bytes[..64] } else { &other }).unwrap();
         scene.start(NodeState::Recovering);
         assert_eq!(scene.doctor().0, Some(1), "{harm:?}");
@@ -339,6 +341,7 @@ fn a_catalogue_that_was_reset_does_not_replace_the_backup() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("that the node lacks"), "{output:?}");
     assert!(scene.problems("backup").concat().contains("failed"));
 
+    // The backup is protected after a move to another federation too.
     crate::governing::dela(&scene.cluster, 0, &["federation", "found", "--name", "Egen", "--yes"]);
     let output = backup.output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("restored or reset"), "{output:?}");
@@ -354,6 +357,8 @@ fn a_backup_keeps_a_lost_edition_of_the_trash_and_a_damaged_held_one() {
     scene.client.withdraw(&dataset, "Fel").unwrap();
     scene.wait_for_trash(1);
     scene.back_up();
+
+    // The edition in the trash is lost, and the fixture's held edition is damaged.
     for name in files(&scene.data).iter().filter(|name| !name.ends_with("label")) {
         if name.starts_with("trash") {
             fs::remove_file(scene.data.join(name)).unwrap();

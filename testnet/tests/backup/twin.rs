@@ -26,6 +26,7 @@ impl Scene {
         self.back_up();
 
         self.cluster.prepare_one(sample::agencies(3).remove(COPY)).unwrap();
+        // The third node runs under the original's name.
         self.cluster.members[COPY].sample = sample::agencies(1).remove(ORIGINAL);
         let mut restore = self.cluster.members[COPY].command(Path::new(PROGRAM));
         let output = restore.arg("restore").args(options).arg(&self.tar).output().unwrap();
@@ -42,6 +43,7 @@ impl Scene {
         (output.status.success(), String::from_utf8(output.stderr).unwrap())
     }
 
+    /// Waits until the copy refuses to publish, because it has heard of its original.
     fn wait_until_held(&mut self) {
         let is_held = |status: &dela_protocol::api::Status| {
             status.reason.as_ref().is_some_and(|reason| reason.contains("--only-node"))

@@ -129,6 +129,7 @@ fn a_message_is_answered_published_and_taken_down_on_accessible_pages() {
     super::site::sign_in(&browser, &site);
     browser.follow("#waiting a[href^='/share/notes']");
     browser.type_into("main textarea", "Kommunen.");
+    // The clerk reviews the answer, publishes it, opens it for editing and takes it down.
     for next in [
         "button[value=review]",
         "main .buttons button",

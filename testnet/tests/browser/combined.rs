@@ -34,10 +34,14 @@ fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
     browser.follow(&format!("a[href^='{ledger}/compare']"));
     assert_eq!(browser.text("#result > h2"), "Summa av Belopp (kr) per kommun");
     assert_eq!(count(browser, ".comparison tbody tr"), 4);
+
+    // A search for one supplier changes the sums.
     let all = browser.text(".comparison td");
     browser.type_into("#row-search", "Skolmat");
     browser.follow("form.search button");
     assert_ne!(browser.text(".comparison td"), all);
+
+    // A municipality's link leads to the rows behind its sum.
     let name = browser.text(".comparison a");
     let rows = browser.text(".comparison small");
     browser.follow(".comparison a");
@@ -59,6 +63,7 @@ fn zoom_the_map(browser: &Browser, site: &Site, places: &str) {
         browser.follow(".map-controls a[aria-label='Zooma in']");
         let address = browser.address();
         assert!(address.contains("underlag=sand"), "{address}");
+        // The zoom is the first of the comma-separated parts of `_map`.
         let (_, view) = address.split_once("_map=").unwrap();
         view.split_once("%2C").unwrap().0.parse().unwrap()
     };

@@ -326,8 +326,10 @@ fn capabilities(reader: Reader) -> Value {
         // No script runs long enough to repay an optimising compiler.
         "--js-flags=--no-maglev --no-turbofan".to_owned(),
     ];
+    // In Blink, 0 is dark and 1 is light.
     arguments.push(format!("--blink-settings=preferredColorScheme={}", u8::from(!reader.dark)));
 
+    // In Chromium's content settings, 1 allows and 2 blocks.
     let script_setting = if reader.scripts { 1 } else { 2 };
     json!({ "capabilities": { "alwaysMatch": {
         "browserName": "chrome",

@@ -246,6 +246,7 @@ fn admit(clerk: &CountingClerk, colleague: &Member) {
     clerk.expect("p.done", &format!("{AGENCY} är nu medlem"));
 }
 
+/// Publishes at a new node, joins a colleague's federation, and finds the dataset there.
 fn first_day(reader: Reader) {
     let colleague = sample::agencies(2).split_off(1);
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), colleague).unwrap();
@@ -333,6 +334,7 @@ fn a_clerk_schedules_a_dataset_from_a_configured_source() {
     clerk.follow("#publish");
     assert!(clerk.clicks.get() <= CLICKS_MAX, "it took {} clicks", clerk.clicks.get());
 
+    // A run by hand finds the same file again.
     clerk.wait_for(&format!("{}/share/jobs", node.http), "ul.own");
     clerk.expect("ul.own", "Varje morgon");
     clerk.follow("ul.own a[href^='/share/jobs?']");
@@ -381,11 +383,13 @@ fn a_clerk_adds_a_month_to_a_table_and_can_undo_that() {
     clerk.follow("button[name=joins]");
     clerk.follow("#publish");
 
+    // The clerk splits the table into its files, and then joins them again.
     clerk.follow("#tables");
     clerk.follow("button[value=dissolve]");
     clerk.follow("main .by a");
     clerk.follow("#like-files button[value=parts]");
     clerk.follow("main a[href*='/table?']");
+    // Each of the two files has two rows.
     clerk.expect("main", "4 rader");
     clerk.follow("main a[href^='/dataset/']:not([href*='/table'])");
     clerk.expect("main", "En tabell med raderna från 2 filer");

@@ -90,6 +90,8 @@ impl FormFiller {
                 continue;
             }
 
+            // A value that is missing from the next page may have been saved on the form's own
+            // page.
             browser.go(url);
             let mut lost = browser.run(MISSING, &[missing]).as_array().unwrap().clone();
             let is_used = |field: &Value| {

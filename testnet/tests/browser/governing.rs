@@ -90,6 +90,7 @@ fn two_agencies_form_a_federation_in_the_web_ui() {
         &[],
     );
     decide(&browser, "amend");
+    // The two motions are the admission and the amendment.
     cluster.wait_for_council(1, "the motion", |report| report.motions.len() == 2).unwrap();
     open(&format!("{second}{GOVERN}"));
     assert!(browser.text("#own-standing").contains("röstar ni också om"));
@@ -110,6 +111,7 @@ fn two_agencies_form_a_federation_in_the_web_ui() {
 #[test]
 fn one_form_admits_all_applicants_that_its_confirmation_lists() {
     let mut agencies = sample::agencies(4);
+    // An applicant with a member's name is held back.
     agencies[2].name = agencies[0].name.clone();
     let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
     let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
@@ -132,6 +134,7 @@ fn one_form_admits_all_applicants_that_its_confirmation_lists() {
     assert!(listed.contains("Antas inte nu") && listed.contains(&ids[2].short()), "{listed}");
     assert!(listed.contains(&ids[1].to_string()), "{listed}");
 
+    // The last agency applies after the confirmation page was shown.
     apply(&mut cluster, 3);
     browser.follow("#confirm");
     let members = seat.council().unwrap().value.members;

@@ -27,6 +27,8 @@ fn rows_are_grouped_and_found_again_without_scripts() {
     assert!(browser.text("#rows th[aria-sort=descending]").contains("Största värde av"));
     let highest = browser.text("#rows tbody td");
     assert_eq!(browser.text("#picture tbody td span"), highest);
+
+    // A group's link leads to as many rows as the group has counted.
     let count = browser.text("#rows tbody td:last-child");
     browser.follow("#rows tbody a");
     assert_eq!(browser.text("h2.count"), format!("{count} rader"));

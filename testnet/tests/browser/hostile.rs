@@ -66,6 +66,7 @@ fn agencies_text_is_escaped_and_never_runs() {
         let hit = browser.run("return window.hit === undefined", &[]);
         assert_eq!(hit, true, "{path}: something ran");
 
+        // Only the site's own script and its structured data may match.
         let foreign = "return [...document.querySelectorAll('script, iframe, img, style, [onerror], \
                        [onload], [style], a[href^=\"javascript:\" i]')].map(e => e.outerHTML)
                        .filter(h => !/^<script (src=\"\\/script.js\\?|type=\"application\\/ld\\+json\")/.test(h))";
@@ -88,6 +89,7 @@ fn agencies_text_is_escaped_and_never_runs() {
     {
         assert!(seen.contains(text), "{text} is not seen in {seen}");
     }
+    // The range has the characters that override the direction of text.
     let is_hidden = |c: char| c.is_control() && c != '\n' || ('\u{202a}'..='\u{202e}').contains(&c);
     assert!(!seen.contains(is_hidden), "{seen:?}");
 }

@@ -26,6 +26,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
         browser.type_into(field, samples.join(name).to_str().unwrap());
     }
     browser.follow("form[enctype] .buttons button");
+    // The form is refused without a title.
     assert!(check().contains("Skriv en titel."));
     browser.type_into("#title", "Badplatser");
     browser.follow("form[enctype] .buttons button");
@@ -43,6 +44,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     assert!(check().contains("Fyll i mallen"));
     browser.choose_file(&file);
     assert!(check().contains("Badplatser"));
+    // The clerk maps the renamed column by hand.
     browser.click("#t7 option[value='7']");
     browser.follow("button[value=map]");
     let result = check();
@@ -69,6 +71,7 @@ fn a_clerk_joins_a_campaign_in_seven_clicks() {
     let axe = axe();
     let browser = Browser::of(PHONE);
     let check = || check_expanded(&browser, &axe);
+    // The catalogue is imported without its references to the specification.
     up::import(
         &site.cluster.members[0].client,
         &sample::agencies(1)[0]
@@ -85,6 +88,7 @@ fn a_clerk_joins_a_campaign_in_seven_clicks() {
     browser.type_into("#title", "Bad i hela landet");
     browser.click("#municipalities");
     browser.follow("main .buttons button");
+    // The form is refused without a deadline.
     assert!(check().contains("inte ett kommande datum"));
     browser.type_into("#deadline", "2099-03");
     browser.follow("main .buttons button");

@@ -28,6 +28,7 @@ fn find(reader: Reader) {
 
     browser.follow(".hit h3 a");
     assert_eq!(browser.text("h1"), "Badplatser i Vikby");
+    // The fragment matches "verifierad" with or without a capital letter.
     assert!(!browser.text("main").contains("erifierad"));
     // The structured data for search engines has the same title.
     let read = "return JSON.parse(document.querySelector('script[type=\"application/ld+json\"]').text).name";
@@ -81,6 +82,7 @@ fn share(reader: Reader) {
     assert!(browser.has("#errors a[href='#title_sv']"), "{}", browser.text("main"));
     fill_in(&browser, &site);
     if reader.scripts {
+        // The quality check shows a score out of 405 points.
         browser.wait_until("document.querySelector('#check').textContent.includes('405')");
     }
     browser.follow(".dataset-form .buttons button");
@@ -90,6 +92,7 @@ fn share(reader: Reader) {
     browser.follow("form[action^='/share/dataset/publish'] button");
     assert!(browser.has("p.done"), "{}", browser.text("main"));
 
+    // The catalogue had two datasets before.
     site.cluster.wait_for_agreement(3).unwrap();
     browser.go(&format!("{}/search?lang=sv&q=isläget", site.second()));
     assert_eq!(browser.text(".hit h3"), "Isläget på Storsjöns vikar");
@@ -147,6 +150,7 @@ fn share_a_spreadsheet(reader: Reader) {
     browser.click("input[name='licence'][value='CC0-1.0']");
     let publish = "#publish";
     browser.follow(publish);
+    // The hidden sheet needs a confirmation.
     assert!(browser.has("#anyway-error"), "{}", browser.text("main"));
     browser.click("#anyway");
     browser.follow(publish);

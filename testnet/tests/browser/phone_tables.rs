@@ -61,11 +61,13 @@ fn scrolls_sideways(browser: &Browser) -> bool {
     browser.run(script, &[]) == true
 }
 
+/// Checks that the page has a table, and that `FAULTS` finds nothing in it.
 fn assert_whole(browser: &Browser) {
     assert!(browser.has(".rows tbody td"), "{}", browser.address());
     assert_eq!(browser.run(FAULTS, &[]), Value::Array(Vec::new()), "{}", browser.address());
 }
 
+/// Checks that the page has scrolled, so that the rows begin in the upper half of the window.
 fn assert_at_the_rows(browser: &Browser) {
     let script = "const top = document.getElementById('rows').getBoundingClientRect().top;
         return scrollY > 0 && top >= 0 && top < innerHeight / 2";
@@ -77,9 +79,11 @@ fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
     let (_site, dataset) = start();
     let browser = Browser::of(Reader { scripts: false, ..PHONE });
     browser.go(&format!("{dataset}?lang=sv"));
+    // The title, the description and the main action all begin on the first screen.
     let lowest = "return Math.max(...['h1', '.description', '.toolbar a.main']
         .map((part) => document.querySelector(part).getBoundingClientRect().top))";
     assert!(browser.run(lowest, &[]).as_f64().unwrap() < f64::from(PHONE.window.1 - 50));
+
     let samples = "/table?lang=sv&_file=badvattenprover.csv";
     for (path, scrolls) in [
         ("?lang=sv".to_owned(), true),
@@ -96,6 +100,7 @@ fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
     for _ascending_then_descending in 0..2 {
         browser.follow("#rows thead th:nth-child(4) a");
     }
+    // Klippan has the most visitors.
     assert_eq!(browser.text("#rows tbody td"), "Klippan");
     let sorted =
         "const { top, left, right } = document.getElementById('sorted').getBoundingClientRect();
@@ -133,6 +138,7 @@ fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
     browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
     assert_eq!(violations(&browser, &axe), [] as [&str; 0]);
 
+    // A number that is partly scrolled out of view is marked as cut.
     let cell = "document.querySelector('#rows td:nth-child(5)')";
     let scroll = |beyond_edge: i32| {
         let script = format!(

@@ -22,6 +22,7 @@ fn start() -> (Site, [String; 4]) {
     let client = &site.cluster.members[0].client;
     let agencies = sample::agencies(3);
     let population = agencies[0].files[4].dataset;
+    // The population's dataset also gets a file with a value for each municipality.
     up::share(client, &sample::SampleFile { dataset: population, ..agencies[2].files[1] }).unwrap();
     let population = format!("/dataset/{}", client.dataset(population).unwrap().value.summary.id);
     let ice = format!("{population}/table?_file=isdygn-per-kommun.csv&_view=map");
@@ -55,8 +56,10 @@ fn data_comes_first_and_one_line_is_embedded_in_five_taps() {
         for url in urls.iter().chain(&tables) {
             browser.go(url);
             let top = browser.run("return document.querySelector('.plot, .map-box, .rows').getBoundingClientRect().top", &[]);
+            // At least 200 pixels of the data are within the phone's height of 844.
             assert!(top.as_f64().unwrap() + 200.0 < 844.0, "{url}: {top}");
         }
+
         browser.go(&format!("{}/?lang=sv", site.first()));
         assert!(browser.has(".previews .plot") && browser.has(".previews .map"));
         browser.follow(&format!(".previews a[href^='{ledger}']"));
@@ -68,6 +71,7 @@ fn data_comes_first_and_one_line_is_embedded_in_five_taps() {
         browser.follow("#report button");
         assert!(browser.text("main").contains("Ejderö kommun"));
 
+        // The copied code is embedded in another site, and shows only the chosen line.
         browser.go(&newspaper(&code.as_str().unwrap().replace("lazy", "eager")));
         browser.post("/frame", &json!({ "id": 0 }));
         assert!(browser.has(".plot .s1") && !browser.has(".plot .s2"));
@@ -109,6 +113,8 @@ fn figures_are_accessible_and_follow_keys_and_fingers() {
         assert!(browser.has("figure"), "{url}");
         check_expanded(&browser, &axe);
     }
+
+    // With the keyboard alone, a line is chosen and one of its values is read.
     browser.go(&format!("{population}/table?lang=en"));
     browser.type_into(".picker summary", ENTER);
     browser.type_into(".picker [value=Centrum]", " ");
@@ -120,6 +126,7 @@ fn figures_are_accessible_and_follow_keys_and_fingers() {
         format!("2024\nSum of Antal: {}", listed.as_str().unwrap())
     );
 
+    // `_map` is the zoom, the latitude and the longitude. A gesture returns the new three.
     browser.go(&format!("{ice}&_map=5,60,15"));
     let gesture = |from: &[(u32, u32)], to: &[(u32, u32)]| -> Vec<f64> {
         let before = browser.address();
@@ -140,6 +147,7 @@ fn figures_are_accessible_and_follow_keys_and_fingers() {
     };
     let dragged = gesture(&[(150, 600)], &[(250, 650)]);
     assert!(dragged[1] > 60.5 && dragged[2] < 12.0, "{dragged:?}");
+    // Doubling the distance between the fingers zooms in by one level.
     let pinched = gesture(&[(150, 600), (250, 600)], &[(100, 600), (300, 600)]);
     assert!((pinched[0] - 6.0).abs() < 0.05, "{pinched:?}");
     assert!(browser.attribute("#quote", "href").contains("_map=6"));

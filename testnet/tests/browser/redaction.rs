@@ -29,6 +29,7 @@ fn identity_number(row: usize) -> String {
     numbers.find(|number| dela_tables::has_identity_number(number)).unwrap()
 }
 
+/// Returns a night's export. The sole traders' names and all notes have a marker to search for.
 fn ledger(night: usize) -> String {
     let rows = amounts(night).enumerate().map(|(row, amount)| {
         let supplier = match row % 3 {
@@ -45,6 +46,7 @@ fn ledger(night: usize) -> String {
     format!("datum;leverantör;orgnr;belopp;anteckning\n{}", rows.collect::<String>())
 }
 
+/// Checks that the bytes have no marker and no identity number.
 #[track_caller]
 fn assert_clean(bytes: &[u8]) {
     assert!(markers(bytes).is_empty() && !String::from_utf8_lossy(bytes).contains("18900101-"));
@@ -72,6 +74,7 @@ fn run_job(node: &Member, id: &str) -> Value {
     ended.unwrap()
 }
 
+/// Creates the job, leaves out the notes, masks the sole traders and publishes.
 fn set_up(browser: &Browser, check: impl Fn() -> String) {
     browser.follow("a[href^='/share/jobs/new']");
     browser.type_into("#from", "fakturor.csv");
@@ -143,6 +146,7 @@ fn a_ledger_is_masked_once_and_then_runs_for_sixty_nights() {
     }
     assert_eq!(markers_in_folder(site.cluster.folder()), []);
 
+    // The masked column is renamed, so the edition is held until the mask follows it.
     let own = &site.cluster.members[0];
     let renamed = |night| ledger(night).replace("leverantör", "firma");
     assert_eq!(run(own, &renamed(NIGHTS + 1))["state"], "held");

@@ -16,6 +16,7 @@ fn publisher_and_holder() -> (Cluster, String) {
     let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
     let mut cluster = Cluster::prepare(program, sample::agencies(2), None).unwrap();
     for member in &mut cluster.members {
+        // The nodes keep only what they pin.
         member.replica_settings =
             vec!["everyone = false".to_owned(), "replace_after_seconds = 2".to_owned()];
     }
@@ -49,6 +50,7 @@ fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
     sign_in_at(&browser, &cluster.members[0]);
     assert!(open(&page).contains("No other agency keeps a copy of this file yet."));
 
+    // The holder pins the publisher's files, after a first attempt with an unknown name.
     sign_in_at(&browser, &cluster.members[1]);
     browser.go(&format!("{holder}/share/replicas?lang=en"));
     browser.type_into("#subject", "Ingen sådan kommun");
@@ -65,6 +67,7 @@ fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
     assert!(text.contains("Kept by 1 other agency, checked"), "{text}");
     assert!(browser.text("details.holders").contains(&sample::agencies(2)[1].name));
 
+    // The holder excludes one dataset.
     sign_in_at(&browser, &cluster.members[1]);
     open(&format!("{holder}/share/replicas?lang=sv"));
     open(&format!("{holder}/share/replicas/copies?lang=en"));
@@ -73,6 +76,7 @@ fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
     assert!(check().contains("Copies deleted: "));
     assert!(asks_holder.replicas().unwrap().value.files < held);
 
+    // The publisher removes a file, and the holder confirms it.
     sign_in_at(&browser, &cluster.members[0]);
     assert!(open(&page).contains("This cannot be undone"));
     browser.follow("form[action^='/share/files/take-back'] button.danger");

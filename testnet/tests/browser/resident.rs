@@ -80,6 +80,7 @@ fn the_first_screen_after_a_hit_has_the_total_and_three_amounts() {
         let browser = Browser::of(Reader { scripts, ..PHONE });
         browser.go(&format!("{}/search?lang=sv&q=Provbys+Grus", site.first()));
         browser.follow("a.value");
+        // The supplier has every third of the ledger's 60 rows.
         assert!(
             browser
                 .text("#total")
@@ -94,6 +95,7 @@ fn the_first_screen_after_a_hit_has_the_total_and_three_amounts() {
         assert_eq!(browser.run(in_view, &[json!("#total")]), 1);
         assert!(browser.run(in_view, &[json!("#rows td.amount")]).as_u64().unwrap() >= 3);
 
+        // The supplier's second row is the invoice F3.
         browser.leave(|| browser.type_into("#rows tr:nth-child(2) button", ENTER));
         assert!(browser.text(".opened").contains("F3"));
         assert_eq!(browser.run(in_view, &[json!("#open")]), 1);
@@ -117,6 +119,7 @@ fn streets_are_loaded_only_on_request_and_a_place_opens_on_the_map() {
         browser.run("document.querySelector('[name=tiles]').form.requestSubmit()", &[]);
     });
 
+    // No tile is requested until the visitor asks for streets.
     browser.go(&format!("{dataset}/table?lang=sv&_file=forskolor.csv"));
     browser.follow(".markers a[aria-label=Myran]");
     assert!(browser.text(".place-card").contains("Ängsgatan 12"));
@@ -131,6 +134,7 @@ fn streets_are_loaded_only_on_request_and_a_place_opens_on_the_map() {
     assert!(browser.has(".map image") && browser.text(".place-card").contains("Strandvägen 7"));
     assert_eq!(violations(&browser, &axe()), [] as [&str; 0]);
 
+    // An embed does not load streets.
     browser.follow("#quote");
     assert!(!browser.text("#latest").contains("_streets"));
 }

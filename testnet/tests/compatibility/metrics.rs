@@ -22,6 +22,7 @@ fn without_values(line: &str) -> String {
 #[test]
 fn every_released_metric_is_exported() {
     let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+    // This data folder has three datasets.
     crate::upgrade::unpack(&fixture(RELEASES[0], "data.tar.gz"), &cluster.members[0].data);
     cluster.members[0].wrapper = vec!["env".into(), r#"DELA_SOURCE_NETWORKS=["127.0.0.1"]"#.into()];
     cluster.start_all().unwrap();
@@ -32,6 +33,7 @@ fn every_released_metric_is_exported() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}/katalog.ttl", server.local_addr().unwrap());
     member.client.add_source(&NewSource { address, ..NewSource::default() }).unwrap();
+    // This is the fixture's dataset "Lekplatser", which has a table.
     member.client.rows("70fa419aa1eb543bb7a7ff6d048babeb", &[]).unwrap();
 
     let mut response = ureq::get(format!("{}/metrics", member.http)).call().unwrap();

@@ -81,6 +81,7 @@ fn reachable(facts: &BTreeSet<Fact>, keyword: &str) -> BTreeSet<String> {
     }
 }
 
+/// Returns whether a fact lies under `keyword` in an operation, or in one of these schemas.
 fn is_within(path: &str, keyword: &str, schemas: &BTreeSet<String>) -> bool {
     (!path.starts_with("schemas ") && path.contains(keyword))
         || schemas.iter().any(|schema| path.starts_with(schema))
@@ -217,6 +218,7 @@ fn breaking_changes_are_noticed_and_additions_are_not() {
         breaking_changes(&released, &current).into_iter().next().unwrap_or_default()
     };
 
+    // In a JSON pointer, `~1` is a slash.
     let search = "/paths/~1api~1v1~1datasets/get/parameters";
     for pointer in [
         "/paths/~1api~1v1~1status",
@@ -230,6 +232,7 @@ fn breaking_changes_are_noticed_and_additions_are_not() {
         assert!(change.starts_with("removed"), "{pointer}: {change}");
     }
 
+    // The first two schemas allow no further fields. An empty text means no breaking change.
     for (schema, expected) in
         [("NodePolicy", "new field"), ("HiddenList", "new field"), ("Status", "")]
     {

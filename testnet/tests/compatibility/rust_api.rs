@@ -49,6 +49,7 @@ fn the_restored_functions_work_as_they_did() {
     use dela_protocol::federation::card::is_organisation_number;
 
     assert!(is_organisation_number("212000-0142"));
+    // The check digit is wrong.
     assert!(!is_organisation_number("212000-0143"));
 
     let file = std::fs::read(super::fixture("7a183b7", "input/catalogue.ttl")).unwrap();

@@ -23,12 +23,14 @@ fn every_released_setting_takes_effect() {
     let data = defaults.lines().find_map(|line| line.strip_prefix("data = ")).unwrap();
     let data = Path::new(data.trim_matches('"'));
     assert!(data.starts_with(home.path()), "{}", data.display());
+    // Some of the released settings name these files.
     fs::create_dir_all(data.join("texter")).unwrap();
     fs::write(data.join("texter/about.sv.txt"), "Om Provbys data.").unwrap();
     fs::write(data.join("logo.svg"), r#"<svg xmlns="http://www.w3.org/2000/svg"/>"#).unwrap();
 
     let mut broken = Vec::new();
     for line in &released_lines("settings.toml") {
+        // Settings that are valid only together share a line, joined by ` & `.
         let settings: Vec<_> =
             line.split(" & ").map(|one| one.split_once(" = ").unwrap()).collect();
         let (first, value) = settings[0];

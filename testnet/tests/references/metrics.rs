@@ -62,6 +62,7 @@ fn the_metrics_page_is_current() {
     crate::upgrade::unpack(&data, &cluster.members[0].data);
     cluster.members[0].wrapper = vec!["env".into(), r#"DELA_SOURCE_NETWORKS=["127.0.0.1"]"#.into()];
     cluster.start_all().unwrap();
+    // The data folder of release 0.1.0 has three datasets.
     cluster.wait_for_agreement(3).unwrap();
 
     // Some metrics appear only once there is a source, or once a table was queried.
@@ -69,6 +70,7 @@ fn the_metrics_page_is_current() {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}/katalog.ttl", server.local_addr().unwrap());
     member.client.add_source(&NewSource { address, ..NewSource::default() }).unwrap();
+    // This is the fixture's dataset "Lekplatser", which has a table.
     member.client.rows("70fa419aa1eb543bb7a7ff6d048babeb", &[]).unwrap();
 
     let mut response = ureq::get(format!("{}/metrics", member.http)).call().unwrap();
