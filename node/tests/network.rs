@@ -20,6 +20,7 @@ use tokio::time::timeout;
 /// The timeout of every wait. Only a failing test reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Returns the settings of a node on the in-memory transport, whose key is made from `number`.
 fn config(number: u8) -> NetworkConfig {
     NetworkConfig {
         transport: TransportKind::Memory,
@@ -206,6 +207,7 @@ async fn nodes_that_dial_each_other_are_connected_once() {
     .await;
     round_trip(&mut a, &mut b, 1, status(), Response::Same).await;
     assert_eq!(connected, [1, 1]);
+
     a.disconnect(b.node_id());
     let mut disconnected = [0, 0];
     run(&mut [&mut a, &mut b], |index, event| {
@@ -430,6 +432,7 @@ async fn a_node_does_not_dial_itself_and_reports_that_once() {
     let id = a.peer_id();
     timeout(PATIENCE, a.shutdown()).await.unwrap();
     let (place, _) = address.split_once("/p2p/").unwrap();
+    // The node is given its own address, and another address with its own peer id.
     let own = [place.to_owned(), format!("/memory/77/p2p/{id}")];
     let mut a = Network::start(NetworkConfig {
         listen: vec![place.to_owned()],
@@ -461,6 +464,7 @@ async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
         nodes.push(start(NetworkConfig { peers, ..config(number) }).await.0);
     }
 
+    // Each of the five nodes connects to the four others.
     let mut links = [0_usize; 5];
     {
         let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
@@ -475,6 +479,7 @@ async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
         .await;
     }
 
+    // The first node goes, and the other four stay connected to each other.
     drop(nodes.remove(0));
     let mut missing = 4;
     {
@@ -675,6 +680,7 @@ async fn a_muted_peers_gossip_is_dropped_but_its_requests_are_served() {
         a.announce(number.to_be_bytes().to_vec());
         round_trip_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
     }
+
     b.hush(a.node_id(), PATIENCE * 10);
     heard = 0;
     for _ in 0..50 {

@@ -25,6 +25,7 @@ fn key(number: u8) -> SecretKey {
     SecretKey::from_bytes(&[number; 32])
 }
 
+/// Returns keys that use key `number`, and commit to the next number as its successor.
 fn keys(number: u8) -> Keys {
     Keys {
         key: key(number).public(),
@@ -39,6 +40,7 @@ fn agency(number: u8) -> Agency {
     Agency::open(vec![keys(number).sign_inception(&key(number))]).unwrap()
 }
 
+/// Returns an edition whose hash is made from `number`. `issued_at` is in milliseconds.
 fn edition(number: usize, issued_at: u64) -> Edition {
     Edition {
         file: FileId::from_bytes(*blake3::hash(number.to_string().as_bytes()).as_bytes()),
@@ -50,11 +52,13 @@ fn edition(number: usize, issued_at: u64) -> Edition {
     }
 }
 
+/// Returns the removal of edition `number` of `a.csv`, which was issued at the time 10.
 fn removal(number: usize) -> Removal {
     let at = Timestamp::from_millis(1_790_000_000_000 + u64::try_from(number).unwrap());
     Removal::new(DATASET, "a.csv", &edition(number, 10), at)
 }
 
+/// Signs a set as the agency, with key `number`.
 fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
     let own = Some((agency.clone(), Signer::new(agency, key(number)).unwrap()));
     let federation = Federation::open(FederationId::open("x"));
@@ -62,6 +66,7 @@ fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
     Replica::open(MemoryStore::default(), federation, own, 0, now).unwrap().sign_removals(set);
 }
 
+/// Returns a set with the removal of edition 0, signed with key `number`.
 fn signed(agency: &Agency, number: u8) -> RemovalSet {
     let mut set = RemovalSet::new(agency.clone());
     set.add_own(removal(0));
@@ -75,6 +80,7 @@ fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
     let id = agency(1).id();
     let name = blake3::hash(b"a.csv");
     let file = blake3::hash(b"0");
+    // The payload is a CBOR array of ten items. The names of its variable parts are below.
     let payload = [
         &[0x8a, 1, 0x58, 0x20][..],
         id.as_bytes(),
@@ -104,6 +110,7 @@ fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
 fn only_the_agencys_newest_key_signs_a_removal() {
     let before = agency(1);
     let mut after = agency(1);
+    // The agency rotates from key 1 to key 2.
     after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
     let mut own = signed(&before, 1);
     let mut held = RemovalSet::new(after.clone());
@@ -135,6 +142,7 @@ fn ordinary_removals_do_not_push_out_one_of_personal_data_and_a_full_set_fits_a_
         set.add_own(removal(number));
     }
     let covers = |number| set.covering(DATASET, "a.csv", &edition(number, 10)).is_some();
+    // The set is one over its limit, so the oldest ordinary removal has gone.
     assert_eq!([0, 1, 2, REMOVALS_PER_AGENCY_MAX].map(covers), [true, false, true, true]);
 
     sign(&mut set, &agency(1), 1);
@@ -171,6 +179,7 @@ fn leaves(set: &RemovalSet, name: &str, issued_at: u64, signed_at: u64) -> bool 
 fn a_retraction_covers_unknown_editions_but_no_later_upload_or_list() {
     let mut held = RemovalSet::new(agency(1));
     held.merge_kind(Kind::Retractions, &retracted().bundle_of(Kind::Retractions), false).unwrap();
+    // `old.csv` is retracted up to the time 10, and the dataset's lists up to the time 20.
     assert!(!leaves(&held, "old.csv", 10, 30));
     assert!(leaves(&held, "old.csv", 11, 30));
     assert!(!leaves(&held, "other.csv", 5, 20));
@@ -221,6 +230,7 @@ fn a_list_that_is_signed_after_the_clock_was_set_back_is_exempt_at_every_node() 
     own.exempt_list(DATASET, at(15), at(15));
     sign(&mut own, &agency(1), 1);
     let mut held = retracted();
+    // The narrowed retraction stays, even if the earlier one arrives again.
     for sent in [&own, &retracted()] {
         held.merge_kind(Kind::Retractions, &sent.bundle_of(Kind::Retractions), false).unwrap();
         assert!(leaves(&held, "other.csv", 5, 15) && !leaves(&held, "other.csv", 5, 14));
@@ -248,6 +258,7 @@ fn withdrawals_do_not_push_out_personal_data_and_evicted_ones_are_not_stated_aga
 #[test]
 fn a_hub_can_neither_forge_a_confirmation_nor_reuse_it() {
     let federation = FederationId::open("x");
+    // The inquiry is addressed to the node with key 5.
     let inquiry = |seq| {
         let position = Position { epoch: 1, seq };
         let files = vec![edition(0, 10).file; CHALLENGES_MAX];
@@ -259,6 +270,8 @@ fn a_hub_can_neither_forge_a_confirmation_nor_reuse_it() {
     let signed = inquiry(7).confirm(&answer, &key(5), &federation);
     let signed = Confirmation::decode(&signed.encode()).unwrap();
     assert_eq!(inquiry(7).answer_in(&signed, &federation).as_ref(), Some(&answer));
+
+    // The confirmation fits no other inquiry or federation, and no other key can make it.
     assert_eq!(inquiry(8).answer_in(&signed, &federation), None);
     assert_eq!(inquiry(7).answer_in(&signed, &FederationId::open("y")), None);
     let forged = inquiry(7).confirm(&answer, &key(6), &federation);

@@ -28,10 +28,12 @@ fn holders(replicas: &Replicas, key: &FileKey) -> usize {
     replicas.status(key).map_or(0, |status| status.holders.len())
 }
 
+/// Returns whether a node serves the second piece of a file.
 fn serves(node: &Running, key: &FileKey) -> bool {
     node.replicas.service().piece(&PieceQuestion::Piece(key.file, 1)).is_some()
 }
 
+/// Returns a node's reply to a stranger's audit of one chunk of a file.
 fn audit(node: &Running, key: FileKey, chunk: u32) -> Reply {
     let question = Question::Audit(vec![Challenge { key, chunk, is_wanted: false }]);
     node.replicas.service().answer(STRANGER, question).replies.remove(0)
@@ -50,6 +52,7 @@ fn a_charter_replicates_files_without_configuration() {
     for (member, node) in members[1..].iter().zip(&others) {
         assert_eq!(fs::read(member.replica_path(&key)).unwrap(), content(1));
         assert!(serves(node, &key));
+        // The file has no such chunk.
         assert_eq!(audit(node, key, u32::MAX), Reply::Absent);
     }
     let events = publisher.index.events_after(0, 100).unwrap().events;
@@ -93,6 +96,7 @@ fn an_exclusion_deletes_the_replica_and_survives_a_restart() {
     assert_eq!(audit(&holder, excluded, 0), Reply::Declined);
     assert!(matches!(audit(&holder, kept, 0), Reply::Proof(_)), "also right after a start");
 
+    // Blocking the publisher deletes its other replica too.
     holder.block(first.id());
     assert!(!serves(&holder, &kept));
     holder.until_holding(0);
@@ -118,6 +122,7 @@ fn a_removal_is_confirmed_also_by_a_holder_that_was_stopped() {
     assert_eq!(removal.waiting, [third.id()]);
     assert!(!second.replica_path(&key).exists() && third.replica_path(&key).exists());
 
+    // A holder cannot confirm a removal at a position that it has not reached.
     let position = Position { epoch: u32::MAX, seq: 0 };
     let ahead = Question::Removal { agency: first.id(), position, files: vec![key.file] };
     assert_eq!(present.replicas.service().answer(STRANGER, ahead).replies, [Reply::Unlisted]);
@@ -126,6 +131,7 @@ fn a_removal_is_confirmed_also_by_a_holder_that_was_stopped() {
     publisher.until(|replicas| confirmations(replicas) == 2);
     assert!(!third.replica_path(&key).exists());
 
+    // Sharing the file again ends the removal.
     publisher.share("a.bin", &content(1));
     publisher.until(|replicas| replicas.removals().is_empty());
     [publisher, present, returned].into_iter().for_each(Running::stop);
@@ -185,6 +191,7 @@ fn replicas_survive_a_restart_and_a_lost_store_until_their_removal_arrives() {
     assert!(serves(&alone, &kept));
     alone.stop();
 
+    // The holder loses its store, but keeps the replicas on its disk.
     for name in [data_folder::STORE, data_folder::SEARCH] {
         fs::remove_dir_all(second.data().join(name)).unwrap();
     }
@@ -240,6 +247,7 @@ fn an_expiring_edition_is_no_removal_and_requests_no_rewrite() {
         assert!(removals.marked().is_empty() && !removals.is_erasure_requested());
     }
 
+    // A real removal covers every edition that the file still has.
     publisher.remove_as_personal_data(dataset, "a.csv");
     publisher.until(|replicas| replicas.removals().len() == EDITIONS_PER_FILE_MAX);
     [publisher, holder].into_iter().for_each(Running::stop);
@@ -270,6 +278,7 @@ fn hubs_carry_a_confirmation_between_leaves() {
 #[test]
 fn a_full_holder_follows_the_newest_edition() {
     let [first, mut second] = chartered();
+    // This is room for two editions of 1.5 MiB, but not for three.
     second.settings.room_bytes = 4_000_000;
     let publisher = first.start(&[]);
     let holder = second.start(&[&publisher]);
@@ -290,6 +299,7 @@ fn an_earlier_edition_is_compressed_and_still_passes_audits() {
     let [first, second] = chartered();
     let publisher = first.start(&[]);
     let holder = second.start(&[&publisher]);
+    // The first edition repeats 1 KiB up to 1.5 MiB, so it compresses well.
     let (dataset, key) = publisher.share("a.bin", &content(1)[..1_024].repeat(1_536));
     publisher.put(dataset, "a.bin", &content(2));
     holder.until_holding(2);

@@ -281,11 +281,13 @@ impl DatasetDraft {
         self.triples.push((Node::Iri(subject.to_owned()), predicate.to_owned(), object));
     }
 
+    /// Adds a triple whose subject is the dataset.
     fn is(&mut self, predicate: &str, object: Object) {
         let iri = self.iri.clone();
         self.add_triple(&iri, predicate, object);
     }
 
+    /// Returns one to six random sentences with their placeholders filled in.
     fn prose(&mut self, sentences: &[&str], english: bool) -> String {
         let count = 1 + self.dice.below(6);
         let about = if english { self.subject.1 } else { self.subject.0 }.to_lowercase();
@@ -340,6 +342,7 @@ impl DatasetDraft {
         self.is(term::DCTERMS_LANGUAGE, Object::Iri(format!("{NAL}/language/SWE")));
     }
 
+    /// Adds the dates, and sometimes a landing page, an identifier and a period.
     fn date(&mut self) {
         let of = self.year;
         let issued =
@@ -364,6 +367,7 @@ impl DatasetDraft {
 
         if self.dice.chance(40) {
             let [a, b] = [self.dice.roll(), self.dice.roll()];
+            // The identifier has the form of a version 4 UUID.
             let id = format!(
                 "{:08x}-{:04x}-4{:03x}-a{:03x}-{:012x}",
                 a >> 32,
@@ -404,6 +408,7 @@ impl DatasetDraft {
         }
     }
 
+    /// Adds the publisher and the contact point.
     fn publish(&mut self) {
         let (name, host, number, kind) = self.agency;
         let agent = format!("http://dataportal.se/organisation/SE{number}");
@@ -428,6 +433,7 @@ impl DatasetDraft {
         }
     }
 
+    /// Adds the distribution with this number.
     fn distribute(&mut self, index: u64) {
         let host = self.agency.1;
         let iri = format!("{}/distribution/{index}", self.iri);

@@ -497,7 +497,7 @@ async fn a_removal_of_personal_data_names_the_backups_that_may_have_them() {
     let data = node.dir.path();
     let back_up = |name: &str, made_at| {
         let own = node.index.reader().catalogue(&node.own).unwrap();
-        // A backup is made every 24 hours, and 14 of them are kept.
+        // A backup is made every 24 hours, and this one is deleted after 14 more.
         let mut receipt = BackupReceipt::new(data, &own.agency, made_at).every(Some(24));
         std::fs::write(data.join(name), "").unwrap();
         receipt.note_kept(&data.join(name), made_at, Some(14));

@@ -36,6 +36,7 @@ async fn add(node: &Node, address: &str) -> String {
     answer.json::<Source>().id
 }
 
+/// Posts an action on a source, such as `run` or `accept`.
 async fn post(node: &Node, id: &str, what: &str) -> SourceReport {
     let path = format!("/api/v1/sources/{id}/{what}");
     let answer = write(node, "POST", &path, JSON, "").await;
@@ -68,6 +69,7 @@ async fn a_source_keeps_the_catalogue_in_step() {
     assert_eq!((report.source.state, report.source.records), (SourceState::InStep, 10));
     assert_eq!(datasets(&node).await, 10);
 
+    // Dataset 0 disappears, 10 and 11 are new, and 5 gets another title.
     site.serve("/dcat", TURTLE, catalogue(1..12).replace("Räkning 5", "Mätning 5"));
     let dry: SourceReport = post(&node, &id, "run?dry_run=true").await;
     assert_eq!(counts(&dry), (2, 1, 1, 8));
@@ -90,6 +92,7 @@ async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
 
+    // The first 50 datasets disappear, and 5 are new.
     site.serve("/dcat", TURTLE, catalogue(50..105));
     for _ in 0..5 {
         let report = run(&node, &id).await;
@@ -125,6 +128,8 @@ async fn a_confirmation_stays_valid_until_the_source_responds() {
     run(&node, &id).await;
     site.serve("/dcat", TURTLE, catalogue(0..10));
     run(&node, &id).await;
+
+    // The confirmation comes while the server closes its connections without a response.
     site.raw("/dcat", Vec::new(), false);
     assert_eq!(post(&node, &id, "accept").await.run.outcome, Outcome::Failed);
     assert_eq!(datasets(&node).await, 40);
@@ -235,6 +240,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
         format!("HTTP/1.1 {status}\r\nContent-Length: {length}\r\n").into_bytes()
     };
     let page = b"<!DOCTYPE html><html><body>Underh\xc3\xa5ll</body></html>".to_vec();
+    // Each fault has a name, the raw response, and whether the connection then stalls.
     let faults: Vec<(&str, Vec<u8>, bool)> = vec![
         ("nothing at all", Vec::new(), false),
         ("stalls before the head", b"HTTP/1.1 2".to_vec(), true),
@@ -299,6 +305,7 @@ async fn a_source_leaves_other_sources_and_manual_publications_alone() {
     let b = add(&node, &site.address("/b")).await;
     assert_eq!(counts(&run(&node, &a).await), (10, 0, 0, 0));
     let report = run(&node, &b).await;
+    // Datasets 5 to 9 already belong to A, so B leaves them.
     assert_eq!((counts(&report), report.run.left), ((5, 0, 0, 0), 5));
     assert_eq!(datasets(&node).await, by_hand + 15);
 
@@ -352,11 +359,13 @@ async fn the_page_shows_the_state_of_sources_in_two_languages() {
     run(&node, &id).await;
     let page = get(&node, "/sources?lang=en").await.text();
     assert!(page.contains("✓ Up to date") && page.contains("1,200"), "{page}");
+
     site.serve("/dcat", TURTLE, catalogue(0..100));
     run(&node, &id).await;
     let page = get(&node, "/sources").await.text();
     assert!(page.contains("⚠ Misstänkt") && page.contains("försvann på en gång"), "{page}");
     assert!(page.contains("kan personalen godkänna") && page.contains("/share/sources"), "{page}");
+
     site.raw("/dcat", b"HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n".to_vec(), false);
     run(&node, &id).await;
     let page = get(&node, "/?lang=en").await.text();
@@ -383,6 +392,8 @@ async fn the_node_imports_and_checks_a_url() {
     let answer = write(&node, "POST", &path, JSON, "").await;
     let problem: Problem = answer.json();
     assert_eq!((problem.status, &*problem.problem_type), (502, "/problems/bad-source"));
+
+    // The fixture's node refuses each of these addresses.
     for inside in ["http://169.254.169.254/", "http://localhost:1/", "file:///etc/passwd"] {
         let address: String = form_urlencoded::byte_serialize(inside.as_bytes()).collect();
         let path = format!("/api/v1/imports?address={address}");
@@ -478,6 +489,8 @@ async fn a_catalogue_that_grows_and_shrinks_is_replayed() {
          raknebyran-v02.rdf: TakenIn (9, 0, 0, 2) waiting None \n\
          raknebyran-v03.rdf: TakenIn (0, 1, 0, 3) waiting Some((7, Some(Shrunk), 0)) \n"
     );
+
+    // The real catalogue is replayed only if the corpus is present.
     let shown = replay("SCB-", "application/rdf+xml").await;
     if !shown.is_empty() {
         insta::assert_snapshot!("replay_scb", shown);
@@ -493,6 +506,8 @@ async fn a_catalogue_without_names_is_replayed() {
          foremalsbanken-v02.rdf: TakenIn (1, 1, 1, 10) waiting None \n\
          foremalsbanken-v03.rdf: TakenIn (3, 8, 3, 1) waiting None \n"
     );
+
+    // The real catalogue is replayed only if the corpus is present.
     let shown = replay("RAA-", "application/rdf+xml").await;
     if !shown.is_empty() {
         insta::assert_snapshot!("replay_raa", shown);

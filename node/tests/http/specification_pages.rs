@@ -95,6 +95,7 @@ async fn rows_have_their_source_and_their_deviations_in_words() {
     );
     assert!(!rows.contains("id=\"partial\""), "{rows}");
     let head = between(between(&rows, "id=\"rows\"", "</table>"), "<thead>", "</thead>");
+    // The five are the publisher and the four columns that have values.
     assert_eq!(head.matches("Sort by").count(), 5, "{head}");
     assert_eq!(rows.matches("class=\"origin\"").count(), 8);
     assert_has(&page(&node, &format!("{path}?lang=sv")).await, &[">−1\u{a0}000,25<", ">100,5"]);
@@ -132,6 +133,7 @@ async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
     let rows = page(&node, &format!("{path}?lang=en&mottagare=Skolmat+AB&_sort=datum")).await;
     let compared = page(&node, &link(&rows, "Compare")).await;
     assert_has(&compared, &["<h2>Sum of Belopp (kr) by municipality</h2>", "Based on 5 rows."]);
+    // Skolmat AB gets 5000 − 1000.25 from Beby, and 100.50 + 200 from Aby.
     let bars = between(&compared, "class=\"comparison\"", "</table>");
     assert!(bars.find("3,999.75").unwrap() < bars.find("300.50").unwrap(), "{bars}");
     assert!(!bars.contains("Ceby"), "{bars}");
@@ -141,6 +143,7 @@ async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
     let csv = get(&node, &link(&compared, "CSV<")).await.text();
     assert_has(&csv, &["Beby kommun,3999.75,2", "Aby kommun,300.50,3"]);
 
+    // Aby's row with 200 repeats the id 2.
     assert_has(&compared, &["the same key as an earlier row"]);
     let once = page(&node, &link(&compared, "Leave out the duplicates")).await;
     assert_has(&once, &["Without duplicates", ">100.50<"]);
@@ -156,6 +159,7 @@ async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
 async fn the_comparison_states_periods_that_differ_and_offers_the_common_one() {
     let (node, path, _) = ledger().await;
     let compared = page(&node, &format!("{path}/compare?lang=en")).await;
+    // Only Aby has rows in March.
     assert_has(&compared, &["cover different periods", "4 rows · 2025-01 – 2025-03"]);
     let common = page(&node, &link(&compared, "Compare only the common period")).await;
     assert_has(&common, &["Period: 2025-01 – 2025-02.", "2,100.50"]);
@@ -189,6 +193,7 @@ async fn the_coverage_names_deviating_and_missing_publishers() {
 #[tokio::test]
 async fn every_page_of_a_partial_table_says_so() {
     let (node, path, _) = ledger().await;
+    // Deby's file has none of the specification's columns.
     join(&node, "deby", "Deby kommun", "Art;Antal\nGädda;3\nAbborre;5\n").await;
     for tab in ["", "/compare", "/coverage"] {
         let shown = page(&node, &format!("{path}{tab}?lang=en")).await;
@@ -224,6 +229,7 @@ async fn the_start_page_the_list_and_datasets_link_to_the_table() {
     assert_has(&similar, &["Similar tables:", "This dataset is not included there."]);
     assert_has(&page(&node, &format!("{path}?lang=en")).await, &["8 rows from"]);
 
+    // A second specification claims the same IRI, so the list has each text twice.
     specify(&node, "Inköp", &["https://specs.example/other", IRI], schema()).await;
     let list = page(&node, "/specifications?lang=en").await;
     for text in ["3 datasets", "Specification by", "uses the same address"] {
@@ -268,6 +274,7 @@ async fn places_have_a_map_and_download_as_geojson() {
     )
     .await;
     let rows = page(&node, &format!("{path}?lang=en")).await;
+    // Beby's coordinates are swapped, and the download has them corrected.
     assert_has(&rows, &["id=\"picture\"", "swapped coordinates"]);
     let places: Value = get(&node, &link(&rows, "GeoJSON")).await.json();
     assert_eq!(places["features"][2]["geometry"]["coordinates"], json!([20.1, 63.7]));

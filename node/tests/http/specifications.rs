@@ -41,6 +41,7 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap().to_owned()
 }
 
+/// Returns a text field of each object in a list.
 fn each(list: &Value, field: &str) -> Vec<String> {
     list.as_array().into_iter().flatten().map(|one| text(&one[field])).collect()
 }
@@ -49,12 +50,14 @@ fn by_iri(iri: &str) -> String {
     format!("{ALL}/{}", form_urlencoded::byte_serialize(iri.as_bytes()).collect::<String>())
 }
 
+/// Publishes a dataset with these further fields, and returns the report.
 async fn dataset(node: &Node, more: Value) -> Value {
     let mut new = json!({ "title": [{ "text": "Bad" }], "description": [{ "text": "Platser" }] });
     new.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     ok(&post(node, "/api/v1/datasets", &new).await)
 }
 
+/// Returns a specification with this name that claims `IRI`.
 pub(super) fn body(name: &str, definition: Vec<u8>) -> SpecificationBody {
     let mut body = SpecificationBody::default();
     body.key = SpecificationBody::key_of(name);
@@ -68,6 +71,7 @@ pub(super) fn definition() -> Vec<u8> {
     Definition::import(schema().to_string().as_bytes(), &[]).unwrap().0.encode()
 }
 
+/// Signs statements as the fixture's other agency.
 pub(super) fn other_signs(node: &Node, statements: &[Statement]) {
     node.world.lock().unwrap().publish(false, statements);
 }
@@ -77,11 +81,14 @@ async fn the_same_main_iri_is_a_new_version_and_no_dataset() {
     let node = empty_node();
     let before = ok(&get(&node, "/api/v1/events/latest").await);
     let id = add(&node).await;
+    // The first IRI is another spelling of `IRI`.
     let new = json!({ "title": "Bathing places", "version": "2", "schema": schema(),
         "iris": ["spec.example/beaches/1.0/", "urn:example:beaches"] });
     let second = ok(&post(&node, ALL, &new).await);
     assert_eq!((text(&second["id"]), text(&second["change"])), (id.clone(), "changed".into()));
     assert_eq!(ok(&post(&node, ALL, &new).await)["change"], Value::Null);
+
+    // The specification also has an IRI of its own, which comes last.
     let own_iri = text(&second["iris"][2]);
     for path in [format!("{ALL}/{}", &id[..8]), by_iri(IRI), by_iri(&own_iri)] {
         let view = ok(&get(&node, &path).await);
@@ -102,6 +109,7 @@ async fn the_same_main_iri_is_a_new_version_and_no_dataset() {
     assert!(gone.status == StatusCode::GONE && gone.text().contains("Replaced"), "{}", gone.text());
     assert_eq!(ok(&get(&node, "/api/v1/events/latest").await)["events"], before["events"]);
     let log = ok(&write(&node, "GET", "/api/v1/trace", "text/plain", "").await).to_string();
+    // The log has the four publications and the withdrawal.
     assert_eq!(log.matches(&id).count(), 5, "{log}");
 }
 
@@ -123,6 +131,8 @@ async fn an_invalid_request_publishes_nothing() {
     assert_eq!(ok(&get(&node, ALL).await)["total"], 0);
     let unknown = get(&node, &format!("{ALL}/abababab")).await;
     assert!(unknown.text().contains("there is no specification abababab"), "{}", unknown.text());
+
+    // A personal identity number only gives a warning.
     let private = json!({ "title": "T", "description": "Ring 811218-9876", "schema": schema() });
     let warnings = &ok(&post(&node, ALL, &private).await)["warnings"];
     assert_eq!(each(warnings, "rule"), ["personal-identity-number"]);
@@ -163,6 +173,7 @@ async fn two_agencies_may_claim_one_iri_and_unreadable_records_are_left_out() {
 #[tokio::test]
 async fn an_agency_has_a_limited_number_and_the_list_has_pages() {
     let node = empty_node();
+    // The other agency signs one more than the limit of 100, and the node's own reaches it.
     let bodies = (0..=SPECIFICATIONS_PER_AGENCY_MAX).map(|n| body(&n.to_string(), definition()));
     let bodies: Vec<_> = bodies.collect();
     let theirs: Vec<_> = bodies.iter().map(|one| one.statement(&node.other)).collect();
@@ -194,6 +205,8 @@ async fn datasets_of_several_publishers_join_by_iri_or_id() {
     assert_eq!(view["specifications"][0]["datasets"], 2);
     let kind = &view["resource"]["publisher"][0]["type"][0];
     assert_eq!(kind, "http://purl.org/adms/publishertype/Company");
+
+    // Another agency's dataset names the specification on its distribution.
     let turtle = format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> . \
          <urn:example:1> a dcat:Dataset ; dct:title \"Bad\" ; \
@@ -219,6 +232,7 @@ async fn an_upload_joins_an_existing_dataset_and_reports_how_it_conforms() {
     assert_eq!(put("conforms_to=abababab").await.status, StatusCode::UNPROCESSABLE_ENTITY);
     let preview = ok(&put(&format!("dry_run=true&conforms_to={specification}")).await);
     let report = &preview["conformance"][0];
+    // In `FILE`, one depth is not a number, and the specification has no column `extra`.
     assert_eq!((&report["rows"], &report["deviating_rows"]), (&json!(2), &json!(1)), "{report}");
     assert_eq!(report["unmatched"], json!(["extra"]));
     assert_eq!(each(&report["deviations"], "column"), ["depth"]);
@@ -230,6 +244,7 @@ async fn an_upload_joins_an_existing_dataset_and_reports_how_it_conforms() {
     assert_eq!(each(&joined["resource"]["keyword"], "text"), ["bad"]);
     assert_eq!(ok(&put("").await)["conformance"], preview["conformance"]);
 
+    // The two lists of beaches count, and the code list does not.
     let sheets = json!({
         "north": [{ "name": "Ekudden", "depth": "deep" }, { "name": "Norra", "depth": "2" }],
         "south": [{ "name": "Södra", "depth": "shallow", "extra": "a" }],

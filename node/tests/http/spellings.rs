@@ -37,6 +37,7 @@ async fn filled() -> Node {
     node
 }
 
+/// Returns the body of a successful response to a path with one query parameter.
 async fn text(node: &Node, path: &str, name: &str, value: &str) -> String {
     let query = form_urlencoded::Serializer::new(String::new()).append_pair(name, value).finish();
     let answer = get(node, &format!("{path}?{query}")).await;
@@ -59,6 +60,7 @@ async fn filters_and_identifiers_are_accepted_in_any_spelling() {
         ("language", "sv", "Alfa"),
         ("frequency", "Månadsvis", "Alfa"),
         ("access_rights", "offentlig", "Alfa"),
+        // This is "å" as a letter and a combining ring.
         ("publisher", "a\u{30a}by KOMMUN", "Alfa"),
         ("publisher", "aby municipality", "Alfa"),
         ("publisher", "999999-9999", "Alfa"),
@@ -69,6 +71,7 @@ async fn filters_and_identifiers_are_accepted_in_any_spelling() {
         ("q", "KS 2026/4", "Alfa"),
         ("q", "999999-9999", "Alfa"),
         ("q", "sjöar", "Alfa"),
+        // The word is only in the description's markup.
         ("q", "Arial", ""),
     ] {
         for path in ["/api/v1/datasets", "/api/v1/datasets.csv", "/search", "/feeds/search.atom"] {
@@ -88,6 +91,8 @@ async fn a_value_that_matches_nothing_gets_a_suggestion() {
         let page: Value = get(&node, &format!("/api/v1/datasets?{query}")).await.json();
         assert_eq!(page["unmatched_filters"], expected, "{query}");
     }
+
+    // Each value matches some dataset, although none matches both.
     let page: Value = get(&node, "/api/v1/datasets?format=xlsx&theme=ENVI").await.json();
     assert_eq!((&page["total"], page.get("unmatched_filters")), (&json!(0), None));
     let page = get(&node, "/search?lang=en&publisher=Aby+komun").await.text();

@@ -104,6 +104,7 @@ async fn the_operators_paths_are_not_for_outsiders_or_the_public_site() {
         assert_eq!(from(OUTSIDE, &confined, Request::get(path), "").await.status, 403);
 
         assert_eq!(from(OUTSIDE, &open, Request::get(path), "").await.status, 200);
+        // A reverse proxy marks the requests to the public site with this header.
         let marked = Request::get(path).header("x-dela-public", "1");
         assert_eq!(from(OUTSIDE, &open, marked, "").await.status, 404);
     }

@@ -39,6 +39,7 @@ async fn a_strict_import_refuses_validation_errors() {
     let answer = post(&node, "/api/v1/imports?strict=true", TURTLE, OWN).await;
     let problem = refused(&node, &answer);
     let errors = usize::try_from(checked.errors).unwrap();
+    // A refusal lists at most ten errors.
     assert_eq!(problem.findings, checked.findings[..errors.min(10)]);
     assert!(problem.detail.contains(&format!("{errors} errors")), "{}", problem.detail);
     assert!(problem.findings.iter().any(|finding| finding.line.is_some()));
@@ -46,6 +47,7 @@ async fn a_strict_import_refuses_validation_errors() {
 
     let mended = OWN.replace("javascript:alert(1)", "https://sjovik.example/luft.json") + MENDED;
     let done = post(&node, "/api/v1/imports?strict=true", TURTLE, &mended).await;
+    // `OWN` has a catalogue and two datasets.
     assert_eq!(done.json::<ImportReport>().created, 3, "{}", done.text());
     let lenient = post(&node, "/api/v1/imports", TURTLE, OWN).await;
     assert_eq!(lenient.status, StatusCode::OK);
@@ -60,6 +62,7 @@ async fn a_refusal_lists_the_first_errors_in_the_requested_language() {
     let path = "/api/v1/imports?strict=true&language=sv";
     let problem = refused(&node, &post(&node, path, TURTLE, &many).await);
     assert_eq!(problem.findings.len(), 10);
+    // Each of the 20 datasets lacks a title, a description and a publisher.
     assert!(problem.detail.contains("60 errors"), "{}", problem.detail);
     assert_eq!(problem.findings[0].message, "datamängden saknar beskrivning");
     // DCAT-AP requires less than the Swedish profile.

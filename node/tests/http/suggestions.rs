@@ -24,6 +24,7 @@ async fn open(browser: &Browser<'_>, path: &str) -> Vec<String> {
     between(&page, "id=\"suggestions\"", "</ul>").split("<li>").skip(1).map(str::to_owned).collect()
 }
 
+/// Returns how many open suggestions contain `text`.
 async fn count(browser: &Browser<'_>, text: &str) -> usize {
     open(browser, ALL).await.iter().filter(|it| it.contains(text)).count()
 }
@@ -47,6 +48,7 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
 
     let two = format!("{}\n{}", turtle("a", &follows), turtle("b", &follows));
     node.world.lock().unwrap().other_publishes(&two);
+    // The other agency's datasets do not count until they have tables.
     assert_eq!(count(&browser, "No other member shares").await, 1);
     other_shares_tables(&node).await;
     assert_has(&open(&browser, OVERVIEW).await[1], &["One other member shares"]);
@@ -57,6 +59,7 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
     let start = browser.get(&between(&shown[0], "href=\"", "\"").replace("&amp;", "&")).await;
     assert_has(&start.text(), &["template.xlsx", "type=\"file\"", "/share/jobs"]);
 
+    // Nor does the node's own dataset.
     let ours = publish(&node, "ours", &follows).await;
     assert_eq!(count(&browser, "Beaches").await, 1);
     upload(&node, &ours, "a.csv", "text/csv", "name;depth\nEast;4\nWest;5\n").await;
@@ -69,6 +72,7 @@ async fn only_open_requests_that_concern_the_agency_are_suggested() {
     let browser = Browser::sign_in(&node).await;
     let theme =
         |code| format!("http://publications.europa.eu/resource/authority/data-theme/{code}");
+    // The fixture's own datasets have the theme ENVI.
     let requests = [
         request("Ours", &[&profile_iri(&node.own), &theme("ENVI")]),
         request("Noise", &[&theme("ENVI")]),
@@ -104,6 +108,7 @@ async fn one_member_cannot_flood_the_list() {
     let spam: Vec<_> = first.iter().filter(|it| it.contains("Spam")).collect();
     assert_eq!((first.len(), spam.len()), (3, 1), "{first:?}");
     assert_has(&first.concat(), &["Resident"]);
+    // At most ten suggestions of a kind come from one member.
     assert_eq!(count(&browser, "Spam").await, 10);
     browser.post(DISMISS, &[("suggestion", &hidden_field(spam[0], "suggestion"))]).await;
     assert_eq!(count(&browser, "Spam").await, 9);

@@ -110,11 +110,14 @@ async fn a_client_has_three_large_downloads_at_a_time() {
         node.router.clone().oneshot(request.extension(client).body(Body::empty()).unwrap())
     };
     let mut unread = Vec::new();
+    // The unread responses keep their permits: three for one client, and one for another.
     for address in ["127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1", "127.0.0.2:1"] {
         unread.push(start(address, "").await.unwrap());
     }
     assert!(unread.iter().all(|response| response.status() == StatusCode::OK));
+    // A small download needs no permit.
     assert_eq!(start("127.0.0.1:1", "&_limit=5").await.unwrap().status(), StatusCode::OK);
+    // With the clock paused, the wait for a permit times out at once.
     tokio::time::pause();
     assert_eq!(start("127.0.0.1:1", "").await.unwrap().status(), StatusCode::SERVICE_UNAVAILABLE);
     tokio::time::resume();
@@ -137,11 +140,13 @@ async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
     let tag = whole.header("etag");
     let range = ("range", "bytes=-4");
     let end = get_with(&node, &path, &[range, ("if-range", tag), ("if-match", tag)]).await;
+    // Every Parquet file ends with these four bytes.
     assert_eq!((end.status, end.text().as_str()), (StatusCode::PARTIAL_CONTENT, "PAR1"));
     assert_eq!(get_with(&node, &path, &[range, ("if-range", "\"x\"")]).await.body, whole.body);
     let unchanged = get_with(&node, &path, &[("if-none-match", tag)]).await;
     assert_eq!(unchanged.status, StatusCode::NOT_MODIFIED);
 
+    // A lost export is rebuilt with the same bytes.
     std::fs::remove_dir_all(node.dir.path().join("exports")).unwrap();
     let again = get(&node, &path).await;
     assert_eq!((again.header("etag"), &again.body), (tag, &whole.body));
@@ -166,6 +171,7 @@ async fn a_workbook_keeps_codes_and_refuses_a_cell_that_is_too_long() {
     let first: Vec<String> = tables(&answer)[0].row(0).map(str::to_owned).collect();
     assert_eq!(first[..3], ["0164", "=Alfa", "2026-01-05"]);
 
+    // A cell in Excel holds at most 32,767 characters.
     share(&node, &LEDGER.replace("Beta", &"b".repeat(32_768))).await;
     let refused = get(&node, &format!("{rows}?_format=xlsx")).await;
     assert_eq!(refused.status, StatusCode::BAD_REQUEST);

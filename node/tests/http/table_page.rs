@@ -23,6 +23,7 @@ async fn swedish_pages_have_decimal_commas_in_numbers_only() {
     let (node, dataset) = node_with_rates().await;
     for path in [dataset.clone(), format!("{dataset}/table")] {
         let swedish = get(&node, &format!("{path}?lang=sv")).await.text();
+        // `Tal` and `Belopp` are numbers, while the codes, years and versions stay as they are.
         for cell in ["22,300", "1,250", "1\u{a0}250,0", "12\u{a0}000,5", "62.010", "2022", "v1.5"] {
             assert!(swedish.contains(&format!(">{cell}</td>")), "{path} lacks {cell}: {swedish}");
         }
@@ -45,6 +46,7 @@ async fn numbers_are_found_as_the_page_shows_them() {
     for (query, count, download) in [
         ("_search=22%2C3", "1 rad<", "_search=22.3"),
         ("_search=22.3", "1 rad<", "_search=22.3"),
+        // This is the literal text of a cell in `Version`, so the comma stays.
         ("_search=21%2C9", "1 rad<", "_search=21%2C9"),
         ("Tal__greater=1%2C250", "3 rader<", "Tal__greater=1.250"),
     ] {
@@ -133,6 +135,7 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
         assert!(page.contains(&link), "{link}: {page}");
     }
 
+    // The unit separator, `%1F`, marks the comma as a part of the column's name.
     let query = "lang=en&_col=Belopp&_col=Ort%2C+del%1F&_sort=Belopp&_order=desc";
     let page = get(&node, &format!("{table}?{query}")).await.text();
     assert!(page.find(">Berga</td>").unwrap() < page.find(">Åby</td>").unwrap(), "{page}");

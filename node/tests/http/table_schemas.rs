@@ -40,15 +40,18 @@ async fn put(node: &Node, query: &str, file: &str) -> Answer {
     try_put_csv(node, &dataset_id(node, "bad"), query, file).await
 }
 
+/// Returns the JSON at a path below the dataset `bad`.
 async fn read(node: &Node, rest: &str) -> Value {
     ok(&get(node, &path(node, rest)).await)
 }
 
+/// Sends a schema for the dataset `bad`.
 async fn set(node: &Node, query: &str, schema: &Value) -> Answer {
     let path = path(node, &format!("schema?{query}"));
     write(node, "PUT", &path, "application/json", &schema.to_string()).await
 }
 
+/// Returns a schema by which "1,250" is 1.25.
 fn decimal_comma() -> Value {
     json!({ "fields": [
         { "name": "Plats", "type": "string" },
@@ -61,6 +64,7 @@ fn codes(warnings: &Value, field: &str) -> Vec<String> {
     warnings.iter().map(|warning| warning[field].as_str().unwrap().to_owned()).collect()
 }
 
+/// Returns the newest record with the schemas of the named file.
 fn record(node: &Node, name: &str) -> Record {
     let entity = EntityId::of(&node.own, &FileSchemas::iri(&dataset_id(node, "bad"), name));
     node.index.reader().newest(&entity).unwrap().unwrap()
@@ -225,6 +229,7 @@ async fn a_file_replaces_one_with_another_name_and_its_citation_still_works() {
     let cited = &citation[citation.find("/dataset/").unwrap()..];
     let missing = put(&node, "name=dec.csv&replaces=nov.csv", NEXT_MONTH).await;
     assert_eq!(missing.status, StatusCode::NOT_FOUND);
+    // The same request may be repeated, although the old name has gone.
     for _ in 0..2 {
         ok(&put(&node, "name=dec.csv&replaces=prover.csv", NEXT_MONTH).await);
     }
@@ -267,6 +272,7 @@ async fn a_schema_goes_with_its_edition_and_comes_back_from_the_trash() {
 }
 
 /// Shares a file as release 0.1.0 did: with these outlines, and without a schema.
+/// Each outline is a table's column names and its first row.
 async fn shared_by_release(file: &str, outlines: &[(&[&str], &[&str])]) -> Node {
     let (node, _) = sharing(file).await;
     let dataset = dataset_id(&node, "bad");
@@ -291,7 +297,9 @@ async fn shared_by_release(file: &str, outlines: &[(&[&str], &[&str])]) -> Node 
 #[tokio::test]
 async fn an_edition_of_the_release_keeps_its_column_names_until_a_schema_is_confirmed() {
     let file = "region;2024\nProvby;1200\nHavsvik;800\nTallmark;300\n";
+    // The release read the header as a row of data.
     let node = shared_by_release(file, &[(&["column_1", "column_2"], &["region", "2024"])]).await;
+    // Uploading the same bytes again changes nothing.
     for _ in 0..2 {
         let rows = read(&node, "rows?column_1=Provby").await;
         assert_eq!(rows["rows"], json!([{ "column_1": "Provby", "column_2": 1200 }]));
@@ -317,6 +325,7 @@ async fn an_edition_of_the_release_keeps_its_table_order() {
     ok(&write(&node, "POST", &path(&node, "files?name=a.json"), "application/json", file).await);
     assert_eq!(read(&node, "rows").await["columns"][0]["name"], "ort");
 
+    // The release signed only the second list, which therefore stays first.
     let node = shared_by_release(file, &[(&["halt"], &["1"])]).await;
     assert_eq!(read(&node, "rows").await["columns"][0]["name"], "halt");
     assert_eq!(read(&node, "rows?_table=1").await["columns"][0]["name"], "ort");

@@ -65,6 +65,8 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
     );
     assert!(all["queryTime"].is_u64() && all.get("next").is_none(), "{all}");
 
+    // The filters are: År=2026, a pattern with a year, a substring, a partial name that is not
+    // exact, an empty cell, and a pattern with word boundaries.
     for (query, expected) in [
         ("%C3%85r=2026", 2),
         ("badplats=%5E%C3%85&%C3%A5r=2025", 1),
@@ -158,11 +160,13 @@ async fn a_rowstore_exports_sorts_and_lists_aliases() {
     for accept in ["*/*", "application/json, text/csv;q=0.9", "text/csv;q=0"] {
         assert_eq!(export(accept).await.json::<Value>(), rows, "{accept}");
     }
+
     let sorted = results(&node, &format!("{path}?_sort=Badplats,desc")).await;
     assert_eq!(sorted["results"], json!([rows[0], rows[2], rows[1]]));
     assert_eq!(results(&node, &format!("{path}/aliases")).await, json!([]));
     assert_eq!(get(&node, &format!("{path}/aliases?_callback=cb")).await.text(), "/**/cb([]);");
 
+    // An id that is not a UUID is an alias.
     let turtle = API.replace("ROWSTORE", "badvatten");
     write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
     assert_eq!(results(&node, "/rowstore/dataset/badvatten/aliases").await, json!(["badvatten"]));
@@ -252,6 +256,8 @@ async fn ckans_datastore_refuses_unsupported_requests() {
         assert_eq!(refused.status, StatusCode::CONFLICT, "{asked}: {}", refused.text());
         assert_eq!(refused.json::<Value>()["error"]["__type"], "Validation Error");
     }
+
+    // The fixture's dataset only links to its files, so it has no rows.
     let page: SearchPage = get(&node, "/api/v1/datasets?q=luftkvalitet").await.json();
     let path = format!("/api/3/action/package_show?id={}", page.datasets[0].id);
     let other = results(&node, &path).await["result"]["resources"][0].take();

@@ -55,6 +55,7 @@ async fn an_interrupted_upload_is_resumed_and_shared() {
     let begun = begin(&node, FILE.len(), &hash).await;
     assert_eq!((begun.status, begun.header("tus-resumable")), (StatusCode::CREATED, "1.0.0"));
     let place = begun.header("location").to_owned();
+    // The connection breaks after nine bytes.
     let broken = [Ok(Bytes::from(&FILE[..9])), Err(std::io::Error::other("the line is cut"))];
     let broken = append(&node, &place, 0, Body::from_stream(stream::iter(broken))).await;
     assert_eq!(broken.status, StatusCode::BAD_REQUEST);
@@ -64,6 +65,8 @@ async fn an_interrupted_upload_is_resumed_and_shared() {
     let early = write(&node, "POST", &share, "", "").await;
     assert_eq!(early.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", early.text());
     assert_eq!(offset(&node, &place).await, "9");
+
+    // Starting again with the same hash finds the unfinished upload.
     let again = begin(&node, FILE.len(), &hash).await;
     assert_eq!((again.header("location"), again.header("upload-offset")), (place.as_str(), "9"));
     let rest = append(&node, &place, 9, Body::from(&FILE[9..])).await;
@@ -110,6 +113,7 @@ async fn false_claims_about_an_upload_change_nothing() {
     let place = begun.header("location").to_owned();
     assert_eq!(append(&node, &place, 0, Body::from("abc")).await.status, StatusCode::NO_CONTENT);
 
+    // The upload has 3 of its 5 bytes, so these have a wrong offset or too many bytes.
     for (at, body, status) in [
         (0, Body::from("x"), StatusCode::CONFLICT),
         (4, Body::from("x"), StatusCode::CONFLICT),
@@ -193,6 +197,7 @@ async fn head_returns_the_metadata_of_an_upload() {
         let headers = [("upload-length", "5"), ("upload-metadata", metadata)];
         tus(&node, "POST", "/api/v1/uploads", &headers, Body::empty()).await
     };
+    // The limit on the metadata is 8 KiB.
     let longest = format!("key {}", "A".repeat(8 * 1024 - 4));
     for metadata in ["filename cHJvdmVyLmNzdg==,draft", "", longest.as_str()] {
         let place = create(metadata).await.header("location").to_owned();

@@ -86,6 +86,8 @@ async fn run_against<T>(
     timeout(PATIENCE, search).await.expect("the expected event arrives in time")
 }
 
+/// Builds a frame: its kind (0 is plain and 1 is compressed), the length of the body, the claimed
+/// length after decompression, and the body.
 pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
     let mut frame = vec![kind];
     frame.extend(u32::try_from(body.len()).unwrap().to_be_bytes());
@@ -96,6 +98,7 @@ pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
 
 /// Returns frames that no honest node sends, each with part of the expected error.
 fn bad_frames() -> Vec<(Vec<u8>, &'static str)> {
+    // This expands to 64 MiB, while its frame claims 1 KiB.
     let bomb = zstd::bulk::compress(&vec![0; 64 * 1024 * 1024], 1).unwrap();
     vec![
         (frame(1, &bomb, 1024), "does not decompress"),
@@ -156,6 +159,7 @@ async fn invalid_requests_are_blamed_on_their_sender() {
     let peer = *hostile.connected_peers().next().unwrap();
     let sender = node_of(hostile.local_peer_id());
     let mut bad = bad_frames();
+    // A request has a lower size limit than a response.
     bad.push((frame(0, b"", 1024 * 1024), "exceeds the limit"));
     for (bytes, blame) in bad {
         hostile.behaviour_mut().send_request(&peer, bytes);
@@ -172,6 +176,7 @@ async fn invalid_requests_are_blamed_on_their_sender() {
     }
 }
 
+/// Returns the node id of a peer, which is the public key inside its peer id.
 pub(super) fn node_of(peer: &PeerId) -> NodeId {
     let key = identity::PublicKey::try_decode_protobuf(peer.as_ref().digest()).unwrap();
     NodeId::from_bytes(key.try_into_ed25519().unwrap().to_bytes())

@@ -32,6 +32,7 @@ fn fast() -> Pace {
     }
 }
 
+/// Returns the settings of a node with its own agency and shortened intervals.
 fn quick(number: u8) -> NetworkConfig {
     let agency = Some(AgencyId::from_bytes([number; 32]));
     NetworkConfig { pace: fast(), agency, ..config(number) }
@@ -310,6 +311,7 @@ fn framed(response: &NodesResponse) -> Vec<u8> {
 }
 
 fn unframed(frame: &[u8]) -> Vec<u8> {
+    // The header has nine bytes, and kind 0 is uncompressed.
     match frame.split_at_checked(9) {
         Some(([0, ..], payload)) => payload.to_vec(),
         Some((_, packed)) => zstd::bulk::decompress(packed, 1024 * 1024).unwrap(),
@@ -341,6 +343,8 @@ async fn run_against<T>(
                     let asked = NodesRequest::decode(&unframed(&request));
                     let answer = match asked {
                         Ok(NodesRequest::Newer { .. }) => page(),
+                        // Made-up digests differ from the node's own, so it goes on to request
+                        // records.
                         _ => framed(&NodesResponse::Buckets(vec![[7; 8]; BUCKETS])),
                     };
                     hostile.behaviour_mut().send_response(channel, answer).ok();
@@ -366,6 +370,7 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
     let bad = [
         (records(vec![changed]), "the signature does not match"),
         (records(vec![made_up(2, "other", Duration::ZERO).bytes().to_vec()]), "does not match"),
+        // A record has at most 1,024 bytes, and a response at most 256 records.
         (records(vec![vec![0xd2; 1025 + 1]]), "at most 1024"),
         (records(vec![good.bytes().to_vec(); 257]), "exceeds its length limit"),
         (frame(0, &[], 1024 * 1024), "exceeds the limit"),
@@ -394,6 +399,7 @@ async fn forged_and_oversized_node_records_are_refused_and_blamed() {
 
 #[tokio::test]
 async fn expired_node_records_are_refused_and_nobody_is_blamed() {
+    // A record is valid for at most a week.
     let week = Duration::from_secs(7 * 24 * 60 * 60);
     let ended = made_up(1, "test", week).bytes().to_vec();
     let holds = made_up(2, "test", Duration::ZERO);

@@ -294,6 +294,7 @@ impl Running {
 
     /// Waits until the service has acted on the store as it is now.
     pub(super) fn settle(&self) {
+        // Clearing a rule that does not exist changes nothing, but waits for the service.
         self.set_rule(Scope::Dataset(EntityId::from_bytes([0; 16])), None);
     }
 

@@ -122,6 +122,7 @@ impl Session {
     }
 }
 
+/// Adds the fields of `more` to `object`, replacing those with the same name.
 fn with(mut object: Value, more: &Value) -> Value {
     object.as_object_mut().unwrap().extend(more.as_object().cloned().unwrap_or_default());
     object

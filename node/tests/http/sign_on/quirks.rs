@@ -7,6 +7,7 @@ use super::provider::MockProvider;
 use crate::http::fixture::{Node, node};
 use crate::http::get;
 
+/// Attempts a sign-in, and asserts the status and a text of the page that follows.
 async fn expect(provider: &MockProvider, node: &Node, status: u16, text: &str) {
     let page = provider.return_with(node, "code=1").await;
     assert!(page.status == status && page.text().contains(text), "{text}: {}", page.text());
@@ -32,6 +33,7 @@ async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
     provider.script().token_response = Value::Null;
     provider.script().userinfo = json!({"realm_access": {"roles": ["it"]}});
     provider.connect(&mut node, &json!({"groups_claim": "realm_access.roles"}));
+    // An empty list of roles in the ID token overrides the roles from the userinfo endpoint.
     for (signed, status) in
         [(json!({}), 200), (json!({"roles": null}), 200), (json!({"roles": []}), 403)]
     {
@@ -49,9 +51,12 @@ async fn settings_name_the_discovery_url_and_the_authentication_method() {
     provider.script().needs_post = true;
     provider.connect(&mut node, &json!({"token_endpoint_auth_method": "client_secret_basic"}));
     expect(&provider, &node, 403, "oidc.token_endpoint_auth_method").await;
+
+    // With the right method, the signing key is still missing.
     let mut settings = json!({"token_endpoint_auth_method": "client_secret_post"});
     provider.connect(&mut node, &settings);
     expect(&provider, &node, 403, "No matching key").await;
+
     let url = format!("{}/.well-known/openid-configuration?appid=dela", provider.url);
     settings["discovery_url"] = url.into();
     provider.connect(&mut node, &settings);
@@ -68,11 +73,13 @@ async fn cancelled_sign_ins_lock_nobody_out_but_invented_codes_do() {
     let provider = MockProvider::start().await;
     let mut node = node();
     provider.connect(&mut node, &Value::Null);
+    // The limit is ten failed attempts.
     for _ in 0..12 {
         let page = provider.return_with(&node, "error=access_denied").await;
         assert_eq!(page.status, StatusCode::FORBIDDEN);
     }
     expect(&provider, &node, 200, "You are signed in").await;
+
     provider.script().token_response = json!({"error": "invalid_grant"});
     for _ in 0..10 {
         expect(&provider, &node, 403, "invalid_grant").await;
@@ -89,6 +96,8 @@ async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
         provider.script().token_status = status;
         provider.script().token_response = json!({"error": error});
     };
+
+    // Neither an error in the callback's URL nor a refused code says anything about the secret.
     provider.return_with(&node, "error=invalid_client").await;
     fail_with(StatusCode::BAD_REQUEST, "invalid_grant");
     expect(&provider, &node, 403, "refused the code").await;
@@ -98,6 +107,8 @@ async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
     expect(&provider, &node, 403, "Your account is not the cause").await;
     let since = rejection.since();
     assert!(since.is_some());
+
+    // The time of the first rejection outlasts a restart and further failures.
     let restarted = provider.connect(&mut node, &Value::Null);
     fail_with(StatusCode::UNAUTHORIZED, "invalid_client");
     expect(&provider, &node, 403, "if the secret has expired").await;
@@ -117,6 +128,7 @@ async fn the_secret_goes_in_the_body_unless_the_client_is_registered_for_basic_o
     let mut node = node();
     provider.connect(&mut node, &Value::Null);
 
+    // The node starts with the method that worked last, and tries the other after a refusal.
     for (needs_post, sent_in_body) in
         [(true, &[true][..]), (false, &[true, false]), (false, &[false]), (true, &[false, true])]
     {
