@@ -44,6 +44,7 @@ fn a_misspelt_key_is_named_with_the_known_ones() {
 fn a_package_brings_settings_that_can_be_used_as_they_are_shown() {
     let text = include_str!("../../../../packaging/delad.toml");
     let is_setting = |line: &&str| line.starts_with(char::is_alphabetic);
+    // The packaged file shows settings as `#name = value`, and those lines are uncommented.
     let shown = text.lines().map(|line| line.strip_prefix('#').filter(is_setting).unwrap_or(line));
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join(FILE_NAME);
@@ -100,6 +101,7 @@ fn the_outbound_table_is_loaded_and_its_password_is_never_printed() {
     let printed = format!("{} {config:?}", serde_json::to_string(&config).unwrap());
     assert!(printed.contains("http://***@proxy.example:1") && !printed.contains("hemlig"));
     assert!(config.outbound().unwrap().peers().proxy.as_ref().unwrap().has_credentials());
+
     assert!(load("[outbound]\nprox = 1").unwrap_err().contains("`no_proxy`"));
     assert!(load("[outgoing]\nproxy = 1").unwrap_err().contains("`outbound`"));
     assert!(!load("proxy = \"http://anna:hemlig@b:1\"").unwrap_err().contains("hemlig"));
@@ -167,6 +169,7 @@ fn staff_networks_are_validated_and_an_empty_list_is_not_the_default() {
 #[test]
 fn wrong_settings_with_which_a_release_started_load_with_a_fault() {
     for (text, faults) in [
+        // A public URL with a path is a fault.
         ("public_url = \"https://provby.example/data\"", 1),
         ("public_url = \"https://provby.example:8443/data/\"", 1),
         ("public_url = \"https://provby.example:8443/\"", 0),

@@ -9,6 +9,7 @@ use super::*;
 const NOW: Timestamp = Timestamp::from_millis(1_700_000_000_000);
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
+/// Returns a link to a file, as a dataset declares it.
 fn wanted(address: &str) -> DeclaredLink {
     DeclaredLink {
         dataset: EntityId::from_bytes([1; 16]),
@@ -26,6 +27,7 @@ fn wanted(address: &str) -> DeclaredLink {
 }
 
 impl Links {
+    /// Claims the next link that is due, or returns the time until one is.
     fn due(&self, now: Timestamp) -> Result<LinkEntry, Duration> {
         self.claim_due(now).map(|(entry, _)| entry)
     }
@@ -39,6 +41,7 @@ fn open(folder: &Path, addresses: &[&str]) -> Links {
     links
 }
 
+/// Records `outcome` as the result of checking the next link that is due.
 fn see(links: &Links, outcome: CheckOutcome, now: Timestamp) {
     let id = links.due(now).unwrap().id;
     links.update(&id, |entry| entry.record_check(outcome, now, 0)).unwrap();
@@ -52,6 +55,7 @@ fn unanswered() -> CheckOutcome {
     })
 }
 
+/// Returns the outcome of a check that shared a file of 400 bytes.
 fn shared(is_new: bool) -> CheckOutcome {
     CheckOutcome::Shared(SharedLinkFile {
         is_new,
@@ -66,6 +70,8 @@ fn after_a_restore_no_link_is_due_until_checking_is_turned_on() {
     let data = tempfile::tempdir().unwrap();
     let folder = data.path().join("links");
     see(&open(&folder, &["https://a.example/a.csv"]), shared(true), NOW);
+
+    // This marks the data folder as restored from a backup.
     went_back::set(data.path(), None).unwrap();
     let later = NOW.after(48 * HOUR);
     let links = Links::open(&folder, 1_000).unwrap();
@@ -85,7 +91,9 @@ fn link_state_survives_a_restart_and_a_damaged_file_is_skipped() {
     see(&links, shared(true), NOW);
     let again = Links::open(folder.path(), 1_000).unwrap();
     assert_eq!(again.list(), links.list());
+    // The quota is 1,000 bytes, and the shared file takes 400.
     assert_eq!((again.is_on(), again.room()), (true, 600));
+
     let id = wanted("https://a.example/a.csv").id();
     std::fs::write(folder.path().join(id), "dela link 1 00\n{}").unwrap();
     assert!(Links::open(folder.path(), 1_000).unwrap().list().links.is_empty());
@@ -97,6 +105,8 @@ fn a_link_is_gone_after_several_tries_over_days() {
     let links = open(folder.path(), &["https://a.example/a.csv"]);
     see(&links, shared(true), NOW);
     let state = || links.list().links[0].state;
+
+    // A link is gone after three failures in a row that span at least two days.
     let first = NOW.after(30 * HOUR);
     for (hours, expected) in
         [(0, LinkState::Failing), (27, LinkState::Failing), (54, LinkState::Gone)]
@@ -106,6 +116,7 @@ fn a_link_is_gone_after_several_tries_over_days() {
     }
     let link = links.list().links.remove(0);
     assert_eq!((link.failing_since, link.shared_at), (Some(first), Some(NOW)), "its file stays");
+
     see(&links, CheckOutcome::Unchanged(None), first.after(90 * HOUR));
     assert_eq!(state(), LinkState::Shared);
 }
@@ -125,6 +136,8 @@ fn other_hosts_are_checked_while_one_is_paused() {
     }
     asked.sort();
     assert_eq!(asked, ["a.example", "b.example"]);
+
+    // The remaining link waits until its host's pause is over.
     assert_eq!(links.due(NOW).unwrap_err(), HOUR);
     assert_eq!(links.due(NOW.after(HOUR)).unwrap().host(), "a.example");
 }
@@ -179,6 +192,8 @@ fn a_link_that_meets_an_unknown_edition_after_a_restore_is_listed_until_a_person
     let addresses = ["https://a.example/a.csv"];
     see(&open(&folder, &addresses), shared(true), NOW);
     went_back::set(data.path(), None).unwrap();
+
+    // The second round turns checking on for a link that has been stopped, which is the decision.
     for expected in [1, 0] {
         let links = open(&folder, &addresses);
         see(&links, CheckOutcome::Other(LinkState::ByHand, None, Validators::default()), NOW);

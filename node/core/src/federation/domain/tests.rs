@@ -47,6 +47,7 @@ impl TxtResolver for FakeResolver {
     }
 }
 
+/// Checks a site that returns a final URL and a body, or fails with an HTTP status.
 fn by_web(site: Result<(&'static str, String), u16>) -> DomainAnswer {
     check_web(&FakeSite(site), &well_known("ekby.example"), AGENCY)
 }
@@ -125,6 +126,7 @@ fn name_server(texts: &'static [&'static str]) -> TokioResolver {
             for query in &asked.queries {
                 answer.add_query(query.clone());
                 for text in texts {
+                    // Each text is sent as two strings of one record.
                     let (begin, end) = text.split_at(text.len() / 2);
                     let parts =
                         TXT::try_new([begin.as_bytes(), end.as_bytes()].into_iter()).unwrap();

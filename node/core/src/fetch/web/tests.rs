@@ -65,6 +65,7 @@ fn get(web: &Web, address: &str, known: Option<&Validators>) -> Result<Answer, F
     web.get(&Request { address, accept: "text/turtle", bytes_max: BYTES_MAX, known })
 }
 
+/// Builds a response. The `head` is the status, followed by any extra header lines.
 fn answer(head: &str, body: &[u8]) -> Vec<u8> {
     let length = body.len();
     let head = format!("HTTP/1.1 {head}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n");
@@ -92,6 +93,7 @@ fn a_document_comes_with_its_validators() {
     assert_eq!(document.media_type.as_deref(), Some("text/turtle; charset=utf-8"));
     assert_eq!(document.address, format!("{}/dcat", server.url));
     assert_eq!(document.validators.etag.as_deref(), Some("\"a\""));
+
     let asked = server.asked.lock().unwrap().clone();
     let (_, headers) = &asked[0];
     assert!(headers["user-agent"].starts_with("Dela/"), "{headers:?}");
@@ -112,6 +114,8 @@ fn a_known_document_is_requested_conditionally() {
     let asked = server.asked.lock().unwrap().clone();
     assert_eq!(asked[0].1["if-none-match"], "\"a\"");
     assert_eq!(asked[0].1["if-modified-since"], "Mon, 02 Nov 2026 10:00:00 GMT");
+
+    // A 304 to an unconditional request is an error.
     assert!(matches!(server.get("/"), Err(FetchError::Status { status: 304, .. })));
 }
 
@@ -125,6 +129,7 @@ fn redirects_are_followed_a_few_times() {
         let document = found(server.get("/old"));
         assert_eq!(document.address, format!("{}/new", server.url), "{status}");
     }
+
     let server = Server::start(|_| redirect(301, "/again"));
     let error = server.get("/").unwrap_err();
     assert!(matches!(error, FetchError::Refused { .. }), "{error}");
@@ -141,6 +146,7 @@ fn a_private_address_is_refused_where_it_is_not_listed() {
         Web::new(address, Networks::default(), limits, deadline, CancellationToken::new(), None)
     };
     let port = server.url.rsplit(':').next().unwrap();
+    // Each of these names the local machine, and the last is 127.0.0.1 as one number.
     for host in ["127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "0.0.0.0", "2130706433"] {
         let address = format!("http://{host}:{port}/");
         let error = get(&open(&address), &address, None).unwrap_err();
@@ -208,6 +214,7 @@ fn a_stalled_response_times_out() {
         let error = get(&server.web(short), &format!("{}{path}", server.url), None).unwrap_err();
         assert!(error.to_string().contains("the request timed out"), "{error}");
     }
+
     let total = Limits { document: Duration::from_millis(100), ..Limits::default() };
     let error = get(&server.web(total), &format!("{}/body", server.url), None).unwrap_err();
     assert!(error.to_string().contains("the request timed out"), "{error}");
@@ -253,6 +260,7 @@ fn a_cancelled_run_sends_no_more_requests() {
     let web = server.web(Limits::default());
     web.stop.cancel();
     assert!(get(&web, &server.url, None).unwrap_err().to_string().contains("cancelled"));
+
     let mut web = server.web(Limits::default());
     web.deadline = Instant::now();
     assert!(get(&web, &server.url, None).is_err());
@@ -261,6 +269,7 @@ fn a_cancelled_run_sends_no_more_requests() {
 
 #[test]
 fn iris_are_encoded_in_requests_and_redirects() {
+    // The first redirect has raw UTF-8, and the second has a raw Latin-1 byte.
     let server = Server::start(|path| match path {
         "/%C3%A5%20r" => redirect(302, "/ä r?ö"),
         "/%C3%A4%20r?%C3%B6" => b"HTTP/1.1 302 Found\r\nLocation: /\xe5\r\nContent-Length: 0\r\n\
@@ -284,8 +293,11 @@ fn a_credential_goes_only_to_its_source() {
     let credential = |url: &str| Credential::new(url, None, Some("Bearer"), "secret").unwrap();
     outbound.credentials = Arc::new(vec![credential(&server.url), credential(&other.url)]);
     let web = || server.web(Limits::default()).with_outbound(&outbound);
+
+    // Both fetches go to `/a`, `/b` and then the other server. Only the first is for a source.
     found(get(&web().for_source(), &format!("{}/a", server.url), None));
     found(get(&web(), &format!("{}/a", server.url), None));
+
     let sent = |server: &Server| -> Vec<bool> {
         let asked = server.asked.lock().unwrap();
         asked.iter().map(|(_, headers)| headers.contains_key("authorization")).collect()
@@ -298,6 +310,7 @@ fn a_credential_goes_only_to_its_source() {
 fn a_rate_limited_source_is_asked_for_the_same_page_again() {
     let is_first = Mutex::new(true);
     let server = Server::start(move |_| {
+        // Only the first request is refused.
         if core::mem::take(&mut *is_first.lock().unwrap()) {
             answer("429 Later\r\nRetry-After: 1", b"slow down")
         } else {

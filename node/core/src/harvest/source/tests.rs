@@ -44,8 +44,11 @@ fn a_source_that_crashes_the_process_is_retried_with_backoff() {
         assert!(sources.due(now).is_empty(), "it is being asked");
         let again = sources.begin(&id, now, &CancellationToken::new());
         assert!(matches!(again, Err(SourceFault::Busy { .. })));
+
+        // The start is recorded, but no result, as when the process dies.
         sources.record_start(&id, now, 0).unwrap();
         drop(begun);
+
         let (again, _) = open(folder.path());
         assert!(again.due(now).is_empty(), "it ended the process a moment ago");
         assert_eq!(again.list()[0].state, SourceState::Failing);
@@ -53,6 +56,7 @@ fn a_source_that_crashes_the_process_is_retried_with_backoff() {
         rests.push(next.since(now));
         now = next;
     }
+
     assert!(rests.windows(2).all(|pair| pair[0] < pair[1]), "{rests:?}");
     assert!(rests[0] < std::time::Duration::from_secs(10 * 60), "{rests:?}");
 }
@@ -63,8 +67,10 @@ fn a_source_is_cancelled_when_it_is_removed() {
     let (sources, shares) = open(folder.path());
     let id = sources.add(&new("https://a.example/dcat"), NOW).unwrap().id;
     let entity = dela_protocol::id::EntityId::from_bytes([7; 16]);
+    // A source's share is the set of entries that it owns.
     sources.update(&id, |entry| entry.share.extend([entity])).unwrap();
     assert_eq!(shares.keeper(&entity), Some(id.clone()));
+
     let begun = sources.begin(&id, NOW, &CancellationToken::new()).unwrap();
     sources.remove(&id).unwrap();
     assert!(begun.stop.is_cancelled());
@@ -136,6 +142,8 @@ fn a_restored_source_waits_across_restarts_until_it_is_resumed() {
     let data = tempfile::tempdir().unwrap();
     let reopen = || open(&data.path().join("sources")).0;
     let id = reopen().add(&new("https://a.example/"), NOW).unwrap().id;
+
+    // This marks the data folder as restored from a backup.
     went_back::set(data.path(), None).unwrap();
     let slower = SourceChange { every_minutes: Some(600), ..SourceChange::default() };
     assert!(reopen().change(&id, &slower, NOW).unwrap().paused);
@@ -146,6 +154,8 @@ fn a_restored_source_waits_across_restarts_until_it_is_resumed() {
     reopen().change(&id, &resume, NOW).unwrap();
     reopen().refuse_if_restored(&id).unwrap();
     assert_eq!(reopen().due(NOW), [id]);
+
+    // After another restore, all sources are resumed at once.
     went_back::set(data.path(), None).unwrap();
     reopen().stop_waiting().unwrap();
     assert_eq!(reopen().due(NOW).len(), 1);

@@ -57,6 +57,7 @@ fn keys_encrypted_by_openssl_are_opened() {
         write(&path, text.as_bytes(), 0o600).unwrap();
         read(&path, Some(&prov)).unwrap().public().to_string()
     });
+    // Both fixtures contain the same key.
     let public = "c24be27e5420f88e106ed63cbc1fc174e199e7f761a6d187136d8b35d850e2a2";
     assert_eq!(opened, [public, public]);
 }
@@ -124,5 +125,6 @@ fn a_passphrase_that_others_can_read_is_refused() {
     // A systemd credential with an ACL for the service has this mode.
     let is_of_root = fs::metadata(&path).unwrap().uid() == 0;
     assert_eq!(read_with(0o440).is_ok(), is_of_root);
+    // A group must not be able to write the file.
     assert!(read_with(0o460).is_err());
 }

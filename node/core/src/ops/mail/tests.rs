@@ -53,6 +53,7 @@ fn problems(ids: &[&str]) -> CurrentProblems {
     CurrentProblems { list: list.collect(), ..CurrentProblems::default() }
 }
 
+/// Returns a mailer with one English recipient, after replacing the settings in `changes`.
 fn mailer(folder: &Path, changes: &[(&str, Value)]) -> Result<Mailer, String> {
     let mut settings = json!({
         "host": "127.0.0.1",
@@ -126,6 +127,8 @@ impl Office {
     }
 }
 
+/// Returns the setting for two recipients: `drift` reads English, and `kansli` the default,
+/// Swedish.
 fn two_recipients() -> (&'static str, Value) {
     let english = json!({ "address": "drift@provby.example", "language": "en" });
     ("to", json!([english, { "address": "kansli@provby.example" }]))
@@ -137,6 +140,7 @@ fn a_digest_has_the_changes_with_remedies_and_no_details() {
     let first = Digest::new(&Reported::new(), &first, SITE, Language::Swedish).unwrap();
     assert!(first.text.contains("/share/jobs?lang=sv"), "{}", first.text);
 
+    // Job c is resolved, the state of job b is unknown, and a problem with mail is not mailed.
     let mut current = problems(&["job-a", "job-d", "backup-old", "mail-delivery"]);
     current.unconfirmed.push("job-b".to_owned());
     let second = Digest::new(&first.reported, &current, SITE, Language::English).unwrap();
@@ -162,12 +166,15 @@ fn a_digest_has_the_changes_with_remedies_and_no_details() {
 #[test]
 fn changes_are_gathered_for_the_delay_and_reported_once() {
     let mut office = Office::new(&[]);
+    // The first argument is the minute, and the delay is ten minutes.
     assert_eq!(office.check(0, &["job-a"]), NOTHING);
     assert_eq!(office.check(9, &["job-a", "job-b"]), NOTHING);
     assert_eq!(office.check(10, &["job-a", "job-b"]), ["New problems (2)"]);
+
     assert_eq!(office.check(11, &["job-a"]), NOTHING);
     assert_eq!(office.check(21, &["job-a"]), ["Resolved problems (1)"]);
     assert_eq!(office.check(40, &["job-a"]), NOTHING);
+
     assert_eq!(office.check(60, &["job-a", "job-b"]), NOTHING);
     assert_eq!(office.check(70, &["job-a", "job-b"]), ["New problems (1)"]);
 }
@@ -196,6 +203,7 @@ fn a_held_edition_gets_a_reminder_each_week_also_if_release_0_3_0_reported_it() 
 #[test]
 fn short_outages_send_nothing() {
     let mut office = Office::new(&[]);
+    // Each problem is over after six minutes, within the delay of ten.
     for start in [0, 20] {
         assert_eq!(office.check(start, &["job-a"]), NOTHING);
         assert_eq!(office.check(start + 6, &[]), NOTHING);
@@ -206,8 +214,10 @@ fn short_outages_send_nothing() {
 fn a_restart_repeats_nothing_unless_the_state_is_damaged() {
     let mut office = Office::new(&[("delay_seconds", json!(0))]);
     assert_eq!(office.check(0, &["job-a"]), ["New problems (1)"]);
+
     office.state = office.mailer.load_state();
     assert_eq!(office.check(1, &["job-a"]), NOTHING);
+
     std::fs::write(&office.mailer.file, "damaged").unwrap();
     office.state = office.mailer.load_state();
     assert_eq!(office.check(2, &["job-a"]), ["New problems (1)"]);

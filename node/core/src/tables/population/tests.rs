@@ -2,6 +2,8 @@
 
 use super::*;
 
+/// Reads a table as of 2025. Returns the year that was used, and the inhabitants of the `places`
+/// that were found, in alphabetical order.
 fn read(
     file: &str,
     chosen: &PopulationTable,
