@@ -38,6 +38,7 @@ fn submission(machine: &Machine, name: &str, hash: FileId, rules: Vec<Rule>) -> 
     }
 }
 
+/// Returns the upload of a masked edition whose hash is made from `number`.
 fn upload(machine: &Machine, name: &str, number: u8) -> Event {
     let submission = submission(machine, name, FileId::from_bytes([number; 32]), mask());
     Event::Submit { submission, origin: Origin::Upload }
@@ -57,6 +58,8 @@ fn hold(machine: &Machine, name: &str, hash: FileId) -> Box<Hold> {
     })
 }
 
+/// Returns a machine in which the first edition of `a.csv` is held as the closed period `PART`, and
+/// a second edition is public.
 fn with_closed_period() -> Machine {
     let mut machine = Machine::new();
     machine.run(vec![upload(&machine, "a.csv", 0)]).unwrap();
@@ -66,10 +69,12 @@ fn with_closed_period() -> Machine {
     machine
 }
 
+/// Returns the present name of the held period.
 fn held_name(machine: &Machine) -> String {
     machine.state().closed_period(CLOSED).map_or(PART, |hold| &hold.name).to_owned()
 }
 
+/// Tries to rename the file, and updates `name` if that succeeds.
 fn rename(machine: &mut Machine, name: &mut String, to: String) {
     let rename = Event::Rename { from: name.clone(), to: to.clone(), is_undone: false };
     if machine.run(vec![rename]) == Ok(true) {
@@ -96,6 +101,7 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
         let mut is_erased = false;
 
         for step in 2..12 {
+            // In one step of three, the machine is set to crash within its next eight effects.
             machine.crash_after = (random.rand_range(0..3) == 0).then(|| random.rand_range(0..8));
             match random.rand_range(0..16) {
                 0 => rename(&mut machine, &mut name, format!("{step}.csv")),
@@ -124,6 +130,8 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
                     machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
                     machine.standing = Standing::Public { is_stated: true };
                 }
+                // Cases 4 to 6 try to take the held period's name by an upload, a rename and a
+                // hold.
                 4 => drop(machine.run(vec![upload(&machine, &held_name(&machine), step)])),
                 5 => {
                     let taken = held_name(&machine);
@@ -148,5 +156,7 @@ fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
         assert_eq!(is_published, !is_masked && !is_erased, "seed {seed}");
         endings.insert((is_masked, is_erased));
     }
+
+    // Every combination of masked and erased has occurred.
     assert_eq!(endings.len(), 4);
 }

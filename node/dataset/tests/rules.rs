@@ -26,6 +26,7 @@ fn edition(machine: &Machine, number: u8) -> OwnEdition {
     }
 }
 
+/// Uploads an edition whose hash is made from `number`.
 fn upload(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal> {
     let edition = edition(machine, number);
     let submission = Submission {
@@ -53,6 +54,7 @@ fn a_file_keeps_its_latest_editions_and_remembers_the_others() {
     let [file] = &machine.public()[..] else { panic!("{machine:?}") };
     assert_eq!(file.editions.len(), EDITIONS_PER_FILE_MAX);
     assert_eq!(file.editions[0].hash, hash(19));
+    // The limit is 12 editions, so the first 8 of the 20 have expired.
     assert_eq!(machine.state().expired_of("a.csv"), (0..8).map(hash).collect());
     assert_eq!(machine.disk.bytes, (8..20).map(|it| (hash(it), Place::Shared)).collect());
 }
@@ -65,6 +67,7 @@ fn the_number_of_files_in_a_dataset_is_limited() {
         former_names: Vec::new(),
         editions: vec![edition(&machine, 1)],
     };
+    // This leaves room for exactly one more file.
     let files = (1..DATASET_FILES_MAX).map(file).collect();
     machine.run(vec![Event::HandOver(files)]).unwrap();
     assert_eq!(upload(&mut machine, "last", 1), Ok(true));
@@ -85,6 +88,7 @@ fn emptying_the_trash_of_a_large_dataset_signs_a_removal_for_every_file() {
 
     let entries = machine.state().trash.iter().map(|entry| entry.id.clone()).collect();
     machine.run(vec![Event::EmptyTrash { entries }]).unwrap();
+    // Of the 840 editions, 768 get a removal: three quarters of the limit, and newest first.
     assert_eq!(machine.removals.of_dataset().count(), 768, "an agency keeps 1,024");
     assert_eq!(machine.removals.of_dataset().filter(|it| it.file == hash(11)).count(), FILES);
     assert!(machine.disk.bytes.is_empty());
@@ -100,6 +104,8 @@ fn the_number_of_past_files_is_limited() {
         let targets = machine.state().targets(&name, None, disposal, &machine.removals);
         machine.run(vec![Event::Remove { targets, whole_file: Some(name), disposal }]).unwrap();
     }
+
+    // A dataset remembers 256 past files, and an erased one loses its name.
     assert_eq!(machine.state().files.len(), 256);
     assert!(machine.state().file("299.csv").is_some_and(|file| file.name.is_empty()));
 }

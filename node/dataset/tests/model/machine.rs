@@ -128,6 +128,7 @@ impl Machine {
         }
     }
 
+    /// Saves the proposal, stores its bytes, signs its records and cleans up. Any step may crash.
     fn transact(&mut self, has_happened: &mut bool) -> Result<(), Crash> {
         self.save()?;
         let effects = self.memory.proposal().unwrap().effects.clone();
@@ -141,12 +142,14 @@ impl Machine {
         self.finish()
     }
 
+    /// Completes or abandons the proposal that a crash has left in the journal.
     fn resume(&mut self, has_happened: &mut bool) -> Result<(), Crash> {
         if let Some(Proposal { effects, publication, .. }) = self.memory.proposal() {
             let is_stored = |effect: &Effect| match effect {
                 Effect::Store { hash, place } => self.disk.bytes.contains(&(*hash, place.clone())),
                 _ => true,
             };
+            // If a list has been signed since the proposal was made, it is already public.
             if *publication != self.lists_signed {
                 *has_happened = true;
                 self.memory.commit();
@@ -159,6 +162,7 @@ impl Machine {
         self.finish()
     }
 
+    /// Signs the proposal's removals or its list and commits it, unless the driver refuses.
     fn sign(&mut self, has_happened: &mut bool) -> Result<(), Crash> {
         let effects = self.memory.proposal().unwrap().effects.clone();
         let mut has_removed = false;
@@ -243,6 +247,7 @@ impl Machine {
         Ok(())
     }
 
+    /// Counts down to the planned crash, and fails if it falls on this step.
     fn survive(&mut self, step: &'static str) -> Result<(), Crash> {
         match self.crash_after {
             Some(0) => {

@@ -140,6 +140,7 @@ impl World {
         )
     }
 
+    /// Returns the kinds of operation, outcome and crash that have occurred in this sequence.
     pub(super) fn happenings(&self) -> BTreeSet<&'static str> {
         let operations = self.log.iter().map(|(name, _)| *name);
         operations.chain(self.noted.clone()).chain(self.machine.crashes.clone()).collect()
@@ -154,6 +155,7 @@ impl World {
         (count > 0).then(|| all[self.random.rand_range(0..count) as usize].clone())
     }
 
+    /// Performs one random operation, perhaps with a crash, and then checks the invariants.
     pub(super) fn step(&mut self) -> Result<(), String> {
         self.machine.crash_after = self.chance(3).then(|| self.random.rand_range(0..8));
         self.machine.is_refusing = self.chance(20);
@@ -162,6 +164,7 @@ impl World {
         let file = self.pick(&before);
 
         let is_open = matches!(self.machine.standing, Standing::Public { .. });
+        // The width of each range is the weight of its operation.
         match self.random.rand_range(0..27) {
             0..=2 => drop(self.restore_from_trash()),
             3 => drop(self.empty_trash()),
@@ -185,6 +188,7 @@ impl World {
         self.check(&before)
     }
 
+    /// Performs the operation that the number `choice` from `step` selects on a public file.
     fn change_file(&mut self, choice: u32, file: &SignedFile, other_name: &str) {
         match choice {
             17 | 18 => self.submit(&file.name, other_name, Origin::Upload),
@@ -341,6 +345,8 @@ impl World {
         Ok(())
     }
 
+    /// Fails unless the file `name` is still the one that a source keeps up to date. Source 0 is
+    /// the job and 1 is the link, and `own_name` is the name that it delivers under.
     fn require_same_file(
         &mut self,
         source: usize,
@@ -363,6 +369,7 @@ impl World {
         }
     }
 
+    /// Discards, moves or accepts a random held edition, if there is one.
     fn decide_on_hold(&mut self) -> Option<()> {
         let holds =
             self.machine.state().holds().map(|(file, hold)| (file.name.clone(), hold.clone()));
@@ -406,6 +413,7 @@ impl World {
     /// Makes the held edition of a new file that of a public one. Its job follows it.
     fn move_hold(&mut self, from: String, hash: FileId) -> Option<()> {
         let mut older = self.machine.public();
+        // A hash begins with the edition's serial number, so a lower hash is an older edition.
         older.retain(|file| file.editions[0].hash < hash);
         let to = self.pick(&older)?.name;
         let lineage = self.lineage_of(&to)?;
@@ -419,6 +427,7 @@ impl World {
         Some(())
     }
 
+    /// Toggles whether a random edition of a file is kept from expiring.
     fn keep(&mut self, file: &SignedFile) {
         let hash = self.pick(&file.editions).unwrap().hash;
         let is_kept = !self.local.spared.contains(&hash);
@@ -434,6 +443,7 @@ impl World {
         self.editions[&unused.hash].lineage
     }
 
+    /// Gives a file a mask, and replaces its editions with a masked one.
     fn mask(&mut self, file: &SignedFile) {
         let mut redaction = Box::new(Redaction::default());
         redaction.rules = mask();
@@ -453,6 +463,7 @@ impl World {
         submission.superseded = hashes(core::slice::from_ref(file));
         let rewrite = Event::Rewrite { submission, source: file.editions[0].hash };
 
+        // Superseded editions beyond the limit for one file may be deleted.
         let superseded = self.machine.state().superseded(&file.name);
         let oldest = superseded
             .into_iter()
@@ -464,6 +475,7 @@ impl World {
         }
     }
 
+    /// Removes a file or one of its editions, with a random disposal.
     fn remove(&mut self, name: &str) -> Option<()> {
         let disposal = self.pick(&[
             Disposal::Trash,
@@ -575,6 +587,7 @@ impl World {
         self.machine.close(standing, Event::Withdraw(reason));
     }
 
+    /// Receives the file `name` from another agency, with one new edition.
     fn hand_over(&mut self, name: &str) {
         // A person who insists on a new copy also accepts that it is not redacted here.
         let editions = vec![self.new_edition("", true, false)];
@@ -645,6 +658,8 @@ impl World {
         }
     }
 
+    /// Checks the invariants after a step. `before` is the list of files that were public before
+    /// it.
     fn check(&mut self, before: &[SignedFile]) -> Result<(), String> {
         let public = self.machine.public();
         let state = self.machine.state();
@@ -692,6 +707,7 @@ impl World {
         }
 
         for (file, hold) in state.holds() {
+            // A higher hash is a later edition, as a hash begins with a serial number.
             let is_later = |edition: &OwnEdition| {
                 edition.hash > hold.hash && !self.editions[&edition.hash].is_masked
             };
@@ -712,6 +728,7 @@ impl World {
     }
 }
 
+/// Returns the event that renames a file, or none if the names are equal.
 fn renaming(from: &str, to: &str) -> Vec<Event> {
     let rename = Event::Rename { from: from.to_owned(), to: to.to_owned(), is_undone: true };
     if from == to { Vec::new() } else { vec![rename] }
