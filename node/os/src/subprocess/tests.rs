@@ -55,9 +55,11 @@ fn death(way: &str) -> Option<WorkerExit> {
 
 #[test]
 fn each_cause_of_a_workers_death_is_distinguished() {
+    // The child process runs this same test, with the variable set.
     if let Ok(way) = std::env::var(WAY) {
         return die(&way);
     }
+
     let ways = [
         ("memory", WorkerExit::Memory),
         ("output", WorkerExit::Memory),
