@@ -71,6 +71,7 @@ fn serve(response: &'static str) -> (u16, mpsc::Receiver<String>) {
     (port, requests)
 }
 
+/// Returns a policy with a proxy on this port. Its credentials are `a:b`, or `YTpi` in Base64.
 fn policy(port: u16) -> Policy {
     let proxy = Proxy::parse(&format!("http://a:b@127.0.0.1:{port}")).unwrap();
     Policy { proxy: Some(proxy), ..Policy::default() }
@@ -130,6 +131,7 @@ fn the_guard_holds_behind_a_proxy() {
     let (port, requests) = serve(OK);
     let mut policy = policy(port);
     assert_eq!(failure(&policy, "http://unknown.example/"), ConnectError::Unresolved);
+
     for is_delegated in [false, true] {
         policy.delegates_address_check = is_delegated;
         for host in ["private.example", "mixed.example"] {
@@ -137,6 +139,8 @@ fn the_guard_holds_behind_a_proxy() {
             assert_eq!(failure(&policy, &format!("http://{host}/")), expected);
         }
     }
+
+    // With the check delegated, an unresolved host goes to the proxy. No earlier request did.
     agent(&policy).get("http://unknown.example/").call().unwrap();
     let first = requests.recv().unwrap();
     assert!(first.starts_with("GET http://unknown.example/ "), "{first}");
