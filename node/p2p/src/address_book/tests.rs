@@ -41,6 +41,7 @@ fn record(number: u16, seconds: u64, addresses: &[&str]) -> NodeRecord {
     NodeRecord::sign(&secret(number), &federation(), &statement).unwrap()
 }
 
+/// Returns the address of a node, in a /24 network of its own.
 fn at(number: u16) -> String {
     let [high, low] = number.to_be_bytes();
     format!("/ip4/198.{high}.{low}.1/tcp/4801")
@@ -51,6 +52,7 @@ fn ordinary(number: u16) -> NodeRecord {
     record(number, 0, &[&at(number)])
 }
 
+/// Returns the empty address book of peer 0.
 fn book() -> AddressBook {
     AddressBook::new(peer(0), TransportKind::Tcp)
 }
@@ -64,6 +66,7 @@ fn learn(book: &mut AddressBook, record: NodeRecord, sender: u16, from: &str) ->
     book.learn(record, (peer(sender), &place(from)), |_| false, now())
 }
 
+// A sender's address on the public internet.
 const FAR: &str = "/ip4/192.0.2.9/tcp/1";
 
 #[test]
@@ -77,6 +80,7 @@ fn a_record_is_accepted_if_it_is_new_valid_and_in_scope() {
     let again = record(1, 90, &["/ip4/192.0.2.44/tcp/1"]);
     assert_eq!(learn(&mut book, again, 9, FAR), LearnOutcome::Renewed);
 
+    // A private address is accepted only from a sender on a private network.
     let private = record(2, 0, &["/ip4/10.0.0.1/tcp/1"]);
     assert_eq!(
         learn(&mut book, private.clone(), 9, FAR),
@@ -92,6 +96,7 @@ fn a_record_is_accepted_if_it_is_new_valid_and_in_scope() {
     let future = record(3, week, &[]);
     assert_eq!(learn(&mut book, future, 9, FAR), LearnOutcome::Nothing, "of next week");
 
+    // Peer 0 is the book's own node.
     let own = record(0, 5, &[]);
     assert_eq!(learn(&mut book, own.clone(), 9, FAR), LearnOutcome::Ours(own.issued_at()));
     book.set_own_record(own.clone());
@@ -110,6 +115,7 @@ fn addresses_that_cannot_be_dialled_are_kept_for_others_and_not_dialled() {
     assert_eq!(result, NodesResponse::Records { records: vec![odd.bytes().to_vec()], more: false });
 }
 
+/// Returns a request for the records in all buckets.
 fn everything() -> NodesRequest {
     NodesRequest::Newer { buckets: (0..=255).collect(), known: Vec::new() }
 }
@@ -125,11 +131,13 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
         learn(&mut book, ordinary(number), number, &from);
     }
     assert_eq!(book.entries.len(), NODES_PER_SOURCE_MAX + 1);
+
     // The other half is filled by another network, so that there is no room.
     for number in 10_000..10_000 + half {
         learn(&mut book, ordinary(number), 9, "/ip4/203.0.113.1/tcp/1");
     }
     assert_eq!(book.entries.len(), NODES_MAX);
+
     // A third source still gets entries, and the reached node stays.
     for number in 20_000..20_100 {
         assert_eq!(
@@ -140,6 +148,7 @@ fn a_flood_from_one_network_takes_half_the_book_and_gives_way_to_others() {
     assert_eq!(book.entries.len(), NODES_MAX);
     assert!(book.entries.contains_key(&peer(1)), "reached");
     assert_eq!((20_000..20_100).filter(|n| book.entries.contains_key(&peer(*n))).count(), 100);
+
     // A node that this node reaches also gets an entry.
     book.reached(peer(30_000), &place(&at(30_000)), WALL);
     assert!(book.entries.contains_key(&peer(30_000)));
@@ -154,6 +163,8 @@ fn failing_nodes_are_evicted_first_and_seeds_never() {
         let learnt = learn(&mut book, ordinary(number), number, "/ip4/10.0.0.7/tcp/1");
         assert_eq!(learnt, LearnOutcome::News);
     }
+
+    // Nodes 17 and 18 both fail, but 17 is a seed.
     for failing in [17, 18] {
         for _ in 0..FAILURES_MAX {
             book.failed(&peer(failing), &mut rng, now());
@@ -163,6 +174,7 @@ fn failing_nodes_are_evicted_first_and_seeds_never() {
     let sender = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
     assert_eq!(book.learn(ordinary(50_000), sender, seed, now()), LearnOutcome::News);
     assert!(book.entries.contains_key(&peer(17)) && !book.entries.contains_key(&peer(18)));
+
     // No evictable node is failing and no source has more than one entry, so there is no room.
     let sender = (peer(60_000), &place("/ip4/10.0.0.7/tcp/1"));
     assert_eq!(book.learn(ordinary(50_001), sender, seed, now()), LearnOutcome::Nothing);
@@ -213,6 +225,7 @@ fn a_node_that_never_answers_is_tried_less_and_less() {
     learn(&mut book, ordinary(1), 9, FAR);
     let (result, _) = tries(&mut book);
     assert!((40..80).contains(&result), "{result} tries in two days");
+
     let mut met = AddressBook::new(peer(0), TransportKind::Tcp);
     met.reached(peer(1), &place(&at(1)), WALL);
     assert!(tries(&mut met).0 > 200, "who answered before is tried more often");
@@ -227,15 +240,20 @@ fn an_address_change_on_either_side_ends_the_backoff() {
     let due = |book: &AddressBook| {
         book.choose(|_| false, &BTreeSet::new(), &mut Rng::seeded(1), Instant::now()).is_some()
     };
+
+    // A change of this node's own address resets every backoff.
     book.failed(&peer(1), &mut rng, now());
     assert!(!due(&book));
     book.reset_backoff();
     assert!(due(&book));
+
     book.failed(&peer(1), &mut rng, now());
     learn(&mut book, record(1, 60, &[&at(1)]), 9, FAR);
     assert!(!due(&book), "signed again and no other place");
     learn(&mut book, record(1, 90, &["/ip4/192.0.2.1/tcp/1"]), 9, FAR);
     assert!(due(&book));
+
+    // A node of another federation stays excluded.
     book.foreign(&peer(1), Instant::now());
     book.reset_backoff();
     assert!(!due(&book), "none of ours wherever we are");
@@ -253,6 +271,7 @@ fn a_node_that_hangs_up_at_once_is_not_dialled_at_once_again() {
     book.reached(peer(1), &place(&at(1)), WALL);
     book.ended(&peer(1), Duration::from_secs(1), &mut rng, start);
     assert!(!due(&book, start));
+
     let later = Now { instant: start.instant + 2 * RETRY_AFTER_MAX, ..start };
     book.reached(peer(1), &place(&at(1)), WALL);
     book.ended(&peer(1), LASTING, &mut rng, later);
@@ -274,18 +293,21 @@ fn dials_are_spread_over_networks_and_half_go_to_reached_nodes() {
         met += usize::from(choice.unwrap().0 == peer(1));
     }
     assert!((400..600).contains(&met), "{met} of 1000");
+
     // Once one of them is connected, other networks are preferred.
     let near = book.groups([peer(2)].iter());
     for _ in 0..100 {
         let choice = book.choose(|_| false, &near, &mut rng, Instant::now());
         assert_eq!(choice.unwrap().0, peer(1));
     }
+
     // If no other network is available, the same one is used.
     let choice = book.choose(|it| *it == peer(1), &near, &mut rng, Instant::now());
     assert!(choice.is_some());
 }
 
 /// Copies all available records from one book to another, and returns the number of requests.
+/// `see` is the address at which each book sees the other.
 fn fetch(to: &mut AddressBook, from: &AddressBook, see: &str) -> usize {
     let see = place(see);
     let NodesResponse::Buckets(theirs) = from.answer(&to.compare(&see, WALL), &see, WALL) else {
@@ -315,6 +337,7 @@ fn two_books_converge_and_then_nothing_is_sent() {
     for number in 2..600 {
         learn(&mut one, ordinary(number), 9, FAR);
     }
+    // Nodes 500 to 599 are in both books, and the odd ones have a newer record in this one.
     for number in 500..900 {
         let record = record(number, u64::from(number % 2), &[&at(number)]);
         learn(&mut other, record, 9, FAR);
@@ -322,20 +345,24 @@ fn two_books_converge_and_then_nothing_is_sent() {
     learn(&mut one, record(901, 0, &["/ip4/10.0.0.1/tcp/1"]), 9, "/ip4/10.0.0.2/tcp/1");
     one.set_own_record(record(0, 0, &[]));
     other.set_own_record(record(1, 0, &[]));
+
     assert_eq!(fetch(&mut other, &one, FAR), 3, "499 records are two pages");
     assert!(fetch(&mut one, &other, FAR) > 1);
     assert_eq!(fetch(&mut one, &other, FAR), 1, "the same");
     assert_eq!(fetch(&mut other, &one, FAR), 1, "the same");
     let result = one.answer(&everything(), &place(FAR), WALL);
     assert!(matches!(result, NodesResponse::Records { more: true, .. }));
+    // Each book has the 899 other nodes below 900, and the first also has the private node 901.
     assert_eq!(one.entries.len(), 899 + 1);
     assert_eq!(other.entries.len(), 899, "all but the private one");
+
     // After a week all records have expired, and none is shared.
     let late = WALL.after(Duration::from_secs(8 * 24 * 60 * 60));
     let result = one.answer(&everything(), &place(FAR), late);
     assert_eq!(result, NodesResponse::Records { records: Vec::new(), more: false });
 }
 
+/// Returns a book with a reached node (1), a failing one (2) and one without an address (3).
 fn saved() -> AddressBook {
     let mut book = book();
     let mut rng = Rng::seeded(1);
@@ -362,6 +389,7 @@ fn a_book_round_trips_through_its_file_without_its_backoff() {
         let chosen = loaded.choose(taken, &near, &mut Rng::seeded(1), Instant::now());
         assert_eq!(chosen.unwrap().1, [place(&at(number))]);
     }
+
     // In another federation the records are dropped, and only the addresses are loaded.
     let mut elsewhere = book();
     elsewhere.load(&path, &FederationId::open("other")).unwrap();
@@ -378,6 +406,7 @@ fn a_book_that_is_missing_is_empty_and_a_damaged_one_is_refused() {
         (result, loaded.entries.len())
     };
     assert_eq!(load(), (Ok(()), 0));
+
     let text = saved().text();
     let damage: [(String, &str); 5] = [
         (text.replace("4801", "4802"), "damaged"),

@@ -39,6 +39,7 @@ const MISSING: FileId = FileId::from_bytes([4; 32]);
 #[derive(Debug)]
 struct Holder(Mutex<mpsc::Receiver<()>>);
 
+/// Returns 1 MiB of content that is unique to the piece's number.
 fn large_piece(number: u32) -> Vec<u8> {
     format!("{number:015}\n").into_bytes().repeat(1024 * 1024 / 16)
 }
@@ -52,6 +53,7 @@ impl FileService for Holder {
         if file == LARGE {
             return Some(large_piece(number));
         }
+        // Any other piece consists of its own number.
         (file != MISSING).then(|| number.to_be_bytes().to_vec())
     }
 
@@ -154,6 +156,7 @@ fn ask(network: &mut Network, node: NodeId, file: FileId, number: u32) -> PieceR
     piece
 }
 
+/// Sends an audit with `count` challenges to a node.
 fn audit(network: &Network, node: NodeId, count: usize) -> oneshot::Receiver<Answer> {
     let key = FileKey { file: SMALL, agency: AgencyId::from_bytes([9; 32]) };
     let challenges = (0..count).map(|_| Challenge { key, chunk: 0, is_wanted: true }).collect();
@@ -253,6 +256,7 @@ async fn a_request_fails_at_once_without_an_address_that_may_be_dialled() {
     // A configured peer is dialled even during its backoff.
     a.dialler.add(place, Some(peer_id(&b)), Instant::now() + 2 * PATIENCE);
     download(&mut a, &mut b).await;
+    // The connection counts as an ordinary one that this node chose, and not as on demand.
     assert_eq!((a.ordinary(), a.chosen()), (1, 1));
 }
 
@@ -313,6 +317,7 @@ async fn an_on_demand_connection_counts_only_once_the_random_choice_falls_on_it(
     a.publish_known_nodes();
     assert_eq!(a.known().borrow()[0].reached_at, None);
 
+    // A new book, in which the holder is not excluded, lets the random selection pick it.
     let now = a.now();
     a.book = crate::AddressBook::new(peer_id(&a), TransportKind::Memory);
     a.book.saw(peer_id(&b), place, now.wall);
@@ -338,6 +343,7 @@ async fn a_connection_is_closed_once_it_is_idle_in_both_directions() {
 
 #[tokio::test]
 async fn the_least_recently_used_connection_makes_room_for_a_new_one() {
+    // Three fifths of the outbound limit, here three connections, may be on demand.
     let limits = Limits { outbound: 5, ..Limits::default() };
     let mut a = start(NetworkConfig { limits, ..config(1) });
     let mut holders = Vec::new();
@@ -346,13 +352,17 @@ async fn the_least_recently_used_connection_makes_room_for_a_new_one() {
         introduce(&mut a, peer_id(&other), &place);
         holders.push(other);
     }
+
     let before = Instant::now();
+    // Holder 0 is used again at the end, which leaves holder 1 as the least recently used.
     for index in [0, 1, 2, 0] {
         download(&mut a, &mut holders[index]).await;
     }
     let open = |a: &Network, holders: &[Network]| -> Vec<bool> {
         holders.iter().map(|other| a.on_demand.has(&peer_id(other))).collect()
     };
+
+    // The fourth connection must wait for `EVICT_AFTER` before it replaces another.
     let piece = ask(&mut a, holders[3].node_id(), SMALL, 0);
     a.send_waiting(before);
     assert_eq!(open(&a, &holders), [true, true, true, false]);
@@ -416,6 +426,7 @@ async fn ask_before_the_proof(is_member: bool) -> (Option<Vec<u8>>, Option<Answe
     let answer = audit(&a, b.node_id(), 1);
     let may_read = Cell::new(false);
     let was_checked = tokio::sync::Notify::new();
+    // The gate decides whether a peer may read. Its first use triggers the delayed answer.
     let gate = |_: &NodeId| {
         was_checked.notify_one();
         may_read.get()
