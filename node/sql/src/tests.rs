@@ -59,6 +59,7 @@ fn rows(table: &Table, _: &Report) -> Vec<String> {
     (0..table.rows()).map(|row| table.row(row).collect::<Vec<_>>().join("|")).collect()
 }
 
+/// Returns the distinct warning codes, each after its table's name if it concerns one table.
 fn warnings(_: &Table, report: &Report) -> Vec<String> {
     let named = report.warnings.iter().map(|(table, warning)| match table {
         Some(index) => format!("{}:{}", TABLES[*index].0, warning.code),
@@ -67,6 +68,8 @@ fn warnings(_: &Table, report: &Report) -> Vec<String> {
     named.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
+/// Returns each tally as `selected+unjudged [days] [groups]`, where the first two are counts of
+/// rows.
 fn tallies(_: &Table, report: &Report) -> Vec<String> {
     let shown = report.tallies.iter().map(|(_, tally)| {
         let days = Some(tally.scope.days("Datum")).filter(dela_tables::basis::DaySet::is_bounded);
@@ -91,6 +94,7 @@ fn arithmetic_gives_the_results_that_people_expect() {
     check(
         rows,
         &[
+            // The ledger has four rows, and the one for Ceby has no amount.
             ("SELECT sum(belopp) FROM ledger WHERE kommun = 'Aby'", "0.30"),
             ("SELECT 0.1 + 0.2, 7 / 2, 6 / 2, 1 / 0", "0.3|3.5|3|"),
             ("SELECT avg(antal), median(antal) FROM ledger WHERE antal < 3", "1.5|1.5"),
@@ -128,6 +132,7 @@ fn any_computed_column_can_be_sorted_by_its_position() {
 
 #[test]
 fn a_sum_of_large_integers_does_not_wrap_around() {
+    // The sum exceeds the largest signed 64-bit integer.
     let text = format!("Namn;Belopp\n{}", "A;900000000000000\nB;1\n".repeat(11_000));
     let tables = [("t".to_owned(), stored(&text, Summing::Always))];
     let (table, report) = run("SELECT count(*), sum(belopp) FROM t", &tables).unwrap();
@@ -195,11 +200,13 @@ fn anything_but_one_bounded_query_is_refused_with_a_hint() {
 
 #[test]
 fn a_result_above_a_limit_is_refused_and_not_cut() {
+    // The limits are a million cells and 16 MiB of text.
     for (cells, text) in [(1_000_000, "x".to_owned()), (16, "x".repeat(1 << 20))] {
         let mut result = ResultBuilder::new(vec![("a".to_owned(), Kind::Text)]);
         (0..cells).try_for_each(|_| result.add(0, &text)).unwrap();
         result.add(0, "x").unwrap_err();
     }
+
     let error = run("SELECT lpad('x', 16000) FROM samples", &*TABLES).map(drop).unwrap_err();
     assert!(error.to_string().contains("the result has more than"), "{error}");
 }
@@ -216,6 +223,7 @@ fn an_error_names_its_place_and_the_alternatives() {
 
 #[test]
 fn a_total_among_the_rows_is_found_through_every_form_of_query() {
+    // The table `visits` ends with a row "Totalt" that is the sum of the others.
     const TOTAL: &str = "visits:includes-totals";
     check(
         warnings,
@@ -265,6 +273,7 @@ fn snapshots() -> TableFile {
 #[test]
 fn snapshots_must_not_be_summed_or_counted_together() {
     let tables = [("t".to_owned(), snapshots())];
+    // The number is how many warnings the query gets.
     for (sql, expected) in [
         ("SELECT count(*) FROM t", 1),
         ("SELECT sum(besök) FROM t GROUP BY bad", 1),
@@ -280,6 +289,7 @@ fn snapshots_must_not_be_summed_or_counted_together() {
 
 #[test]
 fn a_stock_must_not_be_summed_over_periods() {
+    // The table has two municipalities in two years, and may be summed only within a year.
     const PERIODS: &str = "population:sum-over-periods";
     check(
         warnings,
@@ -304,6 +314,7 @@ fn odd_cells_are_reported_only_for_the_columns_that_are_read() {
     check(
         warnings,
         &[
+            // The first cell of `Halt` is "<0,5", which is not a number.
             ("SELECT halt FROM samples", "samples:odd-cells-null"),
             ("SELECT nr FROM samples WHERE halt < 3", "samples:odd-cells-null"),
             ("SELECT nr FROM samples", ""),
@@ -370,6 +381,7 @@ fn an_aggregate_is_tallied_with_its_rows_days_and_groups() {
 
 #[test]
 fn a_join_is_judged_by_the_rows_that_each_group_adds() {
+    // Each ledger row matches two years of population, and Aby has two ledger rows.
     let matched = "(SELECT * FROM ledger WHERE kommun <> 'Ceby')";
     for (select, rest, expected) in [
         ("sum(antal)", "WHERE antal = 4", "join-repeats-rows"),
@@ -391,6 +403,7 @@ fn a_join_is_judged_by_the_rows_that_each_group_adds() {
     }
 }
 
+/// Runs a query on CSV files, which become the tables `t`, `u` and so on.
 fn on_files(sql: &str, files: &[&str]) -> (Table, Report) {
     let tables: Vec<_> = ('t'..)
         .zip(files)
