@@ -17,6 +17,7 @@ fn a_change_is_not_visible_before_its_record() {
     let record = publisher.dataset(at(1), "urn:x:1", "Luft");
     let empty = Catalogue::new(publisher.agency.clone());
     let mut batch = publisher.batch(&empty, &[], core::slice::from_ref(&record));
+    // An unverified record is stored without a change.
     for (_, standing) in &mut batch.put {
         *standing = Standing::Unverified;
     }
@@ -24,6 +25,7 @@ fn a_change_is_not_visible_before_its_record() {
     store.commit(batch).unwrap();
     assert_eq!(reader.last_change().unwrap(), 0);
 
+    // Its verification is written first, and becomes visible only with `show`.
     catalogue.checked = at(1);
     let judged = vec![(record.clone(), Standing::Verified)];
     let batch = Batch { judged, ..Batch::of(catalogue, Timestamp::from_millis(1)) };
@@ -31,6 +33,7 @@ fn a_change_is_not_visible_before_its_record() {
     assert_eq!(reader.newest(&record.entity()).unwrap(), None);
     assert_eq!(reader.changes_after(0, 10).unwrap(), []);
     assert_eq!(reader.last_change().unwrap(), 0);
+
     store.show(written);
     assert_eq!(reader.changes_after(0, 10).unwrap().len(), 1);
     assert_eq!(reader.newest(&record.entity()).unwrap(), Some(record));
@@ -66,6 +69,7 @@ fn the_timer_flushes_new_writes_and_leaves_an_idle_store_alone() {
     store.note(&publisher.agency.id(), record.entity(), Timestamp::from_millis(1)).unwrap();
     assert_eq!(flushed(&store), Some(2));
 
+    // A flush would write this marker again, so its absence shows that there was none.
     std::fs::remove_file(path("store").join("witness")).unwrap();
     assert_eq!(flushed(&store), None);
 }
