@@ -19,6 +19,7 @@ fn sources(tables: &[Table]) -> Vec<String> {
     tables.iter().map(|table| table.schema().source).collect()
 }
 
+/// Replaces every occurrence of `old` with `new`, which must have the same length.
 fn replace(mut bytes: Vec<u8>, old: &[u8], new: &[u8]) -> Vec<u8> {
     while let Some(at) = bytes.windows(old.len()).position(|window| window == old) {
         bytes[at..at + old.len()].copy_from_slice(new);
@@ -93,6 +94,7 @@ fn members_come_in_natural_order_and_prose_is_no_table() {
         ["data/v2.txt", "data/V9.csv", "data/v10.csv", "licenser.csv", "Brev.txt", "README.csv"];
     assert_eq!(sources(&tables), expected);
     assert_eq!(tables[0].warnings(), []);
+
     let refusal = read(&packed(&[("LÄSMIG.txt", PROSE)]), Hint::default()).unwrap_err();
     assert_eq!(refusal.to_string(), "the archive contains no table");
 }
@@ -106,6 +108,7 @@ fn field_descriptions_do_not_come_before_their_table() {
 #[test]
 fn names_are_decoded_and_duplicates_are_kept() {
     let file = packed(&[("H#bo.csv", CSV), ("Malmo\u{308}.csv", CSV), ("Malmö.csv", CSV)]);
+    // Byte 0x86 is "å" in code page 437. The other two names differ only in their Unicode form.
     let found = sources(&tables(&replace(file, b"H#", b"H\x86")));
     assert_eq!(found, ["Håbo.csv", "Malmö (3).csv", "Malmö.csv"]);
 
@@ -121,9 +124,12 @@ fn a_unicode_path_field_names_the_member() {
     let mut file = packed(&[("R_ga.csv", CSV)]);
     let mut checksum = flate2::Crc::new();
     checksum.update(b"R_ga.csv");
+    // The field has the id "up", a length of 14, version 1, the old name's checksum and the new
+    // name.
     let field =
         [b"up\x0e\0\x01", &checksum.sum().to_le_bytes()[..], "Rīga.csv".as_bytes()].concat();
     let directory = file.windows(4).position(|four| four == b"PK\x01\x02").unwrap();
+    // Offset 30 is the length of the extra fields, which follow the 46-byte header and the name.
     file[directory + 30] = 18;
     file.splice(directory + 54..directory + 54, field);
     assert_eq!(sources(&tables(&file)), ["Rīga.csv"]);
@@ -140,6 +146,7 @@ fn a_member_that_cannot_be_read_is_named_in_a_warning() {
         ("logo.png", b"\x89PNG"),
     ]);
     let name = file.windows(10).rposition(|window| window == b"locked.csv").unwrap();
+    // This sets the encryption flag, at offset 8 of the 46-byte header before the name.
     file[name - 46 + 8] = 1;
     let tables = tables(&file);
     assert_eq!(sources(&tables), ["good.csv"]);
@@ -151,6 +158,7 @@ fn a_member_that_cannot_be_read_is_named_in_a_warning() {
         assert_eq!(warning.code, "member-unreadable");
         assert!(message.contains(name) && message.contains(reason), "{message}");
     }
+
     let refusal = read(&packed(&[("empty.csv", b"")]), Hint::default()).unwrap_err();
     assert!(refusal.to_string().contains("“empty.csv”"), "{refusal}");
 }
@@ -177,6 +185,7 @@ fn members_of_every_format_are_read_again_by_their_schemas() {
     assert_eq!(tables[0].warnings(), []);
     assert_eq!(shown(&tables[2])[2..], ["Provby", "Ängsby"]);
     assert_eq!(tables[3].column("Text").unwrap().value(0), "Åviken");
+
     tables.reverse();
     let schemas: Vec<_> = tables.iter().map(Table::schema).collect();
     let again = read_with(&file, Hint::default(), &schemas).unwrap();

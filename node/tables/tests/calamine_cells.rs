@@ -52,6 +52,7 @@ fn is_same(ours: &str, theirs: &Data) -> bool {
         Data::DateTime(moment) => {
             let (year, month, day, hour, minute, second, _) = moment.to_ymd_hms_milli();
             let whole = format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}");
+            // Our reader leaves out zero seconds, and the time of midnight.
             whole.strip_prefix(ours).is_some_and(|rest| ["", ":00", " 00:00:00"].contains(&rest))
         }
         Data::DateTimeIso(moment) => ours == moment.replace('T', " "),
@@ -101,6 +102,7 @@ fn random_cell(random: &mut Rand32) -> Cell {
         2 => Cell::Number(large, Style::General),
         3 => Cell::Number(large / (digits + 1.0), Style::General),
         4 => Cell::Number(digits / 30_000.0, Style::Percent),
+        // Serial numbers below 61 are affected by Excel's false leap day in 1900.
         5 => Cell::Number(digits + 61.0, Style::Date),
         6 => Cell::Number(digits, Style::PostalCode),
         7 => Cell::Number(digits / 1_000.0, Style::Industry),

@@ -29,6 +29,7 @@ fn rows_with_different_codes_are_not_added_under_one_name() {
 
 #[test]
 fn codes_and_seasons_make_no_false_time_axis() {
+    // The headings look like years, but they are codes.
     let codes = "Från;2021;2023;2026;2061\nAby;31;12;70;45\nBeby;17;93;28;64\n";
     assert_eq!(chart(codes).and_then(|chart| chart.step), None);
     let seasons = "År;nov;dec;jan;feb\n2022;10;20;30;40\n2023;50;60;70;80\n";
@@ -38,6 +39,9 @@ fn codes_and_seasons_make_no_false_time_axis() {
 #[test]
 fn zones_and_rounded_levels_get_no_bars() {
     assert_eq!(chart("Plats;Taxa\nTorget;1\nHamnen;3\nParken;2\nBron;1\n"), None);
+
+    // "Norr" is the sum of the next two rows apart from rounding, and "Landet" is that of two
+    // regions.
     let levels = "Område;Areal\nLandet;4293,8\nNorr;2559,4\nAby;1470,6\nBeby;1088,7\n\
         Syd;1734,3\nCeby;940,7\nDeby;793,7\n";
     assert_eq!(chart(levels), None);

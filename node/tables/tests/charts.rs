@@ -23,6 +23,7 @@ fn confirmed(text: &str, columns: &[Value]) -> Table {
     read_by(text, json!({ "status": "confirmed", "columns": columns }))
 }
 
+/// Returns the schema of a measure with a rule for sums: "always", "within_periods" or "never".
 fn summed(name: &str, summing: &str) -> Value {
     json!({ "name": name, "role": "measure", "summing": summing })
 }
@@ -44,6 +45,7 @@ fn describe(chart: Option<Chart>) -> String {
     text
 }
 
+/// Describes the default chart, and checks that an empty request gives the same one.
 pub(super) fn default(table: &Table) -> String {
     assert_eq!(table.default_chart(), chart(table, &[], &Wish::default()));
     describe(table.default_chart())
@@ -73,6 +75,7 @@ fn along(column: &str) -> Wish<'_> {
 }
 
 /// Eight districts with 10 to 17 inhabitants in 2022, and one more in each following year.
+/// `cell` can replace the count of a year and district. The yearly sums are 108, 116 and 124.
 fn districts(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
     let mut text = "År;Område;Antal\n".to_owned();
     for year in 2022..2025 {
@@ -86,6 +89,7 @@ fn districts(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
 }
 
 /// Twelve invoices of 100 in each of three months, from seven suppliers.
+/// `cell` can replace the amount of a month and invoice.
 fn ledger(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
     let mut text = "Datum;Leverantör;Belopp\n".to_owned();
     for month in 1..4 {
@@ -105,6 +109,7 @@ fn an_inferred_table_shows_single_cells_whatever_its_columns_are_called() {
         let table = inferred(&districts(|_, _| None).replace("Antal", name));
         let chart = offered(&table);
         assert_eq!((chart.operation, chart.by.as_deref()), (Operation::Each, Some("Område")));
+        // The six largest of the eight districts are drawn, with three years each.
         assert_eq!((chart.series.len(), chart.found, chart.rows), (6, 8, 18), "{name}");
         assert_eq!(chart.series[0].values, [Some(17.0), Some(18.0), Some(19.0)]);
     }
@@ -141,8 +146,10 @@ fn periods_are_added_only_if_the_measure_allows_it() {
         describe(chart(&within, &[], &along("Skola"))),
         "Sum of Elever along Skola, Läsår is 2024/25; all: 21 11"
     );
+
     let always = confirmed(&text, &[summed("Elever", "always")]);
     assert_eq!(default(&always), "Sum of Elever along Skola; all: 42 22");
+
     let years = chart(&within, &[], &along("Läsår")).unwrap();
     assert_eq!(
         (years.labels.join(" "), years.step),
@@ -181,6 +188,7 @@ fn a_long_series_shows_its_latest_cells_and_counts_the_earlier_ones() {
         writeln!(text, "2024-03-{day:02} {hour:02}:{minute:02};{step}").unwrap();
     }
     let chart = offered(&inferred(&text));
+    // A chart keeps the last 1,000 of the 1,100 steps.
     assert_eq!((chart.operation, chart.earlier_steps, chart.rows), (Operation::Each, 100, 1_000));
     assert_eq!((&*chart.labels[0], chart.series[0].values[0]), ("2024-03-01 16:40", Some(100.0)));
 }
@@ -302,6 +310,7 @@ fn each_content_has_its_unit() {
 #[test]
 fn a_sum_with_a_missing_part_is_marked() {
     for missing in ["..", ""] {
+        // The missing count is 16, which lowers the sum for 2023 from 116 to 100.
         let text = districts(|year, district| (year == 2023 && district == 5).then_some(missing));
         let chart = confirmed(&text, &[summed("Antal", "within_periods")]).default_chart().unwrap();
         assert_eq!((chart.rows, chart.rows_without_number), (23, 1));
@@ -379,6 +388,7 @@ fn a_line_does_not_join_different_things() {
 fn a_long_list_shows_its_twenty_largest() {
     let mut text = "Namn;Antal\n".to_owned();
     for number in 0..3_000 {
+        // The counts are the numbers below 3,000 in a mixed order.
         writeln!(text, "Namn {number};{}", number * 7 % 3_000).unwrap();
     }
     let chart = offered(&inferred(&text));
@@ -422,8 +432,11 @@ fn the_publisher_chooses_the_default_chart_or_none() {
     };
     let third = district("Antal", "Del 3");
     assert_eq!(default(&third), "Each of Antal along År, Område is Del 3; all: 13 14 15");
+
     let other = chart(&third, &[("Område", "Del 1")], &Wish::default());
     assert_eq!(describe(other), "Each of Antal along År, Område is Del 1; all: 11 12 13");
+
+    // A choice that names a missing value or column gives no chart.
     assert_eq!(default(&district("Antal", "Del 9")), "nothing");
     assert_eq!(default(&district("Borta", "Del 3")), "nothing");
 }
@@ -451,6 +464,9 @@ fn a_chart_from_another_node_is_checked() {
     };
     assert_eq!(with("from_a_later_version", json!([1])), chart);
     assert!(chart.is_sound() && !Chart::default().is_sound());
+
+    // The real chart has three labels, six lines and 18 rows, and each change is inconsistent or
+    // too long.
     for (field, value) in [
         ("labels", json!(["2022", "2023"])),
         ("labels", json!(["2022", "2023", "4".repeat(33)])),
@@ -551,6 +567,7 @@ fn a_week_belongs_to_the_month_of_its_thursday() {
         writeln!(text, "{year}-W{week:02};{}", year - 2010).unwrap();
     }
     let months = confirmed(&text, &[summed("Antal", "always")]).default_chart().unwrap();
+    // January 2020 has five Thursdays, and each week of that year has the value 10.
     assert_eq!((&*months.labels[96], months.series[0].values[96]), ("2020-01", Some(50.0)));
 }
 
@@ -640,6 +657,7 @@ fn a_table_with_as_many_rows_as_a_chart_has_points_gets_a_default_chart() {
         }
         inferred(&text).default_chart().map(|chart| chart.rows)
     };
+    // Six places in 400 years give exactly the limit of 2,400 points.
     assert_eq!(readings(400), Some(dela_tables::limits::CHART_POINTS_MAX));
     assert_eq!(readings(401), None);
 }

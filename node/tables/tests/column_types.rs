@@ -36,6 +36,7 @@ fn odd_cells_are_kept_marked_and_counted() {
     let table =
         first_table(&csv(';', &["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"], "x"));
     let column = table.column("A").unwrap();
+    // Only "12 kr" and the two "<0,5" are odd. The blank and ".." are missing values.
     assert_eq!((column.kind(), column.odd_cells()), (Kind::Number, 3));
     let odd: Vec<&str> = column.different().filter(|value| column.is_odd(value)).collect();
     assert_eq!(odd, ["12 kr", "<0,5"]);
@@ -56,6 +57,7 @@ fn csv_has_odd_cells_and_missing_markers_as_they_stand() {
     let out = String::from_utf8(out).unwrap();
     let expected = ["A", "1200.5", "2.5", "3.5", "4.5", "4.5", "7 %", ".."];
     assert_eq!(out.lines().collect::<Vec<_>>(), expected);
+    // The odd cells are "4.5", with the other decimal mark, and "7 %".
     assert_eq!(table.column("A").unwrap().odd_cells(), 2);
 }
 
@@ -71,6 +73,7 @@ fn a_bare_number_among_percentages_is_odd() {
 #[test]
 fn evidence_settles_the_decimal_mark_without_a_warning() {
     let grouped = ["2,666", "498", "3,108", "22,927", "577", "1,611", "14,230"];
+    // Each case has the delimiter, the cells of A, the value of B, and the numbers read from A.
     for (delimiter, a, b, expected) in [
         (';', &["1,250", "3"][..], "x", "1.250 3"),
         (',', &["1.250", "3"], "x", "1.250 3"),
@@ -131,6 +134,7 @@ fn typed_numbers_say_nothing_about_numbers_in_text_cells() {
 
 #[test]
 fn evidence_settles_the_order_of_day_and_month() {
+    // Each case has the cells of A, the value of B, and the earliest date in A.
     for (a, b, first) in [
         (["01/02/2025", "02/01/2025", "13/03/2025"], "x", "02/01/2025"),
         (["01/02/2025", "02/01/2025", "03/13/2025"], "x", "01/02/2025"),
@@ -204,6 +208,7 @@ fn dates_saved_as_serial_numbers_get_a_warning() {
         assert_eq!(warnings(&table), [format!("serial-dates {name}")]);
         assert!(table.warnings()[0].message.english.contains("“45444” would be 2024-06-01"));
     }
+
     for (name, value) in [("Antal per dag", 45444), ("Invånare", 45444), ("Dag", 17)] {
         let table = first_table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
         assert_eq!(warnings(&table), [""; 0], "{name}");
@@ -218,6 +223,7 @@ fn numbers_that_follow_much_text_still_decide_the_type() {
         let file = format!("Plats;Halt\n{}\n", rows.join("\n"));
         first_table(&file).columns()[1].kind()
     };
+    // The type follows the majority of the 100 cells.
     assert_eq!(kind(49), Kind::Number);
     assert_eq!(kind(51), Kind::Text);
 }

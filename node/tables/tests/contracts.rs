@@ -7,6 +7,7 @@ use dela_tables::{Hint, TableFile, check_privacy, read};
 const JUNE: i64 = 20_250;
 const JANUARY: i64 = 20_455;
 
+/// Profiles a file as it is received on `day`, which is counted from 1970-01-01.
 fn profile_on(text: &str, day: i64) -> Profile {
     let tables = read(text.as_bytes(), Hint::default());
     let findings = check_privacy(text.as_bytes(), "a.csv", &tables).findings;
@@ -34,15 +35,18 @@ fn replay(editions: impl IntoIterator<Item = String>) -> (Contract, Vec<usize>) 
     (contract, held)
 }
 
+/// Returns the rules of a contract that a file breaks.
 fn broken(contract: &Contract, text: &str) -> Vec<Rule> {
     contract.check(&profile(text)).iter().map(|deviation| deviation.rule).collect()
 }
 
+/// Returns the rules that `next` breaks when `first` is the only earlier edition.
 fn broken_after(first: &str, next: &str) -> Vec<Rule> {
     broken(&replay([first.to_owned()]).0, next)
 }
 
 /// Returns a ledger with 20 invoices a month from January 2020, whose cells `change` can alter.
+/// Rows 0 to 239 are thus the year 2020.
 fn ledger_with(rows: impl Iterator<Item = usize>, change: impl Fn(&mut [String; 5])) -> String {
     let line = |row: usize| {
         let mut cells = [
@@ -62,6 +66,7 @@ fn ledger(rows: impl Iterator<Item = usize>) -> String {
     ledger_with(rows, |_| {})
 }
 
+/// Returns a table without dates, with one place for each number.
 fn register(rows: impl Iterator<Item = usize>) -> String {
     let lines: Vec<_> = rows.map(|row| format!("Plats {row};{}\n", 10 + row % 50)).collect();
     format!("plats;antal\n{}", lines.concat())
@@ -69,6 +74,7 @@ fn register(rows: impl Iterator<Item = usize>) -> String {
 
 #[test]
 fn each_rule_finds_its_fault_and_can_be_relaxed() {
+    // Eight nightly editions grow from 100 to 107 rows, and end on 2020-06-07.
     let (contract, held) = replay((0..8).map(|night| ledger(0..100 + night)));
     assert!(held.is_empty());
 
@@ -134,6 +140,7 @@ fn a_ledger_that_starts_again_each_january_is_held_only_the_first_time() {
             (0..12).map(move |month| ledger(year * 240..year * 240 + month * 20 + first_rows))
         };
         let (contract, held) = replay((0..4).flat_map(year));
+        // Edition 12 is the first January after a full year.
         assert_eq!(held, [12], "{first_rows}");
         for truncated in [ledger(720..740), ledger(920..941), ledger(0..0)] {
             assert_eq!(broken(&contract, &truncated).first(), Some(&Rule::Rows));
@@ -157,10 +164,13 @@ fn a_table_without_dates_starts_again_by_the_calendar() {
 
 #[test]
 fn small_falls_add_up_and_one_accepted_fall_does_not_open_the_bound() {
+    // Each step loses about 15 %, and the last takes the table below half of its first size.
     let (_, held) = replay([1000, 850, 720, 610, 520, 440].map(|rows| register(0..rows)));
     assert_eq!(held, [5]);
+
     let (contract, _) = replay([1000, 300, 301].map(|rows| register(0..rows)));
     assert_eq!(broken(&contract, &register(0..200)), [Rule::Rows]);
+
     let counts = [100, 40, 120, 50, 130, 45, 90, 30, 0].into_iter().enumerate();
     let (_, held) = replay(counts.map(|(night, rows)| register(night * 200..night * 200 + rows)));
     assert_eq!(held, [1, 3, 8], "a volatile list is learnt, but may not vanish");
@@ -168,6 +178,7 @@ fn small_falls_add_up_and_one_accepted_fall_does_not_open_the_bound() {
 
 #[test]
 fn an_old_export_is_recognised_without_dates_and_in_any_order() {
+    // Each night drops three rows and adds three, so the last edition is rows 57 to 156.
     let (contract, _) = replay((0..20).map(|night| register(night * 3..night * 3 + 100)));
     assert_eq!(broken(&contract, &register((7..106).rev())), [Rule::Outdated]);
     assert_eq!(broken(&contract, &register(54..154)), [], "the last change is undone");
@@ -177,7 +188,10 @@ fn an_old_export_is_recognised_without_dates_and_in_any_order() {
 fn an_accepted_change_is_not_found_again_but_its_reversal_is() {
     let scaled = |rows| ledger(0..rows).replace(",50", " 500,00");
     assert_eq!(replay([ledger(0..50), scaled(51), scaled(52), ledger(0..53)]).1, [1, 3]);
+
+    // A file with only the current month is held the first time that it moves on.
     assert_eq!(replay((0..5).map(|month| ledger(month * 20..month * 20 + 20))).1, [1]);
+
     let garbled = |rows| ledger(0..rows).replace('Å', "Ã…");
     assert_eq!(replay([garbled(50), garbled(51), ledger(0..52), garbled(53)]).1, [3]);
 }
@@ -224,6 +238,7 @@ fn an_identity_number_is_accepted_only_in_its_column_and_no_cell_is_stored() {
     assert!(!accepts(&first.replace("Åkeri 4 AB", "101010-1010")));
     assert!(!accepts(&first.replace("Gata", "121212-1212")));
     assert!(!accepts(&format!("{first}\nKontakt: 101010-1010\n")));
+
     let stored = serde_json::to_string(&contract).unwrap();
     assert!(["121212", "Åkeri", "Kontakt"].iter().all(|cell| !stored.contains(cell)));
     assert_eq!(serde_json::from_str::<Contract>(&stored).unwrap(), contract);
@@ -242,6 +257,7 @@ fn a_stray_date_does_not_make_a_loss_into_a_new_year() {
     let (contract, held) = replay([ledger(0..240), ledger(240..244), stray(240..280)]);
     assert_eq!(held, [1]);
     assert_eq!(broken(&contract, &stray(240..246)), [Rule::Rows]);
+
     let (contract, _) = replay([ledger(0..240), ledger(240..244), ledger(240..480)]);
     assert_eq!(broken(&contract, &ledger(470..483)).first(), Some(&Rule::Rows));
 }
@@ -250,6 +266,7 @@ fn a_stray_date_does_not_make_a_loss_into_a_new_year() {
 fn a_month_to_date_file_is_held_once_until_the_habit_is_forgotten() {
     let month = |month: usize| [3, 10, 20].map(|rows| ledger(month * 20..month * 20 + rows));
     let (mut contract, held) = replay((0..14).flat_map(month));
+    // Edition 3 is the first that starts a new month.
     assert_eq!(held, [3]);
     contract.forget_habits();
     assert_eq!(broken(&contract, &ledger(280..283)), [Rule::Rows]);
@@ -298,11 +315,13 @@ fn coordinates_that_are_swapped_or_in_another_system_are_found() {
 
 #[test]
 fn a_list_that_returns_to_normal_or_empties_is_learnt() {
+    // Every fifth night the list is back to its normal content.
     let closed = |night: usize| match night % 5 {
         0 => register(0..25),
         _ => register(0..25).replace(&format!("Plats {night};"), "Avlyst;"),
     };
     assert_eq!(replay((0..16).map(closed)).1, [5]);
+
     assert_eq!(replay([2, 0, 2, 0, 2, 0].map(|rows| register(0..rows))).1, [1, 3]);
 }
 
@@ -330,11 +349,14 @@ fn a_fault_in_only_the_new_rows_of_a_ledger_is_found() {
     let huge: Vec<_> = huge.split_inclusive('\n').skip(1).collect();
     let sum: usize = (0..200).map(|row| (1 + row % 9) * 1000 + row * 37 % 1000).sum();
     for (next, rules) in [
+        // Twenty amounts that are 1,000 times larger are a fault, but one is not.
         (format!("{first}{}", huge.concat()), vec![Rule::Magnitudes]),
         (format!("{first}{}", huge[0]), vec![]),
+        // Twenty repeated rows are a fault, but two are not.
         (ledger((0..220).chain(200..220)), vec![Rule::Repeats]),
         (ledger((0..220).chain(218..220)), vec![]),
         (ledger(0..220).replace("F210;Åkeri ", "F210;Åkeri\n"), vec![Rule::Damage]),
+        // This row is the sum of the others. The 100 comes from their 200 fractions of 0.50.
         (format!("{first}F200;Okänd;Gata;2020-11-01;{},00\n", sum + 100), vec![Rule::Damage]),
     ] {
         assert_eq!(broken_after(&first, &next), rules, "{}", &next[first.len()..]);
@@ -364,6 +386,7 @@ fn replay_series(
     (contracts, broken)
 }
 
+/// Returns monthly files with these numbers of rows, and no row in common.
 fn months_of_sizes(sizes: &[usize]) -> Vec<String> {
     let months = sizes.iter().enumerate();
     months.map(|(month, size)| register(month * 1000..month * 1000 + size)).collect()
@@ -375,6 +398,7 @@ fn a_series_may_return_to_any_accepted_heading_or_wording() {
     files[1] = files[1].replace("antal", "besök");
     files[3] = format!("Källa: kommunen\n\n{}", files[3]);
     files[5] = files[5].replace("plats", "Plats:");
+    // The last file returns to an accepted heading, but its numbers are 1,000 times larger.
     files[6] = files[6].replace("antal", "besök").replace('\n', "000\n").replacen("000", "", 1);
     let (_, broken) = replay_series(&files, &[]);
     let new_heading = [Rule::Columns, Rule::NewColumns];
@@ -390,6 +414,7 @@ fn headings_may_return_one_at_a_time_and_an_empty_column_without_one_is_ignored(
     for file in &mut files[2..] {
         *file = file.replace("plats", "ort");
     }
+    // Both files get a column without a heading, which is empty in the first of them.
     files[3] = files[3].replace('\n', "; \n");
     files[4] = files[4].replace('\n', ";Berit\n").replacen("Berit", "", 1);
     let (_, broken) = replay_series(&files, &[]);
@@ -419,6 +444,7 @@ fn an_alternative_heading_is_checked_as_the_same_column() {
 #[test]
 fn a_file_is_too_small_only_if_its_series_has_had_no_such_size() {
     let steady = [200; 12];
+    // Each case has the sizes of the earlier files, that of the next, and whether it is held.
     for (earlier, rows, is_held) in [
         (&steady[..], 125, false),
         (&steady, 100, true),
@@ -438,6 +464,7 @@ fn a_file_is_too_small_only_if_its_series_has_had_no_such_size() {
 
 #[test]
 fn accepted_repeats_are_no_habit_and_a_stored_habit_is_ignored() {
+    // The second file repeats the rows of the first.
     let files = [register(0..50), register(3..50), register(100..150)];
     let (mut contracts, _) = replay_series(&files, &[]);
     let mut stored = serde_json::to_value(&contracts[0]).unwrap();

@@ -79,6 +79,8 @@ impl Random {
         items[self.below(items.len())]
     }
 
+    /// Returns a random cell. `sort` selects a word, an awkward text, one of three forms of number,
+    /// a date or a code.
     fn value(&mut self, sort: usize) -> String {
         match sort {
             0 => self.pick(&WORDS).to_owned(),
@@ -153,6 +155,7 @@ fn write(rows: &[Vec<String>], random: &mut Random) -> String {
     lines.join(random.pick(&["\n", "\r\n", "\r"]))
 }
 
+/// Encodes text in a random encoding, with or without a byte order mark.
 fn encode(text: &str, random: &mut Random) -> Vec<u8> {
     let marked = format!("\u{feff}{text}");
     match random.below(8) {
@@ -193,6 +196,7 @@ fn values_are_unchanged_or_there_is_a_warning() {
         assert_eq!(shown(again), shown(table), "seed {seed}: {text:?}");
     }
     assert!(wrong.is_empty(), "{} changed silently:\n{}", wrong.len(), wrong.join("\n"));
+    // At most one file in twenty may get a warning.
     assert!(warned.len() as u64 * 20 <= SEEDS, "{} warned:\n{}", warned.len(), warned.join("\n"));
 }
 

@@ -24,6 +24,7 @@ fn counts(difference: &Difference) -> [usize; 4] {
     [counts.added, counts.removed, counts.changed, counts.unchanged]
 }
 
+/// Returns each listed row as its old number and cells, then `>`, and its new number and cells.
 fn listed(difference: &Difference) -> Vec<String> {
     let rows = difference.rows.iter();
     rows.map(|row| {
@@ -92,6 +93,8 @@ fn the_primary_key_of_either_edition_is_used_if_it_is_unique() {
         assert_eq!(found.key, ["Namn"]);
         assert_eq!(listed(&found)[0], "Some(2) Bo|Al|2 > Some(1) Alby|Al|2");
     }
+
+    // "Ek" now occurs twice, so the stated key is not used.
     let repeated = compare(&keyed(old, "Namn"), &first_table(&format!("{old}Ce;Ek;5\n")));
     assert_eq!(counts(&repeated), [1, 0, 0, 2]);
     assert_eq!(repeated.key, ["Ort", "Namn"]);
@@ -143,6 +146,7 @@ fn added_and_removed_columns_are_named_and_change_no_row() {
     assert_eq!(found.columns_added, ["Chef"]);
     assert_eq!(found.columns_removed, ["Yta"]);
     assert_eq!(counts(&found), [0, 0, 0, 2]);
+
     let unrelated = difference("Ort;Antal\nA;1\nB;2\n", "Vara;Belopp\nBok;90\n");
     assert_eq!(counts(&unrelated), [1, 2, 0, 0]);
 }
@@ -150,6 +154,7 @@ fn added_and_removed_columns_are_named_and_change_no_row() {
 #[test]
 fn all_rows_are_counted_and_the_first_changed_ones_are_listed() {
     let old = file("Namn;Belopp", 0..50_000, |row| format!("n{row};{row},5"));
+    // The new edition drops 1,000 rows, adds 2,000, and changes every thousandth of the rest.
     let new = file("Namn;Belopp", (1_000..52_000).rev(), |row| {
         format!("n{row};{row},{}", if row % 1_000 == 0 { 75 } else { 50 })
     });
@@ -168,6 +173,7 @@ fn long_cells_and_wide_rows_are_listed_within_the_limits() {
     };
     let found = difference(&wide("x"), &wide("y"));
     assert_eq!(counts(&found), [0, 0, 150, 0]);
+    // The extra character is the ellipsis.
     assert_eq!(found.rows[0].new[1].chars().count(), EXCERPT_CHARS + 1);
     let cells = found.rows.iter().flat_map(|row| row.old.iter().chain(&row.new));
     assert!(cells.map(String::len).sum::<usize>() <= DIFFERENCE_BYTES_MAX);

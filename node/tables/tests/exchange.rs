@@ -24,10 +24,12 @@ fn imported(schema: &Value) -> Imported {
     import(schema.to_string().as_bytes()).unwrap_or_else(|refusal| panic!("{refusal}"))
 }
 
+/// Reads a file by a schema, which is imported first.
 fn applied(file: &str, schema: &Value) -> Table {
     read_with(file.as_bytes(), Hint::default(), &imported(schema).tables).unwrap().remove(0)
 }
 
+/// Returns the messages about the parts of a schema that an import does not apply.
 fn ignored(schema: &Value) -> Vec<String> {
     imported(schema).ignored.into_iter().map(|sentence| sentence.english).collect()
 }
@@ -237,6 +239,7 @@ fn a_standard_property_overrides_a_stale_one_and_that_is_reported() {
     assert_eq!(column(&code).kind, Some(Kind::Number));
     assert_eq!(column(&mark).decimal_comma, Some(false));
     assert_eq!(column(&day).month_first, Some(true));
+
     let resource = json!({
         "dialect": {"delimiter": ",", "headerRows": [1]},
         "schema": {"fields": [code, mark, day],
@@ -248,6 +251,7 @@ fn a_standard_property_overrides_a_stale_one_and_that_is_reported() {
         (Some(','), Some(vec![1]), None)
     );
     let ignored = ignored(&resource);
+    // They concern the three fields, the delimiter and the header rows.
     assert_eq!(ignored.len(), 5);
     assert_eq!(
         ignored[0],
@@ -257,6 +261,7 @@ fn a_standard_property_overrides_a_stale_one_and_that_is_reported() {
 
 #[test]
 fn a_resource_states_the_dialect_and_the_encoding() {
+    // Byte 0x8f is "Å" in code page 850.
     let file = b"Ort|Halt\n# okontrollerat\n\x8fby|1.250\nBo|-999\nCe|2.500,5\n";
     let resource = json!({
         "name": "prover", "path": "prover.csv", "encoding": "cp850",
@@ -374,6 +379,7 @@ fn a_long_list_of_ignored_properties_ends_with_a_count() {
     let many: Vec<Value> =
         (0..100).map(|number| json!({"name": format!("t{number}"), "type": "time"})).collect();
     let last = ignored(&json!({"fields": many})).pop().unwrap();
+    // The first 30 of the 100 are listed.
     assert_eq!(last, "Further parts of the schema that are not applied: 70.");
 }
 

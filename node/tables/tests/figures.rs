@@ -51,6 +51,8 @@ fn remedied_sums(table: &Table, query: &str) -> Vec<String> {
 }
 
 /// A country of three counties with four municipalities each. `label` writes a region's code and name.
+/// Unless `withheld` is empty, it replaces the number of each county's first municipality. The true
+/// total is 49,602.
 fn regions(label: fn(&str, &str) -> String, withheld: &str) -> String {
     let mut text = format!("Region;Antal\n{};49602\n", label("00", "Riket"));
     for (county, name) in [(1, "Norra"), (3, "Södra"), (4, "Östra")] {
@@ -127,6 +129,7 @@ fn subtotals_with_an_empty_cell_get_a_warning() {
         assert_eq!(codes(run(&table, "Län__groupby&Antal__sum").warnings()), ["includes-totals"]);
     }
     assert_eq!(run(&inferred(counties), "Kommun__isnull=true&Antal__sum").warnings(), []);
+    // A number that is not the sum of the rows below it is not taken for a subtotal.
     assert_eq!(run(&inferred(&counties.replace(";83", ";8")), "Antal__sum").warnings(), []);
 }
 
@@ -170,6 +173,7 @@ fn subtotals_are_left_out_and_never_selected() {
     assert_eq!(remedied_sums(&inferred(unlabelled), "Belopp__sum"), ["1470"]);
 }
 
+/// Returns 48 invoices from six suppliers, of which the first has the name `first`.
 fn ledger(first: &str) -> String {
     let mut text = "Datum;Leverantör;Enhet;Belopp\n".to_owned();
     let suppliers =
@@ -199,12 +203,15 @@ fn a_chart_keeps_a_suspected_total_and_has_the_warning_of_the_same_sum() {
     let text = "Ort;Kön;Antal\nAby;män;40\nAby;kvinnor;45\nAby;totalt;85\nBeby;män;20\nBeby;kvinnor;27\nBeby;totalt;47\n";
     let table = inferred(text);
     let chart = sum_along(&table, "Ort");
+    // The sums are doubled, because the rows "totalt" are kept.
     assert_eq!(chart.series[0].values, [Some(170.0), Some(94.0)]);
     assert_eq!(chart.warnings, run(&table, "Ort__groupby&Antal__sum").result_warnings());
     assert_eq!(codes(&chart.warnings), ["includes-totals"]);
+
     let offered = offers(&table).into_iter().flat_map(|offer| offer.series);
     let largest = offered.flat_map(|series| series.values).flatten().reduce(f64::max);
     assert!(
+        // The true total of both places is 85 + 47.
         largest.is_some_and(|it| it <= 132.0),
         "no offer adds a total to its parts: {largest:?}"
     );
@@ -295,6 +302,7 @@ fn a_sum_that_nobody_has_decided_on_is_only_noted() {
         let cursor = run(table, "Kostnad__sum");
         [cursor.warnings(), cursor.notes()].map(|doubts| codes(doubts).join(" "))
     };
+    // Each pair is the codes of the warnings and those of the notes.
     let unstated = ["", "sum-unconfirmed"];
     let forbidden = ["sum-not-allowed", ""];
     let proposed = inferred(SCHOOLS);
@@ -303,6 +311,8 @@ fn a_sum_that_nobody_has_decided_on_is_only_noted() {
     let mut confirmed = proposed.schema();
     confirmed.status = Status::Confirmed;
     assert_eq!(doubts(&read_by(SCHOOLS, json!(confirmed))), unstated);
+
+    // A confirmed schema in the form of release 0.4.0 cannot be undecided, and forbids the sum.
     let released =
         json!({ "status": "confirmed", "columns": [{ "name": "Kostnad", "kind": "number" }] });
     assert_eq!(
@@ -333,6 +343,7 @@ fn a_ratio_divides_two_sums_of_the_same_rows() {
     let cursor = run(&table, "Län__groupby&Kostnad__per=Elever&_sort_desc=Kostnad__per");
     assert_eq!(codes(cursor.warnings()), ["cells-left-out"]);
     let total: f64 = cursor.totals()[0].1.replace(',', ".").parse().unwrap();
+    // Deby has no number of pupils, so its cost of 700 is left out too.
     assert!((total - 7_200.0 / 44.0).abs() < 1e-9, "{total}");
     assert_eq!(cells(cursor).join(" ").replace(',', "."), "Syd|225.0 Norr|150.0 Öst|");
 
@@ -363,6 +374,7 @@ fn groups_have_a_total_unless_they_must_not_be_added() {
     let people = read_by(text, json!({ "status": "confirmed", "columns": columns }));
     assert_eq!(totals(&people, "År=2024&Ort__groupby&Antal__sum"), ["Antal__sum 69"]);
     assert_eq!(totals(&people, "År__groupby&Antal__sum"), [""; 0]);
+
     let with_country = inferred(&regions(|_, name| name.to_owned(), ""));
     assert_eq!(totals(&with_country, "Region__groupby&Antal__sum"), [""; 0]);
 }

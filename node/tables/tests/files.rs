@@ -136,6 +136,7 @@ fn files_give_the_expected_tables() {
             println!("    {}", note.swedish);
         }
 
+        // An empty key stands for the first column.
         let column = match table.column(key) {
             None if key.is_empty() => table.columns().first(),
             named => named,

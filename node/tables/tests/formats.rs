@@ -54,6 +54,7 @@ fn assert_refused(bytes: impl AsRef<[u8]>, words: &str) -> Refusal {
 }
 
 /// Changes each byte of a file in several ways. Returns how many versions were refused.
+/// `pack` turns each changed version into the file that is read.
 fn count_refusals(file: &[u8], pack: impl Fn(&[u8]) -> Vec<u8>) -> usize {
     let mut refused = 0;
     for at in 0..file.len() {

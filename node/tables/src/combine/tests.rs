@@ -127,6 +127,7 @@ fn random_cell(chance: &mut Rand32, name: &str, style: u32, spread: u32) -> Stri
     }
 }
 
+/// Returns `parts` random tables, each with fewer than `rows` rows.
 fn random_tables(definition: &Definition, seed: u32, parts: u32, rows: u32) -> Vec<Table> {
     let blank = headings::blank_part(definition).unwrap();
     let mut chance = Rand32::new(seed.into());
@@ -162,6 +163,7 @@ fn reference(definition: &Definition, tables: &[Table]) -> Table {
             Origin::Term(index) | Origin::Added(index) => table.columns[index].value(row),
             Origin::Source(text) => text(source),
             Origin::Duplicate => {
+                // The key is the columns `code` and `flag`.
                 let key = [1, 5].map(|index| table.columns[index].value(row));
                 let is_key =
                     key.iter().all(|it| !["", " ", "..", "N/A", "-", "okänd"].contains(it));
@@ -173,6 +175,8 @@ fn reference(definition: &Definition, tables: &[Table]) -> Table {
     outline("Ledgers", &blank).with_columns(columns.collect(), rows().count())
 }
 
+/// Merges `parts` random tables of fewer than `rows` rows, and compares the result with
+/// `reference`.
 fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
     let definition = varied();
     let tables = random_tables(&definition, seed, parts, rows);
@@ -190,6 +194,7 @@ fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
         }
         assert_eq!(format!("{ours:?}"), format!("{theirs:?}"), "seed {seed}");
     }
+
     for parameters in [
         "source_publisher__groupby&amount__sum&amount__avg&day__max",
         "amount__greater=2&_sort_desc=amount&_limit=20",
@@ -197,6 +202,7 @@ fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
     ] {
         assert_eq!(query(&merged, parameters).0, query(&expected, parameters).0, "seed {seed}");
     }
+
     let marked = expected.run(&expected.request([("duplicate", "true")]).unwrap()).unwrap().total();
     assert_eq!(counts.duplicates.iter().sum::<u64>(), marked as u64, "seed {seed}");
     assert_eq!(counts.rows, expected.rows() as u64);
@@ -234,6 +240,7 @@ fn no_parts_give_an_empty_table_with_all_columns() {
 
 #[test]
 fn only_repeated_keys_of_one_publisher_are_duplicates() {
+    // A missing marker, a blank and a zero are not keys, so only A1 repeats within this file.
     let file = "id;supplier;amount\nA1;Prov;1\nA2;Prov;2\nA1;Test;3\nN/A;Test;4\nN/A;Test;5\n\
         ;Test;6\n;Test;7\n0;Test;8\n0;Test;9\n";
     let later = "id;supplier;amount\nA2;Prov;10\nA3;Prov;11\n";
@@ -256,6 +263,7 @@ fn warnings_with(rows: &str) -> Vec<String> {
 #[test]
 fn sums_by_publisher_warn_only_of_totals_and_mixed_currencies() {
     assert_eq!(warnings_with(""), [""; 0]);
+    // The small file's first three amounts add up to 65, so a row of 65 looks like their total.
     assert_eq!(warnings_with("B4;Delsumma;65;SEK\nB5;Prov AB;7;SEK\n"), ["includes-totals"]);
     assert_eq!(warnings_with("B4;Prov AB;65;SEK\n"), ["includes-totals"]);
     assert_eq!(warnings_with("B4;Prov AB;7;EUR\n"), ["mixed-categories"]);
@@ -301,6 +309,7 @@ fn a_damaged_part_gives_an_error_or_a_sound_table() {
         }
     }
     assert!(failures > 20, "{failures} failures");
+    // The parts do not match another specification either.
     assert!(matches!(combine(&ledger(), "", &parts, &mut Vec::new()), Err(QueryError::Storage(_))));
 }
 
@@ -313,6 +322,9 @@ fn the_largest_parts_are_left_out_first() {
             |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
         blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
     };
+
+    // The limit is 200 million rows. The last 20 parts have 192 million, so the two largest must
+    // go.
     let sizes = [10_000_000, 5, 11_000_000].into_iter().chain([9_600_000; 20]);
     let mut parts = stored(&sizes.map(with_rows).collect::<Vec<_>>());
     for (index, part) in parts.iter_mut().enumerate() {
@@ -323,6 +335,7 @@ fn the_largest_parts_are_left_out_first() {
     assert!(matches!(refused, Err(QueryError::Refused(_))));
 
     // Much text is accepted, but not a long cell in every file.
+    // The longest cells of all files may add up to 48 MiB.
     for (cells, length, fit) in [(1_000, 1_000, 60), (1, 1024 * 1024, 48)] {
         let mut table = with_rows(cells);
         let texts = (0..cells).map(|cell| format!("{cell:04}{}", "a".repeat(length - 4)));
@@ -363,6 +376,7 @@ fn a_table_has_as_many_files_as_the_limit_allows() {
     let counts = parts.combine(&definition, "", Cursor::new(Vec::new()), &mut bytes).unwrap();
     bytes.truncate(bytes.len() - usize::try_from(counts.copies_bytes).unwrap());
     let (sums, _) = query(&open(bytes).unwrap(), "source_publisher__groupby&amount__sum");
+    // Each publisher has 8,000 files with an amount of 1.25.
     assert_eq!(sums, ["Kommun 0|10000.00", "Kommun 1|10000.00"]);
 }
 
@@ -406,6 +420,7 @@ fn the_totals_of_different_files_are_not_parts_of_each_other() {
 
 #[test]
 fn a_residue_in_one_file_leaves_the_sums_exact() {
+    // The long fractions are the rounding residues of floating-point arithmetic.
     let first = "id,supplier,amount\nA1,Prov,168102467.73\nA2,Test,0.30000000000000004\n";
     let second = "id,supplier,amount\nB1,Prov,-3.46945E-18\n";
     let parts = conformed(&ledger(), &[("Provby", first), ("Åvik", second)]);

@@ -32,6 +32,7 @@ fn geojson(file: &TableFile, parameters: &[(&str, &str)]) -> Result<Value, Query
     Ok(serde_json::from_slice(&bytes).unwrap())
 }
 
+/// Returns the numbers of the rows that the filters select.
 fn selected(file: &TableFile, filters: &[(String, String)]) -> Vec<u32> {
     let request = file.request(filters.iter().map(|(name, value)| (&**name, &**value))).unwrap();
     file.run(&request).unwrap().next_batch().unwrap().unwrap().places().to_vec()
@@ -42,10 +43,13 @@ const BEACHES: &str = "Namn;Lat;Lon\nViken;63,83;20,26\nUdden;20,31;63,79\nSjön
 
 #[test]
 fn every_row_is_placed_or_counted_under_its_reason() {
+    // "Udden" is swapped, "Okänd" has no position, "Noll" is at 0, 0 and "Gammal" is in RT 90.
     let plot = plot(&file(BEACHES), &[]);
     let PlotCounts { placed, turned, missing, unsupported, implausible, unread } = plot.counts;
     assert_eq!([placed, turned, missing, unsupported, implausible, unread], [5, 1, 1, 1, 1, 0]);
     assert_eq!(plot.points[1], (1, (20.31, 63.79)));
+
+    // With room for three points, the other five rows are not read.
     let cut = locator(&file(BEACHES)).plot_within(&Query::default(), 3).unwrap().counts;
     assert_eq!((cut.placed, cut.unread), (3, 5));
 }
@@ -87,6 +91,7 @@ fn a_filtered_row_of_a_large_table_is_judged_by_the_whole_table() {
 #[test]
 fn labels_and_spots_lead_back_to_their_rows() {
     let beaches = file(BEACHES);
+    // Rows 0 and 6 have the same name, and rows 0 and 7 have the same position.
     let labels = locator(&beaches).labels(&[6, 1, 0]).unwrap();
     assert_eq!(labels.iter().map(|it| &*it.name).collect::<Vec<_>>(), ["Viken", "Udden", "Viken"]);
     for (label, row) in labels.iter().zip([6, 1, 0]) {
@@ -169,6 +174,7 @@ fn a_geometry_in_an_unsupported_grid_is_not_placed() {
             {{"type":"LineString","coordinates":[[597000,6643000],[598000,6644000]]}}}}]}}"#
         ))
     };
+    // EPSG 3006 is SWEREF 99 TM, and 27700 is the British National Grid.
     assert_eq!(plot(&layer(3006), &[]).outlines[0].1.len(), 2);
     assert_eq!(plot(&layer(27700), &[]).counts.unsupported, 1);
     let placed = geojson(&layer(3006), &[]).unwrap();

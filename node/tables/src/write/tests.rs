@@ -20,6 +20,7 @@ fn table(text: &str) -> Table {
     read(text.as_bytes(), Hint::default()).unwrap().remove(0)
 }
 
+/// Returns a request without a limit on its rows.
 fn all(file: &TableFile, parameters: &[(&str, &str)]) -> Request {
     let mut request = file.request(parameters.iter().copied()).unwrap();
     request.query.limit = usize::MAX;
@@ -106,6 +107,7 @@ fn parquet_has_true_types_and_keeps_odd_cells() {
     assert_eq!((cell(0, "Antal"), cell(1, "Antal")), (Cell::Long(3), Cell::Null));
     assert_eq!((cell(1, "Halt"), cell(0, "Halt__text")), (Cell::Null, Cell::Null));
     assert_eq!(cell(1, "Halt__text"), Cell::Str("<0,5".to_owned()));
+    // A date is the number of days since 1970-01-01.
     assert_eq!((cell(1, "Datum"), cell(2, "Datum")), (Cell::Date(-1), Cell::Null));
     assert_eq!(cell(1, "Öppen"), Cell::Bool(false));
     assert_eq!(cell(1, "Andel").to_string(), "-2.5");
@@ -138,6 +140,7 @@ fn a_result_that_repeats_long_text_is_refused_unless_its_file_is_as_large() {
         let labels = (0..200).map(|number| format!("\"{number}{}\"", mark.repeat(1_000)));
         labels.collect::<Vec<_>>().join(",")
     };
+    // The cube has 200 × 200 cells with two labels of 1,000 bytes each, so it exports as 80 MB.
     let text = format!(
         "MATRIX=\"X\";\nTITLE=\"X\";\nCONTENTS=\"Antal\";\nSTUB=\"A\",\"B\";\n\
          VALUES(\"A\")={};\nVALUES(\"B\")={};\nDATA=\n{};\n",
@@ -149,6 +152,7 @@ fn a_result_that_repeats_long_text_is_refused_unless_its_file_is_as_large() {
     let check = |parameters: &[(&str, &str)], file_bytes| {
         check_export_size(&file, &all(&file, parameters), None, file_bytes)
     };
+    // The number is the size of the original file.
     assert!(matches!(check(&[], 500_000), Err(QueryError::Refused(_))));
     assert!(check(&[("_columns", "A")], 500_000).is_ok());
     assert!(check(&[], 8_000_000).is_ok());

@@ -11,6 +11,8 @@ use crate::workbooks::packed;
 const POINT: &str = r#"{"type":"Point","coordinates":[17.5,59.25]}"#;
 
 /// Returns the sample file after some changes.
+/// The changes are SQL. The sample has the layers `bad`, with two places, and `prov`, with two
+/// samples.
 fn file(changes: &str) -> Vec<u8> {
     let mut connection = Connection::open_in_memory().unwrap();
     connection.execute_batch(include_str!("../fixtures/geopackage.sql")).unwrap();
@@ -18,6 +20,7 @@ fn file(changes: &str) -> Vec<u8> {
     connection.serialize(MAIN_DB).unwrap().to_vec()
 }
 
+/// Returns the layer `bad` of the sample file after the SQL in `changes`.
 fn first(changes: &str) -> Table {
     tables(file(changes)).remove(0)
 }
@@ -58,6 +61,7 @@ fn each_layer_is_a_table_with_its_declared_types() {
 
 #[test]
 fn names_descriptions_and_odd_values_are_kept() {
+    // The default is 2^53 + 1, which a float cannot hold, and the new name is "Åby" in Latin-1.
     let table = first(
         r#"ALTER TABLE bad ADD "a""; b" INTEGER DEFAULT 9007199254740993;
         ALTER TABLE bad ADD geometry TEXT;
@@ -89,11 +93,16 @@ fn geometries_become_geojson_or_a_warning() {
             .collect::<Vec<_>>()
             .concat()
     };
+    // The bodies are big-endian WKB. Type 2 is a line, 3 a polygon, 8 a circular arc, 9 a compound
+    // curve, 10 a curved polygon, 12 a multi-surface, and 0x3E9 a point with a height.
     let head = |kind: u32, count: u32| format!("00{kind:08X}{count:08X}");
     let line = |numbers: [f64; 4]| head(2, 2) + &points(&numbers);
     let compound = head(9, 2) + &line([1., 2., 3., 4.]) + &line([3., 4., 1., 2.]);
     let surface = head(12, 1) + &head(10, 1) + &compound;
     let in_box = points(&[0.; 6]) + "00000003E9" + &points(&[1., 2., 3.]);
+
+    // Flag 4 announces a bounding box of six numbers, 0x10 an empty geometry, and 0x0e an invalid
+    // box.
     for (flags, body, expected) in [
         (4, in_box, Some(r#"{"type":"Point","coordinates":[1,2,3]}"#)),
         (0, compound, Some(r#"{"type":"LineString","coordinates":[[1,2],[3,4],[1,2]]}"#)),
@@ -134,6 +143,8 @@ fn packed_files_and_files_in_wal_mode_are_read() {
     assert_eq!((zipped[0].source(), lines(&zipped[0])), ("karta/a.GPKG/bad", expected.clone()));
     assert_eq!(lines(&tables(gzip(&file("")))[0]), expected);
     assert_eq!(lines(&first("PRAGMA application_id = 0")), expected);
+
+    // These two bytes of SQLite's header are 2 in WAL mode.
     let mut open = file("");
     open[18..20].fill(2);
     let table = &tables(open)[0];
@@ -192,6 +203,7 @@ fn sql_in_the_file_is_never_run() {
     );
     assert_eq!((all.len(), lines(&all[2])), (3, vec!["a|b".to_owned(), "4|8".to_owned()]));
     assert!(warnings(&all[2])[0].ends_with("not shown: stor."));
+
     let contents = "DROP TABLE gpkg_contents; CREATE VIEW gpkg_contents AS";
     assert_refused(file(&format!("{contents} {ENDLESS} n AS table_name FROM s")), "damaged");
 }

@@ -8,6 +8,7 @@ use crate::warning_codes;
 
 #[test]
 fn every_list_is_a_table_and_the_longest_is_first() {
+    // The list `links` is longest, but comes last because it is not data.
     let all = tables(
         r#"{"links":[{"a":1},{"a":2},{"a":3},{"a":4}],"badplatser":[{"namn":"Åsa"}],"år":[2024],
             "data":{"vatten":{"prover":[{"temp":18},{"temp":19}]}},"tom":[]}"#,
@@ -84,6 +85,7 @@ fn a_page_that_only_points_to_others_is_partial() {
 #[test]
 fn a_complete_response_is_not_partial() {
     for response in [
+        // The two rows reach the stated total, so the link to a next page does not count.
         r#"{"resultCount":2,"offset":0,"limit":2,"results":ROWS,"next":"https://a.example/?_offset=2"}"#,
         r#"{"result":{"records":ROWS,"limit":2,"total":2,"_links":{"next":"/a"}}}"#,
         r#"{"result":{"records":ROWS,"limit":100,"_links":{"next":"/a"}}}"#,
@@ -93,6 +95,7 @@ fn a_complete_response_is_not_partial() {
         r#"{"features":ROWS,"exceededTransferLimit":false,"properties":{"total":900}}"#,
         r#"{"count":2,"next":null,"previous":null,"results":ROWS}"#,
         r#"{"data":ROWS,"page":1,"total_pages":1,"next_cursor":"","has_more":false}"#,
+        // This total is the sum of the amounts, 100 + 150, and not a count of rows.
         r#"{"total":250,"items":ROWS}"#,
         r#"{"total":9000,"districts":ROWS,"next":"2027-01-01","offset":3600}"#,
         r#"{"totalCount":4,"open":ROWS,"closed":ROWS}"#,
@@ -180,6 +183,7 @@ fn numbers_in_strings_have_no_known_decimal_mark() {
     assert_eq!(warning_codes(&table(r#"[{"a":"1,250"},{"a":"2,500"}]"#)), ["ambiguous-number"]);
 }
 
+/// Reads one point at `position`, in a file whose `crs` member is this JSON.
 fn geojson(crs: &str, position: &str) -> dela_tables::Table {
     table(format!(
         r#"{{"type":"FeatureCollection","crs":{crs},"features":[{{"type":"Feature",
@@ -199,6 +203,7 @@ fn the_coordinate_system_is_named_by_its_code() {
         let table = geojson(&crs, "674032,6580822");
         assert_eq!(remarks(&table), ["The coordinates use EPSG 3006, not WGS 84."], "{crs}");
     }
+
     assert_eq!(geojson(&named("urn:ogc:def:crs:OGC:1.3:CRS84"), "18,59").notes(), []);
     let other = geojson(&named("urn:ogc:def:crs:EPSG::27700"), "597000,6643000");
     assert!(warnings(&other)[0].contains("EPSG 27700"));

@@ -38,6 +38,7 @@ fn a_dataset_is_one_table_that_allows_no_sums() {
 
 #[test]
 fn bundles_and_collections_have_a_table_for_each_dataset() {
+    // Version 1 has these members inside `dimension`.
     let mut old = dataset();
     for member in ["id", "size", "role"] {
         old["dimension"][member] = old.as_object_mut().unwrap().remove(member).unwrap();

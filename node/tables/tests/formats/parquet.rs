@@ -57,6 +57,8 @@ impl Leaf {
                 $column.write_batch(&values, definitions.as_deref(), repetitions.as_deref())
             }};
         }
+        // An INT96 timestamp has the nanoseconds of the day and the Julian day, where 1970-01-01 is
+        // 2,440,588.
         let int96 = |seconds: i64| {
             let nanoseconds = seconds % 86_400 * 1_000_000_000;
             let parts =
@@ -166,6 +168,7 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
         RLE,
     };
     let mut random = oorandom::Rand32::new(32);
+    // Level 0 is a null, which every seventh row and rows 100 to 149 have.
     let levels: Vec<i16> = (0..rows).map(|row| i16::from(row % 7 != 3 && row / 50 != 2)).collect();
     let present = levels.iter().filter(|level| **level == 1);
     let numbers: Vec<i64> =
@@ -197,6 +200,7 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
         let leaves = [leaf.defined(&levels)];
 
         for version in [WriterVersion::PARQUET_1_0, WriterVersion::PARQUET_2_0] {
+            // `None` stands for dictionary encoding.
             for encoding in encodings.iter().map(Some).chain([None]) {
                 let properties = WriterProperties::builder()
                     .set_writer_version(version)
@@ -236,6 +240,7 @@ fn every_codec_and_row_group_is_read() {
     }
 }
 
+/// Returns a file with three rows of a group, a list, a list of lists and a map.
 fn nested() -> Vec<u8> {
     let list = |name: &str, element: &str| {
         format!("optional group {name} (LIST) {{ repeated group list {{ {element} }} }}")
@@ -273,6 +278,8 @@ fn groups_become_columns_and_lists_become_json() {
 #[test]
 fn geoparquet_geometries_become_geojson_on_the_map() {
     let [x, y] = [674_032.5_f64, 6_580_822.0];
+    // In WKB, the first byte is the byte order. Type 1 is a point, 1002 a line with heights, and 4
+    // a multi-point.
     let point = [&[1, 1, 0, 0, 0][..], &x.to_le_bytes(), &y.to_le_bytes()].concat();
     let corners = [x, y, 3.0, x + 900.0, y, 4.0].map(f64::to_be_bytes).concat();
     let line = [&[0][..], &1_002_u32.to_be_bytes(), &2_u32.to_be_bytes(), &corners].concat();
@@ -305,10 +312,14 @@ fn an_unreadable_file_is_refused_with_its_reason() {
     assert_refused(&file[..file.len() - 1], "cut off");
     assert_refused([&file[..8], &file[20..]].concat(), "damaged");
     assert_refused(b"PARE\x01\x02\0\0\0\0PARE", "encrypted");
+
     // The codec follows the path of the column in the footer.
     let codec = file.windows(8).rposition(|bytes| bytes == b"kolumn\x15\0").unwrap() + 7;
+    // Brotli is codec 4, which Thrift's zigzag encoding writes as 8.
     file[codec] = 8;
     assert_refused(&file, "Brotli");
+
+    // A CSV file that begins with Parquet's signature is still read as CSV.
     assert_eq!(lines(&table("PAR1;PAR2\n1;2\n")), ["PAR1|PAR2", "1|2"]);
 }
 
@@ -318,6 +329,7 @@ fn a_file_that_expands_too_much_is_refused() {
         WriterProperties::builder().set_compression(Compression::ZSTD(ZstdLevel::default()));
     let file = write_with("required binary a;", &[&[bytes(&[vec![b'a'; 17 << 20]])]], properties);
     assert_refused(file, "too large");
+
     let deep = "required group g { ".repeat(40) + "required int32 a;" + &" }".repeat(40);
     assert_refused(write(&deep, &[integers(&[1])]), "damaged");
 }

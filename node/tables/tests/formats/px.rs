@@ -12,6 +12,7 @@ use crate::warning_codes;
 const ROWS: [&str; 5] =
     ["region|år|Antal", "Länet|2023|1", "Länet|2024|2", "Provby|2023|3", "Provby|2024|4"];
 
+/// Returns a file of two regions in two years, with extra `keywords` and the `data` section.
 fn file(keywords: &str, data: &str) -> String {
     format!(
         "CHARSET=\"ANSI\";\nCONTENTS=\"Antal\";\nUNITS=\"personer\";\n{keywords}\nSTUB=\"region\";\n\
@@ -20,6 +21,7 @@ fn file(keywords: &str, data: &str) -> String {
     )
 }
 
+/// Reads the file with extra `keywords` and the numbers 1 to 4.
 fn with(keywords: &str) -> Table {
     table(file(keywords, "1 2\n3 4;"))
 }
@@ -43,6 +45,7 @@ fn irregular_statements_lose_no_keyword() {
             "{keywords}"
         );
     }
+
     assert_eq!(remarks(&with("NOTE=\"Första\";\n\"Andra\";")), ["Note: Första Andra"]);
     let named = table(file("", "1 2 3 4;").replace("region", "index (2020=100)"));
     assert_eq!((named.columns()[0].name(), named.rows()), ("index (2020=100)", 4));
@@ -58,6 +61,8 @@ fn numbers_may_be_separated_in_several_ways() {
             "{data}"
         );
     }
+
+    // The file has four cells, so these are too few and too many.
     for data in ["1 2 3;", "1;2;3;4;5;"] {
         assert_eq!(warning_codes(&table(file("", data))), ["cell-count"], "{data}");
     }
@@ -183,6 +188,7 @@ fn many_mandatory_notes_are_merged_and_too_many_are_counted() {
     };
     let shown = notes(3 * NOTES_MAX, "");
     assert!((0..3 * NOTES_MAX).all(|number| shown.contains(&format!("<{number}>"))), "{shown}");
+
     let shown = notes(5, &"a".repeat(MANDATORY_NOTE_BYTES_MAX / 2));
     assert!(shown.ends_with("…\nThe file has 3 more notes; download it to read them."));
 }

@@ -8,6 +8,7 @@ fn around(latitude: f64, longitude: f64) -> Vec<(f64, f64)> {
     (0..12).map(|row| (latitude + offset(row % 4), longitude + offset(row / 3))).collect()
 }
 
+/// Swaps the two coordinates of each row.
 fn turned(rows: &[(f64, f64)]) -> Vec<(f64, f64)> {
     rows.iter().map(|(north, east)| (*east, *north)).collect()
 }
@@ -130,6 +131,7 @@ fn placeholders_and_typing_errors_are_not_placed() {
         assert_eq!(added(&york, row), (None, Some(Flag::Implausible)), "{row:?}");
     }
     assert_unplaced(&[(0.0, 0.0), (1.0, 1.0)], Flag::Implausible);
+    // Near Greenwich, a longitude of zero is real.
     assert_eq!(added(&around(51.48, 0.01), (51.48, 0.0)), (Some((0.0, 51.48)), None));
 }
 
