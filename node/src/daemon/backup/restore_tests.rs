@@ -4,6 +4,7 @@ use super::draft::Draft;
 use super::tests::{Machine, from, to};
 use super::*;
 
+/// Restores `backup.tar` over the existing data folder `data`.
 fn replace(machine: &Machine, data: &str) -> Result<Outcome, BackupError> {
     restore(
         &machine.config(data),
@@ -37,6 +38,7 @@ fn a_restore_in_place_sets_the_old_contents_aside_where_no_backup_finds_them() {
 fn a_folder_on_its_own_volume_keeps_its_old_contents_there() {
     let machine = Machine::sound();
     machine.back_up(None).unwrap();
+    // These two folders are expected to be on different file systems.
     let data = tempfile::tempdir_in("/var/tmp").unwrap();
     let volume = tempfile::tempdir_in("/dev/shm").unwrap();
     std::os::unix::fs::symlink(volume.path(), data.path().join("files")).unwrap();
@@ -79,6 +81,7 @@ fn a_damaged_backup_is_restored_as_far_as_it_goes_and_fails() {
     let machine = Machine::sound();
     machine.back_up(None).unwrap();
     let mut bytes = fs::read(machine.path("backup.tar")).unwrap();
+    // This is the content of `files/one`, followed by the archive's padding.
     let position = bytes.windows(4).position(|text| text == b"1;2\0").unwrap();
     bytes[position] = b'7';
     fs::write(machine.path("backup.tar"), bytes).unwrap();

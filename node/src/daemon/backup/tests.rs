@@ -29,6 +29,8 @@ pub(super) fn from(file: PathBuf) -> RestoreArgs {
 pub(super) struct Machine(tempfile::TempDir);
 
 impl Machine {
+    /// Returns a machine whose data folder has keys, a few files, and an example of each name that
+    /// a backup leaves out.
     fn new() -> Self {
         let machine = Self(tempfile::tempdir().unwrap());
         Identity::open(&machine.path("data"), false, None, now()).unwrap();
@@ -52,12 +54,14 @@ impl Machine {
         self.0.path().join(name)
     }
 
+    /// Returns the settings of a node whose data folder has the name `data`.
     pub(super) fn config(&self, data: &str) -> Config {
         // Nothing listens on port 0.
         let http = ([127, 0, 0, 1], 0).into();
         Config { data: self.path(data), http, ..Config::default() }
     }
 
+    /// Backs up the folder `data` to `backup.tar`, and returns the message for the operator.
     pub(super) fn back_up(
         &self,
         new_passphrase_file: Option<PathBuf>,
@@ -67,6 +71,7 @@ impl Machine {
     }
 
     /// Makes a dated backup, and returns the numbers of those that are left.
+    /// The policy is to keep two, at intervals of 24 hours.
     pub(super) fn back_up_dated(&self, data: &str) -> Vec<u32> {
         let args = BackupArgs { keep: Some(2), every: Some(24), ..to(self.path("dated")) };
         backup(None, &self.config(data), &Surroundings::default(), &args).unwrap();
@@ -87,6 +92,7 @@ impl Machine {
         verify(&self.path(backup), Some(&self.path("data"))).unwrap()
     }
 
+    /// Restores `backup.tar` into the folder that `data` names, and returns the message.
     fn restore(&self, data: &str) -> Result<String, BackupError> {
         restore(&self.config(data), &from(self.path("backup.tar"))).map(|outcome| outcome.text)
     }
@@ -98,6 +104,7 @@ fn a_restore_has_the_backed_up_files_and_no_others() {
     let before = Identity::open(&machine.path("data"), false, None, now()).unwrap();
     let told = machine.back_up(None).unwrap();
     assert!(told.contains("not encrypted"), "{told}");
+
     // A backup replaces the one from before.
     machine.back_up(None).unwrap();
     machine.restore("new").unwrap();
@@ -109,6 +116,7 @@ fn a_restore_has_the_backed_up_files_and_no_others() {
     for left_out in left_out().filter(|name| name != data_folder::BACKED_UP) {
         assert!(!new.join(&left_out).exists(), "{left_out}");
     }
+
     let after = Identity::open(&new, false, None, now()).unwrap();
     assert_eq!(after.agency, before.agency);
     assert_eq!(after.node.public(), before.node.public());
@@ -150,11 +158,13 @@ fn a_damaged_state_file_does_not_replace_its_good_copy() {
     state_file::write(&job, "dela job 1", &"nightly").unwrap();
     let good = fs::read(&job).unwrap();
     machine.back_up(None).unwrap();
+
     fs::write(&job, &good[..20]).unwrap();
     machine.back_up(None).unwrap();
     // The node's next start sets it aside.
     fs::rename(&job, job.with_extension("damaged")).unwrap();
     machine.back_up(None).unwrap();
+
     let told = machine.restore("new").unwrap();
     assert_eq!(fs::read(machine.path("new/jobs/0123")).unwrap(), good);
     assert!(told.contains("wait for a person") && told.contains("jobs (1)"), "{told}");
@@ -183,6 +193,7 @@ fn a_changed_byte_in_the_archive_is_detected() {
     fs::write(machine.path("data/hidden.json"), r#"{"reason": "beslut 17"}"#).unwrap();
     machine.back_up(None).unwrap();
     assert!(!machine.restore("intact").unwrap().contains("hidden.json"));
+
     let mut bytes = fs::read(machine.path("backup.tar")).unwrap();
     let at = bytes.windows(9).position(|text| text == b"beslut 17").unwrap();
     bytes[at + 8] = b'8';
@@ -247,9 +258,12 @@ fn nothing_is_overwritten() {
     let machine = Machine::new();
     fs::write(machine.path("backup.tar"), "an important letter to the council").unwrap();
     assert!(matches!(machine.back_up(None), Err(BackupError::Taken(_))));
+
     fs::remove_file(machine.path("backup.tar")).unwrap();
     machine.back_up(None).unwrap();
     assert!(matches!(machine.restore("data"), Err(BackupError::Occupied(_))));
+
+    // In a folder without a node, a name that is taken is restored beside the existing file.
     fs::create_dir(machine.path("new")).unwrap();
     fs::write(machine.path("new/sources"), "typed before").unwrap();
     let told = machine.restore("new").unwrap();
@@ -263,9 +277,11 @@ fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
     let other = Machine::new();
     machine.back_up(None).unwrap();
     machine.restore("old").unwrap();
+    // The folder `old` keeps the keys from before this rotation.
     let rotation = identity::Rotation::state(&machine.path("data"), None, None, now());
     rotation.unwrap().complete().unwrap();
     machine.back_up(None).unwrap();
+
     let args = to(machine.path("backup.tar"));
     let mut good = fs::read(&args.file).unwrap();
     let refusal =
@@ -280,6 +296,7 @@ fn a_backup_of_another_agency_or_with_newer_keys_is_not_replaced() {
     backup(None, &other.config("data"), &Surroundings::default(), &beside).unwrap();
     assert!(fs::read(machine.path("b.new")).unwrap() == good);
 
+    // Byte 512 follows the first tar header, and is in the entry that identifies the owner.
     good[512] = b'?';
     fs::write(&args.file, good).unwrap();
     assert!(matches!(refusal(other.config("data")), BackupError::UnknownOwner(_)));
@@ -291,6 +308,7 @@ fn a_backup_is_not_replaced_by_one_with_unusable_keys() {
     machine.back_up(None).unwrap();
     let good = fs::read(machine.path("backup.tar")).unwrap();
     let next = machine.path("data").join(identity::NEXT_KEY);
+    // The next key is the wrong one, malformed, and missing.
     for content in [Some("ab".repeat(32)), Some("damaged".to_owned()), None] {
         match content {
             Some(content) => fs::write(&next, content).unwrap(),
@@ -299,6 +317,8 @@ fn a_backup_is_not_replaced_by_one_with_unusable_keys() {
         assert!(matches!(machine.back_up(None), Err(BackupError::WouldLoseKeys { .. })));
     }
     assert!(fs::read(machine.path("backup.tar")).unwrap() == good);
+
+    // Without an earlier backup to protect, the error is another one.
     fs::remove_file(machine.path("backup.tar")).unwrap();
     assert!(matches!(machine.back_up(None), Err(BackupError::WithoutKeys(_))));
 }
@@ -328,6 +348,7 @@ fn a_full_data_disk_does_not_stop_a_backup() {
     machine.back_up(None).unwrap();
     machine.restore("new").unwrap();
 
+    // The first folder is full, so the 7 bytes are written again to the second.
     let folders = ["data", "new"].map(|name| machine.path(name));
     let mut is_full = true;
     let spooled = receipts::spool(&folders, |file| {
@@ -342,6 +363,8 @@ fn an_invalid_backup_restores_nothing() {
     let machine = Machine::new();
     machine.back_up(None).unwrap();
     let whole = fs::read(machine.path("backup.tar")).unwrap();
+
+    // This archive begins as the real one does, and then has a path that leaves the folder.
     let mut climbing = Builder::new(Vec::new());
     let mut header = Header::new_gnu();
     header.set_size(0);
@@ -350,6 +373,7 @@ fn an_invalid_backup_restores_nothing() {
     header.set_cksum();
     climbing.append(&header, io::empty()).unwrap();
     let climbing = [&whole[..512 * 2], &climbing.into_inner().unwrap()].concat();
+
     for (what, bytes) in [
         ("nothing", &b""[..]),
         ("a letter", b"Hej!"),
@@ -385,6 +409,7 @@ fn the_intact_copy_of_a_log_that_was_started_again_outlasts_later_backups() {
     let machine = Machine::new();
     fs::write(machine.path("data/trace"), "{\"old\":1}\n").unwrap();
     machine.back_up(None).unwrap();
+
     fs::write(machine.path("data/trace.damaged"), "\0").unwrap();
     fs::write(machine.path("data/trace"), "{\"new\":1}\n").unwrap();
     for _ in 0..2 {
@@ -405,6 +430,7 @@ fn a_backup_leaves_other_backups_alone() {
     machine.restore("new").unwrap();
     assert!(!machine.path("new/backups/old.tar").exists());
 
+    // The temporary file of a running backup is locked.
     let agency = identity::stated(&machine.path("data")).unwrap().id();
     let draft = machine.path(&format!("backup.tar.{}.new", agency.short()));
     fs::write(&draft, "half").unwrap();
@@ -457,6 +483,7 @@ fn links_are_followed_and_a_broken_one_is_not_taken_for_an_empty_folder() {
         machine.back_up(None).unwrap();
         assert!(machine.path("backup.tar").is_symlink() && is_backup(&machine.path("real.tar")));
     }
+
     std::os::unix::fs::symlink("absent", machine.path("data/trash")).unwrap();
     assert!(machine.back_up(None).unwrap_err().to_string().contains("trash is a broken link"));
     assert_eq!(data_folder::damage::unwritable_folders(&machine.path("data")).len(), 1);
@@ -473,6 +500,7 @@ fn dated_backups_are_pruned_unless_the_node_has_gone_back_or_one_has_more() {
     };
     assert_eq!(listed.iter().map(days).collect::<Vec<_>>(), [1, 2]);
 
+    // Backup 2 is restored, and nothing is pruned while the folder is marked as restored.
     let older = from(PathBuf::from(&listed[0].path));
     restore(&machine.config("new"), &older).unwrap();
     assert_eq!(receipts::kept_since(&machine.path("new"), listed[0].made_at).len(), 2);
@@ -489,6 +517,7 @@ fn backups_from_after_a_snapshot_are_kept_without_an_end_date() {
     machine.back_up_dated("data");
     let snapshot = fs::read(&receipt).unwrap();
     machine.back_up_dated("data");
+    // The node forgets backup 2, as it does when its disk is rolled back to a snapshot.
     fs::write(&receipt, snapshot).unwrap();
 
     let kept: Vec<_> = (0..3).map(|_| machine.back_up_dated("data")).collect();
@@ -530,6 +559,7 @@ fn named_tokens_are_disabled_by_a_restore_and_kept_by_a_move() {
     Tokens::open(&machine.path("new")).unwrap().enable("script", now()).unwrap();
     assert!(works("new"));
 
+    // A restore with `resume` is a move to another machine.
     let args = RestoreArgs { resume: true, ..from(machine.path("backup.tar")) };
     assert!(restore(&machine.config("moved"), &args).unwrap().text.contains("valid: script"));
     assert!(works("moved"));

@@ -7,6 +7,7 @@ use super::reader::{Discard, Source};
 use super::tests::{Machine, from, to};
 use super::*;
 
+/// Makes a backup in the folder `staging`, and hands it to a shell script.
 fn with_command(machine: &Machine, script: &str) -> Result<String, BackupError> {
     let command = ["sh", "-c", script].map(OsString::from).to_vec();
     let args = BackupArgs { command, ..to(machine.path("staging")) };
@@ -104,6 +105,7 @@ fn a_failing_command_fails_the_backup_and_leaves_no_keys() {
     let left = names(&machine.path("staging")).unwrap();
     assert!(left.iter().all(|name| name.contains(".lock")), "{left:?}");
 
+    // A successful backup to another destination does not clear the failure.
     machine.back_up(None).unwrap();
     assert!(failure_at(&machine, "staging").unwrap().contains("exit status: 3"));
 

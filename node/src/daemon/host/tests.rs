@@ -38,12 +38,15 @@ impl Host {
         host
     }
 
+    /// Writes the host's file. The word `SECRET` stands for the path of a file with a secret.
     fn set(&self, settings: &str) {
         let secret = self.root.path().join("secret").display().to_string();
         let text = format!("{SITE}{}", settings.replace("SECRET", &secret));
         fs::write(self.folders.host_file(), text).unwrap();
     }
 
+    /// Adds an agency with its own settings, and returns the configuration that is generated for
+    /// it.
     fn add(&self, name: &str, own_settings: &str) -> Result<FullConfig, String> {
         fs::create_dir_all(self.folders.settings(name)).unwrap();
         fs::create_dir_all(self.folders.data(name)).unwrap();
@@ -67,6 +70,7 @@ fn a_hosted_agency_is_a_leaf_on_its_own_socket_and_subdomain() {
     assert_eq!(aby.http_socket, Some(host.folders.socket("aby")));
     assert!(aby.base.listen.is_empty() && aby.hub.decline);
     assert_eq!(aby.base.site.accent.as_deref(), Some("#004b87"));
+    // Replicas get a tenth of the disk budget.
     assert_eq!(aby.replicas.room_bytes, 2_000_000_000, "its own budget overrides the host's");
 
     let refusal = host.add("aby", "listen = [\"/ip4/0.0.0.0/tcp/4801\"]").unwrap_err();
@@ -78,6 +82,7 @@ fn no_two_agencies_get_the_same_sign_on_group() {
     let host = Host::new(SIGN_ON);
     assert_eq!(host.add("aby", "").unwrap().oidc.publish_groups, ["dela-aby"]);
 
+    // The publishers of `aby-admin` would get the group of the administrators of `aby`.
     let by_name = host.add("aby-admin", "").unwrap_err();
     assert!(by_name.contains("dela-aby-admin could also sign in at aby"), "{by_name}");
     let by_setting = host.add("ekby", "oidc.read_groups = [\"Dela-Aby\"]").unwrap_err();
@@ -126,6 +131,7 @@ fn mail_goes_to_the_hosts_and_the_agencys_recipients_with_a_private_copy_of_the_
     assert!(copy.starts_with(host.folders.settings("aby")));
     assert_eq!(fs::metadata(&copy).unwrap().permissions().mode() & 0o777, 0o400);
 
+    // The host's mail server is removed.
     host.set("");
     let without_server = host.add("aby", clerk).unwrap();
     assert!(without_server.mailer(aby.base.http).unwrap().is_none());
@@ -153,6 +159,7 @@ fn a_list_from_a_swedish_spreadsheet_equals_a_clean_one() {
     let clean = "short name,name,organisation number,domain,email\n\
                  ostra-aby,Östra Åby kommun,412000-1070,aby.example,data@aby.example\n\
                  ekby,Ekby stad,,,\n";
+    // This file is in Latin-1, with a caption, blank rows, other headings and stray spaces.
     let saved = b"V\xe5ra kommuner;;;\r\n\r\nKommun;Org.nr;E-post;Dom\xe4n\r\n\
                   \xd6stra  \xc5by kommun ;412000-1070;data@aby.example;https://www.Aby.example/\r\n\
                   Ekby stad;;;\r\n;;;\r\n";

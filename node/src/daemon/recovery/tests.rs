@@ -25,6 +25,7 @@ impl Scene {
         let keys = HOLDERS.map(public).to_vec();
         scene.identity("data");
         let recovery = RecoveryKeys::new(2, keys).unwrap();
+        // The recovery keys are added by rotation 1.
         scene.rotate(Some(recovery));
         scene
     }
@@ -52,6 +53,7 @@ impl Scene {
         names.iter().map(|name| self.path("data").join(name)).collect()
     }
 
+    /// Signs a copy of a draft with a holder's key, and returns the copy's path.
     fn signed(&self, draft: &str, holder: &str) -> Result<PathBuf, RecoverError> {
         let copy = self.path(&format!("{draft}-{holder}"));
         fs::copy(self.path(draft), &copy).unwrap();
@@ -86,8 +88,10 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
     assert_eq!(after.agency.current().recovery_keys, before.agency.current().recovery_keys);
     assert!(!config.data.join(FOLDER).exists());
     assert!(config.data.join(data_folder::RECOVERED).exists());
+
     let again = finish(&config, &[one, other]).unwrap_err();
     assert!(matches!(again, RecoverError::NotPreferred(_)), "{again}");
+
     // The recovered agency can rotate its key as usual.
     let rotation = Rotation::state(&config.data, None, None, Timestamp::from_millis(3)).unwrap();
     assert_eq!(rotation.complete().unwrap().0.key_index(), 3);
@@ -104,16 +108,20 @@ fn a_recovery_overrides_the_rotation_of_a_thief() {
     let config = scene.config("data");
     let after_the_thief = begin(&config, &scene.path("late"), &[], None).unwrap_err();
     assert!(matches!(after_the_thief, RecoverError::Recovery(RecoveryError::NoRecoveryKeys)));
+
+    // The recovery must replace the thief's rotation, which is number 2.
     for number in [0, 4] {
         let refused = begin(&config, &scene.path("draft"), &[], Some(number)).unwrap_err();
         assert!(matches!(refused, RecoverError::Before { .. }), "{refused}");
     }
+
     begin(&config, &scene.path("draft"), &[], Some(2)).unwrap();
     let signed = [HOLDERS[0], HOLDERS[1]].map(|holder| scene.signed("draft", holder).unwrap());
     finish(&config, &signed).unwrap();
     let after = scene.identity("data");
     assert_eq!((after.agency.id(), after.agency.key_index()), (thief.id(), 2));
     assert!(after.agency.preferred(&thief).is_gt() && !after.agency.continues(&thief));
+
     let kept = fs::read(config.data.join("rotation-2.cose.replaced")).unwrap();
     assert_eq!(Some(&kept), thief.statements().last());
     let keys = identity::key_check::key_files(&config.data).unwrap();
@@ -123,6 +131,7 @@ fn a_recovery_overrides_the_rotation_of_a_thief() {
 #[test]
 fn discarded_statements_are_removed() {
     let scene = Scene::new();
+    // These are rotations 2 and 3, and the recovery replaces them from number 2.
     scene.rotate(None);
     scene.rotate(None);
     let config = scene.config("data");
@@ -142,10 +151,12 @@ fn only_a_key_holder_who_confirms_can_sign() {
     let before = fs::read(scene.path("draft")).unwrap();
     let stranger = sign(&scene.path("draft"), &scene.path("stranger.key"), None, None).unwrap_err();
     assert!(matches!(stranger, RecoverError::Recovery(RecoveryError::NotAHolder(_))));
+
     let silent =
         sign(&scene.path("draft"), &scene.path(HOLDERS[0]), None, Some(|_| false)).unwrap_err();
     assert!(matches!(silent, RecoverError::NotAgreed));
     assert_eq!(fs::read(scene.path("draft")).unwrap(), before);
+
     let again = begin(&config, &scene.path("draft"), &[], None).unwrap_err();
     assert!(again.to_string().contains("never overwritten"), "{again}");
     let again = make(&scene.path(HOLDERS[0]), None).unwrap_err();
@@ -159,11 +170,14 @@ fn a_draft_is_finished_only_where_it_was_begun() {
     let signed = [HOLDERS[0], HOLDERS[1]].map(|holder| scene.signed("draft", holder).unwrap());
     let elsewhere = finish(&scene.config("elsewhere"), &signed).unwrap_err();
     assert!(matches!(elsewhere, RecoverError::OtherKeys(_)), "{elsewhere}");
+
     scene.identity("others");
     let others = finish(&scene.config("others"), &signed).unwrap_err();
     assert!(matches!(others, RecoverError::OtherAgency { .. }), "{others}");
+
     let empty = begin(&scene.config("nothing"), &scene.path("x"), &[], None).unwrap_err();
     assert!(matches!(empty, RecoverError::NoStatements(_)), "{empty}");
+
     fs::write(scene.path("cut"), &fs::read(scene.path("draft")).unwrap()[..300]).unwrap();
     let cut = finish(&scene.config("data"), &[scene.path("cut")]).unwrap_err();
     assert!(cut.to_string().contains("not a valid recovery draft"), "{cut}");
