@@ -80,7 +80,7 @@ fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
     let id = agency(1).id();
     let name = blake3::hash(b"a.csv");
     let file = blake3::hash(b"0");
-    // The payload is a CBOR array of ten items. The names of its variable parts are below.
+    // The payload is a CBOR array of ten items.
     let payload = [
         &[0x8a, 1, 0x58, 0x20][..],
         id.as_bytes(),

@@ -135,7 +135,7 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
         assert!(page.contains(&link), "{link}: {page}");
     }
 
-    // The unit separator, `%1F`, marks the comma as a part of the column's name.
+    // The unit separator, `%1F`, shows that the comma is part of the column's name.
     let query = "lang=en&_col=Belopp&_col=Ort%2C+del%1F&_sort=Belopp&_order=desc";
     let page = get(&node, &format!("{table}?{query}")).await.text();
     assert!(page.find(">Berga</td>").unwrap() < page.find(">Åby</td>").unwrap(), "{page}");

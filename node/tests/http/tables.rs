@@ -65,8 +65,8 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
     );
     assert!(all["queryTime"].is_u64() && all.get("next").is_none(), "{all}");
 
-    // The filters are: År=2026, a pattern with a year, a substring, a partial name that is not
-    // exact, an empty cell, and a pattern with word boundaries.
+    // The filters are a year, a pattern with a year, a substring, an incomplete name, an empty
+    // cell, and a pattern with word boundaries.
     for (query, expected) in [
         ("%C3%85r=2026", 2),
         ("badplats=%5E%C3%85&%C3%A5r=2025", 1),

@@ -140,6 +140,7 @@ async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
         nodes.iter().all(|node| {
             let links = node.connections();
             let outbound = links.iter().filter(|link| link.outbound).count();
+            // A node aims for 7 outbound connections.
             // A seed that every node has dialled has nobody left to dial.
             links.len() >= 12 && (outbound >= 7 || links.len() == usize::from(NODES) - 1)
         })
