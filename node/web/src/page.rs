@@ -43,6 +43,7 @@ impl FromRequestParts<App> for PageRequest {
         let lang = lang.ok().flatten();
 
         let mut here = parts.uri.path_and_query().map_or("/", |path| path.as_str()).to_owned();
+        // Street tiles come from a third party, so a link from another site must not turn them on.
         if names_streets(&query) && !asks_for_streets(&query, &parts.headers) {
             query = without_parameter(&query, STREETS.0);
             here = format!("{}?{query}", parts.uri.path());

@@ -32,6 +32,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     let [find, add, remove] = ["_find", "_add", "_remove"]
         .map(|name| parameters.take(name).filter(|value| !value.is_empty()));
 
+    // The redirect keeps `_add` and `_remove` out of the URL that is shared.
     if add.is_some() || remove.is_some() {
         query.tables.retain(|name, _| Some(name) != remove.as_ref());
         let mut added = take_query(&mut TableRequest::read(&add.unwrap_or_default())?);

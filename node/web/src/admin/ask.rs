@@ -243,6 +243,8 @@ fn page(
     frame.around(frame.text(msg::TITLE), &html! {}, &main)
 }
 
+/// Returns the page on which the sender checks for an answer. `note` is the message in its
+/// published form, unless that has been taken down.
 fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html {
     let event = if received.outcome.is_some() { msg::HANDLED } else { msg::RECEIVED };
 

@@ -72,6 +72,7 @@ const fn length_words(length: PeriodLength) -> Words {
 pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
     let periods = calendar.periods();
     let shown = &periods[periods.len().saturating_sub(SHOWN_MAX)..];
+    // The row's label is a prefix of the ISO date: "2024-05" for days, and otherwise "2024".
     let row_of = |period: &CalendarPeriod<'_>| {
         let [first, _] = period.days.iso_days();
         match calendar.length {

@@ -26,6 +26,7 @@ pub(super) fn routes() -> Router<App> {
     Router::new().route(PATH, get(form).post(announce)).route(WITHDRAW_PATH, post(withdraw))
 }
 
+/// Shows the page. With `id`, the form is filled in from that campaign.
 async fn form(app: App, signed: SignedIn) -> PageResult {
     let id = signed.param("id");
     let mut new = NewCampaign::default();

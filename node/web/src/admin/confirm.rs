@@ -230,6 +230,7 @@ pub(super) async fn execute(
         return join::execute(app, signed, text).await;
     }
 
+    // Some actions cannot be undone, and the user confirms those by typing a name.
     let wanted = action.clone();
     let predictor = council.clone();
     let impact = run_blocking(move || Ok(wanted.predict(&predictor)?)).await?;
@@ -248,6 +249,7 @@ pub(super) async fn execute(
         return redirect(language, PATH, [("done", "hidden")], "hidden");
     }
 
+    // The next page reports the result by `done`: a motion's id, or the key of a fixed message.
     let done = match action {
         Action::Motion(new) => of_motion(&council.move_motion(new, now()).await?),
         Action::Vote(new) => of_motion(&council.vote(new, now()).await?),
@@ -300,6 +302,8 @@ fn page(ui: &AdminUi<'_>, name: &str, fields: &Fields, preview: &Preview, impact
     ui.around(&preview.title, PATH, &main)
 }
 
+/// Returns the title and text that describe an action's impact. An amendment is compared with the
+/// charter `before`.
 fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&CharterView>) -> Preview {
     let text = |words| ui.text(words);
     match impact {

@@ -122,6 +122,7 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     let shares = app.publisher.shares().clone();
     let linked = signed.param("open");
     let make = move |index: &Index, ui: &AdminUi<'_>| {
+        // The form starts from a saved draft, from the published description, or empty.
         let (saved, existing) = match (saved_draft, of.parse().ok()) {
             (Some(saved), _) => {
                 let existing = saved.of.map(|of| own_dataset(index, of.id)).transpose()?;

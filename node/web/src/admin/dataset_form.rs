@@ -174,6 +174,7 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
     let is_new = shown.saved.of.is_none();
     let has_files = !shown.files.is_empty();
 
+    // A section starts unfolded if it contains one of these fields.
     let mut open_fields: Vec<&str> =
         fields.faults.iter().map(|fault| fault.field.as_str()).collect();
     open_fields.push(shown.linked);
@@ -366,6 +367,8 @@ fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Html {
     ];
     let choices = explained.map(|(key, label, _)| (key, label, None));
 
+    // The empty value means "no licence". A new dataset gets a value that matches no radio button,
+    // so that none is preselected.
     let is_unanswered = saved.of.is_none() && draft.licence.is_empty();
     let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
 

@@ -141,6 +141,7 @@ fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
     ui.around(ui.text(msg::OWN), "/share/datasets", &main)
 }
 
+/// Reports the result of the last action.
 fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
     let notice = match shown.done.as_str() {
         "published" => msg::PUBLISHED,
@@ -206,6 +207,7 @@ fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Html {
     }
 }
 
+/// Shows a withdrawal that failed or was interrupted, with buttons to cancel or resume it.
 fn pending(ui: &AdminUi<'_>, withdrawal: &Postponed) -> Html {
     let button = |path: &str, name: Words, class: &str| {
         ui.form(path, &[("id", &withdrawal.id)], &html! {

@@ -50,6 +50,7 @@ pub(super) fn earlier(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> 
     let dataset = view.summary.id;
     let mut seen = BTreeSet::new();
     let distinct = file.editions.iter().filter(|edition| seen.insert(edition.file));
+    // The first edition is the current one.
     let earlier: Vec<_> = distinct.skip(1).collect();
     let address = address(view, file);
 

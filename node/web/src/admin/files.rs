@@ -100,6 +100,8 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
 
+    // The form is read as a stream, so its fields must come in order: the target, the file and the
+    // address.
     let (is_draft, id) = match form.next_field().await {
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
             (field.name() == Some("draft"), short_text(field).await)
@@ -110,6 +112,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let name = field.file_name().unwrap_or_default().to_owned();
     let specification = signed.param("specification");
 
+    // Browsers send the file field with an empty name if no file was chosen.
     if name.is_empty() {
         drop(field);
         let address = match form.next_field().await {
@@ -136,6 +139,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     }
 
     let media_type = field.content_type().map(str::to_owned);
+    // The request's length includes the rest of the form, so this only estimates the file's size.
     let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
     let received = match upload::write(app.publisher.files(), field, declared).await {
         Ok(received) => received,

@@ -346,6 +346,7 @@ fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId
     })
 }
 
+/// Shows a member, with a form for each motion that its standing allows.
 fn member(ui: &AdminUi<'_>, member: &MemberView, state: &State) -> Html {
     let id = member.agency.to_string();
     let text = |words| ui.text(words);

@@ -152,6 +152,7 @@ fn state(state: HealthState) -> Words {
     }
 }
 
+/// Returns the translated title of a health check, or its id if the check is unknown.
 fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
     match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
         Some(part) => ui.text(name(part)),

@@ -136,6 +136,8 @@ async fn list(app: App, signed: SignedIn) -> Response {
     signed.show(app, move |_, ui| page(ui)).await
 }
 
+/// Shows an edition that awaits a decision. It is either held back, or already published and can be
+/// kept or undone. `title` is that of its dataset.
 fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Html {
     let id = pending.id();
     let (dataset, name) = pending.file();
@@ -206,7 +208,8 @@ pub(super) struct Sections {
     pub(super) guard: Html,
 }
 
-/// Reads the disk.
+/// Returns a dataset's pending editions, and the settings of the guard that holds new editions for
+/// review. Reads the disk.
 pub(super) fn of_dataset(
     ui: &AdminUi<'_>,
     publisher: &Publisher,
@@ -348,6 +351,7 @@ async fn remember(
     Ok(outcome)
 }
 
+/// Redirects to the list after a decision. `done` returns the key of the message to show there.
 fn decided(
     signed: &SignedIn,
     outcome: Result<PendingEdition, CommitError>,

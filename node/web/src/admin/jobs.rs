@@ -185,9 +185,11 @@ fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
 }
 
 fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Html {
+    // The default is daily.
     let every = job.every_minutes.unwrap_or(1_440).to_string();
     let current = interval(ui.frame, job);
     let mut options = msg::INTERVALS.map(|(value, name)| (value, ui.text(name))).to_vec();
+    // An interval that is not a standard choice is added, so that saving the form keeps it.
     if options.iter().all(|(value, _)| *value != every) {
         options.push((&every, &current));
     }
@@ -280,6 +282,7 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let typed = typed(&fields);
 
     let mut change = JobChange::default();
+    // The pause and resume buttons send only `paused`, and must not clear the other settings.
     change.is_paused = fields.one("paused").parse().ok();
     if change.is_paused.is_none() {
         let NewJob { from, query, every_minutes, at, .. } = typed.clone();

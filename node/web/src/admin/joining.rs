@@ -79,6 +79,7 @@ impl Candidates {
         ranked.sort_by_key(|(is_likely, matched, _)| Reverse((*is_likely, *matched)));
         ranked.truncate(OFFERED_MAX);
 
+        // Nothing is suggested for a dataset that already follows a specification.
         let likely = ranked.iter().filter(|(is_likely, ..)| *is_likely && followed.is_empty());
         let mut suggested = Vec::new();
         for (_, matched, candidate) in likely.take(SUGGESTED_MAX) {

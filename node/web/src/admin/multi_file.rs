@@ -272,6 +272,7 @@ async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     run_to_completion(async move { grouping::change(&app.publisher, dataset, change).await })
         .await?;
 
+    // These actions answer a question on the dataset's page of files, so they return there.
     let is_answer =
         matches!(fields.one("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
     let page = if is_answer { files::PATH } else { PATH };

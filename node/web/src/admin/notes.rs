@@ -105,6 +105,7 @@ fn new_note(fields: &Fields, language: Language) -> NewNote {
     };
     let state = state_of(fields);
     let address = non_empty("page").map(|address| address_meant(&address));
+    // The form has one address field, which for a tool is its code repository.
     let (page, code_repository) =
         if kind == NoteKind::Tool { (None, address) } else { (address, None) };
 

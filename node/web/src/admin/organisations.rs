@@ -209,6 +209,7 @@ fn page(
     Ok(ui.around(ui.text(msg::NAME), PATH, &main))
 }
 
+/// Asks whether each of these members is the same as an organisation that the agency lists.
 fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Html {
     html! {
         @if !claims.is_empty() {

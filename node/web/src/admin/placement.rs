@@ -102,6 +102,7 @@ pub(super) fn question(
 fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswered: bool) -> Html {
     let name = &upload.name;
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
+    // The file with the most similar name is offered first.
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
 
     let replace = |other: &str| {

@@ -118,6 +118,7 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         .iter()
         .filter_map(|agent| Text::in_languages(&agent.name, &preferred).map(str::to_owned));
     let contacts = resource.contact_point.iter().map(|contact| {
+        // A name that only repeats the email address is left out.
         let names = contact.name.iter().filter(|name| !contact.email.contains(name));
         let details = names.chain(&contact.email).chain(&contact.telephone);
         details.map(String::as_str).collect::<Vec<_>>().join(", ")

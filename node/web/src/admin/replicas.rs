@@ -136,6 +136,7 @@ fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Html {
     }
 }
 
+/// Shows a file that has too few copies, and the state of the agencies that could hold one.
 fn shortfall(ui: &AdminUi<'_>, file: &FileReplicas) -> Html {
     html! {
         div {
@@ -217,6 +218,7 @@ fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Html {
     }
 }
 
+/// Shows the copies that this node holds for other agencies.
 fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
     let language = ui.language();
     let shown = overview.agencies.iter().take(COPIES_SHOWN);

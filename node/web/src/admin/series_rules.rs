@@ -146,6 +146,7 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let reasons = |findings: Vec<dela_protocol::api::Finding>| {
         findings.iter().map(|finding| format!("{}: {}", finding.subject, finding.message)).collect()
     };
+    // Only a refusal that the user may override keeps the form, which can then be sent again.
     let outcome = match run_to_completion(Box::pin(work)).await? {
         Ok(files) => Outcome::Done(files),
         Err(CommitError::Refused { findings, .. }) => {
@@ -174,6 +175,7 @@ fn stated_rules(fields: &Fields) -> Option<Vec<Rule>> {
     Redaction::default().add(&rules).is_ok().then_some(rules)
 }
 
+/// Shows the rules of the series that contains the file `name`, with the outcome of a change.
 async fn respond(
     app: App,
     signed: SignedIn,

@@ -158,6 +158,7 @@ impl Submission {
             let mut bytes = Vec::new();
             if name == Field::Logo.key() {
                 let is_chosen = part.file_name().is_some_and(|name| !name.is_empty());
+                // One byte beyond the limit is enough to tell that the logo is too large.
                 let read =
                     read_part(&mut part, &mut bytes, logo_bytes_max().saturating_add(1)).await;
                 if is_chosen || !bytes.is_empty() {

@@ -53,6 +53,7 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
         let sources = registry.list();
         let wanted = signed.param("id");
         let place = sources.iter().position(|source| source.id == wanted);
+        // A link to one source opens the page of the list that contains it.
         let after = place.map(|place| place - place % PAGE_SOURCES);
         listed.after = after.unwrap_or_else(|| signed.param("after").parse().unwrap_or_default());
         listed.total = sources.len();
@@ -380,6 +381,7 @@ pub(super) async fn accept(app: App, submitted: Submitted) -> PageResult {
     begin(&app, &submitted, true)
 }
 
+/// Starts a harvest in the background. With `accepts`, it applies the changes that await approval.
 fn begin(app: &App, submitted: &Submitted, accepts: bool) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let scheduler = app.scheduler()?.clone();

@@ -63,6 +63,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let fault = signed.param("fault");
     let after = signed.param("after").parse().ok();
     let has_ended = signed.param("done") == "ended";
+    // A new token is taken out of the session, so that it is shown only once.
     let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
 
     let reader = Box::new(app.clone());

@@ -86,6 +86,7 @@ fn page(
     done: &str,
     id: &str,
 ) -> Html {
+    // A failure is shown only at the entry that `id` names.
     let failure = |entry_id: &str| if entry_id == id { done } else { "" };
     let success = match done {
         "restored" => Some(RESTORED),

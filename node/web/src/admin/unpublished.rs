@@ -49,6 +49,8 @@ pub(super) fn rows(app: &App, ui: &AdminUi<'_>, open: &OpenUploads) -> Result<Ve
 
     let mut rows = Vec::new();
     for file in uploads.iter().take(LISTED) {
+        // A review that is open in this session can continue. Otherwise, the file must be chosen
+        // again.
         let (href, label) = match open.iter().find(|(upload, _)| *upload == file.upload) {
             Some((_, draft)) if !draft.is_empty() => {
                 (ui.path_with(updating::PATH, [("draft", draft.as_str())]), general::CONTINUE)

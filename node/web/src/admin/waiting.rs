@@ -117,6 +117,7 @@ impl WaitingFile {
         placement: Placement,
     ) -> Result<Self, PublishError> {
         let mut options = EditionOptions::new(dataset, name, Submitter::Person, Language::English);
+        // This is a destructuring assignment, which sets four fields of `options`.
         Arrival {
             media_type: options.media_type,
             declared: options.declared,
@@ -526,6 +527,8 @@ impl WaitingFile {
             })
     }
 
+    /// Returns the review of a new reading of the same file, with the publisher's choices carried
+    /// over.
     async fn reviewing(
         &self,
         read: EditionPlan,

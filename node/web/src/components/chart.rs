@@ -163,6 +163,7 @@ impl Chart<'_> {
         point: impl Fn(f64, f64) -> (f64, f64),
     ) -> Vec<Paths> {
         let paths = self.series.iter().enumerate().map(|(index, series)| {
+            // `None` marks a gap in the line.
             let mut points = Vec::new();
             for (place, value) in series.values.iter().enumerate() {
                 if spacing.breaks_before(place) {
@@ -182,6 +183,7 @@ impl Chart<'_> {
                         write!(paths.line, "{command}{x:.0} {y:.0}").ok();
                     }
                     if run.len() == 1 || has_dots {
+                        // A segment of zero length is drawn as a dot by its round line caps.
                         write!(paths.dots, "M{x:.0} {y:.0}h0").ok();
                     }
                 }
@@ -257,6 +259,7 @@ impl Chart<'_> {
                 let Some(value) = value(series, place) else { continue };
                 let from = if series == 1 { top(place) - value } else { 0.0 };
                 let to = if series == 2 { -value } else { from + value };
+                // A column fills 76% of its slot, which leaves 12% free on each side.
                 let x = WIDTH * (part(place, places) + 0.12 * part(1, places));
                 let y = ticks.height(from);
                 let width = WIDTH * 0.76 * part(1, places);

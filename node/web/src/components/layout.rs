@@ -350,6 +350,7 @@ impl Masthead {
         let PageParts { name, main, sections, .. } = *page;
         let menu =
             MENU.iter().filter(|(path, ..)| *path != COMPARISONS || sections.has_comparisons);
+        // The header adapts to the page's markup, so that no page gets a second search field.
         let main = main.source();
         let has_search = !main.contains(SEARCH_FORM);
         let is_for_staff = main.starts_with(STAFF_MENU);

@@ -227,6 +227,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ht
                 @if let Some(page) = &profile.landing_page {
                     (frame.fact(msg::LANDING_PAGE, external_link::address(page)))
                 }
+                // A Swedish organisation number is written with a hyphen after the sixth digit.
                 @if let Some((begin, end)) =
                     profile.organisation_number.as_deref().and_then(|number| number.split_at_checked(6))
                 {

@@ -74,6 +74,7 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Html> {
         let centre = place * column_width + column_width / 2;
         texts.push((centre, HEIGHT - 4, "#566064", name.clone()));
         let Some(value) = value else { continue };
+        // A small value still gets a visible bar.
         let bar_height =
             if *value == 0 { 0 } else { (value.saturating_mul(plot_height) / highest).max(2) };
         let number = language.number(*value);

@@ -225,6 +225,7 @@ fn type_name(schema: &Value) -> Html {
         } @else if schema["format"] == "binary" {
             "bytes"
         } @else {
+            // `type` is either a string or a list of strings, so one of these two is empty.
             (text(&schema["type"])) (words(&schema["type"]))
             @for (index, alternative) in alternatives(schema).into_iter().enumerate() {
                 @if index > 0 { " | " } (type_name(alternative))

@@ -175,6 +175,7 @@ fn participant(frame: &Frame, party: &CampaignParty) -> Html {
 /// Colours the municipalities by their part, if the campaign concerns any.
 fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
     let CampaignProgress { joined, missing, outside, listed, .. } = progress;
+    // Each number is a stage, which selects a colour on the map.
     let groups = [
         (joined, 2.0, msg::JOINED),
         (missing, 1.0, msg::STATE_MISSING),

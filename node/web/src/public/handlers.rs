@@ -113,6 +113,7 @@ pub(crate) async fn dataset_or_graph(
 
 /// Shows the page of a dataset or a note.
 async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Response {
+    // Only signed-in staff have a CSRF token. Their page contains it, and must not be cached.
     let secret = admin::csrf_token_of(&app, &request.headers);
     let is_private = secret.is_some();
     let loader = app.clone();

@@ -41,6 +41,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         .map(|(_, order)| *order);
 
     let wanted = request.parse(|query| {
+        // This consumes `sort`, because `agency_request` does not accept a sort by figure.
         if by_figure.is_some() {
             query.one("sort")?;
         }

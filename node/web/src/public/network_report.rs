@@ -89,6 +89,7 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     );
 
     let previous = report.previous.month.as_str();
+    // A month links to the previous month and to its year. A year links to the previous year.
     let shortcuts = match report.period.split_once('-') {
         Some((year, _)) => vec![previous, year],
         None => previous.get(..4).into_iter().collect(),

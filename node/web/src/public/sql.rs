@@ -109,6 +109,7 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Html {
                     textarea #sql name="sql" rows=(query.sql.lines().count().clamp(4, 12) + 1) spellcheck="false"
                         autocapitalize="off" aria-invalid=[error.as_ref().map(|_| "true")] { (query.sql) }
                 }
+                // The first parameter is the SQL text, which has its own field.
                 @for (name, value) in query.parameters().iter().skip(1) { input type="hidden" name=(name) value=(value); }
                 p.buttons {
                     button.button type="submit" { (frame.text(msg::RUN)) }

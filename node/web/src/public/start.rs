@@ -280,6 +280,8 @@ fn news(frame: &Frame, news: &News, rows: &[Html]) -> Html {
     }
 }
 
+/// Shows an agency's latest change. With `is_cut`, the number of its other changes is a lower
+/// bound.
 fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Html {
     let others = news.datasets - 1;
     html! {

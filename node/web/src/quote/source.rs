@@ -60,6 +60,7 @@ impl Source {
         let rows = app.tables.source("", &sheet.table)?.rows;
         let origins = rows.editions.into_iter().map(|edition| edition.origin);
         source.datasets = origins.map(|origin| (origin.publisher, origin.dataset)).collect();
+        // A figure that is filtered to one publisher credits only that publisher.
         if source.datasets.contains_key(sheet.given(PUBLISHER)) {
             source.datasets.retain(|name, _| name == sheet.given(PUBLISHER));
         }

@@ -44,6 +44,7 @@ pub(super) fn section(
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
     let rows = html! {
         @for application in &pending {
+            // A sole applicant is ticked in advance.
             @let is_duplicate = duplicates.contains(&application.agency);
             (row(ui, report, application, is_duplicate, may_move.then_some(pending.len() == 1)))
         }
@@ -167,6 +168,8 @@ pub(in crate::admin) async fn review(
     let mut report = council.report();
 
     if fields.one("check") == "yes" {
+        // Domains that were never checked come first, then the oldest checks, because the timeout
+        // may cut the run short.
         report
             .applications
             .sort_by_key(|application| application.domain_check.as_ref().map(|check| check.at));
@@ -180,6 +183,7 @@ pub(in crate::admin) async fn review(
     let mut motions: Vec<MotionView> = Vec::new();
     let mut held_back = Vec::new();
     if new.all || !new.agencies.is_empty() {
+        // With `true`, this is a dry run that casts no vote.
         let preview = council.admit(new.clone(), true, now()).await?;
         motions = preview.motions;
         held_back = preview.held_back;

@@ -137,6 +137,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         return show_form(app, signed, fields, Some(error)).await;
     }
 
+    // The run continues in the background. The waiting page finds its result in the session.
     let (sender, result) = watch::channel(None);
     let handle = jobs.handle();
     let run = FirstRun { form: fields, handle: handle.clone(), result };
@@ -167,6 +168,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
             .await?)
     };
 
+    // The run also ends when the session drops it, because nobody can then read its result.
     tokio::spawn(async move {
         tokio::select! {
             result = stop.run_until_cancelled(Box::pin(read)) => drop(sender.send(result)),

@@ -188,6 +188,7 @@ impl Mapped {
             Rejection::with(redirect(language, PATH, pairs, ""))
         };
 
+        // Neither the file nor the specification may have changed since the form was shown.
         let digest = blake3::Hash::from(specification.digest).to_string();
         let is_current = is_mappable(&file)
             && review::is_current(&file, fields.one("shown"))

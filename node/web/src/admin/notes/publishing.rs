@@ -50,6 +50,7 @@ pub(super) async fn submit(
 ) -> PageResult {
     let message = edited(&received, fields);
     let mut why = None;
+    // The inbox's "review" button only opens the form.
     if fields.one("deed") != "review" {
         let publisher = app.publisher.clone();
         let id = received.id.clone();

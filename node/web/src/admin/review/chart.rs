@@ -91,6 +91,7 @@ fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
 fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let spec = current(form.file).unwrap_or_default();
     let drawn = form.main.map_or_default(TableFile::chart_columns);
+    // Charts can also use derived columns, which the file's schema does not have.
     let chart_only =
         drawn.iter().filter(|(name, _)| read.columns.iter().all(|column| column.name != *name));
     let derived = chart_only.map(|(name, role)| {
@@ -127,6 +128,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let operations = OPERATIONS.map(|(value, _, label)| (value, form.text(label)));
     let by = spec.by.as_deref().unwrap_or_default();
 
+    // The form carries the values as shown, so that saving can tell whether the user changed any.
     let shown = |name: &str| match name {
         "along" => along.as_str(),
         "measure" => measure,

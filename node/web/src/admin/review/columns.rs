@@ -184,6 +184,7 @@ impl<'a> ColumnView<'a> {
             kinds.push(("date", msg::DATE));
         }
         kinds.extend([("code", msg::CODE), ("boolean", msg::BOOLEAN)]);
+        // WKT ends with a parenthesis, and GeoJSON with a brace.
         if self.schema.kind == Some(Kind::Geometry)
             || self.any_value(|value| value.ends_with([')', '}']))
         {
@@ -297,6 +298,7 @@ pub(super) fn panel(form: &Form<'_>, place: usize) -> Html {
     })
 }
 
+/// Shows the checkboxes that mark a column's values as totals of other rows, or as ordinary values.
 fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
     let values = shown.possible_totals();
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
@@ -492,6 +494,7 @@ fn set_totals(
     fields: &Fields,
     effect: &mut Effect,
 ) {
+    // Only the offered values have checkboxes, so the other stated values are kept.
     let totals = &mut column.meaning.totals;
     let offered = shown.possible_totals();
     totals.retain(|total| !offered.contains(&total.as_str()));
@@ -509,6 +512,7 @@ fn set_totals(
     not_totals.extend(ticked("ordinary"));
     not_totals.retain(|other| !totals.contains(other));
 
+    // A total that was typed in must occur in the column.
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
         return;

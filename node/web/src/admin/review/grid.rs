@@ -166,6 +166,7 @@ fn has_finding(form: &Form<'_>, sheet: &Sheet, column: &SheetColumn) -> bool {
 
 fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
     let Some(stored) = form.table else { return Ok(table(form, sheet, &html! {})) };
+    // A page has a budget of cells, so a wide sheet shows fewer rows.
     let room = CELLS_MAX / sheet.shown(form.view).len().max(1);
     let limit = room.saturating_sub(CONTROLS_AS_CELLS).clamp(ROWS_MIN, ROWS_MAX);
     let field = form.view.filled.and_then(|place| stored.fields().get(place));
@@ -257,6 +258,7 @@ fn rows(form: &Form<'_>, sheet: &Sheet, stored: &TableFile, batch: &Table, place
         })
         .collect();
 
+    // Only the first marked cell gets the anchor, because an id must be unique.
     let mut first_mark = Some(FIRST_MARK);
     html! {
         @for (row, place) in places.iter().enumerate() { tr {

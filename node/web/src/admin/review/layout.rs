@@ -148,6 +148,8 @@ impl RowChoices {
     fn from_dialect(dialect: &Dialect, head: &[HeadRow]) -> Self {
         let header = dialect.header_rows.as_deref().unwrap_or_default();
         let above = header.last().copied().max(dialect.unit_row).unwrap_or_default();
+        // The first row of data counts as a choice only if it skips rows below the header and
+        // units.
         let next = head.iter().map(|row| row.number).find(|number| *number > above);
         Self {
             header: header.first().copied(),

@@ -66,6 +66,9 @@ pub(super) fn apply(
     if range == read.range {
         return;
     }
+
+    // Without its last row number, "A3:F20" is "A3:F". If that part is unchanged, the header is
+    // too, and the columns keep their settings.
     let top = |range: Option<&str>| Some(range?.trim_end_matches(char::is_numeric).to_owned());
     if top(range.as_deref()) == top(read.range.as_deref()) {
         infer_texts_again(schema);

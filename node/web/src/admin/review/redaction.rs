@@ -244,6 +244,7 @@ pub(super) fn apply(
     effect: &mut Effect,
 ) {
     let is_valid = |rules: &[Rule]| Redaction::default().add(rules).is_ok();
+    // The offer leaves out or masks the columns that were ticked as personal data.
     let personal = fields.all(PERSONAL);
     match fields.one("do") {
         LEAVE_OUT | MASK_PERSONS if personal.is_empty() => {
@@ -262,6 +263,7 @@ pub(super) fn apply(
         _ => effect.keep(&[HAS_OFFER, PERSONAL]),
     }
 
+    // A partly filled rule is refused, so that it is never silently ignored.
     let masked = fields.all("masked");
     let is_begun = fields.sent("effect").is_some() || !fields.one("value").trim().is_empty();
     if is_begun || !masked.is_empty() {
@@ -278,6 +280,7 @@ pub(super) fn apply(
         }
         effect.needs_look = true;
     }
+
     if !is_valid(rules) {
         *rules = file.rules().to_vec();
         effect.refuse(TOO_MANY, &RULE_FIELDS);

@@ -159,6 +159,8 @@ pub(super) fn apply(rules: &mut Vec<Rule>, sheets: &[Sheet], view: View, fields:
     left_out
 }
 
+/// Turns the ticks of the columns in view into rules, and returns how many of the table's columns
+/// were left out.
 fn apply_to_columns(
     rules: &mut Vec<Rule>,
     sheets: &[Sheet],
@@ -193,6 +195,8 @@ pub(super) fn leave_out(rules: &mut Vec<Rule>, header: &str) {
 fn put_back(rules: &mut Vec<Rule>, sheets: &[Sheet], sheet: &Sheet, header: &str) {
     let ended: Vec<Rule> =
         rules.extract_if(.., |rule| drops_column(rule, &sheet.name, header)).collect();
+    // A rule can name several columns and cover several sheets. It is split into narrower rules for
+    // everything but this column in this sheet.
     for rule in ended {
         for name in &rule.columns {
             let mut single = Rule::new(Action::DropColumns, vec![name.clone()]);

@@ -204,6 +204,7 @@ impl Upload {
             return Err(format!("{} {} MiB.", text(msg::TOO_LARGE), SCHEMA_BYTES_MAX >> 20));
         }
 
+        // A published table is chosen as "dataset:file".
         let table = match (self.table.split_once(':'), &schema) {
             (Some(_), Some(_)) => return Err(text(msg::TWO_SOURCES)),
             (Some((dataset, file)), None) => {
@@ -231,6 +232,8 @@ impl Upload {
             if aliases.is_empty() {
                 return Ok(Some((definition, warnings)));
             }
+            // Aliases are read only as part of an import, so the columns are exported and imported
+            // again.
             let schema = definition.to_table_schema().to_string();
             Definition::import(schema.as_bytes(), &aliases).map(Some)
         };

@@ -110,6 +110,7 @@ struct Shape {
 }
 
 impl Shape {
+    /// Joins consecutive outlines of the same row into one shape.
     fn all(outlines: Vec<(u32, Vec<Point>)>) -> Vec<Self> {
         let mut shapes: Vec<Self> = Vec::new();
         for (row, positions) in outlines {
@@ -184,15 +185,18 @@ impl MapData {
         data.outside_sides = outside(view.with_sides().area());
         data.add_shapes(&view.with_sides(), &shapes, &mut points);
 
+        // Each marker's link repeats the query, so a long query leaves room for fewer markers.
         let count_max = MARKERS_MAX.min(MARKERS_BYTES_MAX / (MARKER_BYTES + state.query_bytes));
         let cells = clusters::cells(&view, clusters::spots(&mut points));
         let joined = clusters::join(&cells, count_max);
+        // If clusters had to be merged, small dots still show where their places are.
         if joined.len() < cells.len() && cells.len() <= SPECKS_MAX {
             data.specks = cells.iter().map(|cell| cell.pixel).collect();
         }
         let markers = joined.iter().map(|cluster| marker(locator, &view, cluster));
         data.markers = markers.collect::<Result<_, _>>()?;
 
+        // The sides are the strips that extend the map to the left and right on wide screens.
         for (side, markers) in view.sides().iter().zip(&mut data.sides) {
             if data.outside > data.outside_sides {
                 let cells = clusters::cells(side, clusters::spots(&mut points));
@@ -202,6 +206,7 @@ impl MapData {
             }
         }
 
+        // Places outside the automatic view are listed, so that they are not overlooked.
         if !data.is_chosen && data.outside > 0 {
             let strays = clusters::spots(&mut points).filter(|spot| !area.contains(spot.at));
             for spot in strays.take(STRAYS_MAX.min(count_max)) {
@@ -210,6 +215,7 @@ impl MapData {
             }
         }
 
+        // The base map is too coarse to show at this zoom, so the places are also listed by name.
         if !data.is_chosen && shapes.is_empty() && basemap::accuracy(&view) == Accuracy::Hidden {
             let mut spots: Vec<Spot> = clusters::spots(&mut points).collect();
             spots.sort_by_key(|spot| spot.ends);

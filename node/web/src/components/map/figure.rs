@@ -280,6 +280,7 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
         return html! {};
     }
 
+    // The bar is 1, 2 or 5 times a power of ten, and at most a quarter of the map's width.
     let longest = view.pixel_kilometres() * view.size.0 / 4.0;
     let power = 10.0_f64.powf(longest.log10().floor());
     let steps = [5.0, 2.0].map(|step| step * power);
@@ -292,6 +293,7 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
 
     let (width, height) = view.size;
     let bar = length / view.pixel_kilometres();
+    // A short bar still needs room for its label.
     let side = bar.max(56.0);
     let area_at = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
     let right = width - side - 8.0;

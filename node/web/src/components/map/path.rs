@@ -54,6 +54,7 @@ impl Path {
         };
         let mut lines: Vec<_> = visible.map(in_pixels).collect();
 
+        // The tolerance starts at one pixel, and grows until the lines fit the limit.
         let mut tolerance = 1.0;
         thin(&mut lines, tolerance);
         let count = lines.len();

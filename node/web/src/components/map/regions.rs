@@ -198,6 +198,8 @@ impl Regions {
                 .map_or(NO_COLOUR, |(_, colour)| colour);
         }
 
+        // The classes are spread over the whole palette. A single class gets the first colour if
+        // its value is zero, and otherwise the third.
         let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
         let spread =
             (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));

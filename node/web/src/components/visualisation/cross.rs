@@ -102,6 +102,8 @@ impl Source<'_> {
         let answer = keep_refusal(self.sheet.table.answer(&request, &self.sheet.conditions))?;
         let Ok(answer) = answer else { return Ok(None) };
 
+        // Totals are hidden if this query gets a warning against them that the page's own query
+        // lacks.
         let is_new_doubt = |warning: &Warning| {
             warning.is_any_of(&MEANINGLESS) && !self.listing.warns_like(warning)
         };

@@ -52,6 +52,7 @@ impl Home {
         names.pop();
         names.push(home);
 
+        // The chart is drawn again with the same settings. "-" stands for no measure.
         let how = match chart.operation {
             Operation::Sum => How::Sum,
             Operation::Mean => How::Mean,

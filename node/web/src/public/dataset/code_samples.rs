@@ -185,6 +185,7 @@ const API: Samples = recipe(&[("curl", "curl -L 'URL'")]);
 /// Returns the samples for a URL, by its kind of service or else by its format.
 fn recipe_for(address: &str, format: &str) -> Option<&'static Samples> {
     let service = vocabulary::service(address);
+    // The URL of an ArcGIS layer ends with the layer's number.
     let is_layer = address.rsplit('/').next().is_some_and(|last| last.parse::<u16>().is_ok());
     match (service, format) {
         (Some(Service::PxWeb), _) if vocabulary::table_of_version_2(address).is_some() => {

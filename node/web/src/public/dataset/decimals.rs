@@ -104,6 +104,8 @@ impl Decimals {
                     names.contains(&column.name.as_str())
                 });
 
+            // Quantities are padded with zeros to the same number of decimals, unless that is too
+            // many.
             let numbers = values.filter_map(|value| Number::parse(value, mark?));
             let decimals_max =
                 numbers.map(|number| number.decimal_count()).max().unwrap_or_default();

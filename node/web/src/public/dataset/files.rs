@@ -249,6 +249,7 @@ impl Glance<'_> {
         }
     }
 
+    /// Draws a chart. If there is a table `page` and a schema, its bars link to their rows.
     fn drawn(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Html {
         let (Some(page), Some(schema)) = (page, self.schema) else {
             return visualisation::figure(frame, chart);
@@ -263,6 +264,8 @@ impl Glance<'_> {
             .columns
             .iter()
             .any(|column| column.name == chart.along && column.kind == Some(Kind::Text));
+        // Without the table, a label is taken as a cell's value only if it is text and not
+        // shortened.
         let is_value = |label: &str| match along {
             Some(along) => along.different().any(|value| value.trim() == label),
             None => has_texts && !label.ends_with('…'),
@@ -349,6 +352,8 @@ pub(super) struct Shown {
     pub(super) technical: Html,
 }
 
+/// Renders a dataset's files. The leading file also supplies the preview and the actions at the top
+/// of the page.
 pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
     let origins = Origins::of(view);
     let mut shown = tables.merged.clone();
@@ -489,6 +494,7 @@ fn news(
     }
 }
 
+/// Shows one file around `content`. `origin` is the link that it was fetched from, if any.
 fn shared(
     frame: &Frame,
     view: &DatasetView,

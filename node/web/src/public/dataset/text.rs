@@ -24,6 +24,7 @@ pub(crate) fn beginning(text: &str, bytes_max: usize) -> Html {
     };
 
     let fitting = read.blocks.iter().take_while(|block| {
+        // The size is added after the check, so the block that crosses the limit is included.
         let fits = bytes < bytes_max;
         bytes += match block {
             Block::Paragraph(parts) => size(parts),

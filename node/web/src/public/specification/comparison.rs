@@ -317,6 +317,8 @@ impl View<'_> {
         let link = |(column, days): (&str, DayRange)| {
             let from = format!("{column}__greater");
             let to = format!("{column}__less");
+            // A numeric time column holds years, so the ISO dates are cut to their first four
+            // digits.
             let has_years = sheet
                 .table
                 .field(column)

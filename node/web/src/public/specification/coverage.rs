@@ -87,6 +87,7 @@ fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Partici
 fn missing(frame: &Frame, source: &CombinedTable) -> Html {
     let mut by_reason: BTreeMap<_, Vec<&MissingData>> = BTreeMap::new();
     for file in &source.missing {
+        // The reasons that make the table partial are sorted first.
         by_reason.entry((!file.reason.makes_partial(), file.reason.code())).or_default().push(file);
     }
 

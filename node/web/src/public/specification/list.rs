@@ -76,6 +76,7 @@ pub(crate) fn page(
         *claims.entry(iri_key(iri)).or_default() += 1;
     }
 
+    // A specification is contested if another one claims one of its IRIs.
     let is_contested = |specification: &Specification| {
         let own = |key: &str| specification.iris.iter().filter(|iri| iri_key(iri) == key).count();
         let mut keys = specification.iris.iter().map(|iri| iri_key(iri));

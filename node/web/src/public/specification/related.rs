@@ -87,6 +87,7 @@ fn joined_link(
     }
 }
 
+/// Links to the specifications whose columns resemble those of the table.
 fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Html, IndexError> {
     let compared = index.specifications()?.into_iter().take(COMPARED_MAX);
     let likely = compared.filter(|specification| {

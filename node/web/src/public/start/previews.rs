@@ -99,6 +99,8 @@ impl Previews {
         let mut all = search(Filters::default())?;
         let own_filter = Filters::default().with(Term::Agency, [index.own().to_string()]);
         let own = if has_own { search(own_filter)?.datasets } else { Vec::new() };
+        // The site's own datasets have their own section, but those that it lists for others stay
+        // here.
         all.datasets.retain(|dataset| {
             dataset.agency != index.own() || frame.is_listed(&dataset.agency, &dataset.id)
         });

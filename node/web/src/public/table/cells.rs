@@ -28,6 +28,7 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing, options
     let is_grouped = listing.request.is_grouped();
     let links: Vec<_> =
         listing.rows.iter().map(|row| grouping::link_to_rows(frame, sheet, listing, row)).collect();
+    // Each column gets the smallest screen that shows it, or `None` if it is left out.
     let fitted = fit::screens(sheet, listing);
     let screens = fitted.clone().unwrap_or_else(|| vec![Some(Screen::Phone); listing.fields.len()]);
 

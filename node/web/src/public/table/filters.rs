@@ -172,6 +172,7 @@ fn fieldset(
     } else if let Some(choices) = choices {
         let name = equal_to(field);
         let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
+        // A value that is not in the list does not count as shown, so the form passes it on.
         shown.extend(chosen.map(|_| name.clone()));
         html! {
             label.hidden for=(format!("f{number}")) { (sheet.title(field)) }

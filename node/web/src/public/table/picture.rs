@@ -105,6 +105,7 @@ impl Picture {
             .figures
             .retain(|figure| sheet.chart.view().is_none_or(|view| view == figure.view()));
         match purpose {
+            // The page already shows the listing's warnings, so the figure does not repeat them.
             Purpose::Page => picture.warnings.retain(|warning| {
                 let is_noted =
                     reading::is_about_masking(warning) && listing.notes.contains(warning);
@@ -234,6 +235,7 @@ impl Picture {
         if !is_summed(amount) {
             return Ok(());
         }
+        // For a large result, the chart is only offered until the reader asks for it.
         if sheet.chart.view().map_or(rows > UNASKED_ROWS_MAX, |view| view != View::Chart) {
             self.views.push(View::Chart);
             return Ok(());

@@ -47,6 +47,7 @@ impl Snapshots {
         let (given, others): (Vec<_>, Vec<_>) =
             question.rest.iter().partition(|(name, _)| name == PERIOD);
 
+        // A query that filters or groups by period or by file is not limited to the latest period.
         let names_periods = |column: &str| {
             table.field(column).is_some_and(|own| [field.key(), FILE].contains(&own.key()))
         };

@@ -113,6 +113,8 @@ impl super::View<'_> {
             .collect();
         let locate = |label: &str| municipalities::of_label(codes.get(label)?);
         let placed = ranking.bars.iter().filter(|bar| codes.contains_key(&bar.label)).count();
+        // A map is offered if at least two of the publishers, and at least half, are
+        // municipalities.
         if placed > 1 && 2 * placed >= ranking.bars.len() {
             picture.views = vec![View::Chart, View::Map];
         }
