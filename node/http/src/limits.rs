@@ -176,7 +176,9 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
+        // The memory limits count in kibibytes.
         let mebibytes = |number: u32| number * 1_024;
+        // Each limit has a total for all clients, and then the most for one client.
         Self {
             work: ConcurrencyLimit::new(32, 16),
             large: ConcurrencyLimit::new(1, 1),

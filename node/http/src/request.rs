@@ -95,6 +95,7 @@ impl Parameters {
 
     fn read_at_most(query: &str, most: usize) -> ApiResult<Self> {
         let pairs = form_urlencoded::parse(query.as_bytes());
+        // One pair beyond the limit is enough to detect that it is exceeded.
         let given: Vec<_> = pairs
             .take(most + 1)
             .map(|(name, value)| (name.into_owned(), value.into_owned()))
@@ -321,6 +322,8 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiRe
         if bytes.len() + piece.len() > bytes_max {
             return Err(too_large());
         }
+        // `Content-Length` is trusted only after some data has arrived, so a header alone cannot
+        // reserve memory.
         if bytes.len() > PREALLOCATE_AFTER_BYTES && bytes.capacity() < declared {
             bytes.reserve_exact(declared - bytes.len());
         }

@@ -213,6 +213,8 @@ impl<Workspace: Default> Sessions<Workspace> {
         let mut state = self.lock_at(now);
 
         if state.open.len() >= SESSIONS_MAX {
+            // Read grants are evicted first, then the sessions of the user who has the most, and
+            // among those the longest idle.
             let idlest = state.open.iter().min_by_key(|(_, session)| {
                 let all = state.open.values();
                 let own = all.filter(|other| other.credential.has_same_user(&session.credential));

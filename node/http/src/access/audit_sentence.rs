@@ -180,6 +180,7 @@ fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String 
         (entry.more.file.as_deref().unwrap_or_default(), THE_FILE, A_FILE)
     } else if let Some((_, kind, named, unnamed)) = TARGETS.iter().find(|(name, ..)| *name == word)
     {
+        // The target of a new token is recorded as `name: role`.
         if let (TargetKind::Token, Some((name, role))) = (kind, id.rsplit_once(": ")) {
             let rights = token_rights(role, language);
             return format!("{} {} {rights}", named.text(language), quote(name, language));

@@ -64,6 +64,7 @@ impl StaffNetworks {
             }
             reported_client_ip(&request.headers, proxies).ok_or(Outside::Unreported)?
         } else if (is_proxy || is_own_machine) && seems_proxied(request) {
+            // A proxy that sets no forwarding headers hides the client's address.
             return Err(Outside::Unreported);
         } else if is_own_machine {
             return Ok(());

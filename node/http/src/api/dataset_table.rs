@@ -100,6 +100,7 @@ pub(crate) async fn table(
             .with(here.of(&request.query))
             .with_index_state(&app.index)?;
 
+        // It stays `None` if no body is built, as for status 304.
         let mut next = None;
         let mut response = version.answer(&request, csv::MEDIA_TYPE, || {
             let mut rows = RowWriter::new(&app, &here);
@@ -109,6 +110,7 @@ pub(crate) async fn table(
 
         set_header(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"datasets.csv\"");
         if next.is_some() {
+            // The cursor alone selects the page, so the page number stays at 1.
             let url = here.of(&format!("{}{}", request.path, query_of(&request.query, 1, next)));
             set_header(&mut response, LINK, &format!("<{url}>; rel=\"next\""));
         }

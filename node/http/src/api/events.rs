@@ -219,6 +219,7 @@ impl Subscription {
     }
 }
 
+/// Streams the events in `first`, and then each later batch of the subscription.
 fn stream_of(
     first: Vec<FullEvent>,
     subscription: Subscription,

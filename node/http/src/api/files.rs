@@ -132,6 +132,8 @@ pub(crate) async fn put(
 
     let is_dry_run = options.dry_run;
     let etag_header = |edition: FileId| (!is_dry_run).then(|| [(ETAG, format!("\"{edition}\""))]);
+
+    // The upload may already have been shared, by a request whose response was lost.
     if let Some(upload) = upload.clone() {
         let id = app.publisher.own_dataset(dataset.clone()).await?;
         if let Some(report) = app.publisher.shared_upload(id, name, upload).await? {
@@ -144,6 +146,7 @@ pub(crate) async fn put(
     let report = run_to_completion(Box::pin(async move {
         options.dataset = Some(app.publisher.own_dataset(dataset).await?);
         let (plan, more) = supplied.prepare(&app, received, options).await?;
+        // The receipt comes before the commit, so that a repeated request finds it.
         if let Some(upload) = upload {
             uploads::keep_receipt(&app, upload, plan.file.edition.file).await?;
         }

@@ -171,6 +171,7 @@ fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> 
         ("rule", false) => words(RULES.map(|(name, _)| name).to_vec()),
         ("base", false) => format("uri"),
         ("modified_since", false) => format("date-time"),
+        // Each list has its own kind of cursor.
         ("after", false) => match path {
             "/api/v1/datasets" | "/api/v1/notes" => pattern("^[A-Za-z0-9_-]+$".to_owned()),
             "/api/v1/datasets.csv" | "/api/v1/specifications" | "/catalog" => {
@@ -187,6 +188,7 @@ fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> 
                 .iter()
                 .any(|prefix| path.starts_with(prefix)) =>
         {
+            // An id, at least its first 8 digits, or an IRI.
             pattern(format!("^([0-9a-fA-F]{{8,{}}}|[a-z]+:.+)$", EntityId::BYTES * 2))
         }
         ("Last-Event-ID", false) => {

@@ -195,6 +195,8 @@ async fn publish_fields(
     };
     let (mut plan, notices) = prepared.unzip();
 
+    // The request names specifications, and the record states their IRIs. A file's plan has already
+    // resolved them.
     let names = core::mem::take(&mut fields.conforms_to);
     let joining = match &mut plan {
         Some(plan) => core::mem::take(&mut plan.joining),
@@ -335,6 +337,7 @@ pub(crate) async fn withdraw(
     let precondition = preconditions::read(&headers);
     let withdraw = async move {
         let withdrawal = app.publisher.withdraw_if(&precondition, name.clone(), reason, language);
+        // The scheduler keeps later harvests from listing the dataset again.
         match app.scheduler() {
             Ok(scheduler) => scheduler.withdraw_for_good::<_, ApiError>(name, withdrawal).await,
             Err(_) => Ok(withdrawal.await?),

@@ -73,6 +73,7 @@ pub(crate) async fn remove(
     let remove = async move { app.publisher.remove_if(&precondition, request, disposal).await };
     let report = run_to_completion(remove).await?;
 
+    // A client requests the report with the `Prefer` header of RFC 7240.
     let mut preferences = headers.get_all("prefer").iter().filter_map(|value| value.to_str().ok());
     let wants_report = preferences.any(|value| value.contains("return=representation"));
     Ok(if wants_report {

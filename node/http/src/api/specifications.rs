@@ -376,6 +376,7 @@ async fn specification_template(
     parameters.finish()?;
 
     let specification = app.specification(&id).await?;
+    // The title becomes a file name, which must have no path separators.
     let name = specification.title.replace(['/', '\\'], "-");
     let file = blocking_large(move || {
         let version = specification.version.as_deref().unwrap_or_default();

@@ -162,6 +162,7 @@ fn make(
         Subject::Agencies => of_agencies(index)?,
         Subject::Quality => of_quality(&index.quality(agency, language)?),
         Subject::Uses => of_uses(&index.uses(agency, usage::LIMIT_MAX, today())?),
+        // The limit is 0, because this table needs only the months and no datasets.
         Subject::Months => of_months(&index.uses(agency, 0, today())?),
         Subject::Sought => of_searches(&index.sought(today())?),
         _ => {

@@ -77,6 +77,7 @@ pub(crate) struct TokenRequest {
 }
 
 impl TokenRequest {
+    /// Returns the new token's role. A token for one dataset always has the role `publish`.
     fn role(&self) -> ApiResult<Role> {
         match (self.role, &self.dataset) {
             (Some(role), None) => Ok(role),

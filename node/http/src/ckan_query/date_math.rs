@@ -40,9 +40,12 @@ fn evaluate(text: &str, now: Timestamp) -> Option<Timestamp> {
         (i64::try_from(now.as_millis()).ok()?, rest)
     } else {
         let (start, rest) = text.split_once('Z')?;
+        // The date takes 10 characters. The rest is parsed on 1970-01-01 to get the time since
+        // midnight.
         let time = Timestamp::parse_rfc3339(&format!("1970-01-01{}Z", start.get(10..)?))?;
         (midnight(Day::parse(start)?) + i64::try_from(time.as_millis()).ok()?, rest)
     };
+    // Each step is a sign, a number unless it rounds, and a unit.
     while let Some(sign) = rest.chars().next() {
         rest = rest.get(1..)?;
         let (number, after) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
@@ -56,6 +59,7 @@ fn evaluate(text: &str, now: Timestamp) -> Option<Timestamp> {
             _ => return None,
         };
     }
+    // A time before 1970 is clamped to the Unix epoch.
     Some(Timestamp::from_millis(u64::try_from(millis).unwrap_or(0)))
 }
 

@@ -245,6 +245,7 @@ impl<'a> Fields<'a> {
             let (from, to) = self.period(value)?;
             return Ok(Condition::Signed(from, to));
         }
+        // `field:*` matches the entries that have any value in the field.
         if is_anything(value) {
             return Ok(match field {
                 Field::Group => Condition::Has(Term::Theme),

@@ -222,6 +222,8 @@ impl Lexer<'_> {
         if digits == 0 { Err(LuceneError::Missing("^".to_owned())) } else { Ok(()) }
     }
 
+    /// Reads a range such as `[a TO b}`. A bracket includes its bound, a brace excludes it, and `*`
+    /// leaves that end open.
     fn range(&mut self) -> Result<Value, LuceneError> {
         let opened = self.chars.next();
         let from = self.end()?;
@@ -350,6 +352,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         Ok(if negative { Expression::Not(Box::new(found)) } else { found })
     }
 
+    /// Parses a value or a group. `field` is the name that applies to it, as in `field:(a OR b)`.
     fn term(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         let missing = || LuceneError::Missing(field.unwrap_or("an operator").to_owned());
         match self.tokens.next().ok_or_else(missing)? {

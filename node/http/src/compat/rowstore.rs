@@ -121,6 +121,8 @@ impl RowStoreQuery {
             None => None,
         };
         let filters = self.columns.iter().map(|(name, value)| {
+            // A value is a regular expression if it begins with `~` or has the special characters
+            // of one.
             let (comparison, value) = match value.strip_prefix('~') {
                 Some(value) => (Comparison::Matches, value),
                 None if value.contains(EXPRESSION_SIGNS) => (Comparison::Matches, value.as_str()),
@@ -352,6 +354,7 @@ fn json(
     let mut body = ResponseBuffer::default();
     let head = head.to_string();
     let body_too_long = |_: io::Error| too_long("_limit");
+    // The head's closing brace is removed, so that the rows can follow in the same object.
     write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head))
         .map_err(body_too_long)?;
     Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(body_too_long)?;

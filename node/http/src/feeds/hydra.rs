@@ -98,6 +98,7 @@ pub(crate) async fn pages(
     blocking_large(move || {
         app.index.demand_ready()?;
         let gaps = app.index.gaps_among(&gaps::ids(page.request.search.filters.of(Term::Agency)));
+        // A harvester would take the datasets of catalogues that have not arrived for deleted.
         app.index.demand_first_sync(&gaps)?;
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
 
@@ -120,6 +121,7 @@ pub(crate) async fn pages(
                 let comment = Object::in_language(warning, "en");
                 document.say(&here.of("/catalog"), RDFS_COMMENT, comment);
             }
+            // Some clients merge pages, so each page needs its own labels for blank nodes.
             Ok(document.with_blanks_of(&request.query).write(format))
         })
     })
@@ -148,6 +150,7 @@ impl Page {
         let profile = rdf::profile(parameters)?;
 
         let pages_before = usize::try_from(number - 1).unwrap_or(usize::MAX);
+        // A cursor takes precedence over the page number.
         let skip = if after.is_some() { 0 } else { pages_before.saturating_mul(search.limit) };
         Ok(Self { request: ListRequest { search, since, after, skip }, number, profile })
     }
@@ -210,6 +213,7 @@ impl Page {
             here.of(&format!("{}{}", request.path, query_of(&request.query, page, after)))
         };
         let last = listing.total.div_ceil(limit).max(1);
+        // The first, previous, next and last pages, in the order of `PAGING_PREDICATES`.
         let places = [
             Some(address(1, None)),
             (self.number > 1).then(|| address(self.number - 1, None)),

@@ -224,7 +224,9 @@ impl Feed {
         let page = self.address(*part);
         match *part {
             FeedNode::Root => {
+                // Changes are numbered from 1, and ranges from 0.
                 let range = |change: u64| change.saturating_sub(1) / RANGE_CHANGES;
+                // The log no longer begins at change 1, so older entries get pages of their own.
                 if self.reach.first > 1 {
                     let end = index.change_at(self.reach.first)?;
                     self.relation(&page, FeedNode::Before(None), None, end);

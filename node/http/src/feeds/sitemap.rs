@@ -78,6 +78,7 @@ pub(crate) async fn part(
     blocking(move || {
         let version = version_of(&app, &here, &request)?;
         let skip = number.saturating_mul(PART_PAGES);
+        // An empty range fetches only the total.
         let (total, _) = app.index.signed_at(0, 0)?;
         if number > 0 && usize::try_from(total).is_ok_and(|total| total <= skip) {
             return Err(not_found());

@@ -41,6 +41,8 @@ pub(super) fn parse<T: DeserializeOwned>(tool: &Tool, given: JsonObject) -> Resu
     serde_json::from_value(valid).map_err(|error| ApiError::internal(&error).into())
 }
 
+/// Validates a value against its schema. Near misses are converted, such as a number for a string
+/// or one item for a list.
 fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError> {
     let invalid = |expected: &str| {
         let hint = schema["description"].as_str().unwrap_or("see the tool's input schema");
@@ -48,6 +50,7 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
     };
     match (schema["type"].as_str().unwrap_or_default(), value) {
         ("object", Value::Object(given)) => conform_object(given, schema, path),
+        // A bare name stands for an object whose only required field is `column`.
         ("object", name @ Value::String(_)) if schema["required"] == json!(["column"]) => {
             conform(json!({ "column": name }), schema, path)
         }
@@ -101,6 +104,7 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
     };
 
     let properties = &schema["properties"];
+    // A list that is given as `value` is accepted as `values`.
     if properties.get("values").is_some()
         && given.get("values").is_none_or(Value::is_null)
         && let Some(list) = given.get_mut("value").filter(|value| value.is_array()).map(Value::take)

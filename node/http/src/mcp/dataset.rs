@@ -138,6 +138,7 @@ async fn more_tables(server: &Server, shared: SharedEdition) -> ApiResult<Option
     .await
 }
 
+/// Describes a table. If its file is not available in time, the signed outline is used instead.
 async fn describe_table(
     server: &Server,
     selection: &Selection,

@@ -47,6 +47,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let index = server.app.index.clone();
     let (report, page, list) = blocking(move || {
         let filters = Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]);
+        // Only the total and the facets of this search are used.
         let datasets = SearchRequest { filters, limit: 1, ..SearchRequest::default() };
         let agencies =
             AgencyRequest { state: Vec::new(), sort: AgencySort::Datasets, limit: AGENCIES, after };

@@ -195,6 +195,7 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
 
     let end = offset.saturating_add(columns.len());
     let remarks: Vec<&str> = outline.remarks().map(|remark| remark.english.as_str()).collect();
+    // This query is run only for its warnings and notes.
     let all_rows = table.answer(&Request::default(), &Conditions::default())?;
     let facts = json!({
         "table": index,

@@ -49,6 +49,8 @@ pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Nex
     let url =
         if request.method().is_safe() { request.uri().path_and_query().cloned() } else { None };
     let url_text = url.as_ref().map_or("", |url| url.as_str());
+    // A moved specification still resolves by its old id, so it is redirected before the handler
+    // runs.
     if let Some(moved) = moved_specification(&app, url_text).await {
         return (StatusCode::MOVED_PERMANENTLY, [(LOCATION, moved)]).into_response();
     }

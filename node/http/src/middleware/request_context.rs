@@ -162,6 +162,8 @@ fn metered_body(
             let permit = request_memory
                 .take(context.client, kibibytes(piece.len()))
                 .ok_or(BodyError::NoRoom)?;
+            // The permits are merged, so that the whole body stays counted for as long as `held`
+            // lives.
             let mut held = held.lock();
             match held.as_mut() {
                 Some(held) => held.merge(permit),

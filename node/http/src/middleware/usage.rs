@@ -132,6 +132,7 @@ pub async fn count(State(app): State<App>, request: Request, next: Next) -> Resp
     };
 
     match used {
+        // A dataset's page view counts only for a browser.
         Use::Of(_, UsageKind::Opened) if kind == Visitor::Program => {}
         Use::Of(dataset, way) => {
             if counter.used(*dataset, *way, visitor, now()) {

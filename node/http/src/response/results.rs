@@ -78,6 +78,8 @@ impl ResultCache {
         response
     }
 
+    /// Returns the cached response, or as `Err` the computation to await, which concurrent requests
+    /// share.
     fn find_or_start(
         &self,
         key: String,
@@ -93,6 +95,7 @@ impl ResultCache {
         }
 
         let computation = self.clone().fill(key.clone(), compute).boxed().shared();
+        // The references are weak, so a computation that no request awaits is dropped.
         entries.running.retain(|_, other| other.upgrade().is_some());
         if let Some(weak) = computation.downgrade() {
             entries.running.insert(key, weak);

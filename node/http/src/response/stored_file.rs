@@ -70,9 +70,11 @@ fn plain_body(file: File, Range { start, end }: Range<u64>) -> Body {
     Body::from_stream(chunks.try_flatten_stream())
 }
 
+/// Streams a range of a compressed file's plain bytes, and unpacks one piece at a time.
 fn unpacked_body(stored: Arc<StoredFile>, Range { start, end }: Range<u64>) -> Body {
     let read = move |number: u64| {
         let stored = Arc::clone(&stored);
+        // Converts an offset in the file to the nearest offset in this piece.
         let within = move |offset: u64| {
             usize::try_from(offset.saturating_sub(number * PIECE_BYTES).min(PIECE_BYTES))
                 .map_err(io::Error::other)

@@ -71,6 +71,8 @@ impl App {
         .await
     }
 
+    /// Returns the fingerprint of a combined table and, with `has_population`, of its population
+    /// table. Returns `None` if one is not at hand.
     fn combined_state(&self, name: &str, has_population: bool) -> ApiResult<Option<String>> {
         let Some(table) = self.combiner().at_hand(&*self.index.specification(name)?)? else {
             return Ok(None);

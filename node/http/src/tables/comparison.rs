@@ -145,6 +145,8 @@ impl App {
         let measure = match measure {
             None => default_measure(&source),
             Some(key) => {
+                // The measure is parsed as a query parameter without a value, such as
+                // `belopp__sum=`.
                 let parsed = table
                     .request([(&*key, "")])
                     .ok()

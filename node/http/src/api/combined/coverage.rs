@@ -132,6 +132,8 @@ pub(crate) struct AbsentMunicipality {
 }
 
 impl Coverage {
+    /// Describes a combined table. The short form lists fewer editions, and adds an entry for each
+    /// dataset.
     fn of(combined: &CombinedTable, is_short: bool) -> Self {
         let listed = if is_short { CombinedSources::SHORT_LIST_MAX } else { usize::MAX };
         let datasets = combined.sources.chunk_by(|a, b| a.participant.named == b.participant.named);

@@ -110,6 +110,7 @@ pub(super) fn describe(path: &str, operation: &mut Operation) {
     }
 }
 
+/// Replaces a placeholder schema: an array stands for bytes, and an object for `object_name`.
 fn replace_placeholder(content: &mut RefOr<Content>, object_name: &str) {
     let RefOr::T(Content { schema: Some(schema), .. }) = content else { return };
     match schema {

@@ -140,6 +140,7 @@ impl Download {
         let permit = wait_for_download().await?;
         let files = self.app.publisher.files().clone();
         let stop = self.app.stop.clone();
+        // Rows are streamed in chunks. Any other format is first written to a file.
         let Format::Rows(format) = self.format else {
             let write = move |watchdog: &Watchdog, file: &File| {
                 self.write_to(watchdog, watchdog.watch(file))

@@ -39,6 +39,7 @@ impl RowOptions {
     /// sets the format, and `_format` can then only choose a variant of it.
     pub(crate) fn read(uri: &Uri) -> ApiResult<(Self, TableRequest)> {
         let endpoint = uri.path().rsplit('/').next().unwrap_or_default();
+        // Without an extension, the empty prefix allows every format.
         let extension = endpoint.strip_prefix("rows.").unwrap_or_default();
         let allowed: Vec<_> =
             FORMATS.into_iter().filter(|(name, _)| name.starts_with(extension)).collect();

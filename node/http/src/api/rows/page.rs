@@ -348,6 +348,7 @@ pub(super) fn body(
     let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
     let mut body = ResponseBuffer::default();
+    // The response is one object, with the fields of the head and of the origin before the rows.
     write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table, is_short)?))
         .and_then(|()| match table.sql() {
             Some(_) => write_lists(&batch, &fields, &mut body),

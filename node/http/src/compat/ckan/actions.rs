@@ -442,11 +442,13 @@ impl Context<'_> {
     fn organization_list(&self, arguments: &Arguments) -> ActionResult {
         let all_fields = arguments.flag("all_fields", false)?;
         let limit_max = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
+        // A limit of 0 counts as no limit given.
         let requested_limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
         let limit = requested_limit.unwrap_or(limit_max).min(limit_max);
         let offset = arguments.natural("offset")?.unwrap_or(0);
         let chosen = arguments.list("organizations")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        // Any other `type` gives an empty list.
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "organization");
 
         let mut found = self.organizations()?;
@@ -504,6 +506,7 @@ impl Context<'_> {
     fn group_list(&self, arguments: &Arguments) -> ActionResult {
         let chosen = arguments.list("groups")?;
         let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        // A limit of 0 counts as no limit given.
         let limit = arguments.natural("limit")?.filter(|limit| *limit > 0).unwrap_or(THEMES.len());
         let offset = arguments.natural("offset")?.unwrap_or(0);
 
@@ -512,6 +515,7 @@ impl Context<'_> {
             counts.iter().find(|(value, _)| value == code).map_or(0, |(_, count)| *count)
         };
         let all = THEMES.iter().map(|theme| GroupInFull::new(theme, count(theme.code)));
+        // Any other `type` gives an empty list.
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "group");
 
         let mut found: Vec<GroupInFull> = all

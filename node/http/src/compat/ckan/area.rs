@@ -63,6 +63,7 @@ fn parse(value: &Value) -> Option<Vec<Bounds>> {
     }
     let west = wrap(west);
     let east = wrap(east);
+    // If west is greater than east, the box crosses the antimeridian.
     Some(if west <= east {
         vec![between(west, east)]
     } else {

@@ -120,6 +120,7 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
     let mut body = ResponseBuffer::default();
     let too_long = || Failure::Server(409, too_long("limit").problem.detail);
     export.write_to(&mut body)?.map_err(|_| too_long())?;
+    // CSV and TSV are sent as one JSON string.
     if matches!(format, RecordsFormat::Text(_)) {
         let text = String::from_utf8(core::mem::take(&mut body.0))
             .map_err(|error| ApiError::internal(&error))?;
@@ -133,6 +134,7 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
         head["next_page"] = filter;
     }
 
+    // The records are already JSON, so the head is put before them without its closing brace.
     let head = head.to_string();
     let mut answer = body.0;
     let opening = format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head));

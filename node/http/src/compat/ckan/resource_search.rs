@@ -142,6 +142,7 @@ impl ResourceSearch {
         })
     }
 
+    /// Counts a resource if it matches, and keeps it if it may be on the requested page.
     fn offer(&mut self, resource: &PackageResource) -> Result<(), Failure> {
         let fields = serde_json::to_value(resource).unwrap_or_default();
         if !self.terms.iter().all(|term| term.matches(&fields)) {
@@ -152,8 +153,10 @@ impl ResourceSearch {
         let key = match &self.order_by {
             Some(field) => {
                 let value = &fields[field.as_str()];
+                // Nulls sort last, numbers by their value, and texts without regard to case.
                 (value.is_null(), value.as_u64(), value.as_str().unwrap_or("").to_lowercase())
             }
+            // Without an order, a resource outside the page is only counted.
             None if self.count <= self.offset || self.kept.len() >= self.limit => return Ok(()),
             None => SortValue::default(),
         };

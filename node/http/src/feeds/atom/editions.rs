@@ -23,6 +23,7 @@ struct Subject {
     datasets: Vec<(AgencyId, EntityId, String)>,
 }
 
+/// Resolves a feed's name to a specification with its datasets, or else to one dataset.
 fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
     if let Ok(specification) = index.specification(name) {
         let datasets = index.participants(&specification)?.into_iter().map(|participant| {
@@ -82,6 +83,7 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
                 }));
             }
 
+            // Truncating after each dataset bounds the memory for a large combined table.
             entries.sort_by_key(|entry| Reverse(entry.updated));
             entries.truncate(ENTRIES);
         }

@@ -24,6 +24,7 @@ fn single_option(name: &str) -> Option<&str> {
 impl TableRequest {
     /// Returns a warning for each parameter that is ignored, or whose value is.
     pub(crate) fn ignored(&self) -> Vec<Warning> {
+        // For each option that takes a single value, the last pair that sets it.
         let last: BTreeMap<_, _> = self
             .non_empty_pairs()
             .filter_map(|pair| Some((single_option(pair.0)?, pair)))

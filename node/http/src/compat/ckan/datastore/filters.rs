@@ -248,6 +248,7 @@ impl<'t> Parser<'t> {
     /// Parses the condition on one field: a value, an object of operators, or a list of either.
     fn field(&mut self, field: Field<'t>, value: &Value) -> Result<Condition<'t>, Failure> {
         match value {
+            // A pin is a key that names the table's edition or version, and is not an operator.
             Value::Object(operators) if operators.keys().all(|name| is_pin(name)) => {
                 Err(invalid(format!("The filter on {} has no operator", shown(field.name()))))
             }
@@ -302,6 +303,7 @@ impl<'t> Parser<'t> {
             return Ok(Condition::Column(column, comparison, text));
         }
 
+        // The field is `_id`, so the comparison becomes a range of ids.
         let id = parse_id(&text)?;
         Ok(Condition::Ids(vec![match comparison {
             Comparison::StrictlyGreater => id.saturating_add(1)..=i64::MAX,
@@ -321,6 +323,7 @@ impl<'t> Parser<'t> {
         Ok(match texts.as_slice() {
             [] => Condition::Any(Vec::new()),
             [one] => Condition::Column(column, Comparison::Exact, one.clone()),
+            // The values are joined with this character, so one that contains it would be split.
             _ if texts.iter().any(|text| text.contains(BETWEEN)) => {
                 return Err(invalid("A value in a list must not contain the character U+001F"));
             }

@@ -62,6 +62,8 @@ pub(super) fn lists(fields: &[Field<'_>]) -> Layout {
     json_array(fields, ("[", "]"), vec![String::new(); fields.len()])
 }
 
+/// Returns the layout of a JSON array of rows. Each row lies between `open` and `close`, and each
+/// cell is preceded by its text in `keys`.
 fn json_array(
     fields: &[Field<'_>],
     (open, close): (&'static str, &'static str),
@@ -117,6 +119,7 @@ pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
     };
     let are_ids = are_ids(fields);
     let names = element_names(fields);
+    // Each name is written twice, in the start tag and in the end tag.
     let name_bytes = names.iter().map(|name| 2 * name.len()).sum();
 
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
