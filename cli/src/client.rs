@@ -337,6 +337,7 @@ impl Client {
         }
     }
 
+    /// Posts an upload. The token is sent only if `write` is set.
     fn post<'a, T: ApiBody>(
         &self,
         path: &[&str],
@@ -377,6 +378,7 @@ impl Client {
         if self.waiting == Waiting::Never || request.method() != Method::GET {
             return self.run(request);
         }
+        // A GET request has no body, and without one it can be cloned and repeated.
         let request = request.map(drop);
         self.wait_for_file(&request, self.run(request.clone())?)
     }

@@ -149,6 +149,7 @@ impl FromStr for NodeAddress {
 }
 
 fn split_port(authority: &str) -> Result<(&str, Option<u16>), AddressError> {
+    // An IPv6 address is in brackets, and has colons of its own.
     let after_host = if authority.starts_with('[') {
         authority.find(']').map_or(authority.len(), |end| end + 1)
     } else {

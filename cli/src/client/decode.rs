@@ -108,6 +108,8 @@ impl Mismatch {
         })
     }
 
+    /// Collects the paths at which the unknown name occurs. All elements of an array share one
+    /// path.
     fn find_candidates(
         &self,
         value: &Value,
@@ -132,6 +134,8 @@ impl Mismatch {
         if self.is_field { value.get(&self.found).is_some() } else { *value == *self.found }
     }
 
+    /// Replaces the unknown name with `mark`, whether it is the value itself or the name of a
+    /// field.
     fn mark(&self, value: &mut Value, mark: &str) {
         if !self.occurs_in(value) {
             return;

@@ -151,6 +151,7 @@ fn read(path: &Path) -> Result<Token, TokenError> {
         return Err(TokenError::NotAToken { origin, reason: "it is not a file" });
     }
     let mut text = String::new();
+    // One byte beyond the limit is enough to detect a file that is too long.
     let limit = u64::try_from(TOKEN_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
     match file.take(limit).read_to_string(&mut text) {
         Ok(_) => Ok(Token { value: validate(&text, &origin)?, origin }),

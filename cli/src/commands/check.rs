@@ -83,10 +83,13 @@ impl CheckArgs {
             (address.to_owned(), answer.value, answer.json)
         } else {
             let data = if self.format.is_none() { DataFile::read(&self.file)? } else { None };
+            // An inventory is a spreadsheet, but it is checked as a catalogue.
             let data = data.filter(|data| !data.is_inventory());
             if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
                 return data.check(output);
             }
+
+            // Any other file is tried as a catalogue first, and as data if it has no datasets.
             let checked = Source::read(&self.file)
                 .and_then(|source| Ok((source.check(self.format, base, options)?, source)));
             let has_datasets = checked.as_ref().is_ok_and(|(report, _)| report.datasets > 0);

@@ -36,6 +36,7 @@ pub(crate) struct DiffArgs {
 
 impl DiffArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        // The dataset may be given as the URL of a table's page, which also names the file.
         self.file = self.file.or(self.dataset.take_file());
         let client = global.client();
         let table = self.table.map(|index| index.to_string());

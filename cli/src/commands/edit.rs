@@ -125,6 +125,7 @@ impl EditArgs {
     }
 
     fn patch(&self, output: &mut Output) -> DatasetPatch {
+        // In a patch, `None` leaves a field as it is, and an empty value clears it.
         let clears = |field| self.clear.contains(&field);
         let text = |value: &Option<String>, field| {
             value.clone().or_else(|| clears(field).then(String::new))

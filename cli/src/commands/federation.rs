@@ -294,6 +294,7 @@ impl FederationArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let subcommand = self.subcommand.unwrap_or(FederationSubcommand::Show(ShowArgs {}));
         let council = || global.client().council();
+        // The subcommands that propose a motion share the last step, and all others return early.
         let (motion, why) = match subcommand {
             FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
             FederationSubcommand::Motions(args) => return motions(&args, &council()?, output),
@@ -400,6 +401,7 @@ fn card(args: &CardArgs, global: &Global, output: &mut Output) -> Result<(), Err
 }
 
 fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
+    // An empty list removes the recovery keys, so a list is sent only if a flag asks for it.
     let is_named = args.no_recovery_keys || !args.recovery_keys.is_empty();
     let new = NewKey {
         recovery_keys: is_named.then(|| args.recovery_keys.clone()),
@@ -462,6 +464,7 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
     let client = global.writing_client(&args.token, output);
     args.confirm.before_vote(&client, &vote, output)?;
     let voted = client.vote(&vote)?;
+    // A vote without a motion is a founder's signature of the first charter.
     if voted.value.motion.is_none() && !output.is_json() {
         let all = "signed: all founders have now signed, and the federation is founded";
         let some = "signed: the federation will be founded once all founders have signed";

@@ -52,6 +52,7 @@ struct FileEdition<'a> {
 
 impl FilesArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        // The dataset may be given as the URL of a table's page, which also names the file.
         self.name = self.name.or(self.dataset.take_file());
         let lists_kept = self.kept || self.keep.is_some() || self.stop_keeping.is_some();
         let client =

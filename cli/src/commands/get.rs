@@ -41,6 +41,7 @@ pub(crate) struct GetArgs {
 
 impl GetArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        // The dataset may be given as the URL of a table's page, which also names the file.
         self.name = self.name.or(self.dataset.take_file());
         let is_stdout = self.output.as_deref() == Some(Path::new("-"));
         if is_stdout && output.is_json() {
@@ -49,6 +50,7 @@ impl GetArgs {
 
         let client = global.client();
         let answer = client.dataset(&self.dataset.resolve(&client)?)?;
+        // The file may be given by its address instead of its name.
         self.name = self.name.map(|name| crate::lookup::file_behind(&answer.json, &name));
         let view = answer.value;
         let wanted =
@@ -173,6 +175,7 @@ impl Read for Download<'_> {
         let hash = &self.edition.file;
         let count = loop {
             match self.body.read(buffer) {
+                // A broken download is resumed only if it has made progress since the last attempt.
                 Err(_) if self.resumed_at < offset && offset < self.edition.bytes => {
                     let rest = self.client.edition_from(self.dataset, self.name, hash, offset);
                     self.body = rest.map_err(io::Error::other)?;

@@ -92,6 +92,8 @@ impl HandoverArgs {
             .collect::<Result<_, _>>()?;
         request.all = selection.all;
         request.anyway = force;
+
+        // A dry run finds the entries that would change.
         let plan = client.handover(step, &request, true);
         let mut report =
             plan.map_err(|error| Error::or_too_old(error, "hand datasets over"))?.value;
@@ -115,6 +117,7 @@ impl HandoverArgs {
         }
 
         request.all = false;
+        // An entry whose files must be fetched gets a request of its own.
         let groups = due.chunk_by(|entry, next| !is_taking || entry.files + next.files == 0);
         for batch in groups.flat_map(|group| group.chunks(BATCH)) {
             request.datasets = batch.iter().map(|entry| entry.iri.clone()).collect();

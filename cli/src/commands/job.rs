@@ -155,6 +155,7 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     }
 
     let file = clean(answer.value.label()).into_owned();
+    // If the last run is still the earlier one, this run left no result.
     let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
     let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
     let is_every_file = answer.value.definition.is_every_file();
@@ -197,6 +198,7 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
         let NewJob { dataset, file, from, .. } = job.definition.clone();
         let file = job.published_as.clone().unwrap_or(file);
         let next = job.next_at.map_or_default(moment);
+        // The first 10 characters are the date.
         let changed = job.changed_at.map_or_default(|at| format!("{:.10}", moment(at)));
         table.row([job.id.clone(), state(job), changed, next, format!("{dataset:.8}"), file, from]);
     }

@@ -157,6 +157,7 @@ fn show_remaining_data(
     } else {
         "daily entry counts, but none of the published records"
     };
+    // The node's token file lies in its data folder.
     let file = client.token_file().ok().map(|answer| answer.value.path);
     let folder = file.as_deref().and_then(|file| Path::new(file).parent());
     let folder = folder.map_or_else(

@@ -83,6 +83,7 @@ impl TableArgs {
         change.whole = self.whole;
         change.dissolve = self.dissolve;
 
+        // Without a flag that changes something, the command only reads and needs no token.
         let answer = if change == TableChange::default() {
             let client = global.client();
             client.dataset_tables(&self.dataset.resolve(&client)?)

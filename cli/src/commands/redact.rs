@@ -181,6 +181,8 @@ impl RedactArgs {
             return Err(Error::usage("--replace-rules needs the new rules")
                 .hint("state them all, or remove all rules with --end"));
         }
+        // These flags send a change without rules. It removes all rules with `--end`, and otherwise
+        // keeps them.
         let without_rules = (self.end || self.apply || self.remove_earlier)
             .then(|| json!({"rules": [], "replace": self.end}));
         let change = stated.or(without_rules);

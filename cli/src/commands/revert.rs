@@ -40,6 +40,7 @@ impl RevertArgs {
         let files = client.dataset(&dataset)?.value.files;
         let file = self.choose_file(&files)?;
 
+        // Editions are listed newest first, so the one at index 1 is the previous one.
         let edition = match (&self.edition, file.editions.get(1)) {
             (Some(named), _) => named.among(core::slice::from_ref(file), None)?,
             (None, Some(previous)) => previous.file,

@@ -72,6 +72,7 @@ impl ListArgs {
         let headings = ["ID", "USER", "ROLE", "SIGNED IN", "LAST ACTIVE", "TOKENS"];
         let mut table = Table::new(headings.map(Left));
         for user in &answer.value.users {
+            // The id after a single sign-on user's name is dropped, because it has its own column.
             let name = user.who.split(" (sso:").next().unwrap_or_default();
             let tokens = user.tokens.join(", ");
             let mut sessions = Vec::new();

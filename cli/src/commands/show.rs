@@ -43,6 +43,7 @@ pub(crate) struct ShowArgs {
 
 impl ShowArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        // The URL of a table's page may name a file, which does not matter here.
         self.dataset.take_file();
         let client = global.client();
         if let Some(format) = self.rdf {

@@ -311,6 +311,7 @@ impl RemoveArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let answer = client.remove_source_with(&self.source, self.withdraw)?;
         let removed = format!("Removed {}", answer.value.address);
+        // The entries of a listed source are withdrawn even without `--withdraw`.
         if self.withdraw || answer.extension::<ListingSettings>().listed == Some(true) {
             return Ok(output
                 .json_or_done(&answer.json, &format!("{removed}, and withdrew its entries"))?);

@@ -132,6 +132,7 @@ impl ListArgs {
             return Ok(());
         }
         let mut table = Table::new([Left("NAME"), Left("ROLE"), Left("CREATED"), Left("EXPIRES")]);
+        // `NamedToken` lacks `is_disabled` and `dataset`, so they are read from the raw JSON.
         let listed: serde_json::Value = serde_json::from_str(&answer.json).unwrap_or_default();
         for (place, one) in answer.value.tokens.iter().enumerate() {
             let until = one.until.as_deref().unwrap_or("never");

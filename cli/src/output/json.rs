@@ -64,6 +64,7 @@ pub(crate) fn pretty_print(json: &str) -> String {
             '{' | '[' => {
                 text.push(character);
                 while characters.next_if(|next| next.is_whitespace()).is_some() {}
+                // An empty object or array stays on one line.
                 if let Some(end) = characters.next_if(|next| matches!(next, '}' | ']')) {
                     text.push(end);
                 } else {

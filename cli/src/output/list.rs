@@ -44,6 +44,7 @@ impl Output {
 fn csv(items: &[Value], languages: &[&str]) -> String {
     let names = items.iter().filter_map(Value::as_object).flat_map(|item| item.keys());
     let mut columns = Vec::from_iter(names.map(String::as_str).collect::<BTreeSet<_>>());
+    // The sort is stable, so the leading columns come first and both groups stay alphabetical.
     columns.sort_by_key(|name| !LEADING.contains(name));
     let line = |cells: Vec<String>| {
         let fields: Vec<_> = cells.iter().map(|cell| spreadsheet_field(cell, ',')).collect();

@@ -98,6 +98,8 @@ impl Conformance<'_> {
         table: &'t Table,
         shown: &str,
     ) -> Result<CheckedTable<'t>, Error> {
+        // Conformance is checked on the stored format, so the table is encoded and opened in
+        // memory.
         let bytes = table.encode();
         let range = 0..bytes.len() as u64;
         let file = TableFile::open(Arc::new(bytes), range).map_err(QueryError::from);

@@ -46,8 +46,11 @@ impl ConfirmArgs {
         self.before(&client.foresee_vote(vote)?, output)
     }
 
+    /// Shows the consequences that a dry run of a vote or motion returned, and asks for
+    /// confirmation.
     fn before(&self, answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
         let foreseen = &answer.value;
+        // A vote without a motion is a founder's signature of the first charter.
         let Some(motion) = &foreseen.motion else {
             let consequence = "sign the first charter; the signature cannot be withdrawn";
             return self.ask(&[consequence], None, output);

@@ -140,10 +140,12 @@ impl JoinArgs {
             );
         }
         self.confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
+        // The move restarts the node, which is detected by a new start time.
         let before = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&invitation)?;
         await_restart(&moving, before, global, output)?;
 
+        // An invitation from an e-mail may have line breaks and quotation markers.
         let unwrapped = invitation.replace(|c: char| c.is_whitespace() || c == '>', "");
         if !unwrapped.contains("peer") {
             output.suggest(
@@ -162,6 +164,7 @@ impl FoundArgs {
         let cards = cards.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
         let new = NewFederation { name, purpose, cards, admit, revoke, amend, members_only };
         confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
+        // The move restarts the node, which is detected by a new start time.
         let before = started_at(&global.client());
         let moving = global.writing_client(&token, output).found(&new)?;
         await_restart(&moving, before, global, output)?;

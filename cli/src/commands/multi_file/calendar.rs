@@ -14,6 +14,7 @@ pub(super) fn show(label: &str, calendar: &TableCalendar, output: &mut Output) -
     let kind = if calendar.snapshots { "snapshots, not added up" } else { "added up" };
     output.field(label, &clean(&format!("one file for each {}, {kind}", calendar.length)))?;
 
+    // The periods on one line share this prefix of their labels.
     let line_of = |period: &TablePeriod| {
         let length = match calendar.length.as_str() {
             "day" => "2025-03".len(),

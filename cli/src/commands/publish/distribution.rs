@@ -27,6 +27,7 @@ pub(crate) struct DistributionArgument {
 pub(crate) fn parse_distribution(argument: &str) -> Result<DistributionArgument, String> {
     let (url, format, warning) = match argument.rsplit_once(',') {
         None => (argument, None, None),
+        // A trailing comma marks all earlier commas as part of the URL.
         Some((url, end)) if end.trim().is_empty() => (url, None, None),
         Some((url, end)) if is_format(url, end) => {
             let name = end.trim();

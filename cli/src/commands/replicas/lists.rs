@@ -112,6 +112,7 @@ impl CopiesArgs {
             |list| (list.total, list.copies, list.next),
             output,
         )?;
+        // With `--json`, the list has already been printed.
         let Some(copies) = copies else { return Ok(()) };
         if copies.is_empty() {
             let whose = if agency.is_some() { "that agency" } else { "other agencies" };
@@ -157,6 +158,7 @@ impl ShortfallsArgs {
             |list| (list.total, list.files, list.next),
             output,
         )?;
+        // With `--json`, the list has already been printed.
         let Some(mut files) = files else { return Ok(()) };
         if files.is_empty() {
             output.say("none of your agency's files is below the target");

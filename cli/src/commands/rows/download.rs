@@ -176,12 +176,15 @@ impl RowsArgs {
         download: &RowDownload,
         output: &mut Output,
     ) -> Result<Caveats, Error> {
+        // An aggregate returns one row even if no row matches.
         let may_have_no_rows =
             download.stream.total == Some(1) && self.grouping.parameters().next().is_some();
         if !(download.has_warnings || may_have_no_rows || download.version.is_some()) {
             return Ok(Caveats::default());
         }
 
+        // The caveats come from a second request, so they apply only if the table is still the
+        // same.
         let caveats = self.caveats(client, table)?;
         let described = caveats.sources.as_ref().map(|sources| (&sources.version, sources.partial));
         if described == download.version.as_ref().map(|version| (version, download.is_partial)) {

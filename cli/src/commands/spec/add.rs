@@ -64,6 +64,7 @@ impl AddArgs {
         };
         if let Some(path) = &self.schema {
             let schema = read(path)?;
+            // Each file is checked as it is added, so that an error names the file at fault.
             check(path, &schema, &[])?;
             for path in &self.aliases {
                 new.aliases.push(read(path)?);

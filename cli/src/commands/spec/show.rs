@@ -43,6 +43,7 @@ impl ShowArgs {
             if is_whole { request(&[]) } else { in_short_form(&[], request) }
         })?;
         if output.is_json() {
+            // The coverage is added as the last field of the specification's JSON.
             let members = answer.json.trim_end().strip_suffix('}').unwrap_or("{");
             return Ok(output.json(&format!("{members},\"coverage\":{}}}", coverage.json))?);
         }
