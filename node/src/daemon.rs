@@ -308,6 +308,8 @@ fn back_up(
     args: &BackupArgs,
 ) -> ExitCode {
     if args.verify {
+        // Damage is recorded in the data folder, unless root would leave a file there that the node
+        // cannot read.
         let data = Some(full.base.data.as_path()).filter(|data| !is_of_another_user(data));
         return print_outcome(backup::verify(&args.file, data));
     }

@@ -557,6 +557,7 @@ fn start_network(
     hub: HubSettings,
     outbound: &Outbound,
 ) -> Result<(Network, mpsc::Sender<Call>), StartError> {
+    // The peers that are not in the settings came from an invitation.
     let mut invited = settings.peers.clone();
     invited.retain(|peer| !config.peers.contains(peer));
     let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;

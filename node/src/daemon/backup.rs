@@ -400,6 +400,7 @@ fn capture(
     let mut attempts = 1;
     loop {
         let exported = records::export(program, config, keys.agency.id(), scratch);
+        // The snapshot leaves out these files.
         let has_other_source = |name: &Path| {
             let is_top = name.components().count() == 1;
             keys.contains(name)
@@ -410,6 +411,7 @@ fn capture(
         };
         let snapshot = Snapshot::take(&config.data, &has_other_source)?;
 
+        // If the position has moved, the snapshot may not match the exported records.
         let has_published =
             exported.position.is_some() && exported.position != records::position(config);
         if !has_published || attempts == SNAPSHOTS_MAX {

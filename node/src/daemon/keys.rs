@@ -107,9 +107,12 @@ pub(super) fn statements(agency: &Agency) -> String {
     text
 }
 
+/// Encrypts the keys, with the passphrase in `new_file` if one is given.
 fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandError> {
     let folder = &config.data;
+    // The lock fails if a node is running, and keeps one from starting.
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
 
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
@@ -117,6 +120,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
     let is_any_plain = names.iter().any(|name| !key_file::is_locked(&folder.join(name)));
     let after = match (new_file, &before) {
         (Some(file), _) => Passphrase::read(file)?,
+        // Plain keys get the passphrase that the settings already name.
         (None, Some(given)) if config.passphrase_file.is_some() && is_any_plain => given.clone(),
         (None, _) => {
             Passphrase::ask_for_new("New passphrase for the keys: ")?.ok_or(KeyFileError::Empty)?
@@ -133,7 +137,9 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
 
 fn decrypt(config: &Config) -> Result<String, CommandError> {
     let folder = &config.data;
+    // The lock fails if a node is running, and keeps one from starting.
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
     let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = key_check::key_files(folder)?;
@@ -163,6 +169,7 @@ fn rewrite(
             read => read?,
         };
 
+        // The keys are grouped by subfolder, and each group is replaced together.
         let (inside, name) = name.split_once('/').unwrap_or(("", name));
         sets.entry(inside)
             .or_default()

@@ -117,9 +117,11 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Command
         },
         now(),
     )?;
+    // This only schedules the move, which happens at the node's next start.
     moving::ask(&config.data, config.federation.as_deref(), &home)?;
 
     let federation = home.federation;
+    // This agency is a founder too.
     let founders = args.cards.len() + 1;
     let sign =
         if founders > 1 { signing_instructions(&federation, founders) } else { String::new() };

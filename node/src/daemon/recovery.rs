@@ -203,6 +203,7 @@ pub(super) fn run(
     }
 }
 
+/// Writes a new recovery key to `file`, and returns its public key as the text to print.
 fn make(file: &Path, passphrase_file: Option<&Path>) -> Result<String, RecoverError> {
     if file.exists() {
         return Err(KeyFileError::Exists { path: file.to_owned() }.into());
@@ -265,6 +266,7 @@ fn begin(
     ))
 }
 
+/// Adds a recovery key's signature to a draft. `confirm` prompts with the draft's description.
 fn sign(
     draft_file: &Path,
     key_path: &Path,
@@ -291,6 +293,7 @@ fn sign(
 
     let signed = draft.signers().count();
     let left = draft.needed().saturating_sub(signed);
+    // A prompt has already shown the description.
     let shown = if confirm.is_none() { text } else { String::new() };
     Ok(format!(
         "{shown}signed with {}: the draft has {signed} of {} signatures, {}\nSend {} back.\n",
@@ -301,6 +304,7 @@ fn sign(
     ))
 }
 
+/// Joins the signed copies of a draft, and installs the recovered identity in the data folder.
 fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     let folder = &config.data;
     let mut draft: Option<RecoveryDraft> = None;
@@ -318,9 +322,12 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     }
     let agency = draft.finish()?;
 
+    // The lock fails if a node is running, and keeps one from starting.
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
     ensure_same_agency(folder, &agency)?;
+    // All nodes follow the preferred chain of statements, so the new one must beat the present one.
     if Identity::exists(folder) && agency.preferred(&identity::stated(folder)?).is_le() {
         return Err(RecoverError::NotPreferred(folder.clone()));
     }
@@ -476,6 +483,7 @@ fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     all.sort();
     all.dedup();
 
+    // Only the inception statement can open an agency on its own.
     let mut opened = Err(AgencyError::NoInception);
     for index in 0..all.len() {
         let tried = all.get(index).map(|first| Agency::open(vec![first.clone()]));
@@ -488,6 +496,7 @@ fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
     }
 
     let mut agency = opened.map_err(RecoverError::Statements)?;
+    // Each round appends the statement that follows the chain so far.
     while !all.is_empty() {
         let mut last = AgencyError::OutOfPlace;
         let next = all.iter().position(|statement| match agency.follow(statement.clone()) {

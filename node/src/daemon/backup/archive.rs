@@ -70,6 +70,7 @@ impl<W: Write> ArchiveWriter<W> {
         self.builder.append_data(&mut header, name, io::empty())
     }
 
+    /// Appends the first `bytes` of `content`, and records their hash for the list at the end.
     fn append(
         &mut self,
         mut header: Header,
@@ -80,6 +81,8 @@ impl<W: Write> ArchiveWriter<W> {
         header.set_size(bytes);
         let mut reader = Hashing::new(content.take(bytes));
         self.builder.append_data(&mut header, name, &mut reader)?;
+
+        // The header has already stated the size, so a shorter entry would corrupt the archive.
         if reader.count() != bytes {
             return Err(io::Error::other(format!("{} shrank while it was read", name.display())));
         }

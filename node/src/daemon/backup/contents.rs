@@ -171,6 +171,7 @@ impl BackupContents<'_> {
             Content::Open(file) => Some(file.try_clone()?),
             Content::Closed => unless_missing(File::open(self.data.join(name)))?,
         };
+        // A file that was deleted after the snapshot is left out.
         let Some(file) = file else { return Ok(()) };
 
         let Some(edition) = intact_compressed_edition(name, &file) else {
@@ -190,6 +191,7 @@ impl BackupContents<'_> {
         compressed: &BTreeSet<PathBuf>,
     ) -> io::Result<String> {
         let mut intact = BTreeSet::new();
+        // The editions that need a copy at their own path, such as in the trash, by hash.
         let mut unshared = BTreeMap::new();
         for name in &self.snapshot.missing {
             unshared.extend(hash_in_name(name).map(|named| (named, name.display().to_string())));
@@ -206,6 +208,7 @@ impl BackupContents<'_> {
             }
         }
 
+        // A signed edition is lost unless the shared files or the trash have its intact bytes.
         let mut lost = self.editions.clone();
         lost.retain(|hash, _| !intact.contains(hash));
         let signed: BTreeSet<FileId> = lost.keys().copied().collect();
@@ -214,6 +217,7 @@ impl BackupContents<'_> {
         }
 
         let mut warnings = String::new();
+        // This removes the editions that it finds from `lost`.
         let rescued = match self.earlier {
             Some(earlier) => overwrite::rescue(earlier, &mut lost)?,
             None => Vec::new(),
@@ -251,6 +255,8 @@ impl BackupContents<'_> {
             let _ = writeln!(warnings, "warning: {} is damaged; {outcome}", name.display());
         }
 
+        // These files were written again after damage, perhaps with less in them, so the earlier
+        // copy is stored under another path.
         for name in &self.snapshot.restarted {
             if let Some(bytes) = rescued.get(name) {
                 let place = Path::new(overwrite::BEFORE_DAMAGE).join(name);

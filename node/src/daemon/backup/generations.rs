@@ -62,6 +62,7 @@ impl Generations {
             {
                 numbered.push((number, name));
             } else if name.starts_with(&prefix) && name.ends_with(&format!(".tar.{own}.new")) {
+                // This is the draft of an unfinished backup.
                 delete_abandoned(&folder.join(&name)).map_err(at(&folder))?;
             }
         }
@@ -156,6 +157,7 @@ impl Generations {
 
         let newest_first = (0..).zip([&self.next].into_iter().chain(self.rotating()));
         for (age, path) in newest_first.filter(|(_, path)| path.exists()) {
+            // The number of further backups that are made before this one is deleted.
             let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);
             let made_at = overwrite::made_at(path).unwrap_or_else(dela_os::clock::now);
             receipt.note_kept(path, made_at, outlasts);

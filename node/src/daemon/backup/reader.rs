@@ -131,6 +131,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
+    /// Reads a whole archive, and checks its seal, which is the hash of all bytes before it.
     fn archive(&mut self, input: impl Read) -> Result<Integrity, ReadError> {
         let mut archive = Archive::new(Hashing::new(BufReader::new(input)));
         let mut integrity = self.entries(&mut archive)?;
@@ -179,6 +180,7 @@ impl Reading<'_> {
         Err(invalid(TRUNCATED))
     }
 
+    /// Reads a backup that is a folder of files instead of an archive.
     fn folder(&mut self, folder: &Path) -> Result<Integrity, ReadError> {
         let open = |name: &str| File::open(folder.join(name));
         let label = open(LABEL).map_err(|error| {
@@ -217,6 +219,7 @@ impl Reading<'_> {
         Ok(())
     }
 
+    /// Parses a backup's metadata, and passes it to the sink as the first file.
     fn label(&mut self, content: impl Read) -> Result<BackupMetadata, ReadError> {
         let mut text = Vec::new();
         content.take(LABEL_BYTES_MAX).read_to_end(&mut text)?;
@@ -261,6 +264,7 @@ impl Reading<'_> {
         }
         self.sink.file(&own_entry(END, &label), &mut text.as_slice())?;
 
+        // Releases up to 0.3.0 wrote an empty list.
         let has_hashes = label.is_sealed || !text.is_empty();
         let mut integrity = Integrity { label, changed: BTreeSet::new(), fault: None, has_hashes };
         if !has_hashes || text == serde_json::to_vec(&self.found).map_err(io::Error::from)? {
@@ -299,6 +303,8 @@ struct EndOnError<R> {
 
 impl<R: Read> Read for EndOnError<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        // A read error is stored and the input appears to end, so that the error is not mistaken
+        // for a failure to write.
         if self.error.is_some() {
             return Ok(0);
         }

@@ -171,6 +171,7 @@ fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDi
     })
 }
 
+/// Copies a folder recursively, without the file that only reserves disk space.
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for path in atomic_file::list_folder(from)? {

@@ -197,6 +197,7 @@ fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<St
     let tokens = draft.join(data_folder::TOKENS);
     atomic_file::unless_missing(fs::rename(draft.join(SAVED_TOKENS), &tokens))?;
     let mut text = String::new();
+    // The tokens are opened only to find out whether their file is damaged.
     if Tokens::open(draft).is_err() {
         fs::remove_file(tokens)?;
         text.push_str("warning: the named tokens are damaged; create them again\n");

@@ -58,6 +58,7 @@ pub(super) fn write(folders: &Folders, name: &str) -> Result<bool, HostError> {
         kind: Kind::Settings,
     });
 
+    // The agency's system user is the owner of its data folder.
     let data = folders.data(name);
     let user = fs::symlink_metadata(&data).map_err(at(&data))?.uid();
     let mut has_changed = false;
@@ -81,6 +82,7 @@ fn settings_of(
     combine(shared, read_toml(&path)?, host, folders, name).map_err(invalid(&path))
 }
 
+/// Fails if one of the agency's sign-on groups could also sign in at another agency of the host.
 fn refuse_common_groups(
     settings: &Table,
     host: &HostFile,
