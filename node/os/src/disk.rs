@@ -150,6 +150,8 @@ pub fn with_spare_reserve<T>(data: &Path, write: impl Fn() -> io::Result<T>) -> 
     with_reserve_leaving(4 * URGENT_WRITE_BYTES, data, write)
 }
 
+/// Runs `write`. If the disk is full, frees a part of the reserve and tries once more. At least
+/// half of the reserve plus `left_bytes` must remain.
 fn with_reserve_leaving<T>(
     left_bytes: u64,
     data: &Path,

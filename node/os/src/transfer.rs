@@ -67,6 +67,7 @@ fn clear(folder: &Path) -> io::Result<()> {
     list_folder(folder)?.into_iter().try_for_each(remove)
 }
 
+/// Copies a folder's contents recursively, and syncs them to the disk.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for path in list_folder(from)? {
         let target = to.join(path.file_name().unwrap_or_default());

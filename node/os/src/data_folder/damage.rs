@@ -89,6 +89,8 @@ pub fn find(data: &Path) -> Vec<Damage> {
                 found.extend(originals.filter_map(|path| examine(data, path, declaration)));
             }
             Err(error) => {
+                // The files cannot be listed, so the damage is reported for the pattern's first
+                // component.
                 let path = declaration.pattern.split('/').take(1).collect();
                 found.push(Damage { path, declaration, error: Some(error.to_string()) });
             }

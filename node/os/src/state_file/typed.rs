@@ -91,6 +91,7 @@ impl<T: DeserializeOwned> StateFile<T> {
         match self.peek(path) {
             Ok(content) => Ok(Stored::Present(content)),
             Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+                // A file that was set aside earlier still counts as lost.
                 let is_lost = is_reported && damage::is_set_aside(path);
                 Ok(if is_lost { Stored::Lost } else { Stored::Missing })
             }
