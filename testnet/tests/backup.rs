@@ -52,7 +52,6 @@ impl Scene {
         Self::of(cluster)
     }
 
-    /// Starts the first node, and waits until it is in this state.
     fn start(&mut self, state: NodeState) {
         self.cluster.launch(0).unwrap();
         self.cluster.wait_for(0, "the node's state", |status| status.state == state).unwrap();

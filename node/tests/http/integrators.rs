@@ -51,7 +51,6 @@ async fn publish(node: &Node, fields: &Value) -> String {
     format!("{DATASETS}/{}", report["id"].as_str().unwrap())
 }
 
-/// Returns a table with one row for each number, such as `F7,7`.
 fn invoices(numbers: std::ops::Range<u32>) -> String {
     let rows: Vec<_> = numbers.map(|number| format!("F{number},{number}\n")).collect();
     format!("namn,belopp\n{}", rows.concat())

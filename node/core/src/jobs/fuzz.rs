@@ -43,7 +43,6 @@ pub fn job(data: &[u8]) {
     let name = suggested_name(&job);
     assert!(check_file_name(&name).is_ok(), "the suggested name {name:?} is invalid");
 
-    // Hiding the secrets in a URL a second time must change nothing.
     for hide in [masked, without_parameters] {
         let hidden = hide(&job.from);
         assert_eq!(hide(&hidden), hidden);

@@ -128,7 +128,6 @@ impl Machine {
         }
     }
 
-    /// Saves the proposal, stores its bytes, signs its records and cleans up. Any step may crash.
     fn transact(&mut self, has_happened: &mut bool) -> Result<(), Crash> {
         self.save()?;
         let effects = self.memory.proposal().unwrap().effects.clone();

@@ -143,7 +143,6 @@ fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let name = &new.name;
     let now = percent(new.negatives);
 
-    // The share of negative numbers must be over 70 percentage points outside its usual range.
     let distance_from_usual = (new.negatives - highest).max(lowest - new.negatives);
     (distance_from_usual > 0.7).then(|| {
         Rule::Magnitudes.broken(sentence!(

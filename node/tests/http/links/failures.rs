@@ -136,7 +136,6 @@ async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_inc
         let mut expected = Vec::new();
         for night in 1..=30 {
             let content = random.rand_range(0..8);
-            // Five of the eight kinds of content are broken.
             let was_broken = is_broken;
             is_broken = content < 5;
             if !is_broken {

@@ -8,7 +8,6 @@ fn around(latitude: f64, longitude: f64) -> Vec<(f64, f64)> {
     (0..12).map(|row| (latitude + offset(row % 4), longitude + offset(row / 3))).collect()
 }
 
-/// Swaps the two coordinates of each row.
 fn turned(rows: &[(f64, f64)]) -> Vec<(f64, f64)> {
     rows.iter().map(|(north, east)| (*east, *north)).collect()
 }
