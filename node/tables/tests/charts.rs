@@ -23,7 +23,7 @@ fn confirmed(text: &str, columns: &[Value]) -> Table {
     read_by(text, json!({ "status": "confirmed", "columns": columns }))
 }
 
-/// Returns the schema of a measure with a rule for sums: "always", "within_periods" or "never".
+/// Returns the schema of a measure with a rule for sums: `always`, `within_periods` or `never`.
 fn summed(name: &str, summing: &str) -> Value {
     json!({ "name": name, "role": "measure", "summing": summing })
 }
