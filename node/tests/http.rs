@@ -99,7 +99,7 @@ mod tables;
 mod uploads;
 mod without_sql;
 
-use fixture::{Node, OWN, TOKEN, empty_node, node, node_without_search};
+use fixture::{Node, OWN, TOKEN, empty_node, node_with_catalogues, node_without_search};
 
 /// A response with its whole body.
 struct Answer {
@@ -147,7 +147,13 @@ async fn get(node: &Node, path: &str) -> Answer {
 }
 
 /// Sends a request with a body and the operator's token.
-async fn write(node: &Node, method: &str, path: &str, media_type: &str, body: &str) -> Answer {
+async fn send_as_operator(
+    node: &Node,
+    method: &str,
+    path: &str,
+    media_type: &str,
+    body: &str,
+) -> Answer {
     let request = Request::builder()
         .method(method)
         .uri(path)
@@ -159,7 +165,7 @@ async fn write(node: &Node, method: &str, path: &str, media_type: &str, body: &s
 }
 
 /// Returns the id of a search's only hit.
-async fn id_of(node: &Node, words: &str) -> String {
+async fn find_dataset_id(node: &Node, words: &str) -> String {
     let page: SearchPage = get(node, &format!("/api/v1/datasets?q={words}")).await.json();
     assert_eq!(page.total, 1, "{words}");
     page.datasets[0].id.to_string()
@@ -176,7 +182,7 @@ macro_rules! snapshot {
 
 #[tokio::test]
 async fn the_status_describes_the_node() {
-    let node = node();
+    let node = node_with_catalogues();
     snapshot!("status", get(&node, "/api/v1/status").await);
     snapshot!("peers", get(&node, "/api/v1/peers").await);
     snapshot!("nodes", get(&node, "/api/v1/nodes").await);
@@ -189,7 +195,7 @@ async fn the_status_describes_the_node() {
 
 #[tokio::test]
 async fn a_search_has_facets_filters_and_pages() {
-    let node = node();
+    let node = node_with_catalogues();
     snapshot!("search", get(&node, "/api/v1/datasets?q=luftkvalitet").await);
 
     // The fixture has four datasets, one data service and one catalogue.
@@ -222,8 +228,8 @@ async fn a_search_has_facets_filters_and_pages() {
 
 #[tokio::test]
 async fn a_dataset_is_found_by_id_by_id_prefix_and_by_iri() {
-    let node = node();
-    let id = id_of(&node, "luftkvalitet").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "luftkvalitet").await;
     let whole = get(&node, &format!("/api/v1/datasets/{id}")).await;
     snapshot!("dataset", whole);
 
@@ -243,8 +249,8 @@ async fn a_dataset_is_found_by_id_by_id_prefix_and_by_iri() {
 
 #[tokio::test]
 async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation() {
-    let node = node();
-    let id = id_of(&node, "luftkvalitet&kind=dataset").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "luftkvalitet&kind=dataset").await;
     let one: DatasetQuality = get(&node, &format!("/api/v1/datasets/{id}/quality")).await.json();
     let met = one.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Met);
     assert_eq!(one.points, met.map(|one| one.points).sum::<u32>());
@@ -274,8 +280,8 @@ async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation(
 
 #[tokio::test]
 async fn the_proof_and_the_signed_bytes_are_those_of_the_record() {
-    let node = node();
-    let id = id_of(&node, "luftkvalitet").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "luftkvalitet").await;
     snapshot!("proof", get(&node, &format!("/api/v1/datasets/{id}/proof")).await);
     let record = get(&node, &format!("/api/v1/datasets/{id}/record")).await;
     assert_eq!(record.header("content-type"), "application/cose; cose-type=\"cose-sign1\"");
@@ -285,7 +291,7 @@ async fn the_proof_and_the_signed_bytes_are_those_of_the_record() {
 
 #[tokio::test]
 async fn agencies_are_listed_and_their_catalogues_exported() {
-    let node = node();
+    let node = node_with_catalogues();
     snapshot!("agencies", get(&node, "/api/v1/agencies").await);
 
     let first: dela_protocol::api::AgencyList = get(&node, "/api/v1/agencies?limit=1").await.json();
@@ -308,8 +314,8 @@ async fn agencies_are_listed_and_their_catalogues_exported() {
 
 #[tokio::test]
 async fn a_dataset_is_returned_in_the_format_that_the_client_accepts() {
-    let node = node();
-    let id = id_of(&node, "luftkvalitet").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "luftkvalitet").await;
     for (extension, media_type) in [
         ("ttl", "text/turtle; charset=utf-8"),
         ("rdf", "application/rdf+xml"),
@@ -335,30 +341,32 @@ async fn a_dataset_is_returned_in_the_format_that_the_client_accepts() {
 #[tokio::test]
 async fn the_same_import_twice_changes_nothing() {
     let node = empty_node();
-    let first = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    let first = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     snapshot!("import", first);
 
     // The file has three records: the catalogue and two datasets.
     let again: ImportReport =
-        write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await.json();
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await.json();
     assert_eq!((again.created, again.changed, again.withdrawn, again.unchanged), (0, 0, 0, 3));
     assert_eq!(again.position, first.json::<ImportReport>().position);
-    assert_eq!(node.world.lock().unwrap().commands, 1);
+    assert_eq!(node.world().commands, 1);
 }
 
 #[tokio::test]
 async fn an_import_withdraws_missing_datasets_and_a_dry_run_only_reports_them() {
-    let node = node();
+    let node = node_with_catalogues();
     // One dataset gets a new IRI, so it counts as one created and one withdrawn.
     let smaller = OWN.replace("bad>", "badet>");
     let dry: ImportReport =
-        write(&node, "POST", "/api/v1/imports?dry_run=true", "text/turtle", &smaller).await.json();
+        send_as_operator(&node, "POST", "/api/v1/imports?dry_run=true", "text/turtle", &smaller)
+            .await
+            .json();
     assert_eq!((dry.created, dry.changed, dry.withdrawn, dry.unchanged), (1, 0, 1, 2));
-    assert_eq!(node.world.lock().unwrap().commands, 0);
+    assert_eq!(node.world().commands, 0);
 
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let done: ImportReport =
-        write(&node, "POST", "/api/v1/imports", "text/turtle", &smaller).await.json();
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &smaller).await.json();
     assert_eq!(done.changes, dry.changes);
     let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(gone.status, StatusCode::GONE);
@@ -375,7 +383,8 @@ async fn import_warnings_are_in_the_requested_language() {
     let bad = OWN.replace("sjovik.example/luft.csv", "sjovik.example/luft data.csv");
     let noticed = async |query: &str| {
         let path = format!("/api/v1/imports?dry_run=true{query}");
-        let report: ImportReport = write(&node, "POST", &path, "text/turtle", &bad).await.json();
+        let report: ImportReport =
+            send_as_operator(&node, "POST", &path, "text/turtle", &bad).await.json();
         let found = report.warnings.into_iter().find(|found| found.rule == "iri-characters");
         found.expect("an IRI has a space in it")
     };
@@ -402,7 +411,7 @@ async fn a_catalogue_that_shrinks_suspiciously_is_refused_unless_allowed() {
     };
     let status = async |count, query: &str| {
         let path = format!("/api/v1/imports{query}");
-        write(&node, "POST", &path, "text/turtle", &many(count)).await
+        send_as_operator(&node, "POST", &path, "text/turtle", &many(count)).await
     };
 
     // An import is refused if it loses at least 5 datasets and keeps less than 80 %.
@@ -410,7 +419,7 @@ async fn a_catalogue_that_shrinks_suspiciously_is_refused_unless_allowed() {
     assert_eq!(status(24, "").await.status, StatusCode::OK);
     let refused = status(10, "").await;
     snapshot!("shrink", refused);
-    assert_eq!(node.world.lock().unwrap().commands, 2);
+    assert_eq!(node.world().commands, 2);
 
     let dry: ImportReport = status(10, "?dry_run").await.json();
     assert_eq!((dry.withdrawn, dry.warnings[0].rule.as_str()), (14, "shrink"));
@@ -424,7 +433,7 @@ async fn a_catalogue_that_loses_its_last_dataset_is_refused_however_small() {
     let dataset = "<https://data.sjovik.example/1> a <http://www.w3.org/ns/dcat#Dataset> .\n";
     let import = async |file: &str, query: &str| {
         let path = format!("/api/v1/imports{query}");
-        write(&node, "POST", &path, "text/turtle", file).await.status
+        send_as_operator(&node, "POST", &path, "text/turtle", file).await.status
     };
     assert_eq!(import(&[catalogue, dataset].concat(), "").await, StatusCode::OK);
     assert_eq!(import(catalogue, "").await, StatusCode::CONFLICT);
@@ -434,30 +443,31 @@ async fn a_catalogue_that_loses_its_last_dataset_is_refused_however_small() {
 
 #[tokio::test]
 async fn one_dataset_is_published_changed_and_withdrawn() {
-    let node = node();
+    let node = node_with_catalogues();
     let form = r#"{ "title": [{ "text": "Cykelräkning", "language": "sv" }],
         "description": [{ "text": "Passager per dygn", "language": "sv" }],
         "licence": "CC0-1.0", "theme": ["TRAN"],
         "contact_name": "Trafik", "contact_email": "trafik@sjovik.example",
         "distribution": [{ "access_url": "https://sjovik.example/cykel", "format": "CSV" }] }"#;
-    let created = write(&node, "POST", "/api/v1/datasets", "application/json", form).await;
+    let created =
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", form).await;
     snapshot!("publish", created);
     let created: PublishReport = created.json();
 
     // The same form again changes nothing.
     let again: PublishReport =
-        write(&node, "POST", "/api/v1/datasets", "application/json", form).await.json();
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", form).await.json();
     assert_eq!((again.change, again.position), (None, created.position));
 
     // The fixture already has a dataset with this IRI.
     let turtle = "<https://data.sjovik.example/bad> a <http://www.w3.org/ns/dcat#Dataset> ; \
                   <http://purl.org/dc/terms/title> \"Bad\"@sv .";
     let changed: PublishReport =
-        write(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await.json();
+        send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await.json();
     assert_eq!(changed.change, Some(dela_protocol::api::ChangeKind::Changed));
 
     let path = format!("/api/v1/datasets/{}?reason=Ersatt", created.id);
-    let withdrawn = write(&node, "DELETE", &path, "text/plain", "").await;
+    let withdrawn = send_as_operator(&node, "DELETE", &path, "text/plain", "").await;
     assert_eq!(withdrawn.status, StatusCode::OK);
     let path = format!("/api/v1/datasets/{}", created.id);
     let problem: Problem = get(&node, &path).await.json();
@@ -466,17 +476,17 @@ async fn one_dataset_is_published_changed_and_withdrawn() {
 
 #[tokio::test]
 async fn a_file_is_checked_without_token_and_without_change() {
-    let node = node();
+    let node = node_with_catalogues();
     let request = Request::post("/api/v1/check").body(Body::from(OWN)).unwrap();
     snapshot!("check", send(&node.router, request).await);
-    assert_eq!(node.world.lock().unwrap().commands, 0);
+    assert_eq!(node.world().commands, 0);
 }
 
 #[tokio::test]
 async fn nothing_is_published_or_exported_during_recovery() {
-    let node = node();
-    node.world.lock().unwrap().recover();
-    let import = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    let node = node_with_catalogues();
+    node.world().recover();
+    let import = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     snapshot!("recovering", import);
     assert!(!import.header("retry-after").is_empty());
     assert_eq!(get(&node, "/datasets/dcat").await.status, StatusCode::SERVICE_UNAVAILABLE);
@@ -487,7 +497,7 @@ async fn nothing_is_published_or_exported_during_recovery() {
 #[tokio::test]
 async fn a_node_that_lost_its_store_reports_that_instead_of_empty_results() {
     let node = empty_node();
-    node.world.lock().unwrap().recover();
+    node.world().recover();
     let of_own = format!("/api/v1/agencies/{}", node.own);
     let away = [
         "/readyz",
@@ -547,7 +557,7 @@ async fn an_incomplete_search_index_is_never_served() {
 
 #[tokio::test]
 async fn the_token_path_is_shown_only_to_local_clients() {
-    let node = node();
+    let node = node_with_catalogues();
     let ask = async |address: &str, proxied: bool| {
         let mut request = Request::get("/api/v1/token-file");
         if proxied {
@@ -566,7 +576,7 @@ async fn the_token_path_is_shown_only_to_local_clients() {
 
 #[tokio::test]
 async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
-    let node = node();
+    let node = node_with_catalogues();
     let number = |change| node.app.index.reader().event_number(change);
     let id = |change| format!("id: {}\n", number(change));
 
@@ -588,7 +598,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     // The open stream also gets later events.
     let new = "<https://data.alvar.example/ny> a <http://www.w3.org/ns/dcat#Dataset> ; \
                <http://purl.org/dc/terms/title> \"Ny\"@sv .";
-    node.world.lock().unwrap().other_publishes(new);
+    node.world().other_publishes(new);
     let next = stream.next().await.unwrap().unwrap();
     let next = core::str::from_utf8(&next).unwrap();
     assert!(next.contains(&id(9)) && next.contains("\"title\":\"Ny\""), "{next}");
@@ -599,7 +609,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
 
 #[tokio::test]
 async fn an_event_number_from_a_lost_log_is_gone() {
-    let node = node();
+    let node = node_with_catalogues();
     // The fixture's log ends with change 8.
     let newest = format!("the newest is {}", node.app.index.reader().event_number(8));
     for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
@@ -612,7 +622,7 @@ async fn an_event_number_from_a_lost_log_is_gone() {
 
 #[tokio::test]
 async fn head_requests_work_and_other_sites_may_read_but_not_write() {
-    let node = node();
+    let node = node_with_catalogues();
     for path in ["/api/v1/status", "/", "/datasets/dcat", "/metrics", "/style.css"] {
         let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
         assert_eq!((head.status, head.body.len()), (StatusCode::OK, 0), "{path}");
@@ -620,7 +630,8 @@ async fn head_requests_work_and_other_sites_may_read_but_not_write() {
     }
 
     assert_eq!(get(&node, "/api/v1/status").await.header("access-control-allow-origin"), "*");
-    let import = write(&node, "POST", "/api/v1/imports?dry_run", "text/turtle", OWN).await;
+    let import =
+        send_as_operator(&node, "POST", "/api/v1/imports?dry_run", "text/turtle", OWN).await;
     assert_eq!(import.header("access-control-allow-origin"), "");
     let page = get(&node, "/").await;
     assert!(page.header("content-security-policy").starts_with("default-src 'none'"));
@@ -628,7 +639,7 @@ async fn head_requests_work_and_other_sites_may_read_but_not_write() {
 
 #[tokio::test]
 async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
-    let node = node();
+    let node = node_with_catalogues();
     let swedish = get(&node, "/search").await.text();
     assert!(swedish.contains("<html lang=\"sv\">") && swedish.contains("Luftkvalitet i realtid"));
     let english = get(&node, "/search?lang=en&q=air").await.text();
@@ -638,14 +649,14 @@ async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
     );
 
     // One of this dataset's distributions has a `javascript:` URL.
-    let id = id_of(&node, "luftkvalitet").await;
+    let id = find_dataset_id(&node, "luftkvalitet").await;
     let dataset = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
     assert!(dataset.contains("Tekniska uppgifter"));
     assert!(!dataset.contains("href=\"javascript:"));
     assert!(dataset.contains("<code>javascript:alert(1)</code>"));
 
     // This dataset's title contains HTML.
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let hostile = get(&node, &format!("/dataset/{id}")).await.text();
     assert!(!hostile.contains("</script><b>"));
     for path in ["/agencies", "/agency/0badc0de", &format!("/agency/{}", node.other)] {
@@ -743,10 +754,10 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
 /// Every endpoint with every kind of input it must refuse.
 #[tokio::test]
 async fn wrong_input_gives_a_problem_with_a_hint() {
-    let node = node();
-    let own = id_of(&node, "luftkvalitet").await;
+    let node = node_with_catalogues();
+    let own = find_dataset_id(&node, "luftkvalitet").await;
     // This finds a dataset of the other agency, which this node may not withdraw.
-    let other = id_of(&node, "vattenfl").await;
+    let other = find_dataset_id(&node, "vattenfl").await;
     let foreign = format!("/api/v1/datasets/{other}");
     // A reason may have at most 1,000 characters.
     let long_reason = format!("/api/v1/datasets/{own}?reason={}", "x".repeat(1_001));
@@ -756,7 +767,7 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
     let mut responses: Vec<String> = Vec::new();
     for (method, path, media_type, body) in REFUSED.iter().chain(&of_this_node) {
         let path = path.replace('å', "%C3%A5").replace('ä', "%C3%A4");
-        let answer = write(&node, method, &path, media_type, body).await;
+        let answer = send_as_operator(&node, method, &path, media_type, body).await;
         let what = format!("{method} {path}");
         assert!(answer.status.is_client_error(), "{what}: {}", answer.status);
         assert_eq!(answer.header("content-type"), "application/problem+json", "{what}");
@@ -779,12 +790,12 @@ async fn wrong_input_gives_a_problem_with_a_hint() {
     insta::with_settings!({ omit_expression => true }, {
         insta::assert_snapshot!("wrong_input", responses.concat());
     });
-    assert_eq!(node.world.lock().unwrap().commands, 1, "only the one the driver refuses");
+    assert_eq!(node.world().commands, 1, "only the one the driver refuses");
 }
 
 #[tokio::test]
 async fn wrong_headers_give_a_problem_with_a_hint() {
-    let node = node();
+    let node = node_with_catalogues();
     let mut responses: Vec<String> = Vec::new();
     for (method, path, name, value) in [
         ("POST", "/api/v1/imports", "x-nothing", ""),

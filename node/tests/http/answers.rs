@@ -5,12 +5,12 @@ use core::fmt::Write as _;
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 
-use super::ckan::{encoded, post, result};
-use super::combined::each;
-use super::file_distributions::publish_bare;
+use super::ckan::{ckan_result, post_json, url_encode};
+use super::combined::field_of_each;
+use super::file_distributions::publish_empty_dataset;
 use super::fixture::{Node, empty_node};
-use super::requests::{assert_has, ok};
-use super::{Answer, get, write};
+use super::requests::{assert_contains_all, expect_json};
+use super::{Answer, get, send_as_operator};
 
 /// The first page of an API's response, which has one of two rows.
 const FIRST_PAGE: &str = r#"{"resultCount": 2, "results": [{"ort": "Aby", "belopp": 10}]}"#;
@@ -25,9 +25,11 @@ impl Shared {
     /// `name` may be followed by further parameters of the upload.
     async fn new(name: &str, content: &str) -> Self {
         let node = empty_node();
-        let id = publish_bare(&node, "tabell").await;
+        let id = publish_empty_dataset(&node, "tabell").await;
         let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        ok(&write(&node, "POST", &path, "application/octet-stream", content).await);
+        expect_json(
+            &send_as_operator(&node, "POST", &path, "application/octet-stream", content).await,
+        );
         Self { node, id }
     }
 
@@ -41,9 +43,9 @@ impl Shared {
     }
 
     async fn ckan(&self, mut arguments: Value) -> Answer {
-        let package = result(&self.node, &format!("package_show?id={}", self.id)).await;
+        let package = ckan_result(&self.node, &format!("package_show?id={}", self.id)).await;
         arguments["resource_id"] = package["resources"][0]["id"].clone();
-        post(&self.node, "/api/3/action/datastore_search", &arguments).await
+        post_json(&self.node, "/api/3/action/datastore_search", &arguments).await
     }
 
     async fn rowstore(&self, query: &str) -> Answer {
@@ -84,11 +86,14 @@ async fn every_interface_refuses_a_partial_table_on_request() {
     for condition in ["_complete", "_strict"] {
         let query = format!("{condition}=true");
         let refused = table.api(&query).await;
-        assert_has(&refused.text(), &["the table is partial"]);
+        assert_contains_all(&refused.text(), &["the table is partial"]);
         assert_eq!(table.rowstore(&query).await.status, refused.status);
         assert_eq!(table.web("table", &query).await.status, refused.status);
         assert_eq!(table.web("embed", &query).await.status, refused.status);
-        assert_has(&table.ckan(json!({ condition: true })).await.text(), &["the table is partial"]);
+        assert_contains_all(
+            &table.ckan(json!({ condition: true })).await.text(),
+            &["the table is partial"],
+        );
     }
     assert_eq!(table.api("").await.header("x-table-partial"), "true");
 }
@@ -97,8 +102,14 @@ async fn every_interface_refuses_a_partial_table_on_request() {
 async fn a_column_named_like_a_condition_is_still_filtered() {
     let table = Shared::new("a.csv", "namn,_complete\nAby,ja\nBeby,nej\n").await;
 
-    assert_eq!(each(&ok(&table.api("_complete=nej").await)["rows"], "namn"), ["Beby"]);
-    assert_eq!(each(&ok(&table.rowstore("_complete=nej").await)["results"], "namn"), ["Beby"]);
+    assert_eq!(
+        field_of_each(&expect_json(&table.api("_complete=nej").await)["rows"], "namn"),
+        ["Beby"]
+    );
+    assert_eq!(
+        field_of_each(&expect_json(&table.rowstore("_complete=nej").await)["results"], "namn"),
+        ["Beby"]
+    );
 }
 
 #[tokio::test]
@@ -119,7 +130,7 @@ async fn the_downloads_of_a_partial_table_are_labelled() {
     let table = Shared::new("sida.json", FIRST_PAGE).await;
 
     let page = table.web("table", "").await.text();
-    assert_has(&page, &["Download these rows (the table is partial)"]);
+    assert_contains_all(&page, &["Download these rows (the table is partial)"]);
     // The buttons download the partial table, but the code samples below them require a whole one.
     let (buttons, samples) = page.split_once("id=\"live\"").unwrap();
     assert!(!download_urls(buttons).is_empty());
@@ -134,14 +145,14 @@ async fn the_downloads_of_a_partial_table_are_labelled() {
 async fn ckan_and_rowstore_give_the_warnings_of_the_api() {
     let table = Shared::new("a.csv", "ort,belopp\nAby,1\nBeby,2\nCeby,3\n").await;
 
-    let codes = each(&ok(&table.api("belopp=ett").await)["warnings"], "code");
+    let codes = field_of_each(&expect_json(&table.api("belopp=ett").await)["warnings"], "code");
     assert_eq!(codes, ["filter-unmatched"]);
-    let ckan = ok(&table.ckan(json!({ "filters": { "belopp": "ett" } })).await);
-    assert_eq!(each(&ckan["result"]["warnings"], "code"), codes);
+    let ckan = expect_json(&table.ckan(json!({ "filters": { "belopp": "ett" } })).await);
+    assert_eq!(field_of_each(&ckan["result"]["warnings"], "code"), codes);
     assert_eq!(table.rowstore("belopp=ett").await.header("x-table-warnings"), codes.join(", "));
 
     let strict = table.ckan(json!({ "filters": { "belopp": "ett" }, "_strict": true })).await;
-    assert_has(&strict.text(), &["filter-unmatched"]);
+    assert_contains_all(&strict.text(), &["filter-unmatched"]);
 }
 
 #[tokio::test]
@@ -187,7 +198,7 @@ async fn a_total_without_a_date_does_not_spoil_a_monthly_chart() {
     let table = Shared::new("a.csv", &format!("{},Summa,196582,\n", ledger())).await;
 
     let embed = table.web("embed", "").await.text();
-    assert_has(&embed, &["Sum of belopp by month"]);
+    assert_contains_all(&embed, &["Sum of belopp by month"]);
     assert!(!embed.contains("looks like a total"), "{embed}");
 }
 
@@ -225,18 +236,18 @@ async fn a_date_that_many_rows_lack_shows_missing_months_only_if_the_query_uses_
     }
     let table = Shared::new("a.csv", &text).await;
 
-    assert_eq!(ok(&table.api("__count&_strict=true").await)["warnings"], json!([]));
-    let of_year = ok(&table.api("__count&avregistrerad=2025").await);
-    assert_has(&of_year["warnings"].to_string(), &["missing-months"]);
+    assert_eq!(expect_json(&table.api("__count&_strict=true").await)["warnings"], json!([]));
+    let of_year = expect_json(&table.api("__count&avregistrerad=2025").await);
+    assert_contains_all(&of_year["warnings"].to_string(), &["missing-months"]);
 }
 
 #[tokio::test]
 async fn a_chart_has_the_warning_of_its_grouped_request() {
     let table = Shared::new("a.csv", &ledger()).await;
 
-    let grouped = ok(&table.api("datum__groupby=month&belopp__sum").await);
+    let grouped = expect_json(&table.api("datum__groupby=month&belopp__sum").await);
     // The ledger ends on 5 December, so its last month is incomplete.
-    assert_eq!(each(&grouped["warnings"], "code"), ["partial-period"]);
+    assert_eq!(field_of_each(&grouped["warnings"], "code"), ["partial-period"]);
     let message = grouped["warnings"][0]["message"]["en"].as_str().unwrap();
     for form in ["table", "embed"] {
         let page = table.web(form, "_along=datum&_measure=belopp__sum&_by=-").await.text();
@@ -265,20 +276,23 @@ async fn the_chart_form_has_one_list_of_what_to_show() {
     let table = Shared::new("a.csv", &ledger()).await;
 
     let page = table.web("table", "_along=mottagare&_measure=belopp__avg").await.text();
-    assert_has(&page, &["value=\"belopp__avg\" selected>Mean of belopp", ">Sum of belopp<"]);
+    assert_contains_all(
+        &page,
+        &["value=\"belopp__avg\" selected>Mean of belopp", ">Sum of belopp<"],
+    );
     assert!(!page.contains("<select id=\"chart_how\""));
 }
 
 #[tokio::test]
 async fn a_masked_column_is_a_warning_only_where_it_is_shown() {
     let text = "namnd,mottagare,belopp\nSkola,19121212-1212,5\nSkola,Bolag AB,7\nVard,Taxi AB,9\n";
-    let rules = encoded(r#"{"rules": [{"action": "mask", "columns": ["mottagare"]}]}"#);
+    let rules = url_encode(r#"{"rules": [{"action": "mask", "columns": ["mottagare"]}]}"#);
     let table = Shared::new(&format!("a.csv&redact={rules}"), text).await;
 
-    assert_eq!(each(&ok(&table.api("").await)["warnings"], "code"), ["redacted"]);
-    let sums = ok(&table.api("namnd__groupby&__count&_strict=true").await);
+    assert_eq!(field_of_each(&expect_json(&table.api("").await)["warnings"], "code"), ["redacted"]);
+    let sums = expect_json(&table.api("namnd__groupby&__count&_strict=true").await);
     assert_eq!(sums["warnings"], json!([]));
-    assert!(each(&sums["notes"], "code").contains(&"redacted".to_owned()), "{sums}");
+    assert!(field_of_each(&sums["notes"], "code").contains(&"redacted".to_owned()), "{sums}");
     let sorted = table.api("_columns=belopp&_sort=mottagare&_strict=true").await;
     assert_eq!(sorted.status, StatusCode::CONFLICT);
     let embed = table.web("embed", "_along=namnd&_measure=belopp__sum").await.text();
@@ -292,11 +306,17 @@ async fn a_few_repeated_rows_are_a_note_and_a_repeated_file_is_a_warning() {
     let twice = Shared::new("a.csv", &format!("{rows}{}", rows.split_once('\n').unwrap().1)).await;
 
     // Repeats are a warning only if they are at least a fifth of the rows that come from a file.
-    let few = ok(&once.api("belopp__sum").await);
+    let few = expect_json(&once.api("belopp__sum").await);
     assert_eq!(few["warnings"], json!([]));
-    assert!(each(&few["notes"], "code").contains(&"repeated-rows".to_owned()), "{few}");
-    assert_eq!(each(&ok(&twice.api("belopp__sum").await)["warnings"], "code"), ["repeated-rows"]);
+    assert!(field_of_each(&few["notes"], "code").contains(&"repeated-rows".to_owned()), "{few}");
+    assert_eq!(
+        field_of_each(&expect_json(&twice.api("belopp__sum").await)["warnings"], "code"),
+        ["repeated-rows"]
+    );
     for table in [once, twice] {
-        assert_has(&table.api("belopp__sum&_strict=true").await.text(), &["(repeated-rows)"]);
+        assert_contains_all(
+            &table.api("belopp__sum&_strict=true").await.text(),
+            &["(repeated-rows)"],
+        );
     }
 }

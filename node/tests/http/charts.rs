@@ -6,16 +6,16 @@ use axum::http::StatusCode;
 use dela_protocol::api::{DatasetView, SearchPage};
 use quick_xml::events::Event;
 
-use super::fixture::{Node, node};
-use super::requests::assert_has;
-use super::{get, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::requests::assert_contains_all;
+use super::{get, send_as_operator};
 
 /// Shares a file with one of the node's own datasets, and returns that dataset.
 pub(super) async fn share(node: &Node, name: &str, file: &str) -> DatasetView {
     let own = format!("/api/v1/datasets?agency={}&kind=dataset", node.own);
     let id = get(node, &own).await.json::<SearchPage>().datasets[0].id;
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
-    let answer = write(node, "POST", &path, "text/csv", file).await;
+    let answer = send_as_operator(node, "POST", &path, "text/csv", file).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     get(node, &format!("/api/v1/datasets/{id}")).await.json()
 }
@@ -52,11 +52,11 @@ pub(super) fn parse(svg: &str) -> (Vec<String>, String) {
 
 #[tokio::test]
 async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = share(&node, "antal.csv", &districts(100)).await.summary.id;
     let table = format!("/dataset/{id}/table?lang=en");
     let page = get(&node, &format!("{table}&_how=each")).await.text();
-    assert_has(
+    assert_contains_all(
         &page,
         &[
             "Antal by År and Område",
@@ -70,15 +70,21 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     let address = crate::http::requests::address_of("antal.csv");
     let link =
         format!("/dataset/{id}/chart.png?lang=en&amp;_file={address}&amp;Omr%C3%A5de__differs=Del");
-    assert_has(&page, &["Sum of Antal by År", "Selection: Område ≠ Del 0.", ">728<", &link]);
-    assert_has(&page, &["missing values: 1.", "Incomplete sums: 2023.", ">621<"]);
+    assert_contains_all(
+        &page,
+        &["Sum of Antal by År", "Selection: Område ≠ Del 0.", ">728<", &link],
+    );
+    assert_contains_all(&page, &["missing values: 1.", "Incomplete sums: 2023.", ">621<"]);
     let numbers = format!("/dataset/{id}/chart.csv?lang=en&_how=sum&Omr%C3%A5de__differs=Del+0");
-    assert_has(&get(&node, &numbers).await.text(), &["2023,621,Sum of Antal (incomplete sum)"]);
+    assert_contains_all(
+        &get(&node, &numbers).await.text(),
+        &["2023,621,Sum of Antal (incomplete sum)"],
+    );
 }
 
 #[tokio::test]
 async fn a_table_without_a_default_chart_offers_to_make_one() {
-    let node = node();
+    let node = node_with_catalogues();
     let file = "Plats;Halt\nÅviken;10\nÅviken;20\nAlsjön;30\nAlsjön;45\n";
     let id = share(&node, "halt.csv", file).await.summary.id;
     let table = format!("/dataset/{id}/table?lang=en");
@@ -89,14 +95,14 @@ async fn a_table_without_a_default_chart_offers_to_make_one() {
 
     // Each place has two rows, so a chart needs a way to combine them.
     let chosen = format!("{table}&_measure=Halt&_along=Plats");
-    assert_has(&get(&node, &chosen).await.text(), &["This choice gives no chart."]);
+    assert_contains_all(&get(&node, &chosen).await.text(), &["This choice gives no chart."]);
     let page = get(&node, &format!("{chosen}&_how=mean")).await.text();
-    assert_has(&page, &["Mean of Halt by Plats", ">37.5<"]);
+    assert_contains_all(&page, &["Mean of Halt by Plats", ">37.5<"]);
 }
 
 #[tokio::test]
 async fn an_image_names_its_source_and_edition() {
-    let node = node();
+    let node = node_with_catalogues();
     let first = share(&node, "antal.csv", &districts(100)).await.files[0].editions[0].file;
     let view = share(&node, "antal.csv", &districts(200)).await;
     let newest = view.files[0].newest().unwrap().file;
@@ -109,30 +115,33 @@ async fn an_image_names_its_source_and_edition() {
         "attachment; filename=\"antal.svg\"; filename*=UTF-8''antal.svg"
     );
     let (_, text) = parse(&image.text());
-    assert_has(
+    assert_contains_all(
         &text,
         // In the newest edition, district 7 has 200 + 7.
         &["Antal efter Område", "Värden som i filen. Urval: År = 2024.", "207 Del 7"],
     );
-    assert_has(&text, &[&view.summary.agency_name, "Utgåva: "]);
+    assert_contains_all(&text, &[&view.summary.agency_name, "Utgåva: "]);
     assert!(!text.contains(&newest.short()), "{text}");
 
     let (_, text) = parse(&get(&node, &format!("{path}&_edition={first}")).await.text());
-    assert_has(&text, &["107 Del 7"]);
+    assert_contains_all(&text, &["107 Del 7"]);
     let unknown = get(&node, &format!("{path}&Ort=Provby")).await;
     assert_eq!(unknown.status, StatusCode::BAD_REQUEST);
 }
 
 #[tokio::test]
 async fn an_image_has_the_mandatory_notes_and_keeps_text_as_text() {
-    let node = node();
+    let node = node_with_catalogues();
     let file = "CHARSET=\"ANSI\";\nMATRIX=\"F1\";\nCONTENTS=\"Moves <script>&\";\nUNITS=\"persons\";\n\
         HEADING=\"year\";\nVALUES(\"year\")=\"2022\",\"2023\",\"2024\";\n\
         NOTEX=\"The method changed in 2023.\";\nDATA=\n9 8 7;\n";
     let id = share(&node, "moves.px", file).await.summary.id;
     let image = get(&node, &format!("/dataset/{id}/chart.svg?lang=en")).await.text();
     let (elements, text) = parse(&image);
-    assert_has(&text, &["Moves <script>& (persons) by year", "The method changed in 2023."]);
+    assert_contains_all(
+        &text,
+        &["Moves <script>& (persons) by year", "The method changed in 2023."],
+    );
     let known = ["svg", "title", "desc", "rect", "text", "path", "g"];
     assert!(elements.iter().all(|name| known.contains(&name.as_str())), "{elements:?}");
 }

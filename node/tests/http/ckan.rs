@@ -4,11 +4,11 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use serde_json::{Value, json};
 
-use super::fixture::{Node, node, node_without_search};
+use super::fixture::{Node, node_with_catalogues, node_without_search};
 use super::{Answer, get, send};
 
 /// Calls an action with GET, and returns its result.
-pub(super) async fn result(node: &Node, path: &str) -> Value {
+pub(super) async fn ckan_result(node: &Node, path: &str) -> Value {
     let answer = get(node, &format!("/api/3/action/{path}")).await;
     assert_eq!(answer.status, StatusCode::OK, "{path}: {}", answer.text());
     assert_eq!(answer.header("content-type"), "application/json;charset=utf-8");
@@ -19,19 +19,20 @@ pub(super) async fn result(node: &Node, path: &str) -> Value {
 }
 
 /// Posts a JSON body.
-pub(super) async fn post(node: &Node, path: &str, body: &Value) -> Answer {
+pub(super) async fn post_json(node: &Node, path: &str, body: &Value) -> Answer {
     let request = Request::post(path).header(header::CONTENT_TYPE, "application/json");
     send(&node.router, request.body(Body::from(body.to_string())).unwrap()).await
 }
 
-pub(super) fn encoded(text: &str) -> String {
+pub(super) fn url_encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
 /// Returns the titles that match a query and a filter, sorted by title.
 async fn titles(node: &Node, q: &str, fq: &str) -> Vec<String> {
-    let path = format!("package_search?q={}&fq={}&sort=title_string+asc", encoded(q), encoded(fq));
-    let found = result(node, &path).await;
+    let path =
+        format!("package_search?q={}&fq={}&sort=title_string+asc", url_encode(q), url_encode(fq));
+    let found = ckan_result(node, &path).await;
     let results = found["results"].as_array().unwrap();
     assert_eq!(found["count"], results.len());
     results.iter().map(|package| package["title"].as_str().unwrap().to_owned()).collect()
@@ -44,15 +45,15 @@ const FLOWS: &str = "Vattenflöden";
 
 #[tokio::test]
 async fn a_package_has_every_field_that_clients_need() {
-    let node = node();
-    let found = result(&node, "package_search?q=luftkvalitet").await;
+    let node = node_with_catalogues();
+    let found = ckan_result(&node, "package_search?q=luftkvalitet").await;
     let package = &found["results"][0];
     insta::with_settings!({ omit_expression => true, snapshot_path => "../snapshots" }, {
         insta::assert_snapshot!("ckan_package", serde_json::to_string_pretty(package).unwrap());
     });
     for id in [&package["id"], &package["name"], &json!("https://data.sjovik.example/bad")] {
-        let path = format!("package_show?id={}", encoded(id.as_str().unwrap()));
-        let shown = result(&node, &path);
+        let path = format!("package_show?id={}", url_encode(id.as_str().unwrap()));
+        let shown = ckan_result(&node, &path);
         let title = if id == "https://data.sjovik.example/bad" { BATHS } else { AIR };
         assert_eq!(shown.await["title"], title, "{id}");
     }
@@ -60,13 +61,13 @@ async fn a_package_has_every_field_that_clients_need() {
     assert_eq!(package["num_resources"], 1);
     let resource = package["resources"][0].clone();
     let id = resource["id"].as_str().unwrap();
-    assert_eq!(result(&node, &format!("resource_show?id={id}")).await, resource);
+    assert_eq!(ckan_result(&node, &format!("resource_show?id={id}")).await, resource);
 }
 
 #[tokio::test]
 async fn queries_and_filters_select_the_matching_packages() {
-    let node = node();
-    let organizations = result(&node, "organization_list").await;
+    let node = node_with_catalogues();
+    let organizations = ckan_result(&node, "organization_list").await;
     let organization = |title: &str| {
         let all = organizations.as_array().unwrap().iter().map(|name| name.as_str().unwrap());
         all.into_iter().find(|name| name.starts_with(title)).unwrap().to_owned()
@@ -118,15 +119,15 @@ async fn queries_and_filters_select_the_matching_packages() {
         assert_eq!(titles(&node, q, &fq).await, expected, "q={q} fq={fq}");
     }
 
-    let name = result(&node, "package_list?limit=1").await[0].as_str().unwrap().to_owned();
+    let name = ckan_result(&node, "package_list?limit=1").await[0].as_str().unwrap().to_owned();
     assert_eq!(titles(&node, "", &format!("name:{name}")).await, [BATHS]);
-    let id = result(&node, &format!("package_show?id={name}")).await["id"].clone();
+    let id = ckan_result(&node, &format!("package_show?id={name}")).await["id"].clone();
     assert_eq!(titles(&node, &format!("id:{}", id.as_str().unwrap()), "").await, [BATHS]);
 }
 
 #[tokio::test]
 async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
-    let node = node();
+    let node = node_with_catalogues();
     for sort in [
         "id asc",
         "id desc",
@@ -138,7 +139,7 @@ async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
         let mut seen = Vec::new();
         loop {
             let body = json!({ "start": seen.len(), "rows": 1, "sort": sort });
-            let page: Value = post(&node, "/api/action/package_search", &body).await.json();
+            let page: Value = post_json(&node, "/api/action/package_search", &body).await.json();
             let results = page["result"]["results"].as_array().unwrap().clone();
             assert_eq!(page["result"]["count"], 4);
             let Some(package) = results.first() else { break };
@@ -157,18 +158,18 @@ async fn pages_by_offset_neither_repeat_nor_miss_and_end_empty() {
         }
     }
 
-    let far = result(&node, "package_search?start=99999999999&rows=1000").await;
+    let far = ckan_result(&node, "package_search?start=99999999999&rows=1000").await;
     assert_eq!((&far["count"], &far["results"]), (&json!(4), &json!([])));
-    assert_eq!(result(&node, "package_search?rows=0").await["results"], json!([]));
+    assert_eq!(ckan_result(&node, "package_search?rows=0").await["results"], json!([]));
 }
 
 #[tokio::test]
 async fn facets_count_the_hits() {
-    let node = node();
+    let node = node_with_catalogues();
     let path = "package_search?rows=0&facet.field=[\"groups\",\"organization\",\"tags\",\
                 \"res_format\",\"license_id\"]&facet.limit=2";
     let path = path.replace('"', "%22").replace('[', "%5B").replace(']', "%5D");
-    let found = result(&node, &path).await;
+    let found = ckan_result(&node, &path).await;
     // Of the fixture's four datasets, three have the theme `envi` and two have no licence.
     assert_eq!(found["facets"]["groups"], json!({ "envi": 3 }));
     assert_eq!(found["facets"]["license_id"]["notspecified"], 2);
@@ -178,51 +179,55 @@ async fn facets_count_the_hits() {
     assert_eq!(found["search_facets"]["tags"]["items"].as_array().unwrap().len(), 2);
     let organizations = &found["search_facets"]["organization"]["items"];
     assert_eq!(organizations[0]["count"], 2);
-    let off = result(&node, "package_search?facet=false&facet.field=tags").await;
+    let off = ckan_result(&node, "package_search?facet=false&facet.field=tags").await;
     assert_eq!(off["facets"], json!({}));
 }
 
 #[tokio::test]
 async fn the_other_lists_are_there() {
-    let node = node();
-    let names = result(&node, "package_list").await;
+    let node = node_with_catalogues();
+    let names = ckan_result(&node, "package_list").await;
     assert_eq!(names.as_array().unwrap().len(), 4, "no service, no catalogue");
-    assert_eq!(result(&node, "package_list?limit=2&offset=3").await.as_array().unwrap().len(), 1);
-    let current = result(&node, "current_package_list_with_resources?limit=3&page=2").await;
+    assert_eq!(
+        ckan_result(&node, "package_list?limit=2&offset=3").await.as_array().unwrap().len(),
+        1
+    );
+    let current = ckan_result(&node, "current_package_list_with_resources?limit=3&page=2").await;
     assert_eq!(current.as_array().unwrap().len(), 1);
 
-    let organizations = result(&node, "organization_list?all_fields=true").await;
+    let organizations = ckan_result(&node, "organization_list?all_fields=true").await;
     assert_eq!(organizations[1]["title"], "Sjöviks kommun");
     assert_eq!(organizations[1]["package_count"], 2);
     let id = organizations[1]["id"].as_str().unwrap();
-    let shown = result(&node, &format!("organization_show?id={id}&include_datasets=True")).await;
+    let shown =
+        ckan_result(&node, &format!("organization_show?id={id}&include_datasets=True")).await;
     assert_eq!(shown["packages"].as_array().unwrap().len(), 2);
     assert_eq!(shown["name"], organizations[1]["name"]);
     let by_name = format!("organization_show?id={}", shown["name"].as_str().unwrap());
-    assert_eq!(result(&node, &by_name).await["id"], id);
+    assert_eq!(ckan_result(&node, &by_name).await["id"], id);
 
-    let groups = result(&node, "group_list?all_fields=true").await;
+    let groups = ckan_result(&node, "group_list?all_fields=true").await;
     let envi = groups.as_array().unwrap().iter().find(|group| group["name"] == "envi").unwrap();
     assert_eq!((&envi["display_name"], &envi["package_count"]), (&json!("Miljö"), &json!(3)));
     // CKAN creates a group only if its id is a UUID, and then refers to it by that id.
     assert_eq!(envi["id"], "a06828a5-588f-4980-8150-6318bc31c144");
     for id in ["envi", envi["id"].as_str().unwrap()] {
-        assert_eq!(result(&node, &format!("group_show?id={id}")).await["title"], "Miljö");
+        assert_eq!(ckan_result(&node, &format!("group_show?id={id}")).await["title"], "Miljö");
     }
 
-    assert_eq!(result(&node, "tag_list").await, json!(["air", "luft", "miljö"]));
-    assert_eq!(result(&node, "tag_list?query=LU").await, json!(["luft"]));
-    assert_eq!(result(&node, "tag_show?id=luft").await["name"], "luft");
+    assert_eq!(ckan_result(&node, "tag_list").await, json!(["air", "luft", "miljö"]));
+    assert_eq!(ckan_result(&node, "tag_list?query=LU").await, json!(["luft"]));
+    assert_eq!(ckan_result(&node, "tag_show?id=luft").await["name"], "luft");
 
-    let licences = result(&node, "license_list").await;
+    let licences = ckan_result(&node, "license_list").await;
     assert!(licences.as_array().unwrap().iter().any(|licence| licence["id"] == "cc-zero"));
-    let found = result(&node, "package_autocomplete?q=luft").await;
+    let found = ckan_result(&node, "package_autocomplete?q=luft").await;
     assert_eq!(found.as_array().unwrap().len(), 2);
-    assert_eq!(result(&node, "format_autocomplete?q=cs").await, json!(["csv"]));
+    assert_eq!(ckan_result(&node, "format_autocomplete?q=cs").await, json!(["csv"]));
 
-    assert_eq!(result(&node, "site_read").await, true);
-    assert_eq!(result(&node, "status_show").await["ckan_version"], "2.11.5");
-    assert!(result(&node, "help_show?name=package_search").await.is_string());
+    assert_eq!(ckan_result(&node, "site_read").await, true);
+    assert_eq!(ckan_result(&node, "status_show").await["ckan_version"], "2.11.5");
+    assert!(ckan_result(&node, "help_show?name=package_search").await.is_string());
     assert_eq!(get(&node, "/api/3/").await.text(), "{\"version\": 3}");
     let description: Value = get(&node, "/api/3/openapi.json").await.json();
     assert_eq!(description["openapi"], "3.1.0");
@@ -230,7 +235,7 @@ async fn the_other_lists_are_there() {
 
 #[tokio::test]
 async fn errors_are_those_of_ckan() {
-    let node = node();
+    let node = node_with_catalogues();
     let unknown = get(&node, "/api/3/action/frobnicate").await;
     assert_eq!(unknown.status, StatusCode::BAD_REQUEST);
     assert_eq!(unknown.json::<Value>(), json!("Bad request: Action name not known: frobnicate"));
@@ -262,7 +267,7 @@ async fn errors_are_those_of_ckan() {
     }
 
     for q in ["luft OR ".repeat(80) + "luft", "title:a* ".repeat(80), "tags:a* ".repeat(80)] {
-        let answer = post(&node, "/api/action/package_search", &json!({ "q": q })).await;
+        let answer = post_json(&node, "/api/action/package_search", &json!({ "q": q })).await;
         assert_eq!(answer.status, StatusCode::BAD_REQUEST, "each costs more than it seems");
     }
 }
@@ -278,7 +283,7 @@ async fn a_search_fails_as_in_ckan_while_the_index_is_behind() {
 
 #[tokio::test]
 async fn other_sites_may_call_actions_in_every_form() {
-    let node = node();
+    let node = node_with_catalogues();
     // The `callback` parameter requests JSONP, and must be a plain name.
     let answer = get(&node, "/api/3/action/site_read?callback=jQuery1_2").await;
     assert!(answer.header("content-type").starts_with("application/javascript"));
@@ -287,7 +292,7 @@ async fn other_sites_may_call_actions_in_every_form() {
     let bad = get(&node, "/api/3/action/site_read?callback=alert(1)").await;
     assert_eq!(bad.status, StatusCode::BAD_REQUEST);
 
-    let posted = post(&node, "/api/3/action/package_search", &json!({ "q": "luft" })).await;
+    let posted = post_json(&node, "/api/3/action/package_search", &json!({ "q": "luft" })).await;
     assert_eq!(posted.header("access-control-allow-origin"), "*");
     assert_eq!(posted.json::<Value>()["result"]["count"], 2);
 
@@ -311,6 +316,9 @@ async fn the_body_of_a_refused_action_is_read_so_that_the_connection_stays_open(
     let (read, was_read) = std::sync::mpsc::channel();
     let body = futures::stream::once(async move { read.send(()).map(|()| r#"{"name":"x"}"#) });
     let request = Request::post("/api/3/action/package_create").body(Body::from_stream(body));
-    assert_eq!(send(&node().router, request.unwrap()).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(
+        send(&node_with_catalogues().router, request.unwrap()).await.status,
+        StatusCode::FORBIDDEN
+    );
     assert!(was_read.try_recv().is_ok());
 }

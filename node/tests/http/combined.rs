@@ -20,8 +20,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::damaged_tables::replace_silently;
 use super::fixture::{Node, empty_node};
-use super::requests::ok;
-use super::{Answer, get, send, write};
+use super::requests::expect_json;
+use super::{Answer, get, send, send_as_operator};
 
 mod batches;
 mod gaps;
@@ -61,8 +61,9 @@ pub(super) async fn add_specification(node: &Node, iri: &str) -> String {
     let fields = fields.map(|(name, kind)| json!({ "name": name, "type": kind }));
     let schema = json!({ "fields": fields, "primaryKey": "id" });
     let new = json!({ "title": "Supplier ledger", "iris": [iri], "schema": schema }).to_string();
-    let added = write(node, "POST", "/api/v1/specifications", "application/json", &new).await;
-    ok(&added)["id"].as_str().unwrap().to_owned()
+    let added =
+        send_as_operator(node, "POST", "/api/v1/specifications", "application/json", &new).await;
+    expect_json(&added)["id"].as_str().unwrap().to_owned()
 }
 
 impl Ledgers {
@@ -90,18 +91,20 @@ impl Ledgers {
     /// table.
     async fn describe(&self, name: &str, publisher: &str, more: &str) {
         let turtle = turtle(name, publisher, more);
-        ok(&write(&self.node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await);
+        expect_json(
+            &send_as_operator(&self.node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await,
+        );
     }
 
     async fn put(&self, dataset: &str, name: &str, content: impl Into<Body>) {
         let path = format!("/api/v1/datasets/{}/files?name={name}", self.dataset(dataset));
         let token = format!("Bearer {}", super::TOKEN);
         let request = Request::post(path).header("authorization", token).body(content.into());
-        ok(&send(&self.node.router, request.unwrap()).await);
+        expect_json(&send(&self.node.router, request.unwrap()).await);
     }
 
     async fn delete(&self, path: &str) {
-        let answer = write(&self.node, "DELETE", path, "text/plain", "").await;
+        let answer = send_as_operator(&self.node, "DELETE", path, "text/plain", "").await;
         assert!(answer.status.is_success(), "{}", answer.text());
     }
 
@@ -111,7 +114,7 @@ impl Ledgers {
 
     /// Returns the ids of all rows.
     async fn ids(&self) -> Vec<String> {
-        each(&ok(&self.get("rows").await)["rows"], "id")
+        field_of_each(&expect_json(&self.get("rows").await)["rows"], "id")
     }
 
     /// Returns the numbers of files read and of merges.
@@ -136,7 +139,7 @@ impl Ledgers {
 }
 
 /// Returns one text field of each item in a list.
-pub(super) fn each(list: &Value, field: &str) -> Vec<String> {
+pub(super) fn field_of_each(list: &Value, field: &str) -> Vec<String> {
     let all = list.as_array().unwrap().iter();
     all.map(|one| one[field].as_str().unwrap_or_default().to_owned()).collect()
 }
@@ -158,12 +161,15 @@ async fn the_rows_of_all_publishers_are_one_table_that_names_its_sources() {
     // This dataset follows the specification, but has no file.
     ledgers.describe("linked", "Länkby", JOINS).await;
     let answer = ledgers.get("rows").await;
-    let page = ok(&answer);
-    assert_eq!(each(&page["rows"], "id"), ["N1", "A1", "A2", "A3"]);
-    assert_eq!(each(&page["editions"], "file"), ["ledger.csv", "2025-01.csv", "2025-02.csv"]);
+    let page = expect_json(&answer);
+    assert_eq!(field_of_each(&page["rows"], "id"), ["N1", "A1", "A2", "A3"]);
+    assert_eq!(
+        field_of_each(&page["editions"], "file"),
+        ["ledger.csv", "2025-01.csv", "2025-02.csv"]
+    );
     assert_eq!(page["rows"][0]["source_edition"], page["editions"][0]["edition"]);
     assert_eq!((&page["partial"], &page["licences"]), (&json!(false), &json!(["CC0-1.0"])));
-    assert_eq!(each(&page["missing"], "reason"), ["no-file"]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["no-file"]);
     assert_eq!(answer.header("x-table-version"), page["version"]);
     assert_eq!(answer.header("x-table-licences"), "CC0-1.0");
     assert_eq!(answer.header("x-table-warnings"), "not-shared");
@@ -176,7 +182,7 @@ async fn the_rows_of_all_publishers_are_one_table_that_names_its_sources() {
         "source_publisher,belopp__sum\r\nNorrby,100.00\r\nSydby,15.75\r\n"
     );
     assert_eq!(ledgers.get("rows?_file=a.csv").await.status, StatusCode::BAD_REQUEST);
-    let coverage = ok(&ledgers.get("coverage").await);
+    let coverage = expect_json(&ledgers.get("coverage").await);
     assert_eq!((&coverage["rows"], &coverage["publishers"]), (&json!(4), &json!(2)));
     assert_eq!(coverage["editions"][1]["report"]["period"], json!(["2025-01-02", "2025-01-20"]));
 }
@@ -184,8 +190,9 @@ async fn the_rows_of_all_publishers_are_one_table_that_names_its_sources() {
 #[tokio::test]
 async fn a_new_edition_costs_one_reading_and_ends_the_paging_of_the_old_version() {
     let ledgers = Ledgers::with_files().await;
-    let next = ok(&ledgers.get("rows?_limit=3").await)["next"].as_str().unwrap().to_owned();
-    assert_eq!(each(&ok(&get(&ledgers.node, &next).await)["rows"], "id"), ["A3"]);
+    let next =
+        expect_json(&ledgers.get("rows?_limit=3").await)["next"].as_str().unwrap().to_owned();
+    assert_eq!(field_of_each(&expect_json(&get(&ledgers.node, &next).await)["rows"], "id"), ["A3"]);
     assert_eq!(ledgers.work(), (3, 1));
 
     ledgers.describe("other", "Sydby", "").await;
@@ -221,7 +228,16 @@ async fn withdrawn_restricted_and_hidden_rows_are_gone_at_once() {
 
     // The operator hides a dataset, and then shows it again.
     let hidden = format!("/api/v1/hidden/{south}");
-    ok(&write(&ledgers.node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await);
+    expect_json(
+        &send_as_operator(
+            &ledgers.node,
+            "PUT",
+            &hidden,
+            "application/json",
+            r#"{"reason": "Test"}"#,
+        )
+        .await,
+    );
     assert_eq!(ledgers.ids().await, ["N1"]);
     assert!(!ledgers.get("coverage").await.text().contains("Sydby"));
     ledgers.delete(&hidden).await;
@@ -229,12 +245,12 @@ async fn withdrawn_restricted_and_hidden_rows_are_gone_at_once() {
     // Restricted rows do not belong in the table, so it is not partial without them.
     let rights = "<http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
     ledgers.describe("south", "Sydby", &format!("{JOINS} ; dct:accessRights {rights}")).await;
-    let page = ok(&ledgers.get("rows").await);
+    let page = expect_json(&ledgers.get("rows").await);
     assert_eq!(
-        (each(&page["rows"], "id"), &page["partial"]),
+        (field_of_each(&page["rows"], "id"), &page["partial"]),
         (vec!["N1".to_owned()], &json!(false))
     );
-    assert_eq!(each(&page["missing"], "reason"), ["not-public"]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["not-public"]);
 
     // The last public dataset is withdrawn, and then the specification.
     ledgers.delete(&format!("/api/v1/datasets/{north}")).await;
@@ -267,7 +283,7 @@ async fn a_restart_reads_nothing_again_and_a_damaged_part_is_remade() {
 async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
     let ledgers = Ledgers::with_files().await;
     let query = "rows?id__groupby&belopp__sum";
-    let sound = ok(&ledgers.get(query).await);
+    let sound = expect_json(&ledgers.get(query).await);
     let damage = |kind| {
         let paths = ledgers.stored(kind);
         assert!(paths.iter().any(|path| replace_silently(path, "N1", "A1")));
@@ -278,7 +294,7 @@ async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
         let query = &format!("{query}&_limit={}", 10 + kinds.len());
         // The request that finds the damage fails, and the next one gets a rebuilt table.
         assert_eq!(ledgers.get(query).await.status, StatusCode::SERVICE_UNAVAILABLE);
-        assert_eq!(ok(&ledgers.get(query).await), sound);
+        assert_eq!(expect_json(&ledgers.get(query).await), sound);
     }
     assert_eq!(ledgers.work(), (4, 3), "only the damaged files are rebuilt");
 
@@ -294,14 +310,14 @@ async fn a_page_of_an_api_makes_the_table_partial_unless_a_whole_file_replaces_i
     let row =
         json!({ "id": "A1", "datum": "2025-01-02", "leverantör": "Skolmat AB", "belopp": 10.5 });
     ledgers.put("south", "a.json", json!({ "resultCount": 2, "results": [row] }).to_string()).await;
-    let page = ok(&ledgers.get("rows").await);
+    let page = expect_json(&ledgers.get("rows").await);
     assert_eq!((&page["partial"], &page["total"]), (&json!(true), &json!(1)));
-    assert_eq!(each(&page["missing"], "reason"), ["partial-table"]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["partial-table"]);
     assert_eq!(ledgers.get("rows?_complete=true").await.status, StatusCode::CONFLICT);
     assert!(ledgers.get("coverage").await.text().contains("1 of 2 rows"));
 
     ledgers.put("south", "a.csv", JANUARY).await;
-    assert_eq!(ok(&ledgers.get("rows?_complete=true").await)["total"], 2);
+    assert_eq!(expect_json(&ledgers.get("rows?_complete=true").await)["total"], 2);
 }
 
 #[tokio::test]
@@ -344,31 +360,31 @@ async fn one_representation_counts_with_all_its_parts() {
     ledgers.put("north", "ledger.tsv", NORTH.replace(',', "\t").replace("100", "101")).await;
 
     assert_eq!(ledgers.ids().await, ["N1", "A1", "A2", "A3"]);
-    let coverage = ok(&ledgers.get("coverage").await);
+    let coverage = expect_json(&ledgers.get("coverage").await);
     assert_eq!(
-        each(&coverage["skipped"], "file"),
+        field_of_each(&coverage["skipped"], "file"),
         ["ledger.tsv", "januari.xlsx", "year.csv", "januari.xlsx", "konton.csv"]
     );
     assert_eq!(
-        each(&coverage["skipped"], "same_as"),
+        field_of_each(&coverage["skipped"], "same_as"),
         ["ledger.csv", "2025-01.csv", "2025-01.csv", "", ""]
     );
     assert_eq!(coverage["skipped"][3]["table"], 1, "the workbook's sheet about its source");
-    assert_eq!(each(&coverage["warnings"], "code"), ["representations-differ"]);
+    assert_eq!(field_of_each(&coverage["warnings"], "code"), ["representations-differ"]);
     assert_eq!(coverage["partial"], false);
 
     // A month with other headings cannot be read, so it is missing rather than skipped.
     ledgers.put("south", "2025-03.csv", "nr;dag;namn;kr\nA4;2025-03-01;Taxi AB;3\n").await;
-    let page = ok(&ledgers.get("rows").await);
+    let page = expect_json(&ledgers.get("rows").await);
     assert_eq!(
-        (&page["partial"], each(&page["missing"], "reason")),
+        (&page["partial"], field_of_each(&page["missing"], "reason")),
         (&json!(true), vec!["other-columns".to_owned()])
     );
     assert_eq!(ledgers.get("rows?_complete=true").await.status, StatusCode::CONFLICT);
 }
 
 /// Returns a zip file with uncompressed members.
-pub(super) fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
+pub(super) fn zip_archive(members: &[(&str, &[u8])]) -> Vec<u8> {
     let short = |number: usize| u16::try_from(number).unwrap().to_le_bytes();
     let long = |number: usize| u32::try_from(number).unwrap().to_le_bytes();
     let mut file = Vec::<u8>::new();
@@ -402,11 +418,11 @@ pub(super) fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
 async fn an_unreadable_member_of_an_archive_makes_the_table_partial() {
     let ledgers = Ledgers::new().await;
     ledgers.describe("south", "Sydby", &format!("{JOINS} {CC0}")).await;
-    let archive = zip(&[("01.csv", JANUARY.as_bytes()), ("02.csv", [0; 64].as_slice())]);
+    let archive = zip_archive(&[("01.csv", JANUARY.as_bytes()), ("02.csv", [0; 64].as_slice())]);
     ledgers.put("south", "2025.zip", archive).await;
-    let page = ok(&ledgers.get("rows").await);
-    assert_eq!(each(&page["rows"], "id"), ["A1", "A2"]);
-    assert_eq!(each(&page["missing"], "reason"), ["unreadable"]);
+    let page = expect_json(&ledgers.get("rows").await);
+    assert_eq!(field_of_each(&page["rows"], "id"), ["A1", "A2"]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["unreadable"]);
     assert_eq!(page["partial"], true);
 }
 
@@ -432,7 +448,7 @@ async fn a_sum_over_overlapping_files_has_a_warning() {
 }
 
 /// Gives the node a cache, and a peer that has `content` while the returned flag is set.
-pub(super) fn with_peer(node: &mut Node, content: &'static str) -> watch::Sender<bool> {
+pub(super) fn attach_peer(node: &mut Node, content: &'static str) -> watch::Sender<bool> {
     let (commands, mut sent) = mpsc::channel(8);
     let copies = Files::copies(node.dir.path()).unwrap();
     let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
@@ -456,7 +472,7 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     const FAR: &str = "id;datum;leverantör;belopp\nF1;2025-01-09;Taxi AB;9,00\n";
     let mut ledgers = Ledgers::with_files().await;
     let elsewhere = Ledgers::with_files().await;
-    let has_file = with_peer(&mut ledgers.node, FAR);
+    let has_file = attach_peer(&mut ledgers.node, FAR);
 
     // A second node only supplies the list of editions, which the other agency then signs.
     elsewhere.put("north", "ledger.csv", FAR).await;
@@ -464,15 +480,15 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
     let files = get(&elsewhere.node, &path).await.json::<DatasetView>().files;
     let dataset = EntityId::of(&ledgers.node.other, "https://data.example/far");
     {
-        let mut world = ledgers.node.world.lock().unwrap();
+        let mut world = ledgers.node.world();
         world.other_publishes(&turtle("far", "Bortby", JOINS));
         world.publish(false, &[Editions { dataset, files }.statement()]);
     }
 
     // The peer does not have the file yet, so only the four local rows are there.
-    let page = ok(&ledgers.get("rows").await);
+    let page = expect_json(&ledgers.get("rows").await);
     assert_eq!((&page["partial"], &page["total"]), (&json!(true), &json!(4)));
-    assert_eq!(each(&page["missing"], "reason"), ["unreachable"]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["unreachable"]);
     for format in ["csv", "jsonl", "parquet", "xlsx"] {
         let answer = ledgers.get(&format!("rows?_format={format}")).await;
         assert_eq!(answer.header("x-table-partial"), "true");
@@ -485,7 +501,7 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
 
     has_file.send_replace(true);
     until(|| ledgers.work() == (4, 2)).await;
-    assert_eq!(ok(&ledgers.get("rows?_complete=true").await)["total"], 5);
+    assert_eq!(expect_json(&ledgers.get("rows?_complete=true").await)["total"], 5);
 
     // Neither the peer nor the cache has the file any longer.
     has_file.send_replace(false);
@@ -493,7 +509,11 @@ async fn an_unreachable_file_makes_every_format_partial_until_it_arrives() {
         std::fs::remove_file(entry.unwrap().path()).unwrap();
     }
     ledgers.restart(CombinedSettings::default());
-    assert_eq!(ok(&ledgers.get("rows?_complete=true").await)["total"], 5, "the part is enough");
+    assert_eq!(
+        expect_json(&ledgers.get("rows?_complete=true").await)["total"],
+        5,
+        "the part is enough"
+    );
 }
 
 #[tokio::test]
@@ -532,9 +552,9 @@ async fn files_without_room_make_the_table_partial() {
     let mut settings = CombinedSettings::default();
     settings.room_bytes = 0;
     ledgers.restart(settings);
-    let page = ok(&ledgers.get("rows").await);
+    let page = expect_json(&ledgers.get("rows").await);
     assert_eq!((&page["partial"], &page["total"]), (&json!(true), &json!(0)));
-    assert_eq!(each(&page["missing"], "reason"), ["too-large"; 3]);
+    assert_eq!(field_of_each(&page["missing"], "reason"), ["too-large"; 3]);
 }
 
 #[tokio::test]
@@ -568,25 +588,25 @@ async fn a_full_room_evicts_the_other_table_which_is_rebuilt_on_request() {
 
 #[tokio::test]
 async fn an_assistant_finds_describes_and_sums_a_combined_table() {
-    use super::mcp::{call, has_note};
+    use super::mcp::{call_tool, has_note};
 
     let ledgers = Ledgers::with_files().await;
     // Uddaby's file has other columns, which makes the table partial.
     ledgers.describe("odd", "Uddaby", JOINS).await;
     ledgers.put("odd", "a.csv", "konto;namn\n4010;Mat\n4020;Resor\n").await;
     let node = &ledgers.node;
-    let found = call(node, "search_specifications", json!({ "query": "ledger" })).await;
+    let found = call_tool(node, "search_specifications", json!({ "query": "ledger" })).await;
     let hit = &found["untrusted_data"]["specifications"][0];
     assert_eq!((&hit["id"], &hit["datasets"]), (&json!(ledgers.id), &json!(3)));
     let described =
-        call(node, "get_specification", json!({ "specification": hit["page_url"] })).await;
+        call_tool(node, "get_specification", json!({ "specification": hit["page_url"] })).await;
     assert_eq!(described["untrusted_data"]["table"]["columns"][0]["name"], "source_publisher");
     let arguments = json!({
         "specification": IRI,
         "group_by": "source_publisher",
         "aggregates": [{ "function": "sum", "column": "belopp" }],
     });
-    let sums = call(node, "query_combined_table", arguments).await;
+    let sums = call_tool(node, "query_combined_table", arguments).await;
     let data = &sums["untrusted_data"];
     assert_eq!(data["rows"], json!([["Norrby", "100.00"], ["Sydby", "15.75"]]));
     assert_eq!(data["source"]["missing"][0]["publisher"], "Uddaby");

@@ -12,8 +12,8 @@ use dela_protocol::counts::{Counts, DatasetCounts, SearchCount, Uses};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
-use super::fixture::{Node, TOKEN, node};
-use super::{Answer, get, send, write};
+use super::fixture::{Node, TOKEN, node_with_catalogues};
+use super::{Answer, get, send, send_as_operator};
 
 const FIREFOX: &str = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
 const CURL: &str = "curl/8.14";
@@ -41,10 +41,10 @@ async fn today(node: &Node) -> DayUses {
 
 #[tokio::test]
 async fn counts_match_the_visits() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let path = format!("/api/v1/datasets/{id}/files?name=prover.csv");
-    let sent = write(&node, "POST", &path, "text/csv", "Plats;Antal\nÅviken;1\n").await;
+    let sent = send_as_operator(&node, "POST", &path, "text/csv", "Plats;Antal\nÅviken;1\n").await;
     assert_eq!(sent.status, StatusCode::OK, "{}", sent.text());
     let page = format!("/dataset/{id}");
     let file = format!("{page}/file/prover.csv");
@@ -83,9 +83,9 @@ async fn counts_match_the_visits() {
     node.sign_counts(next_month).await;
     let counts = signed(&node).unwrap();
     assert_eq!((counts.datasets[0].dataset, counts.datasets[0].uses), (id, uses));
-    let commands = node.world.lock().unwrap().commands;
+    let commands = node.world().commands;
     node.sign_counts(next_month).await;
-    assert_eq!(node.world.lock().unwrap().commands, commands, "it is signed once");
+    assert_eq!(node.world().commands, commands, "it is signed once");
 }
 
 /// Returns the counts that the agency has signed for this month.
@@ -98,7 +98,7 @@ fn signed(node: &Node) -> Option<Counts> {
 
 #[tokio::test]
 async fn only_deliberate_searches_without_results_are_counted() {
-    let node = node();
+    let node = node_with_catalogues();
     let search = async |visitor, words: &str, more| {
         let path = format!("/search?lang=sv&q={words}");
         visit(&node, (visitor, FIREFOX), &path, more).await.text()
@@ -137,13 +137,13 @@ fn last_month(datasets: &[(EntityId, u64)], words: &[&str]) -> Counts {
 
 #[tokio::test]
 async fn signed_counts_of_agencies_are_summed() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let made_up = EntityId::from_bytes([7; 16]);
     let page = format!("/dataset/{id}?lang=sv");
     assert!(!get(&node, &page).await.text().contains("på tolv månader"));
     let publish = |of_own, counts: Counts| {
-        node.world.lock().unwrap().publish(of_own, &[counts.statement()]);
+        node.world().publish(of_own, &[counts.statement()]);
     };
     publish(true, last_month(&[(id, 10)], &["luftkvalitet", "xylofonkurser"]));
     publish(false, last_month(&[(id, 3), (made_up, 1_000)], &["xylofonkurser"]));
@@ -181,7 +181,7 @@ async fn signed_counts_of_agencies_are_summed() {
 
 #[tokio::test]
 async fn the_annual_report_shows_only_known_figures() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let sheet = async |agency| {
         let page = get(&node, &format!("/agency/{agency}?lang=sv")).await;
@@ -199,7 +199,7 @@ async fn the_annual_report_shows_only_known_figures() {
 
     // With the one download that `last_month` adds, this makes 1,234 uses.
     let counts = last_month(&[(id, 1_233)], &[]);
-    node.world.lock().unwrap().publish(false, &[counts.statement()]);
+    node.world().publish(false, &[counts.statement()]);
     let after = sheet(node.own).await;
     assert!(after.contains("Mest använda") && after.contains("1\u{a0}234"), "{after}");
     let picture = get(&node, &format!("/agency/{}/year.svg", node.own)).await;

@@ -13,9 +13,9 @@ use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use tower::ServiceExt as _;
 
-use super::combined::with_peer;
+use super::combined::attach_peer;
 use super::fixture::{Node, empty_node};
-use super::{get, write};
+use super::{get, send_as_operator};
 
 const IRI: &str = "https://data.example/grants";
 const GRANTS: &str = "forening;belopp\nEken;1357913\nAsken;200\nLinden;30\n";
@@ -45,10 +45,11 @@ fn turtle() -> String {
 /// Returns a node that shares a file, and the path of its dataset.
 pub(super) async fn sharing(name: &str, file: &str) -> (Node, String) {
     let node = empty_node();
-    write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle()).await;
+    send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle()).await;
     let dataset = format!("/api/v1/datasets/{}", EntityId::of(&node.own, IRI));
     let shared =
-        write(&node, "POST", &format!("{dataset}/files?name={name}"), "text/csv", file).await;
+        send_as_operator(&node, "POST", &format!("{dataset}/files?name={name}"), "text/csv", file)
+            .await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     (node, dataset)
 }
@@ -92,11 +93,11 @@ async fn a_cached_table_is_rebuilt_after_damage() {
     let (elsewhere, path) = sharing("stod.csv", GRANTS).await;
     let files = get(&elsewhere, &path).await.json::<DatasetView>().files;
     let mut node = empty_node();
-    let has_file = with_peer(&mut node, GRANTS);
+    let has_file = attach_peer(&mut node, GRANTS);
     has_file.send_replace(true);
     let dataset = EntityId::of(&node.other, IRI);
     {
-        let mut world = node.world.lock().unwrap();
+        let mut world = node.world();
         world.other_publishes(&turtle());
         world.publish(false, &[Editions { dataset, files }.statement()]);
     }

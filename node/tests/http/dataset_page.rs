@@ -3,8 +3,8 @@
 use dela_protocol::api::{DatasetView, Relation, SearchPage};
 use dela_protocol::id::EntityId;
 
-use super::fixture::{Node, node};
-use super::{get, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::{get, send_as_operator};
 
 const SERIES: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
@@ -31,8 +31,8 @@ async fn entry_and_page(node: &Node, iri: &str) -> (DatasetView, String) {
 
 #[tokio::test]
 async fn related_resources_are_listed_and_linked() {
-    let node = node();
-    node.world.lock().unwrap().other_publishes(SERIES);
+    let node = node_with_catalogues();
+    node.world().other_publishes(SERIES);
     let related = |view: &DatasetView| -> Vec<(Relation, String)> {
         let titles = view.related.iter().map(|one| (one.relation, one.title[0].text.clone()));
         titles.collect()
@@ -73,8 +73,8 @@ const TABLE: &str = r#"
 
 #[tokio::test]
 async fn a_page_shows_the_publisher_and_the_links_and_invents_nothing() {
-    let node = node();
-    node.world.lock().unwrap().other_publishes(TABLE);
+    let node = node_with_catalogues();
+    node.world().other_publishes(TABLE);
     let (_, page) = entry_and_page(&node, "https://data.alvar.example/tabell").await;
     for shown in [
         "<span>Fårverket</span>, genom <a",
@@ -93,14 +93,14 @@ async fn a_page_shows_the_publisher_and_the_links_and_invents_nothing() {
 
 #[tokio::test]
 async fn earlier_versions_of_an_entry_are_listed() {
-    let node = node();
-    node.world.lock().unwrap().other_publishes(SERIES);
+    let node = node_with_catalogues();
+    node.world().other_publishes(SERIES);
     let (first, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
     assert_eq!(first.earlier, []);
     assert!(!page.contains("Tidigare versioner"));
 
     let changed = SERIES.replace("Året 2024", "Hela året 2024");
-    node.world.lock().unwrap().other_publishes(&changed);
+    node.world().other_publishes(&changed);
     let (second, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
     assert_eq!(second.earlier.len(), 1);
     assert_eq!(second.earlier[0].record, first.summary.provenance.record);
@@ -120,7 +120,7 @@ async fn earlier_versions_of_an_entry_are_listed() {
 
 #[tokio::test]
 async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
-    let node = node();
+    let node = node_with_catalogues();
     let forms: Vec<String> = (0..1_000)
         .map(|n| {
             format!(
@@ -135,7 +135,7 @@ async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
          <http://purl.org/dc/terms/> . <urn:x:many> a dcat:Dataset ; dcat:distribution {}  .",
         forms.join(", ")
     );
-    node.world.lock().unwrap().other_publishes(&turtle);
+    node.world().other_publishes(&turtle);
     let (view, page) = entry_and_page(&node, "urn:x:many").await;
     assert_eq!(view.resource.distribution.len(), 1_000);
     assert!(page.len() < 100_000, "{}", page.len());
@@ -144,7 +144,7 @@ async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
 
 #[tokio::test]
 async fn the_own_agency_comes_first_among_equally_good_hits_only() {
-    let node = node();
+    let node = node_with_catalogues();
     let dataset = |name: &str, title: &str| {
         format!(
             "<https://data.example/{name}> a <http://www.w3.org/ns/dcat#Dataset> ;
@@ -153,8 +153,15 @@ async fn the_own_agency_comes_first_among_equally_good_hits_only() {
     };
     let others: Vec<String> = (0..5).map(|it| dataset(&format!("n{it}"), "Grillplatser")).collect();
     let others = others.concat() + &dataset("vindskydd", "Grillplatser vindskydd");
-    node.world.lock().unwrap().other_publishes(&others);
-    write(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset("egen", "Grillplatser")).await;
+    node.world().other_publishes(&others);
+    send_as_operator(
+        &node,
+        "POST",
+        "/api/v1/datasets",
+        "text/turtle",
+        &dataset("egen", "Grillplatser"),
+    )
+    .await;
     for (words, first) in [("grillplatser", node.own), ("grillplatser+vindskydd", node.other)] {
         let found: SearchPage = get(&node, &format!("/api/v1/datasets?q={words}")).await.json();
         assert_eq!((found.total, found.datasets[0].agency), (7, first), "{words}");

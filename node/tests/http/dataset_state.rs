@@ -10,9 +10,9 @@ use dela_protocol::id::EntityId;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node};
-use super::held::{only_waiting, table, waiting};
-use super::requests::call;
-use super::{Answer, get, write};
+use super::held::{held_editions, only_held_edition, sample_table};
+use super::requests::request_as_operator;
+use super::{Answer, get, send_as_operator};
 
 struct Ledger {
     node: Node,
@@ -24,13 +24,15 @@ impl Ledger {
         let node = empty_node();
         let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
         let PublishReport { id, .. } =
-            write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+            send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", new)
+                .await
+                .json();
         Self { node, id }
     }
 
     async fn request(&self, method: &str, path: &str, body: &str) -> Answer {
         let path = format!("/api/v1/datasets/{}{path}", self.id);
-        write(&self.node, method, &path, "text/csv", body).await
+        send_as_operator(&self.node, method, &path, "text/csv", body).await
     }
 
     async fn send(&self, method: &str, path: &str, body: &str) {
@@ -44,8 +46,9 @@ impl Ledger {
 
     /// Uploads a table of two rows, which is held for review because the file has lost most rows.
     async fn hold(&self, name: &str) {
-        let answer =
-            self.request("POST", &format!("/files?name={name}&guard=true"), &table(2, 0)).await;
+        let answer = self
+            .request("POST", &format!("/files?name={name}&guard=true"), &sample_table(2, 0))
+            .await;
         assert_eq!(answer.status, 409, "{}", answer.text());
     }
 
@@ -59,13 +62,18 @@ impl Ledger {
     }
 
     async fn trash(&self) -> Value {
-        let trash: Value = call(&self.node, "GET", "/api/v1/trash").await.json();
+        let trash: Value = request_as_operator(&self.node, "GET", "/api/v1/trash").await.json();
         let files = trash["files"].as_array().unwrap().iter();
         files.map(|file| json!([file["name"], file["reason"]])).collect()
     }
 
     async fn restore(&self, name: &str) -> Answer {
-        call(&self.node, "POST", &format!("/api/v1/trash/{name}/restore?language=en")).await
+        request_as_operator(
+            &self.node,
+            "POST",
+            &format!("/api/v1/trash/{name}/restore?language=en"),
+        )
+        .await
     }
 
     fn state_path(&self) -> PathBuf {
@@ -95,7 +103,9 @@ impl Ledger {
         let edit =
             json!({ "description": [{ "text": format!("{:?}", std::time::Instant::now()) }] });
         let path = format!("/api/v1/datasets/{}", self.id);
-        let answer = write(&self.node, "PATCH", &path, "application/json", &edit.to_string()).await;
+        let answer =
+            send_as_operator(&self.node, "PATCH", &path, "application/json", &edit.to_string())
+                .await;
         assert!(answer.status.is_success(), "{}", answer.text());
     }
 }
@@ -104,24 +114,28 @@ impl Ledger {
 async fn any_later_edition_supersedes_a_hold() {
     let renamed = "name=b.csv&replaces=a.csv";
     // The later edition is a renamed file with new or the same rows, or else a revert.
-    for (query, content) in [(renamed, table(22, 0)), (renamed, table(21, 0)), ("", String::new())]
+    for (query, content) in
+        [(renamed, sample_table(22, 0)), (renamed, sample_table(21, 0)), ("", String::new())]
     {
         let ledger = Ledger::new().await;
-        ledger.put("name=a.csv", &table(20, 0)).await;
-        ledger.put("name=a.csv", &table(21, 0)).await;
+        ledger.put("name=a.csv", &sample_table(20, 0)).await;
+        ledger.put("name=a.csv", &sample_table(21, 0)).await;
         ledger.hold("a.csv").await;
-        let (hold, _) = only_waiting(&ledger.node).await;
+        let (hold, _) = only_held_edition(&ledger.node).await;
 
         if query.is_empty() {
-            let first = blake3::hash(table(20, 0).as_bytes()).to_string().parse().unwrap();
+            let first = blake3::hash(sample_table(20, 0).as_bytes()).to_string().parse().unwrap();
             let language = dela_catalogue::language::Language::English;
             ledger.node.publisher.make_current(ledger.id, "a.csv", first, language).await.unwrap();
         } else {
             ledger.put(query, &content).await;
         }
 
-        assert!(waiting(&ledger.node).await.is_empty());
-        assert_eq!(call(&ledger.node, "POST", &format!("{hold}/accept")).await.status, 404);
+        assert!(held_editions(&ledger.node).await.is_empty());
+        assert_eq!(
+            request_as_operator(&ledger.node, "POST", &format!("{hold}/accept")).await.status,
+            404
+        );
         assert_eq!(ledger.files().await.as_array().unwrap().len(), 1);
         assert_eq!(ledger.node.files_in("held"), 0);
     }
@@ -130,11 +144,11 @@ async fn any_later_edition_supersedes_a_hold() {
 #[tokio::test]
 async fn a_removed_edition_returns_to_its_file_under_the_new_name() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
-    ledger.put("name=a.csv", &table(21, 0)).await;
-    let first = blake3::hash(table(20, 0).as_bytes());
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
+    ledger.put("name=a.csv", &sample_table(21, 0)).await;
+    let first = blake3::hash(sample_table(20, 0).as_bytes());
     ledger.send("DELETE", &format!("/files?name=a.csv&edition={first}&trash=true"), "").await;
-    ledger.put("name=b.csv&replaces=a.csv", &table(22, 0)).await;
+    ledger.put("name=b.csv&replaces=a.csv", &sample_table(22, 0)).await;
 
     assert_eq!(ledger.restore("a.csv").await.status, 200);
     assert_eq!(ledger.files().await, json!([["b.csv", 3]]));
@@ -145,9 +159,9 @@ async fn a_withdrawn_dataset_returns_with_all_its_files_in_one_action() {
     let ledger = Ledger::new().await;
     ledger.put("name=fel.csv", "Ort;Antal\nAby;1\n").await;
     ledger.send("DELETE", "/files?name=fel.csv&trash=true", "").await;
-    ledger.put("name=2026-02.csv", &table(19, 0)).await;
-    ledger.put("name=2026-02.csv", &table(20, 0)).await;
-    ledger.put("name=2026-01.csv&part_of=2026-02.csv", &table(30, 7)).await;
+    ledger.put("name=2026-02.csv", &sample_table(19, 0)).await;
+    ledger.put("name=2026-02.csv", &sample_table(20, 0)).await;
+    ledger.put("name=2026-01.csv&part_of=2026-02.csv", &sample_table(30, 7)).await;
     let before = ledger.files().await;
     let total = async || {
         get(&ledger.node, &format!("/api/v1/datasets/{}/rows", ledger.id)).await.json::<Value>()["total"].clone()
@@ -171,7 +185,7 @@ async fn a_withdrawn_dataset_returns_with_all_its_files_in_one_action() {
 #[tokio::test]
 async fn a_dataset_stays_withdrawn_if_one_of_its_files_needs_a_review() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
     // This file has a personal identity number, so its return needs a new confirmation.
     ledger.put("name=b.csv&anyway=true", "Namn;Personnummer\nTolvan;19121212-1212\n").await;
     ledger.send("DELETE", "?reason=Fel", "").await;
@@ -185,7 +199,7 @@ async fn a_dataset_stays_withdrawn_if_one_of_its_files_needs_a_review() {
 async fn a_restore_keeps_what_was_trashed_after_the_backup_and_not_what_was_erased() {
     let ledger = Ledger::new().await;
     for (name, seed) in [("a.csv", 0), ("b.csv", 1), ("c.csv", 2)] {
-        ledger.put(&format!("name={name}"), &table(20, seed)).await;
+        ledger.put(&format!("name={name}"), &sample_table(20, seed)).await;
     }
     let backup = ledger.back_up();
 
@@ -193,7 +207,10 @@ async fn a_restore_keeps_what_was_trashed_after_the_backup_and_not_what_was_eras
     ledger.send("DELETE", "/files?name=a.csv&trash=true", "").await;
     ledger.send("DELETE", "/files?name=b.csv", "").await;
     ledger.send("DELETE", "/files?name=c.csv&trash=true", "").await;
-    assert_eq!(call(&ledger.node, "DELETE", "/api/v1/trash/c.csv").await.status, 200);
+    assert_eq!(
+        request_as_operator(&ledger.node, "DELETE", "/api/v1/trash/c.csv").await.status,
+        200
+    );
 
     ledger.go_back(&backup).await;
     assert_eq!(ledger.trash().await, json!([["a.csv", "removed"]]));
@@ -205,12 +222,13 @@ async fn a_restore_keeps_what_was_trashed_after_the_backup_and_not_what_was_eras
 #[tokio::test]
 async fn a_damaged_state_takes_no_files_but_lets_data_be_taken_down() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
-    ledger.put("name=b.csv", &table(20, 1)).await;
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
+    ledger.put("name=b.csv", &sample_table(20, 1)).await;
     ledger.hold("a.csv").await;
     fs::write(ledger.state_path(), "trasig").unwrap();
 
-    let refused = ledger.request("POST", "/files?name=c.csv&anyway=true", &table(20, 2)).await;
+    let refused =
+        ledger.request("POST", "/files?name=c.csv&anyway=true", &sample_table(20, 2)).await;
     assert!(refused.status == 422 && refused.text().contains("damaged"), "{}", refused.text());
     let damage = dela_os::data_folder::damage::find(ledger.node.dir.path());
     assert!(damage.iter().any(|found| ledger.state_path().ends_with(&found.path)), "{damage:?}");
@@ -229,8 +247,8 @@ async fn a_damaged_state_takes_no_files_but_lets_data_be_taken_down() {
 #[tokio::test]
 async fn a_file_stays_in_the_trash_although_another_has_the_same_bytes() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
-    ledger.put("name=b.csv&anyway=true", &table(20, 0)).await;
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
+    ledger.put("name=b.csv&anyway=true", &sample_table(20, 0)).await;
     ledger.send("DELETE", "/files?name=a.csv&trash=true", "").await;
     ledger.put("name=c.csv", "Ort;Antal\nAby;1\n").await;
 
@@ -242,24 +260,26 @@ async fn a_file_stays_in_the_trash_although_another_has_the_same_bytes() {
 #[tokio::test]
 async fn a_hold_under_a_new_name_follows_the_rules_of_that_name() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
     ledger.hold("b.csv&replaces=a.csv").await;
     let column = "badplats";
     let rules = json!({ "rules": [{ "action": "drop-columns", "columns": [column] }] });
     let path = format!("/api/v1/datasets/{}/redaction?name=b.csv", ledger.id);
-    let saved = write(&ledger.node, "PATCH", &path, "application/json", &rules.to_string()).await;
+    let saved =
+        send_as_operator(&ledger.node, "PATCH", &path, "application/json", &rules.to_string())
+            .await;
     assert!(saved.status.is_success(), "{}", saved.text());
 
-    let (hold, _) = only_waiting(&ledger.node).await;
-    let download = call(&ledger.node, "GET", &format!("{hold}/file")).await;
+    let (hold, _) = only_held_edition(&ledger.node).await;
+    let download = request_as_operator(&ledger.node, "GET", &format!("{hold}/file")).await;
     assert!(download.status == 200 && !download.text().contains(column), "{}", download.text());
 }
 
 #[tokio::test]
 async fn a_removal_leaves_the_holds_of_a_damaged_state_unless_it_is_of_personal_data() {
     let ledger = Ledger::new().await;
-    ledger.put("name=a.csv", &table(20, 0)).await;
-    ledger.put("name=b.csv", &table(20, 1)).await;
+    ledger.put("name=a.csv", &sample_table(20, 0)).await;
+    ledger.put("name=b.csv", &sample_table(20, 1)).await;
     ledger.hold("a.csv").await;
     fs::write(ledger.state_path(), "trasig").unwrap();
 
@@ -279,7 +299,7 @@ async fn a_removal_leaves_the_holds_of_a_damaged_state_unless_it_is_of_personal_
 async fn an_interrupted_publication_is_repeated_but_not_after_a_restore() {
     for is_restored in [false, true] {
         let ledger = Ledger::new().await;
-        ledger.put("name=a.csv", &table(20, 0)).await;
+        ledger.put("name=a.csv", &sample_table(20, 0)).await;
         ledger.hold("a.csv").await;
 
         // A publisher whose driver has stopped gets as far as a node that crashes before it signs.
@@ -300,12 +320,12 @@ async fn an_interrupted_publication_is_repeated_but_not_after_a_restore() {
         if is_restored {
             RestorePoint::record(ledger.node.dir.path(), dela_os::clock::now()).unwrap();
         }
-        assert_eq!(waiting(&ledger.node).await.len(), 1);
+        assert_eq!(held_editions(&ledger.node).await.len(), 1);
         // The next change to the dataset finishes the interrupted publication, unless it was
         // restored.
         ledger.put("name=b.csv", "Ort;Antal\nAby;1\n").await;
         let editions = if is_restored { 1 } else { 2 };
         assert_eq!(ledger.files().await, json!([["a.csv", editions], ["b.csv", 1]]));
-        assert_eq!(waiting(&ledger.node).await.len(), usize::from(is_restored));
+        assert_eq!(held_editions(&ledger.node).await.len(), usize::from(is_restored));
     }
 }

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::ckan::{encoded, post, result};
-use super::file_distributions::{publish, publish_bare, upload};
-use super::fixture::{Node, node};
+use super::ckan::{ckan_result, post_json, url_encode};
+use super::file_distributions::{publish_dataset, publish_empty_dataset, upload_file};
+use super::fixture::{Node, node_with_catalogues};
 use super::{Answer, get};
 
 const LAKES: &str = "Namn;Kommun;Temp;Datum\n\
@@ -22,17 +22,17 @@ struct Datastore {
 
 impl Datastore {
     async fn with(csv: &str) -> Self {
-        let node = node();
-        let dataset = publish_bare(&node, "sjoar").await;
-        upload(&node, &dataset, "sjoar.csv", "text/csv", csv).await;
-        let package = result(&node, &format!("package_show?id={dataset}")).await;
+        let node = node_with_catalogues();
+        let dataset = publish_empty_dataset(&node, "sjoar").await;
+        upload_file(&node, &dataset, "sjoar.csv", "text/csv", csv).await;
+        let package = ckan_result(&node, &format!("package_show?id={dataset}")).await;
         let id = package["resources"][0]["id"].as_str().unwrap().to_owned();
         Self { node, id }
     }
 
     async fn call(&self, mut arguments: Value) -> Answer {
         arguments["resource_id"] = json!(self.id);
-        post(&self.node, "/api/3/action/datastore_search", &arguments).await
+        post_json(&self.node, "/api/3/action/datastore_search", &arguments).await
     }
 
     async fn search(&self, arguments: Value) -> Value {
@@ -206,7 +206,7 @@ async fn a_dump_has_the_rows_in_each_format() {
     let for_excel = store.dump("format=tsv&bom=True&limit=1&fields=Namn").await;
     assert_eq!(for_excel.text(), "\u{feff}Namn\r\n'=Ö & <å>, väst\r\n");
 
-    let filters = encoded(r#"{"_id": {"gt": 1}}"#);
+    let filters = url_encode(r#"{"_id": {"gt": 1}}"#);
     let found: Value =
         store.dump(&format!("format=json&sort=_id+desc&filters={filters}")).await.json();
     assert_eq!(found["records"], json!([[3, "Ån", 20], [2, "Havet", null]]));
@@ -227,7 +227,8 @@ async fn a_restricted_dataset_has_no_dump() {
     let store = Datastore::with(LAKES).await;
     assert_eq!(store.dump("").await.status, 200);
     let rights = "<http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
-    let dataset = publish(&store.node, "sjoar", &format!("dct:accessRights {rights}")).await;
+    let dataset =
+        publish_dataset(&store.node, "sjoar", &format!("dct:accessRights {rights}")).await;
     assert_eq!(store.dump("").await.status, 404);
     let export = get(&store.node, &format!("/rowstore/dataset/{dataset}/export")).await;
     assert_eq!(export.status, 404);
@@ -247,10 +248,10 @@ async fn an_export_out_of_proportion_to_its_file_is_refused_before_it_starts() {
         "MATRIX=\"X\";\nTITLE=\"X\";\nCONTENTS=\"Antal\";\nSTUB=\"A\",\"B\";\n\
          VALUES(\"A\")={first};\nVALUES(\"B\")={second};\nDATA=\n{data};\n"
     );
-    let node = node();
-    let dataset = publish_bare(&node, "antal").await;
-    upload(&node, &dataset, "antal.px", "text/plain", &file).await;
-    let package = result(&node, &format!("package_show?id={dataset}")).await;
+    let node = node_with_catalogues();
+    let dataset = publish_empty_dataset(&node, "antal").await;
+    upload_file(&node, &dataset, "antal.px", "text/plain", &file).await;
+    let package = ckan_result(&node, &format!("package_show?id={dataset}")).await;
     let dump = format!("/datastore/dump/{}", package["resources"][0]["id"].as_str().unwrap());
     for path in [&dump, &format!("/rowstore/dataset/{dataset}/export")] {
         let answer = get(&node, path).await;

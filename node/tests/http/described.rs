@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use serde_json::Value;
 
 use super::harvest::{dataset, path_of};
-use super::{get, node};
+use super::{get, node_with_catalogues};
 
 /// Returns the first cell of each row.
 fn ids(table: &str) -> Vec<&str> {
@@ -18,7 +18,7 @@ fn ids(table: &str) -> Vec<&str> {
 
 #[tokio::test]
 async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() {
-    let node = node();
+    let node = node_with_catalogues();
     let all = get(&node, "/api/v1/datasets.csv").await;
     assert_eq!(all.header("content-type"), "text/csv; charset=utf-8; header=present");
     // The fixture has six entries: four datasets, a data service and a catalogue.
@@ -48,7 +48,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
     assert!(walked.is_sorted());
 
     let evil = dataset(1).replace("Mätning", "=cmd");
-    node.world.lock().unwrap().other_publishes(&evil);
+    node.world().other_publishes(&evil);
     assert!(!get(&node, "/api/v1/datasets.csv").await.text().contains(",=cmd"));
 }
 
@@ -72,17 +72,24 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
 
     // The endpoints need something to refer to: a file with two editions, a held edition, a
     // specification and a campaign.
-    let id = super::id_of(&node, "realtid").await;
+    let id = super::find_dataset_id(&node, "realtid").await;
     let file = format!("/api/v1/datasets/{id}/files?name=prover.csv");
     for edition in ["Plats;Halt\nNorr;1\n", "Plats;Halt\nNorr;1\nSöder;2\n"] {
-        let shared = super::write(&node, "POST", &file, "text/csv", edition).await;
+        let shared = super::send_as_operator(&node, "POST", &file, "text/csv", edition).await;
         assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     }
 
-    super::write(&node, "POST", &format!("{file}&guard=true"), "text/csv", "Plats;Halt\n").await;
-    let (held, _) = super::held::only_waiting(&node).await;
-    let specification = super::specifications::add(&node).await;
-    let campaign: Value = super::network::announce(&node, "All", "2099-03").await.json();
+    super::send_as_operator(
+        &node,
+        "POST",
+        &format!("{file}&guard=true"),
+        "text/csv",
+        "Plats;Halt\n",
+    )
+    .await;
+    let (held, _) = super::held::only_held_edition(&node).await;
+    let specification = super::specifications::publish_specification(&node).await;
+    let campaign: Value = super::network::announce_campaign(&node, "All", "2099-03").await.json();
     let campaign = format!("campaigns/{}", campaign["id"].as_str().unwrap());
 
     let mut tried = 0;
@@ -109,7 +116,7 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
             for value in values {
                 let path = format!("{path}?{name}={value}");
                 let answer = if item["get"].get("security").is_some() {
-                    super::write(&node, "GET", &path, "text/plain", "").await
+                    super::send_as_operator(&node, "GET", &path, "text/plain", "").await
                 } else {
                     get(&node, &path).await
                 };

@@ -6,10 +6,10 @@ use dela_protocol::api::{
 };
 use serde_json::Value;
 
-use super::fixture::{Node, node};
+use super::fixture::{Node, node_with_catalogues};
 use super::requests::try_put_file;
-use super::share::{Browser, cycles, hidden_field};
-use super::{get, write};
+use super::share::{Browser, bicycle_dataset_form, hidden_field};
+use super::{get, send_as_operator};
 
 const SAMPLES: &str = "Badplats;Halt\nÅviken;12\nAlsjön;15\n";
 
@@ -17,13 +17,14 @@ const SAMPLES: &str = "Badplats;Halt\nÅviken;12\nAlsjön;15\n";
 async fn bare_dataset(node: &Node) -> String {
     let dataset = r#"{"title": [{"text": "Siktdjup"}], "description": [{"text": "Per sjö"}],
         "licence": "CC0-1.0"}"#;
-    let published = write(node, "POST", "/api/v1/datasets", "application/json", dataset).await;
+    let published =
+        send_as_operator(node, "POST", "/api/v1/datasets", "application/json", dataset).await;
     published.json::<PublishReport>().id.to_string()
 }
 
 #[tokio::test]
 async fn caches_revalidate_an_edition_and_shared_html_stays_in_a_sandbox() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = bare_dataset(&node).await;
     let report: EditionReport =
         try_put_file(&node, &id, "name=a.html", "text/html", "<p>Hej</p>").await.json();
@@ -38,7 +39,7 @@ async fn caches_revalidate_an_edition_and_shared_html_stays_in_a_sandbox() {
 
 #[tokio::test]
 async fn a_name_that_changes_the_text_direction_is_refused() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = bare_dataset(&node).await;
     for (encoded, shown) in [("%E2%80%AE", "202e"), ("%E2%81%A7", "2067"), ("%D8%9C", "61c")] {
         let refused =
@@ -54,7 +55,7 @@ async fn a_name_that_changes_the_text_direction_is_refused() {
 
 #[tokio::test]
 async fn a_shared_file_counts_as_a_distribution_in_the_score() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = bare_dataset(&node).await;
     let path = format!("/api/v1/datasets/{id}/quality");
     let without: DatasetQuality = get(&node, &path).await.json();
@@ -77,9 +78,9 @@ async fn a_shared_file_counts_as_a_distribution_in_the_score() {
 
 #[tokio::test]
 async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     // The fields that begin with `d0.` describe a link to the data.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
@@ -91,7 +92,8 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let checked = browser.post("/share/dataset/check?lang=en", &fields).await.text();
     browser.post("/share/dataset?lang=en", &fields).await;
     browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
-    let published = format!("/share/files?lang=en&dataset={}", super::id_of(&node, "cyklar").await);
+    let published =
+        format!("/share/files?lang=en&dataset={}", super::find_dataset_id(&node, "cyklar").await);
     assert!(checked.contains("of 405") && !checked.contains("+20 Download URL"), "{checked}");
     let page = browser.get(&published).await.text();
     assert!(!page.contains("of 405") && !page.contains("Download URL"), "{page}");
@@ -99,7 +101,7 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
 
 #[tokio::test]
 async fn the_api_description_defines_every_schema_and_lets_files_have_any_media_type() {
-    let described = get(&node(), "/api/v1/openapi.json").await;
+    let described = get(&node_with_catalogues(), "/api/v1/openapi.json").await;
     let text = described.text();
     let api = described.json::<Value>();
     let names = text.split("#/components/schemas/").skip(1);

@@ -17,8 +17,8 @@ use dela_protocol::key::SecretKey;
 use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::council::{card, found, post};
-use super::fixture::{Node, agency_of, council_key, empty_node};
+use super::council::{agency_card, found_federation, post_to_council};
+use super::fixture::{Node, agency_from_seed, council_key, empty_node};
 
 /// A name, an organisation number and a domain.
 type Details = [&'static str; 3];
@@ -47,7 +47,7 @@ struct Seat {
 impl Seat {
     /// Returns the only seat of a council.
     async fn expecting(list: &[Details]) -> Self {
-        let (node, federation) = found(empty_node(), "Provet");
+        let (node, federation) = found_federation(empty_node(), "Provet");
         let seat = Self { node, federation };
         seat.expect(list).await.unwrap();
         seat
@@ -59,8 +59,8 @@ impl Seat {
             name: "Provet".to_owned(),
             purpose: String::new(),
             cards: vec![
-                card(1, "Älvars kommun", FederationId::ANY, &council_key()),
-                card(3, "Ekby", FederationId::ANY, &other_key()),
+                agency_card(1, "Älvars kommun", FederationId::ANY, &council_key()),
+                agency_card(3, "Ekby", FederationId::ANY, &other_key()),
             ],
             thresholds: Thresholds::usual(2),
             guests: Guests::Read,
@@ -87,7 +87,7 @@ impl Seat {
 
     /// Returns the card of the agency whose keys come from `seed`.
     fn card(&self, seed: u8, [name, number, domain]: Details) -> Card {
-        let (agency, key) = agency_of(seed);
+        let (agency, key) = agency_from_seed(seed);
         let statement = CardStatement {
             federation: self.federation,
             name: name.to_owned(),
@@ -125,7 +125,7 @@ impl Seat {
 
     async fn propose(&self, motion: Value) -> Voted {
         let (status, response) =
-            post(&self.node, "/api/v1/federation/motions", &motion.to_string()).await;
+            post_to_council(&self.node, "/api/v1/federation/motions", &motion.to_string()).await;
         assert_eq!(status, 201, "{}", response.text());
         response.json()
     }

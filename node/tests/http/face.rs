@@ -3,8 +3,8 @@
 use axum::http::StatusCode;
 use dela_node::site::{Site, SiteSettings};
 
-use super::fixture::{empty_node, node, node_looking_like, node_with};
-use super::{get, id_of, write};
+use super::fixture::{empty_node, node_with_branding, node_with_catalogues, node_with_config};
+use super::{find_dataset_id, get, send_as_operator};
 
 /// Writes a logo to a folder, and returns settings that refer to it.
 fn settings(folder: &std::path::Path) -> SiteSettings {
@@ -28,7 +28,7 @@ fn settings(folder: &std::path::Path) -> SiteSettings {
 
 #[tokio::test]
 async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
-    let node = node();
+    let node = node_with_catalogues();
     let page = get(&node, "/?lang=sv").await.text();
     let heading = "<h1>Öppna data från Sjöviks kommun och en annan organisation</h1>";
     assert!(page.contains(heading), "{page}");
@@ -57,8 +57,8 @@ async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
 
 #[tokio::test]
 async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
-    let node = node();
-    let dataset = format!("/api/v1/datasets/{}", id_of(&node, "realtid").await);
+    let node = node_with_catalogues();
+    let dataset = format!("/api/v1/datasets/{}", find_dataset_id(&node, "realtid").await);
     // The search index, which finds the tables, follows the store.
     let start = async || {
         assert!(node.index.wait_for_search(core::time::Duration::from_secs(60)).unwrap());
@@ -68,7 +68,8 @@ async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
 
     let file = "År;Antal\n2022;137\n2023;414\n2024;520\n";
     let shared =
-        write(&node, "POST", &format!("{dataset}/files?name=a.csv"), "text/csv", file).await;
+        send_as_operator(&node, "POST", &format!("{dataset}/files?name=a.csv"), "text/csv", file)
+            .await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     let page = start().await;
     assert!(page.contains("<strong>1</strong> <span>datamängd med tabell<"), "{page}");
@@ -78,18 +79,19 @@ async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
     // Saving the inferred schema confirms it.
     let schema = get(&node, &format!("{dataset}/schema")).await.text();
     let confirmed =
-        write(&node, "PUT", &format!("{dataset}/schema"), "application/json", &schema).await;
+        send_as_operator(&node, "PUT", &format!("{dataset}/schema"), "application/json", &schema)
+            .await;
     assert_eq!(confirmed.status, StatusCode::OK, "{}", confirmed.text());
     let page = start().await;
     assert!(page.contains("<figure") && !page.contains("De första raderna"), "{page}");
 
-    write(&node, "DELETE", &dataset, "", "").await;
+    send_as_operator(&node, "DELETE", &dataset, "", "").await;
     assert!(!start().await.contains("Nyligen delade tabeller"));
 }
 
 #[tokio::test]
 async fn the_statement_names_the_configured_authority_and_no_review_that_is_yet_to_come() {
-    let node = node_with(|config| {
+    let node = node_with_config(|config| {
         config.accessibility.authority = Some("Provverket".to_owned());
         config.accessibility.authority_en = Some("The Test Agency".to_owned());
         config.accessibility.complaints = Some("https://tillsyn.example/klaga".to_owned());
@@ -120,7 +122,7 @@ async fn recent_updates_use_the_dates_that_agencies_state() {
         dataset("Badplatser", issued),
         dataset("Framtid", "; <http://purl.org/dc/terms/modified> \"2099-01-01\""),
     ];
-    node.world.lock().unwrap().other_publishes(&turtle.concat());
+    node.world().other_publishes(&turtle.concat());
     let page = get(&node, "/?lang=sv").await.text();
     // The datasets were imported just now, but that does not make them new.
     assert!(page.contains("Senast uppdaterat") && !page.contains("Nytt senaste veckan"), "{page}");
@@ -133,7 +135,7 @@ async fn recent_updates_use_the_dates_that_agencies_state() {
 async fn an_agency_can_brand_the_site() {
     let folder = tempfile::tempdir().unwrap();
     let site = Site::read(&settings(folder.path()), None, folder.path()).unwrap();
-    let node = node_looking_like(site);
+    let node = node_with_branding(site);
     for path in ["/", "/agencies", "/dataset/0badc0de"] {
         let page = get(&node, path).await.text();
         assert!(page.contains("Exempelby i siffror") && page.contains("src=\"/logo\""), "{page}");
@@ -162,8 +164,8 @@ async fn an_agency_can_brand_the_site() {
 
 #[tokio::test]
 async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statement() {
-    let node = node();
-    let dataset = format!("/dataset/{}", id_of(&node, "realtid").await);
+    let node = node_with_catalogues();
+    let dataset = format!("/dataset/{}", find_dataset_id(&node, "realtid").await);
     let agency = format!("/agency/{}", node.own);
     let paths = [
         "/",
@@ -210,8 +212,8 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
 
 #[tokio::test]
 async fn a_shared_link_describes_its_page() {
-    let node = node();
-    let id = id_of(&node, "realtid").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "realtid").await;
     let page = get(&node, &format!("/dataset/{}?lang=sv&utm_source=x", &id[..12])).await.text();
     for snippet in [
         "<meta name=\"description\" content=\"".to_owned(),

@@ -6,7 +6,7 @@ use dela_catalogue::rdf::{self, Format};
 
 use super::fixture::node_with_short_log;
 use super::harvest::{dataset, path_of};
-use super::requests::request_with;
+use super::requests::request_with_headers;
 use super::*;
 
 const AS: &str = "https://www.w3.org/ns/activitystreams#";
@@ -31,7 +31,8 @@ async fn copy(node: &Node) -> Copied {
             continue;
         }
 
-        let page = request_with(node, "GET", &path, &[("accept", "application/n-quads")]).await;
+        let page =
+            request_with_headers(node, "GET", &path, &[("accept", "application/n-quads")]).await;
         assert_eq!(page.status, 200, "{path}: {}", page.text());
         let page = page.text();
         let links = page.split(NODE).skip(1).filter_map(|rest| rest.split('>').next());
@@ -70,7 +71,7 @@ fn done<'a>(copied: &'a Copied, iri: &str) -> Option<&'a str> {
 #[tokio::test]
 async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
     let node = empty_node();
-    let answer = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     let copied = copy(&node).await;
     assert_eq!(copied.len(), 3, "two datasets and the catalogue");
@@ -80,14 +81,14 @@ async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
     assert!(said.iter().any(|line| line.contains("hasEmail")), "the contact is inside: {said:#?}");
 
     let other = OWN.replace("Var man kan bada", "Var man får bada");
-    let answer = write(&node, "POST", "/api/v1/imports", "text/turtle", &other).await;
+    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &other).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
-    let bad = id_of(&node, "badplatser").await;
+    let bad = find_dataset_id(&node, "badplatser").await;
     let copied = copy(&node).await;
     assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Update>"));
 
     let path = format!("/api/v1/datasets/{bad}?reason=stängt");
-    let answer = write(&node, "DELETE", &path, "text/plain", "").await;
+    let answer = send_as_operator(&node, "DELETE", &path, "text/plain", "").await;
     assert!(answer.status.is_success(), "{}", answer.text());
     let copied = copy(&node).await;
     assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Delete>"));
@@ -98,7 +99,7 @@ async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
 async fn even_a_full_page_is_revalidated_because_a_withdrawal_changes_it() {
     let node = empty_node();
     let many: String = (0..250).map(dataset).collect();
-    node.world.lock().unwrap().other_publishes(&many);
+    node.world().other_publishes(&many);
     // The root links to stretches, and those to pages of 100 changes each.
     let stretch = follow(&get(&node, "/feed").await.text()).remove(0);
     let pages = follow(&get(&node, &stretch).await.text());
@@ -131,7 +132,7 @@ async fn the_feed_includes_changes_from_before_the_log() {
         // Change an older dataset, so that it is still in the log.
         let again = if turn > 0 { dataset(turn) } else { String::new() };
         let turtle = format!("{new}{}", again.replace("Nummer", "Ny"));
-        node.world.lock().unwrap().other_publishes(&turtle);
+        node.world().other_publishes(&turtle);
     }
 
     // The log keeps only the last 50 changes. The page `b` has the entries from before them.
@@ -146,17 +147,17 @@ async fn the_feed_includes_changes_from_before_the_log() {
 
 #[tokio::test]
 async fn the_feed_is_offered_only_in_formats_with_named_graphs() {
-    let node = node();
+    let node = node_with_catalogues();
     for (accept, format) in [
         ("*/*", Format::TriG),
         ("application/ld+json", Format::JsonLd),
         ("text/turtle, application/ld+json;q=0.5", Format::JsonLd),
     ] {
-        let answer = request_with(&node, "GET", "/feed", &[("accept", accept)]).await;
+        let answer = request_with_headers(&node, "GET", "/feed", &[("accept", accept)]).await;
         assert_eq!(answer.header("content-type"), format.media_type(), "{accept}");
         assert!(rdf::parse(&answer.body, format, None).unwrap().len() > 5);
     }
-    let refused = request_with(&node, "GET", "/feed", &[("accept", "text/turtle")]).await;
+    let refused = request_with_headers(&node, "GET", "/feed", &[("accept", "text/turtle")]).await;
     assert_eq!(refused.status, 406);
     assert!(refused.text().contains("application/trig, application/ld+json"), "{}", refused.text());
 }
@@ -166,12 +167,14 @@ async fn a_dataset_that_another_agency_still_publishes_is_not_listed_as_deleted(
     let node = empty_node();
     let dataset = "<urn:x:1> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/title> \"Samma\"@sv .";
-    node.world.lock().unwrap().other_publishes(dataset);
-    let answer = write(&node, "POST", "/api/v1/imports", "text/turtle", dataset).await;
+    node.world().other_publishes(dataset);
+    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", dataset).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     let page: SearchPage = get(&node, "/api/v1/datasets?q=samma").await.json();
     let own = page.datasets.iter().find(|found| found.agency == node.own).unwrap().id;
-    let answer = write(&node, "DELETE", &format!("/api/v1/datasets/{own}"), "text/plain", "").await;
+    let answer =
+        send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{own}"), "text/plain", "")
+            .await;
     assert!(answer.status.is_success(), "{}", answer.text());
     assert_eq!(done(&copy(&node).await, "urn:x:1"), Some("<Update>"));
 }
@@ -182,6 +185,6 @@ async fn an_empty_node_has_an_empty_feed() {
     let answer = get(&node, "/feed").await;
     assert_eq!(answer.status, 200);
     assert!(!answer.text().contains("relation"), "{}", answer.text());
-    node.world.lock().unwrap().recover();
+    node.world().recover();
     assert_eq!(get(&node, "/feed").await.status, 503);
 }

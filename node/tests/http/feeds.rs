@@ -3,8 +3,8 @@
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 
-use super::fixture::{Node, node, node_without_search};
-use super::requests::get_with;
+use super::fixture::{Node, node_with_catalogues, node_without_search};
+use super::requests::get_with_headers;
 use super::{Answer, get, send};
 
 /// Returns how many entries a feed has.
@@ -17,12 +17,12 @@ async fn entries(node: &Node, path: &str) -> usize {
 
 #[tokio::test]
 async fn a_feed_is_atom_with_stable_ids() {
-    let node = node();
+    let node = node_with_catalogues();
     let answer = get(&node, "/feeds/search.atom?q=luftkvalitet").await;
     insta::with_settings!({ omit_expression => true, snapshot_path => "../snapshots" }, {
         insta::assert_snapshot!("feed", answer.text());
     });
-    let elsewhere = get_with(
+    let elsewhere = get_with_headers(
         &node,
         "/feeds/search.atom?q=luftkvalitet&lang=en",
         &[("host", "data.example.org")],
@@ -40,7 +40,7 @@ async fn a_feed_is_atom_with_stable_ids() {
 
 #[tokio::test]
 async fn feeds_are_where_ckan_has_them_and_for_every_search() {
-    let node = node();
+    let node = node_with_catalogues();
     // The fixture has four datasets, a service and a catalogue. Two of the datasets are the own
     // agency's, three have the theme `envi`, and one has the tag "luft".
     assert_eq!(entries(&node, "/feeds/dataset.atom").await, 4);
@@ -80,28 +80,29 @@ async fn a_feed_is_unavailable_while_the_index_is_behind() {
 
 #[tokio::test]
 async fn an_unchanged_feed_is_not_sent_again() {
-    let node = node();
+    let node = node_with_catalogues();
     let path = "/feeds/dataset.atom";
     let first = get(&node, path).await;
     assert_eq!(first.header("last-modified"), "Thu, 01 Jan 2026 08:00:00 GMT");
-    let again = get_with(&node, path, &[("if-none-match", first.header("etag"))]).await;
+    let again = get_with_headers(&node, path, &[("if-none-match", first.header("etag"))]).await;
     assert_eq!((again.status, again.body.len()), (StatusCode::NOT_MODIFIED, 0));
     let since =
-        get_with(&node, path, &[("if-modified-since", first.header("last-modified"))]).await;
+        get_with_headers(&node, path, &[("if-modified-since", first.header("last-modified"))])
+            .await;
     assert_eq!(since.status, StatusCode::NOT_MODIFIED);
     let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
     assert_eq!((head.status, head.header("etag")), (StatusCode::OK, first.header("etag")));
 
     let turtle = "<urn:x:ny> a <http://www.w3.org/ns/dcat#Dataset> .\n";
-    node.world.lock().unwrap().other_publishes(turtle);
-    let changed = get_with(&node, path, &[("if-none-match", first.header("etag"))]).await;
+    node.world().other_publishes(turtle);
+    let changed = get_with_headers(&node, path, &[("if-none-match", first.header("etag"))]).await;
     assert_eq!(changed.status, StatusCode::OK);
     assert!(changed.text().contains("urn:x:ny"), "without a title its address stands for it");
 }
 
 #[tokio::test]
 async fn pages_lead_to_their_feeds() {
-    let node = node();
+    let node = node_with_catalogues();
     let results = get(&node, "/search?q=luft&theme=ENVI&lang=en").await.text();
     let feed = "/feeds/search.atom?q=luft&amp;theme=ENVI&amp;lang=en";
     assert!(results.contains(&format!("href=\"{feed}\" rel=\"nofollow\">Follow this search")));

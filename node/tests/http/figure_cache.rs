@@ -3,9 +3,9 @@
 use axum::body::Body;
 use axum::http::Request;
 
-use super::file_distributions::{publish_bare, upload};
+use super::file_distributions::{publish_empty_dataset, upload_file};
 use super::fixture::{Node, empty_node};
-use super::{Answer, TOKEN, get, send, write};
+use super::{Answer, TOKEN, get, send, send_as_operator};
 
 const VISITS: &str = "Bad;Besök\nViken;120\nUdden;45\nNäset;8\n";
 
@@ -20,23 +20,23 @@ pub(super) async fn get_with(node: &Node, path: &str, headers: &[(&str, &str)]) 
 async fn a_figure_keeps_its_tag_until_its_edition_changes_or_is_removed() {
     for form in ["embed", "chart.svg", "chart.csv", "table"] {
         let node = empty_node();
-        let id = publish_bare(&node, "bad").await;
-        upload(&node, &id, "bad.csv", "text/csv", VISITS).await;
+        let id = publish_empty_dataset(&node, "bad").await;
+        upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
         let path = format!("/dataset/{id}/{form}");
         let first = get(&node, &path).await;
         let known = [("if-none-match", first.header("etag"))];
         assert_eq!(get_with(&node, &path, &known).await.status, 304, "{form}");
 
-        upload(&node, &id, "bad.csv", "text/csv", &VISITS.replace("Viken", "Holmen")).await;
+        upload_file(&node, &id, "bad.csv", "text/csv", &VISITS.replace("Viken", "Holmen")).await;
         assert!(get_with(&node, &path, &known).await.text().contains("Holmen"), "{form}");
 
         // The cached figure goes while the dataset is hidden, and when its file is removed.
         let hidden = format!("/api/v1/hidden/{id}");
-        write(&node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await;
+        send_as_operator(&node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await;
         assert!(get(&node, &path).await.status.is_client_error(), "{form}");
-        write(&node, "DELETE", &hidden, "text/plain", "").await;
+        send_as_operator(&node, "DELETE", &hidden, "text/plain", "").await;
         assert_eq!(get(&node, &path).await.status, 200);
-        write(
+        send_as_operator(
             &node,
             "DELETE",
             &format!("/api/v1/datasets/{id}/files?name=bad.csv"),
@@ -51,8 +51,8 @@ async fn a_figure_keeps_its_tag_until_its_edition_changes_or_is_removed() {
 #[tokio::test]
 async fn a_repeated_figure_does_not_read_the_table_and_has_its_own_language() {
     let node = empty_node();
-    let id = publish_bare(&node, "bad").await;
-    upload(&node, &id, "bad.csv", "text/csv", VISITS).await;
+    let id = publish_empty_dataset(&node, "bad").await;
+    upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
     let path = format!("/dataset/{id}/embed");
     let embed =
         async |language| get_with(&node, &path, &[("accept-language", language)]).await.text();
@@ -67,8 +67,8 @@ async fn a_repeated_figure_does_not_read_the_table_and_has_its_own_language() {
 #[tokio::test]
 async fn only_public_text_without_ranges_is_compressed() {
     let node = empty_node();
-    let id = publish_bare(&node, "bad").await;
-    upload(&node, &id, "bad.csv", "text/csv", VISITS).await;
+    let id = publish_empty_dataset(&node, "bad").await;
+    upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
     let gzip = ("accept-encoding", "gzip");
     let is_compressed = async |path: &str, headers: &[(&str, &str)]| {
         let answer = get_with(&node, path, headers).await;

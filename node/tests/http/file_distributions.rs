@@ -15,8 +15,8 @@ use dela_protocol::time::Timestamp;
 use serde_json::Value;
 
 use super::fixture::{Node, empty_node};
-use super::share::{Browser, cycles, hidden_field};
-use super::{get, write};
+use super::share::{Browser, bicycle_dataset_form, hidden_field};
+use super::{get, send_as_operator};
 
 const SAMPLES: &str = "Badplats;E. coli\nÅviken;15\nAlsjön;20\n";
 const CORRECTED: &str = "Badplats;E. coli\nÅviken;15\nAlsjön;2000\n";
@@ -27,7 +27,7 @@ const LINK: &str = "https://data.sjovik.example/prover.csv";
 /// The name of the file that is read from [`LINK`].
 const LINKED_NAME: &str = "data.sjovik.example_prover.csv";
 
-pub(super) fn turtle(name: &str, properties: &str) -> String {
+pub(super) fn dataset_turtle(name: &str, properties: &str) -> String {
     format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
          <https://data.sjovik.example/{name}> a dcat:Dataset ; dct:title \"{name}\"@sv ;
@@ -36,20 +36,20 @@ pub(super) fn turtle(name: &str, properties: &str) -> String {
 }
 
 /// Publishes a dataset and returns its id.
-pub(super) async fn publish(node: &Node, name: &str, properties: &str) -> String {
-    let turtle = turtle(name, properties);
-    let answer = write(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
+pub(super) async fn publish_dataset(node: &Node, name: &str, properties: &str) -> String {
+    let turtle = dataset_turtle(name, properties);
+    let answer = send_as_operator(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
     assert!(answer.status.is_success(), "{}", answer.text());
     EntityId::of(&node.own, &format!("https://data.sjovik.example/{name}")).to_string()
 }
 
 /// Publishes a dataset from 2024 without distributions.
-pub(super) async fn publish_bare(node: &Node, name: &str) -> String {
-    publish(node, name, "dct:modified \"2024-05-06\"").await
+pub(super) async fn publish_empty_dataset(node: &Node, name: &str) -> String {
+    publish_dataset(node, name, "dct:modified \"2024-05-06\"").await
 }
 
 /// Uploads a file, and returns the time of the edition.
-pub(super) async fn upload(
+pub(super) async fn upload_file(
     node: &Node,
     id: &str,
     name: &str,
@@ -57,7 +57,7 @@ pub(super) async fn upload(
     content: &str,
 ) -> Timestamp {
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
-    let answer = write(node, "POST", &path, media_type, content).await;
+    let answer = send_as_operator(node, "POST", &path, media_type, content).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     answer.json::<EditionReport>().edition.issued_at
 }
@@ -84,14 +84,14 @@ async fn ckan(node: &Node, action: &str) -> Value {
 /// Starts a node with an uploaded table, an uploaded document and a dataset with an API.
 async fn mixed_node() -> Node {
     let node = empty_node();
-    let table = publish_bare(&node, "prover").await;
+    let table = publish_empty_dataset(&node, "prover").await;
     // Browsers on Windows send CSV files with this media type.
-    upload(&node, &table, "prover.csv", "application/vnd.ms-excel", SAMPLES).await;
-    let document = publish_bare(&node, "rapport").await;
-    upload(&node, &document, "rapport.pdf", "application/pdf", "%PDF-1.7\n\0\u{1}\u{2}").await;
+    upload_file(&node, &table, "prover.csv", "application/vnd.ms-excel", SAMPLES).await;
+    let document = publish_empty_dataset(&node, "rapport").await;
+    upload_file(&node, &document, "rapport.pdf", "application/pdf", "%PDF-1.7\n\0\u{1}\u{2}").await;
     let service = "dcat:distribution [ dcat:accessURL <https://sjovik.example/karta> ; \
         dct:format \"WMS\" ]";
-    publish(&node, "karta", service).await;
+    publish_dataset(&node, "karta", service).await;
     node
 }
 
@@ -109,7 +109,7 @@ async fn an_uploaded_file_has_a_format_in_hits_facets_and_filters_until_it_is_re
     assert!(view.resource.distribution.is_empty(), "the description stays as published");
 
     let path = format!("/api/v1/datasets/{id}/files?name=prover.csv");
-    assert_eq!(write(&node, "DELETE", &path, "", "").await.status, 204);
+    assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, 204);
     assert_eq!(search(&node, "format=CSV").await.total, 0);
     assert_eq!(search(&node, "has_table=true").await.total, 0);
 }
@@ -157,12 +157,12 @@ async fn the_search_page_marks_tables_and_offers_the_filter() {
 #[tokio::test]
 async fn an_uploaded_table_is_machine_readable_in_scores_statistics_and_the_annual_report() {
     let node = empty_node();
-    let id = publish_bare(&node, "folk").await;
+    let id = publish_empty_dataset(&node, "folk").await;
     let report = format!("/agency/{}?lang=sv", node.own);
     let advice = "Publicera uppgifterna som tabeller";
     assert!(get(&node, &report).await.text().contains(advice));
 
-    upload(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
+    upload_file(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
     let quality: DatasetQuality =
         get(&node, &format!("/api/v1/datasets/{id}/quality")).await.json();
     for name in ["download_url", "format", "media_type", "machine_readable", "non_proprietary"] {
@@ -182,7 +182,7 @@ async fn an_uploaded_table_is_machine_readable_in_scores_statistics_and_the_annu
 async fn the_review_does_not_ask_for_the_url_or_format_of_an_attached_file() {
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     // The fields that begin with `d0.` describe a link to the data.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let without = browser.post("/share/dataset/check?lang=en", &fields).await.text();
@@ -200,9 +200,9 @@ async fn the_review_does_not_ask_for_the_url_or_format_of_an_attached_file() {
 async fn exports_list_an_uploaded_file_and_count_the_copy_of_a_link_once() {
     let node = empty_node();
     let link = format!("dcat:distribution [ dcat:accessURL <{LINK}> ; dct:format \"CSV\" ]");
-    let id = publish(&node, "prover", &link).await;
-    upload(&node, &id, LINKED_NAME, "text/csv", SAMPLES).await;
-    upload(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
+    let id = publish_dataset(&node, "prover", &link).await;
+    upload_file(&node, &id, LINKED_NAME, "text/csv", SAMPLES).await;
+    upload_file(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
 
     let insight: InsightReport = get(&node, "/api/v1/insight").await.json();
     assert_eq!(insight.distributions, 2);
@@ -223,8 +223,8 @@ async fn exports_list_an_uploaded_file_and_count_the_copy_of_a_link_once() {
 #[tokio::test]
 async fn rdf_and_data_json_state_the_format_of_an_uploaded_file() {
     let node = mixed_node().await;
-    let id = publish_bare(&node, "folk").await;
-    upload(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
+    let id = publish_empty_dataset(&node, "folk").await;
+    upload_file(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
     let media_type = "<https://www.iana.org/assignments/media-types/text/csv>";
     let file_type = "<http://publications.europa.eu/resource/authority/file-type/CSV>";
     for (path, csv) in [
@@ -254,7 +254,7 @@ async fn rdf_and_data_json_state_the_format_of_an_uploaded_file() {
 async fn the_review_of_a_document_advises_another_format_instead_of_a_field() {
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     fields.retain(|(name, _)| !name.starts_with("d0."));
     let sent = browser.begin_with_file("", "rapport.pdf", "%PDF-1.7\n\0\u{1}\u{2}").await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
@@ -267,10 +267,10 @@ async fn the_review_of_a_document_advises_another_format_instead_of_a_field() {
 #[tokio::test]
 async fn the_sitemap_follows_editions_and_the_ldes_feed_only_descriptions() {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
+    let id = publish_empty_dataset(&node, "prover").await;
     for content in [SAMPLES, CORRECTED] {
         let before = get(&node, "/sitemap/0.xml").await;
-        let at = upload(&node, &id, "prover.csv", "text/csv", content).await;
+        let at = upload_file(&node, &id, "prover.csv", "text/csv", content).await;
         let after = get(&node, "/sitemap/0.xml").await;
         let entry = format!("/dataset/{id}</loc><lastmod>{at}</lastmod>");
         assert!(after.text().contains(&entry), "{}", after.text());
@@ -289,12 +289,12 @@ async fn the_sitemap_follows_editions_and_the_ldes_feed_only_descriptions() {
 #[tokio::test]
 async fn the_start_page_distinguishes_a_new_edition_from_other_changes() {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
-    upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
+    let id = publish_empty_dataset(&node, "prover").await;
+    upload_file(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
     let start = get(&node, "/?lang=en").await.text();
     assert!(start.contains("has updated") && !start.contains("new edition"), "{start}");
 
-    upload(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
+    upload_file(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
     let start = get(&node, "/?lang=en").await.text();
     assert!(start.contains("has published a new edition of <a"), "{start}");
     assert!(get(&node, "/?lang=sv").await.text().contains("en ny utgåva av <a"));
@@ -303,12 +303,13 @@ async fn the_start_page_distinguishes_a_new_edition_from_other_changes() {
 #[tokio::test]
 async fn the_ckan_id_of_a_file_still_resolves_when_it_is_listed_as_its_link() {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
-    upload(&node, &id, LINKED_NAME, "text/csv", SAMPLES).await;
+    let id = publish_empty_dataset(&node, "prover").await;
+    upload_file(&node, &id, LINKED_NAME, "text/csv", SAMPLES).await;
     let package = ckan(&node, &format!("package_show?id={id}")).await;
     let of_file = package["resources"][0]["id"].as_str().unwrap();
 
-    publish(&node, "prover", &format!("dcat:distribution [ dcat:accessURL <{LINK}> ]")).await;
+    publish_dataset(&node, "prover", &format!("dcat:distribution [ dcat:accessURL <{LINK}> ]"))
+        .await;
     assert_eq!(ckan(&node, &format!("package_show?id={id}")).await["num_resources"], 1);
     assert_eq!(ckan(&node, &format!("resource_show?id={of_file}")).await["url"], LINK);
     assert_eq!(ckan(&node, &format!("datastore_search?resource_id={of_file}")).await["total"], 2);
@@ -327,12 +328,12 @@ async fn the_signed_files_of_a_restricted_dataset_do_not_count() {
         tables: vec![TableOutline::default()],
     };
     let files = vec![DataFile { name: "a.csv".to_owned(), editions: vec![edition] }];
-    node.world.lock().unwrap().publish(false, &[Editions { dataset, files }.statement()]);
+    node.world().publish(false, &[Editions { dataset, files }.statement()]);
     for (access, count, modified) in
         [("PUBLIC", 1, "2026-02-01T08:00:00Z"), ("NON_PUBLIC", 0, "2024-05-06")]
     {
         let properties = format!("dct:modified \"2024-05-06\" ; dct:accessRights \"{access}\"");
-        node.world.lock().unwrap().other_publishes(&turtle("hemlig", &properties));
+        node.world().other_publishes(&dataset_turtle("hemlig", &properties));
         assert_eq!(search(&node, "has_table=true").await.total, count, "{access}");
         assert_eq!(search(&node, "format=CSV").await.total, count, "{access}");
         assert_eq!(search(&node, "").await.datasets[0].modified, modified);
@@ -344,13 +345,13 @@ async fn the_signed_files_of_a_restricted_dataset_do_not_count() {
 #[tokio::test]
 async fn a_new_edition_moves_the_date_of_change_and_shows_on_the_start_page() {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
-    publish(&node, "nyare", "dct:modified \"2025-05-06\"").await;
+    let id = publish_empty_dataset(&node, "prover").await;
+    publish_dataset(&node, "nyare", "dct:modified \"2025-05-06\"").await;
     assert_eq!(titles(&node, "sort=modified").await, ["nyare", "prover"]);
     assert!(!get(&node, "/?lang=en").await.text().contains("New in the last week"));
 
-    upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
-    let at = upload(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
+    upload_file(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
+    let at = upload_file(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
     assert_eq!(titles(&node, "sort=modified").await, ["prover", "nyare"]);
     assert_eq!(search(&node, "q=prover").await.datasets[0].modified, at.to_string());
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
@@ -368,18 +369,18 @@ async fn a_new_edition_moves_the_date_of_change_and_shows_on_the_start_page() {
 #[tokio::test]
 async fn feeds_announce_a_new_file_and_a_new_edition() {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
-    publish_bare(&node, "annat").await;
+    let id = publish_empty_dataset(&node, "prover").await;
+    publish_empty_dataset(&node, "annat").await;
     let path = "/feeds/dataset.atom?lang=en";
     let before = get(&node, path).await;
     assert!(!before.text().contains("New "), "{}", before.text());
 
-    let at = upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
+    let at = upload_file(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
     let added = get(&node, path).await;
     let notice = format!("New file: prover.csv ({}). Mätvärden.", Day::of(at));
     assert!(added.text().contains(&notice), "{}", added.text());
 
-    let at = upload(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
+    let at = upload_file(&node, &id, "prover.csv", "text/csv", CORRECTED).await;
     let replaced = get(&node, path).await;
     let feed = replaced.text();
     let first = feed.split("<entry").nth(1).unwrap();
@@ -395,7 +396,7 @@ async fn feeds_announce_a_new_file_and_a_new_edition() {
 #[tokio::test]
 async fn the_annual_report_and_the_health_report_count_every_unanswered_question() {
     let node = empty_node();
-    publish_bare(&node, "prover").await;
+    publish_empty_dataset(&node, "prover").await;
     let note = |name: String, kind, about: String| {
         let text = vec![Text { text: name.clone(), language: None }];
         let note = Note::new(format!("urn:dela:note:{name}"), kind);
@@ -404,17 +405,18 @@ async fn the_annual_report_and_the_health_report_count_every_unanswered_question
     let assert_waiting = async |count: usize| {
         let report = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
         assert!(report.contains(&format!("Väntar: {count}.")), "{report}");
-        let health: HealthReport = write(&node, "GET", "/api/v1/health", "", "").await.json();
+        let health: HealthReport =
+            send_as_operator(&node, "GET", "/api/v1/health", "", "").await.json();
         let part = health.parts.iter().find(|one| one.part == HealthPart::Questions).unwrap();
         assert!(part.message.contains(&format!("reply: {count}.")), "{}", part.message);
     };
 
     let question = |n| note(format!("q{n}"), NoteKind::Question, profile_iri(&node.own));
     let questions: Vec<_> = (0..60).map(question).collect();
-    node.world.lock().unwrap().publish(false, &questions);
+    node.world().publish(false, &questions);
     assert_waiting(60).await;
 
     let answer = note("a".to_owned(), NoteKind::Answer, "urn:dela:note:q7".to_owned());
-    node.world.lock().unwrap().publish(true, &[answer]);
+    node.world().publish(true, &[answer]);
     assert_waiting(59).await;
 }

@@ -7,10 +7,10 @@ use axum::http::{Request, StatusCode};
 use dela_protocol::api::{DatasetView, EditionReport, Problem, SearchPage};
 use dela_protocol::id::AgencyId;
 
-use super::fixture::{Node, node};
+use super::fixture::{Node, node_with_catalogues};
 use super::requests::try_put_csv;
-use super::share::{Browser, cycles, hidden_field};
-use super::{get, send, write};
+use super::share::{Browser, bicycle_dataset_form, hidden_field};
+use super::{get, send, send_as_operator};
 
 const SAMPLES: &str = "Badplats;Datum;E. coli\nÅviken;2026-06-01;1 200\nAlsjön;2026-06-01;15\n";
 
@@ -21,7 +21,7 @@ async fn dataset_of(node: &Node, agency: AgencyId) -> String {
 
 #[tokio::test]
 async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let answer = try_put_csv(&node, &id, "name=prover.csv", SAMPLES).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
@@ -69,7 +69,7 @@ async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
     let rest = send(&node.router, rest.body(Body::empty()).unwrap()).await;
     assert_eq!(rest.text(), SAMPLES, "the rest of another edition would be no file");
 
-    let gone = write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
+    let gone = send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
     assert_eq!(get(&node, &file).await.status, StatusCode::GONE);
     assert_eq!(node.files_in("files"), 0, "a dataset takes its files with it");
@@ -78,7 +78,7 @@ async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
 
 #[tokio::test]
 async fn a_chart_covers_all_rows_or_the_filtered_ones() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let mut file = "Punkt;Månad;Antal;lat;lon\n".to_owned();
     for month in 1..=12 {
@@ -106,7 +106,7 @@ async fn a_chart_covers_all_rows_or_the_filtered_ones() {
 
 #[tokio::test]
 async fn a_dataset_is_found_by_the_columns_of_its_tables_as_long_as_it_has_them() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let found = async |words: &str| {
         let answer = get(&node, &format!("/api/v1/datasets?match=all&q={words}")).await;
@@ -124,13 +124,16 @@ async fn a_dataset_is_found_by_the_columns_of_its_tables_as_long_as_it_has_them(
     try_put_csv(&node, &id, "name=sjo.csv", "Sjö;Djup\nAlsjön;8,1\n").await;
     assert!(found("syrehalt").await.is_empty(), "another edition has other columns");
     let path = format!("/api/v1/datasets/{id}/files?name=sjo.csv");
-    assert_eq!(write(&node, "DELETE", &path, "", "").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(
+        send_as_operator(&node, "DELETE", &path, "", "").await.status,
+        StatusCode::NO_CONTENT
+    );
     assert!(found("djup").await.is_empty(), "it was taken back");
 }
 
 #[tokio::test]
 async fn a_file_with_privacy_findings_needs_confirmation() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
     let refused = try_put_csv(&node, &id, "name=a.csv&language=sv", file).await;
@@ -144,7 +147,7 @@ async fn a_file_with_privacy_findings_needs_confirmation() {
 
 #[tokio::test]
 async fn an_invalid_upload_is_refused_with_a_hint() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     for (query, status) in [
         ("", StatusCode::BAD_REQUEST),
@@ -174,7 +177,7 @@ async fn an_invalid_upload_is_refused_with_a_hint() {
 
 #[tokio::test]
 async fn harvesters_find_a_shared_file_as_a_distribution() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     try_put_csv(&node, &id, "name=prover%202026.csv", SAMPLES).await;
     for path in ["/datasets/dcat?format=turtle", "/catalog.ttl"] {
@@ -186,7 +189,7 @@ async fn harvesters_find_a_shared_file_as_a_distribution() {
 
 #[tokio::test]
 async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discarded() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let browser = Browser::sign_in(&node).await;
     let view = format!("/api/v1/datasets/{id}");
@@ -227,7 +230,7 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
 
 #[tokio::test]
 async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     assert!(browser.get("/share?lang=sv").await.text().contains("Publicera eller uppdatera data"));
     let sent = browser.begin_with_file("", "badvatten_2024.csv", SAMPLES).await;
@@ -240,7 +243,7 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     let sent = browser.begin_with_file(&draft, "prover.csv", found).await;
     assert!(browser.follow(&sent).await.text().contains("value=\"Prover\""));
 
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     // The file takes the place of the link that the `d0.` fields describe.
     fields.retain(|(name, _)| !name.starts_with("d0."));
     fields.push(("draft", &draft));
@@ -256,14 +259,14 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     assert_eq!(found.json::<dela_protocol::api::SearchPage>().total, 0, "nothing is there yet");
     let done = browser.post("/share/dataset/publish?lang=sv", &publish).await;
     assert!(browser.follow(&done).await.text().contains("Publicerad."));
-    let id = super::id_of(&node, "cyklar").await;
+    let id = super::find_dataset_id(&node, "cyklar").await;
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
     assert_eq!((view.files.len(), view.files[0].name.as_str()), (1, "prover.csv"));
 }
 
 #[tokio::test]
 async fn a_short_file_with_a_huge_response_does_not_exhaust_memory() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     // Every one of the 40,000 rows repeats two labels of 1,000 letters, which makes 80 MB of CSV.
     let values = |mark: char| -> Vec<String> {

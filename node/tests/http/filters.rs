@@ -4,7 +4,7 @@ use dela_protocol::api::{DatasetKind, Event, EventDetails, EventList, Extended, 
 use serde_json::Value;
 
 use super::fixture::{Node, empty_node};
-use super::{get, write};
+use super::{get, send_as_operator};
 
 const TERMS: &str = "https://data.sjovik.example/villkor";
 
@@ -25,7 +25,8 @@ const CATALOGUE: &str = r#"
 
 async fn node() -> Node {
     let node = empty_node();
-    let imported = write(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
+    let imported =
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
     assert!(imported.status.is_success(), "{}", imported.text());
     node
 }

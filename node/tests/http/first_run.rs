@@ -4,10 +4,10 @@ use axum::http::StatusCode;
 use dela_node::belonging::card_to_text;
 use dela_protocol::api::{AgencySummary, InvitationText};
 
-use super::council::{card, council_report, found, post};
-use super::fixture::{OWN, council_key, empty_node, node, node_with};
+use super::council::{agency_card, council_report, found_federation, post_to_council};
+use super::fixture::{OWN, council_key, empty_node, node_with_catalogues, node_with_config};
 use super::share::Browser;
-use super::{get, write};
+use super::{get, send_as_operator};
 
 const SETUP: &str = "/share/setup?lang=en";
 const PASTE: &str = "/share/federation/invitation?lang=en";
@@ -22,10 +22,10 @@ async fn steps(browser: &Browser<'_>) -> Option<[bool; 3]> {
 
 #[tokio::test]
 async fn the_guide_follows_the_node_until_all_steps_are_done() {
-    let (node, id) = found(empty_node(), "Älvars kommun");
+    let (node, id) = found_federation(empty_node(), "Älvars kommun");
     let browser = Browser::sign_in(&node).await;
     assert_eq!(steps(&browser).await, Some([false; 3]));
-    write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     assert_eq!(steps(&browser).await, Some([false, true, false]));
 
     let fields = [
@@ -54,12 +54,15 @@ async fn the_guide_follows_the_node_until_all_steps_are_done() {
     assert_eq!(member.organisation_number, "999999-9999");
 
     // A second member completes the last step, which ends the guide.
-    let applicant = card(3, "Ekby", id, &council_key());
+    let applicant = agency_card(3, "Ekby", id, &council_key());
     node.hears_of(applicant.clone());
     let overview = browser.get("/share?lang=en").await.text();
     assert!(overview.contains("waiting for an answer: 1"), "{overview}");
     let admit = format!(r#"{{"kind": "admit", "card": "{}"}}"#, card_to_text(&applicant));
-    assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);
+    assert_eq!(
+        post_to_council(&node, "/api/v1/federation/motions", &admit).await.0,
+        StatusCode::CREATED
+    );
     assert_eq!(steps(&browser).await, None);
 
     browser.send_files(SETUP, &[("remove-logo", "yes")], &[]).await;
@@ -69,7 +72,8 @@ async fn the_guide_follows_the_node_until_all_steps_are_done() {
 
 #[tokio::test]
 async fn refused_details_are_explained_and_kept_and_a_setting_wins() {
-    let node = node_with(|config| config.base.site.email = Some("it@havsvik.example".to_owned()));
+    let node =
+        node_with_config(|config| config.base.site.email = Some("it@havsvik.example".to_owned()));
     let browser = Browser::sign_in(&node).await;
     let page = browser.get(SETUP).await.text();
     assert!(
@@ -104,7 +108,7 @@ async fn refused_details_are_explained_and_kept_and_a_setting_wins() {
 
 #[tokio::test]
 async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     assert_eq!(steps(&browser).await, None);
 
@@ -143,7 +147,7 @@ async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
 
 #[tokio::test]
 async fn staff_set_a_welcome_a_legible_colour_and_the_map_tiles() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     let tiles = ("tiles", "https://tiles.havsvik.example/{z}/{x}/{y}.png");
     let name = ("name", "Havsvik");

@@ -4,7 +4,7 @@
 use core::time::Duration;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use axum::Router;
 use dela_catalogue::import::{self, ImportOptions};
@@ -109,6 +109,11 @@ pub(crate) struct Node {
 }
 
 impl Node {
+    /// Locks and returns the state of the mock driver.
+    pub(crate) fn world(&self) -> MutexGuard<'_, World> {
+        self.world.lock().unwrap()
+    }
+
     /// Replaces the node's federation state.
     pub(crate) fn govern(&self, federation: Federation) {
         let world = self.world.lock().unwrap();
@@ -336,7 +341,7 @@ fn statements(turtle: &str, agency: &AgencyId) -> Vec<Statement> {
 }
 
 /// Returns an agency and its initial key.
-pub(crate) fn agency_of(seed: u8) -> (Agency, SecretKey) {
+pub(crate) fn agency_from_seed(seed: u8) -> (Agency, SecretKey) {
     let agency = TestAgency::new(seed, "2100-01-01T00:00:00Z").catalogue.agency;
     (agency, SecretKey::from_bytes(&[seed; 32]))
 }
@@ -358,7 +363,7 @@ pub(crate) fn council_key() -> SecretKey {
     SecretKey::from_bytes(&[31; 32])
 }
 
-pub(crate) fn profile(agency: &AgencyId, name: &str) -> Statement {
+pub(crate) fn agency_profile(agency: &AgencyId, name: &str) -> Statement {
     let iri = profile_iri(agency);
     let subject = Name::Iri(iri.clone());
     let homepage = Object::Iri("https://example.org/".to_owned());
@@ -460,17 +465,17 @@ pub(crate) const OWN: &str = include_str!("own.ttl");
 pub(crate) const OTHER: &str = include_str!("other.ttl");
 
 /// Starts a node with both catalogues.
-pub(crate) fn node() -> Node {
+pub(crate) fn node_with_catalogues() -> Node {
     with_catalogues(empty_node())
 }
 
 fn with_catalogues(node: Node) -> Node {
     {
         let mut world = node.world.lock().unwrap();
-        let mut own = vec![profile(&node.own, "Sjöviks kommun")];
+        let mut own = vec![agency_profile(&node.own, "Sjöviks kommun")];
         own.extend(statements(OWN, &node.own));
         world.publish(true, &own);
-        let mut other = vec![profile(&node.other, "Myndigheten för älvar")];
+        let mut other = vec![agency_profile(&node.other, "Myndigheten för älvar")];
         other.extend(statements(OTHER, &node.other));
         world.publish(false, &other);
     }
@@ -540,17 +545,17 @@ fn start(stalled: bool, options: Options, pause: Duration) -> Node {
 }
 
 /// Starts a node with both catalogues and an agency's branding.
-pub(crate) fn node_looking_like(site: Site) -> Node {
+pub(crate) fn node_with_branding(site: Site) -> Node {
     with_catalogues(start_at(false, Options::default(), STALL, |_| (), Some(site)))
 }
 
 /// Starts an empty node with a public URL.
-pub(crate) fn node_at(public_url: &str) -> Node {
-    node_with(|config| config.base.public_url = Some(public_url.to_owned()))
+pub(crate) fn node_with_public_url(public_url: &str) -> Node {
+    node_with_config(|config| config.base.public_url = Some(public_url.to_owned()))
 }
 
 /// Starts an empty node with changed settings for its agency, site, public URL and sign-on.
-pub(crate) fn node_with(change: impl FnOnce(&mut FullConfig)) -> Node {
+pub(crate) fn node_with_config(change: impl FnOnce(&mut FullConfig)) -> Node {
     start_at(false, Options::default(), STALL, change, None)
 }
 

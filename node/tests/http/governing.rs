@@ -5,14 +5,16 @@ use axum::http::StatusCode;
 use dela_node::belonging::card_to_text;
 use dela_protocol::api::{AgencySummary, MotionProgress, Resignation, StandingView, Voted};
 
-use super::council::{card, council_report, governed, governed_by_two, post};
-use super::fixture::{council_key, node};
+use super::council::{
+    agency_card, council_report, node_with_one_of_two_seats, node_with_only_seat, post_to_council,
+};
+use super::fixture::{council_key, node_with_catalogues};
 use super::get;
 use super::share::Browser;
 
 #[tokio::test]
 async fn nobody_governs_without_the_secret_of_a_session_and_errors_say_why() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     let actions =
         ["vote", "admit", "suspend", "revoke", "quota", "amend", "key", "domain", "join", "resign"];
@@ -36,11 +38,14 @@ async fn nobody_governs_without_the_secret_of_a_session_and_errors_say_why() {
 
 #[tokio::test]
 async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
-    let (node, id) = governed();
+    let (node, id) = node_with_only_seat();
     // Seed 3 makes Ekby the fixture's other agency, which has datasets.
-    let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
+    let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
-    assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);
+    assert_eq!(
+        post_to_council(&node, "/api/v1/federation/motions", &admit).await.0,
+        StatusCode::CREATED
+    );
     let summary = get(&node, &format!("/api/v1/agencies/{}", node.other)).await;
     let datasets = summary.json::<AgencySummary>().datasets;
     assert!(datasets > 0);
@@ -74,15 +79,16 @@ async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
 
 #[tokio::test]
 async fn outstanding_votes_are_shown_before_and_after_voting() {
-    let (node, id, _) = governed_by_two();
-    let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
+    let (node, id, _) = node_with_one_of_two_seats();
+    let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
-    let (status, answer) = post(&node, "/api/v1/federation/motions?dry_run", &admit).await;
+    let (status, answer) =
+        post_to_council(&node, "/api/v1/federation/motions?dry_run", &admit).await;
     assert_eq!(status, StatusCode::OK, "{}", answer.text());
     let foreseen = answer.json::<Voted>();
     assert_eq!(foreseen.foresight.unwrap().loses, None);
     assert!(council_report(&node).await.motions.is_empty(), "nothing was moved");
-    let (_, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
+    let (_, answer) = post_to_council(&node, "/api/v1/federation/motions", &admit).await;
     for motion in [foreseen.motion.unwrap(), answer.json::<Voted>().motion.unwrap()] {
         let names: Vec<&str> = motion.awaited.iter().map(|seat| &*seat.name).collect();
         assert_eq!((motion.progress, motion.missing()), (MotionProgress::Open, 1));
@@ -95,9 +101,9 @@ async fn outstanding_votes_are_shown_before_and_after_voting() {
 
 #[tokio::test]
 async fn an_applicant_is_refused_with_a_reason_and_can_still_be_admitted() {
-    let (node, id) = governed();
+    let (node, id) = node_with_only_seat();
     // Seed 3 makes Ekby the fixture's other agency.
-    node.hears_of(card(3, "Ekby", id, &council_key()));
+    node.hears_of(agency_card(3, "Ekby", id, &council_key()));
     let browser = Browser::sign_in(&node).await;
     let agency = node.other.to_string();
     let fields = [("agency", agency.as_str()), ("reason", "Ni är ingen myndighet")];
@@ -116,8 +122,8 @@ const RESIGNATION: &str = "/api/v1/federation/resignation";
 
 #[tokio::test]
 async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
-    let (node, _, _) = governed_by_two();
-    let (status, answer) = post(&node, &format!("{RESIGNATION}?dry_run"), "").await;
+    let (node, _, _) = node_with_one_of_two_seats();
+    let (status, answer) = post_to_council(&node, &format!("{RESIGNATION}?dry_run"), "").await;
     assert_eq!(status, StatusCode::OK, "{}", answer.text());
     let foreseen = answer.json::<Resignation>();
     let awaited = foreseen.amendment.unwrap().awaited;
@@ -142,29 +148,32 @@ async fn an_agency_leaves_by_itself_and_gives_up_its_seat() {
     let own = report.members.iter().find(|one| one.agency == node.own).unwrap();
     assert_eq!((own.standing, report.own.is_member), (StandingView::Resigned, false));
     assert_eq!((report.motions.len(), own.resigned_at.is_some()), (1, true));
-    assert_eq!(post(&node, RESIGNATION, "").await.0, StatusCode::CONFLICT);
+    assert_eq!(post_to_council(&node, RESIGNATION, "").await.0, StatusCode::CONFLICT);
     // The agency keeps its seat until the others have voted, but cannot use it to readmit itself.
     let admit = format!(r#"{{"kind": "admit", "agency": "{}"}}"#, node.own);
-    let (status, answer) = post(&node, "/api/v1/federation/motions", &admit).await;
+    let (status, answer) = post_to_council(&node, "/api/v1/federation/motions", &admit).await;
     assert_eq!(status, StatusCode::CONFLICT);
     assert!(answer.text().contains("new agency card"), "{}", answer.text());
 }
 
 #[tokio::test]
 async fn the_only_deciding_seat_must_confirm_that_it_leaves() {
-    let (node, id) = governed();
-    let (status, answer) = post(&node, RESIGNATION, "").await;
+    let (node, id) = node_with_only_seat();
+    let (status, answer) = post_to_council(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);
     assert!(answer.text().contains("no other members"), "{}", answer.text());
 
     // With another member, leaving would end the council.
-    let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
+    let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
     let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
-    assert_eq!(post(&node, "/api/v1/federation/motions", &admit).await.0, StatusCode::CREATED);
-    let (status, answer) = post(&node, RESIGNATION, "").await;
+    assert_eq!(
+        post_to_council(&node, "/api/v1/federation/motions", &admit).await.0,
+        StatusCode::CREATED
+    );
+    let (status, answer) = post_to_council(&node, RESIGNATION, "").await;
     assert_eq!(status, StatusCode::CONFLICT);
     assert!(answer.text().contains("the only council seat"), "{}", answer.text());
-    let (status, answer) = post(&node, RESIGNATION, r#"{"anyway": true}"#).await;
+    let (status, answer) = post_to_council(&node, RESIGNATION, r#"{"anyway": true}"#).await;
     assert_eq!(status, StatusCode::CREATED);
     assert_eq!(answer.json::<Resignation>().amendment, None);
 }

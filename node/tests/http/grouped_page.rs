@@ -7,11 +7,11 @@ use axum::http::StatusCode;
 use dela_tables::limits::LOADED_BYTES_MAX;
 use serde_json::{Value, json};
 
-use super::ckan::{post, result};
-use super::file_distributions::{publish_bare, upload};
-use super::fixture::{Node, empty_node, node};
+use super::ckan::{ckan_result, post_json};
+use super::file_distributions::{publish_empty_dataset, upload_file};
+use super::fixture::{Node, empty_node, node_with_catalogues};
 use super::get;
-use super::requests::{assert_has, between, page};
+use super::requests::{assert_contains_all, get_page, text_between};
 
 const LEDGER: &str = "Leverantör;Enhet;Datum;Belopp\n\
     Alfa AB;Skola;2024-12-30;1 000,50\n\
@@ -25,14 +25,14 @@ const BY_SUPPLIER: &str = "Leverant%C3%B6r__groupby&Belopp__sum&_sort_desc=Belop
 /// Starts a node that shares [`LEDGER`], and returns it with the path of the table page.
 async fn node_with_ledger() -> (Node, String) {
     let node = empty_node();
-    let id = publish_bare(&node, "reskontra").await;
-    upload(&node, &id, "reskontra.csv", "text/csv", LEDGER).await;
+    let id = publish_empty_dataset(&node, "reskontra").await;
+    upload_file(&node, &id, "reskontra.csv", "text/csv", LEDGER).await;
     (node, format!("/dataset/{id}/table"))
 }
 
 /// Returns the rows of the listed table, each as the visible texts of its cells.
 pub(super) fn cells(page: &str) -> Vec<String> {
-    let body = between(between(page, "id=\"rows\"", "</table>"), "<tbody>", "</tbody>");
+    let body = text_between(text_between(page, "id=\"rows\"", "</table>"), "<tbody>", "</tbody>");
     let body = body.replace("Show the rows: ", "").replace("Visa raderna: ", "");
     let row = |row: &str| {
         let texts = row.split('<').filter_map(|part| Some(part.split_once('>')?.1));
@@ -59,23 +59,23 @@ async fn the_form_sums_by_supplier_with_the_largest_first() {
     let location = format!("{table}?lang=sv&_file={address}&{query}#result");
     assert_eq!(sent.header("location"), location);
 
-    let swedish = page(&node, &location).await;
+    let swedish = get_page(&node, &location).await;
     let rows =
         ["Beta &lt;AB&gt;|2\u{a0}000\u{a0}000,25|1", "Alfa AB|1\u{a0}300,25|3", "(tomt)|7,00|1"];
     assert_eq!(cells(&swedish), rows);
-    assert_has(&swedish, &[">3 grupper av 5 rader<", "Summa av Belopp efter Leverantör"]);
-    assert_has(&swedish, &["value=\":Leverantör\" selected", "value=\"sum\" selected"]);
-    let above_chart = between(&swedish, "id=\"result\"", "id=\"picture\"");
+    assert_contains_all(&swedish, &[">3 grupper av 5 rader<", "Summa av Belopp efter Leverantör"]);
+    assert_contains_all(&swedish, &["value=\":Leverantör\" selected", "value=\"sum\" selected"]);
+    let above_chart = text_between(&swedish, "id=\"result\"", "id=\"picture\"");
     assert!(!above_chart.contains("Tänk på det här"), "nobody has forbidden sums: {above_chart}");
-    assert_has(
-        between(&swedish, "id=\"basis\"", "</details>"),
+    assert_contains_all(
+        text_between(&swedish, "id=\"basis\"", "</details>"),
         &["har inte angett om ”Belopp” kan summeras"],
     );
     assert!(!swedish.contains("Värden som i filen"), "{swedish}");
 
-    let english = page(&node, &location.replace("lang=sv", "lang=en")).await;
+    let english = get_page(&node, &location.replace("lang=sv", "lang=en")).await;
     assert_eq!(cells(&english)[0], "Beta &lt;AB&gt;|2,000,000.25|1");
-    let smallest_first = page(&node, &link(&english, "</span>Sum of Belopp")).await;
+    let smallest_first = get_page(&node, &link(&english, "</span>Sum of Belopp")).await;
     assert_eq!(cells(&smallest_first)[0], "(empty)|7.00|1");
 }
 
@@ -90,42 +90,43 @@ async fn each_group_links_to_its_rows() {
         ("Datum__groupby=month&_search=alfa", vec![1, 1, 1]),
         ("Datum__groupby=year&Datum=2025-01", vec![2]),
     ] {
-        let grouped = page(&node, &format!("{table}?lang=en&__count&{query}")).await;
+        let grouped = get_page(&node, &format!("{table}?lang=en&__count&{query}")).await;
         let mut found = Vec::new();
-        for row in between(&grouped, "id=\"rows\"", "</table>").split("<tr>").skip(2) {
-            found.push(cells(&page(&node, &link(row, "Show the rows")).await).len());
+        for row in text_between(&grouped, "id=\"rows\"", "</table>").split("<tr>").skip(2) {
+            found.push(cells(&get_page(&node, &link(row, "Show the rows")).await).len());
         }
         assert_eq!(found, counts, "{query}");
     }
 
-    let grouped = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}")).await;
-    let rows = page(&node, &link(&grouped, "Back to the rows")).await;
-    assert_has(&rows, &[">3 rows</h2>", "Enhet = Skola"]);
+    let grouped = get_page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}")).await;
+    let rows = get_page(&node, &link(&grouped, "Back to the rows")).await;
+    assert_contains_all(&rows, &[">3 rows</h2>", "Enhet = Skola"]);
 }
 
 #[tokio::test]
 async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
     let (node, table) = node_with_ledger().await;
     // The page starts at the second group, but the downloads and the chart have both.
-    let shown = page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}&_after=1")).await;
+    let shown =
+        get_page(&node, &format!("{table}?lang=en&Enhet=Skola&{BY_SUPPLIER}&_after=1")).await;
     assert_eq!(cells(&shown), ["Alfa AB|1,000.25"]);
     let csv = "Leverantör,Belopp__sum\r\nBeta <AB>,2000000.25\r\nAlfa AB,1000.25\r\n";
-    assert_eq!(page(&node, &link(&shown, ">CSV</a>")).await, csv);
-    assert_eq!(page(&node, &link(&shown, ">JSON Lines</a>")).await.lines().count(), 2);
+    assert_eq!(get_page(&node, &link(&shown, ">CSV</a>")).await, csv);
+    assert_eq!(get_page(&node, &link(&shown, ">JSON Lines</a>")).await.lines().count(), 2);
     for (button, magic) in [(">Parquet</a>", "PAR1"), (">Excel (xlsx)</a>", "PK")] {
         assert!(get(&node, &link(&shown, button)).await.body.starts_with(magic.as_bytes()));
     }
-    let quote = page(&node, &link(&shown, ">Quote or embed<")).await;
-    let image = page(&node, &link(&quote, "Picture (SVG)")).await;
+    let quote = get_page(&node, &link(&shown, ">Quote or embed<")).await;
+    let image = get_page(&node, &link(&quote, "Picture (SVG)")).await;
     let caption = [
         "Sum of Belopp by Leverantör",
         "Selection: Enhet = Skola. Periods included: ",
         "Based on 3 rows.",
     ];
-    assert_has(&shown, &caption);
-    assert_has(&image, &caption);
-    assert_has(&image, &[">2.00\u{a0}million<", ">1,000<"]);
-    assert_has(&shown, &["Exact values", ">2,000,000.25<", ">1,000.25<"]);
+    assert_contains_all(&shown, &caption);
+    assert_contains_all(&image, &caption);
+    assert_contains_all(&image, &[">2.00\u{a0}million<", ">1,000<"]);
+    assert_contains_all(&shown, &["Exact values", ">2,000,000.25<", ">1,000.25<"]);
 }
 
 #[tokio::test]
@@ -133,41 +134,46 @@ async fn periods_are_drawn_as_a_line_and_aggregates_have_names() {
     let (node, table) = node_with_ledger().await;
     let form = "_group=month%3ADatum&_calculate=max&_of=Belopp";
     let sent = get(&node, &format!("{table}?lang=en&{form}")).await;
-    let months = page(&node, sent.header("location")).await;
+    let months = get_page(&node, sent.header("location")).await;
     assert_eq!(cells(&months)[..2], ["2024-12|1,000.50|1", "2025-01|2,000,000.25|2"]);
-    assert_has(&months, &["Maximum of Belopp by month", "drawing lines"]);
+    assert_contains_all(&months, &["Maximum of Belopp by month", "drawing lines"]);
 
-    let all = page(&node, &format!("{table}?lang=sv&Belopp__avg&Datum__min&Enhet__count")).await;
+    let all =
+        get_page(&node, &format!("{table}?lang=sv&Belopp__avg&Datum__min&Enhet__count")).await;
     assert_eq!(cells(&all), ["400\u{a0}261,50|2024-12-30|5"]);
-    assert_has(&all, &["Medelvärde av Belopp", "Minsta värde av Datum", "Antal värden i Enhet"]);
+    assert_contains_all(
+        &all,
+        &["Medelvärde av Belopp", "Minsta värde av Datum", "Antal värden i Enhet"],
+    );
 
-    let refused = page(&node, &format!("{table}?lang=sv&Enhet__sum")).await;
-    assert_has(&refused, &["role=\"alert\"", "Tillbaka till raderna"]);
+    let refused = get_page(&node, &format!("{table}?lang=sv&Enhet__sum")).await;
+    assert_contains_all(&refused, &["role=\"alert\"", "Tillbaka till raderna"]);
 }
 
 #[tokio::test]
 async fn the_filter_form_keeps_the_grouping_and_the_filters_that_it_has_no_field_for() {
     let (node, table) = node_with_ledger().await;
     let query = format!("lang=en&Enhet=Skola&Datum=2025&Belopp__sum__greater=5&{BY_SUPPLIER}");
-    let shown = page(&node, &format!("{table}?{query}")).await;
-    let form = between(&shown, "<details class=\"filters\"", "</details>");
+    let shown = get_page(&node, &format!("{table}?{query}")).await;
+    let form = text_between(&shown, "<details class=\"filters\"", "</details>");
     for name in ["Datum", "Leverantör__groupby", "Belopp__sum", "Belopp__sum__greater"] {
         assert!(form.contains(&format!("type=\"hidden\" name=\"{name}\"")), "{name}: {form}");
     }
     assert_eq!(form.matches("name=\"Enhet\"").count(), 1, "{form}");
     assert_eq!(cells(&shown).len(), 1);
-    let list = between(&shown, "class=\"chosen\"", "</ul>");
-    assert_eq!(cells(&page(&node, &link(list, "Sum of Belopp ≥ 5")).await).len(), 2);
+    let list = text_between(&shown, "class=\"chosen\"", "</ul>");
+    assert_eq!(cells(&get_page(&node, &link(list, "Sum of Belopp ≥ 5")).await).len(), 2);
 }
 
 #[tokio::test]
 async fn a_warning_about_a_total_links_to_the_right_sums() {
     let node = empty_node();
-    let id = publish_bare(&node, "orter").await;
-    upload(&node, &id, "orter.csv", "text/csv", "Ort;Antal\nÅby;10\nBerga;25\nTotalt;35\n").await;
-    let doubled = page(&node, &format!("/dataset/{id}/table?lang=en&Antal__sum")).await;
+    let id = publish_empty_dataset(&node, "orter").await;
+    upload_file(&node, &id, "orter.csv", "text/csv", "Ort;Antal\nÅby;10\nBerga;25\nTotalt;35\n")
+        .await;
+    let doubled = get_page(&node, &format!("/dataset/{id}/table?lang=en&Antal__sum")).await;
     for remedy in ["Show only Totalt", "Leave out the totals in Ort"] {
-        let right = page(&node, &link(&doubled, remedy)).await;
+        let right = get_page(&node, &link(&doubled, remedy)).await;
         assert_eq!(cells(&right), ["35"]);
         assert!(!right.contains("looks like a total"), "{right}");
     }
@@ -190,24 +196,27 @@ fn large_table() -> String {
 
 #[tokio::test]
 async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis() {
-    let node = node();
-    let id = publish_bare(&node, "stor").await;
-    upload(&node, &id, "stor.csv", "text/csv", &large_table()).await;
+    let node = node_with_catalogues();
+    let id = publish_empty_dataset(&node, "stor").await;
+    upload_file(&node, &id, "stor.csv", "text/csv", &large_table()).await;
     let table = format!("/dataset/{id}/table?lang=en");
-    let all = page(&node, &format!("{table}&_after=3950")).await;
-    assert_has(&all, &[">4,000 rows</h2>", "3,951–4,000", "Sum of Antal</option>"]);
+    let all = get_page(&node, &format!("{table}&_after=3950")).await;
+    assert_contains_all(&all, &[">4,000 rows</h2>", "3,951–4,000", "Sum of Antal</option>"]);
     assert_eq!(all.matches("<figure").count(), 1, "a map, and no chart");
     assert!(all.contains("<figcaption>") && all.len() < 100_000, "{}", all.len());
     // 40 rows have this count, and they share 7 latitudes.
-    assert_has(&page(&node, &format!("{table}&Antal=7")).await, &["<figcaption>7 places"]);
+    assert_contains_all(
+        &get_page(&node, &format!("{table}&Antal=7")).await,
+        &["<figcaption>7 places"],
+    );
     let image = get(&node, &format!("/dataset/{id}/chart.svg?Ort=Berga")).await;
     assert_eq!(image.status, StatusCode::NOT_FOUND);
-    let summed = page(&node, &format!("{table}&_along=Ort&_measure=Antal&_how=sum")).await;
+    let summed = get_page(&node, &format!("{table}&_along=Ort&_measure=Antal&_how=sum")).await;
     // Berga has the odd counts below 100 and Åby the even ones, 40 times each.
-    assert_has(&summed, &["100,000", "98,000"]);
-    let sums = page(&node, &format!("{table}&Ort__groupby&Antal__sum")).await;
+    assert_contains_all(&summed, &["100,000", "98,000"]);
+    let sums = get_page(&node, &format!("{table}&Ort__groupby&Antal__sum")).await;
     assert_eq!(cells(&sums), ["Berga|100,000", "Åby|98,000"]);
-    assert_has(&sums, &["Sum of Antal by Ort", "Based on 4,000 rows."]);
+    assert_contains_all(&sums, &["Sum of Antal by Ort", "Based on 4,000 rows."]);
 
     let rowstore = format!("/rowstore/dataset/{id}");
     let found: Value = get(&node, &format!("{rowstore}?antal=7&_limit=1")).await.json();
@@ -216,7 +225,7 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
     assert_eq!(export.len(), LARGE_ROWS);
 
     let resource =
-        result(&node, &format!("package_show?id={id}")).await["resources"][0]["id"].take();
+        ckan_result(&node, &format!("package_show?id={id}")).await["resources"][0]["id"].take();
     for (mut arguments, total, records) in [
         (json!({ "fields": "_id", "sort": "Ort desc, Antal desc" }), 4_000, json!([[99], [199]])),
         (json!({ "fields": "_id", "sort": "_id desc" }), 4_000, json!([[4_000], [3_999]])),
@@ -230,7 +239,8 @@ async fn a_table_that_does_not_fit_in_memory_has_a_page_and_the_compatible_apis(
         arguments["resource_id"] = resource.clone();
         arguments["limit"] = json!(2);
         arguments["records_format"] = json!("lists");
-        let found: Value = post(&node, "/api/3/action/datastore_search", &arguments).await.json();
+        let found: Value =
+            post_json(&node, "/api/3/action/datastore_search", &arguments).await.json();
         let found = (&found["result"]["total"], &found["result"]["records"]);
         assert_eq!(found, (&json!(total), &records), "{arguments}");
     }

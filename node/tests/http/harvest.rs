@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use dela_catalogue::rdf::{self, Format};
 
-use super::requests::request_with;
+use super::requests::request_with_headers;
 use super::*;
 
 const DCAT_DATASET: &str = "<http://www.w3.org/ns/dcat#dataset>";
@@ -41,7 +41,7 @@ pub(super) fn dataset(number: usize) -> String {
 async fn paging_returns_every_lasting_dataset_exactly_once() {
     let node = empty_node();
     let many: String = (0..40).map(dataset).collect();
-    node.world.lock().unwrap().other_publishes(&many);
+    node.world().other_publishes(&many);
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut next = Some("http://localhost/catalog.nt?limit=7&kind=dataset".to_owned());
     let mut pages = 0;
@@ -56,7 +56,7 @@ async fn paging_returns_every_lasting_dataset_exactly_once() {
         assert_eq!(next, link(&page, "nextPage"));
         // Datasets are added and changed while the harvester is paging.
         let new = format!("{}{}", dataset(100 + pages), dataset(pages).replace("Nummer", "Ny"));
-        node.world.lock().unwrap().other_publishes(&new);
+        node.world().other_publishes(&new);
         pages += 1;
         assert!(pages < 20, "the pages do not end");
     }
@@ -68,7 +68,7 @@ async fn paging_returns_every_lasting_dataset_exactly_once() {
 
 #[tokio::test]
 async fn a_page_states_its_position_in_both_vocabularies() {
-    let node = node();
+    let node = node_with_catalogues();
     let path = "/catalog.nt?limit=1&page=2";
     let page = get(&node, path).await.text();
     let here = format!("<http://localhost{path}>");
@@ -115,7 +115,7 @@ async fn a_page_states_its_position_in_both_vocabularies() {
 
 #[tokio::test]
 async fn every_format_has_the_same_statements() {
-    let node = node();
+    let node = node_with_catalogues();
     for (extension, format) in [
         ("rdf", Format::RdfXml),
         ("xml", Format::RdfXml),
@@ -129,21 +129,21 @@ async fn every_format_has_the_same_statements() {
         assert_eq!(answer.status, 200);
         assert!(answer.header("content-type").starts_with(format.media_type()), "{extension}");
         let negotiated = [("accept", format.media_type())];
-        let by_header = request_with(&node, "GET", "/catalog", &negotiated).await;
+        let by_header = request_with_headers(&node, "GET", "/catalog", &negotiated).await;
         let count = |answer: &Answer| rdf::parse(&answer.body, format, None).unwrap().len();
         assert_eq!(count(&answer), count(&by_header), "{extension}");
         assert_eq!(by_header.header("vary"), "accept");
     }
     assert_eq!(
-        request_with(&node, "GET", "/catalog", &[("accept", "image/png")]).await.status,
+        request_with_headers(&node, "GET", "/catalog", &[("accept", "image/png")]).await.status,
         406
     );
 }
 
 #[tokio::test]
 async fn a_page_is_not_sent_again_until_something_changes() {
-    let node = node();
-    let own = id_of(&node, "realtid").await;
+    let node = node_with_catalogues();
+    let own = find_dataset_id(&node, "realtid").await;
     for path in [
         "/catalog.rdf".to_owned(),
         "/datasets/dcat".to_owned(),
@@ -151,7 +151,7 @@ async fn a_page_is_not_sent_again_until_something_changes() {
         format!("/api/v1/agencies/{}/catalogue", node.own),
     ] {
         let whole = get(&node, &path).await;
-        let head = request_with(&node, "HEAD", &path, &[]).await;
+        let head = request_with_headers(&node, "HEAD", &path, &[]).await;
         assert_eq!((head.status.as_u16(), head.body.len()), (200, 0), "{path}");
         for name in ["etag", "content-type", "last-modified", "vary", "cache-control"] {
             assert!(!whole.header(name).is_empty(), "{path}: {name}");
@@ -159,27 +159,28 @@ async fn a_page_is_not_sent_again_until_something_changes() {
         }
 
         let tag = whole.header("etag").to_owned();
-        let again = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
+        let again = request_with_headers(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!((again.status.as_u16(), again.body.len()), (304, 0), "{path}");
         assert_eq!(again.header("etag"), tag);
         let since = [("if-modified-since", whole.header("last-modified"))];
-        assert_eq!(request_with(&node, "GET", &path, &since).await.status, 304, "{path}");
+        assert_eq!(request_with_headers(&node, "GET", &path, &since).await.status, 304, "{path}");
 
         // Another profile is another representation, so the tag does not match.
         let path = format!("{path}?profile=dcat-ap");
-        let other = request_with(&node, "GET", &path, &[("if-none-match", &tag)]).await;
+        let other = request_with_headers(&node, "GET", &path, &[("if-none-match", &tag)]).await;
         assert_eq!(other.status, 200, "{path}");
     }
 
     let tag = get(&node, "/catalog.rdf").await.header("etag").to_owned();
-    node.world.lock().unwrap().other_publishes(&dataset(1));
-    let changed = request_with(&node, "GET", "/catalog.rdf", &[("if-none-match", &tag)]).await;
+    node.world().other_publishes(&dataset(1));
+    let changed =
+        request_with_headers(&node, "GET", "/catalog.rdf", &[("if-none-match", &tag)]).await;
     assert_eq!(changed.status, 200);
 }
 
 #[tokio::test]
 async fn the_list_can_be_limited_to_changes_since_a_time() {
-    let node = node();
+    let node = node_with_catalogues();
     // All six entries of the fixture were signed at 2026-01-01T08:00:00Z.
     for (since, expected) in [
         ("2026-01-01", "6"),
@@ -203,8 +204,8 @@ async fn the_pages_are_refused_while_the_index_is_incomplete() {
 
 #[tokio::test]
 async fn formats_are_vocabulary_terms_in_the_european_profile() {
-    let node = node();
-    let id = id_of(&node, "realtid").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "realtid").await;
     let published = get(&node, &format!("/dataset/{id}.nt")).await.text();
     assert!(published.contains("/format> \"text/csv\""), "{published}");
     let european = get(&node, &format!("/dataset/{id}.nt?profile=dcat-ap")).await.text();
@@ -219,16 +220,16 @@ async fn formats_are_vocabulary_terms_in_the_european_profile() {
 
 #[tokio::test]
 async fn links_use_the_host_name_of_the_request() {
-    let node = node();
+    let node = node_with_catalogues();
     let called = [("host", "data.example.org")];
-    let page = request_with(&node, "GET", "/catalog.nt?limit=1", &called).await.text();
+    let page = request_with_headers(&node, "GET", "/catalog.nt?limit=1", &called).await.text();
     let next = link(&page, "next").unwrap();
     assert!(next.starts_with("http://data.example.org/catalog.nt?limit=1&page=2&after="), "{next}");
 }
 
 #[tokio::test]
 async fn the_sitemap_has_every_dataset_and_robots_txt_names_it() {
-    let node = node();
+    let node = node_with_catalogues();
     let robots = get(&node, "/robots.txt").await;
     assert!(
         robots.text().contains("\nSitemap: http://localhost/sitemap.xml\n"),
@@ -239,7 +240,7 @@ async fn the_sitemap_has_every_dataset_and_robots_txt_names_it() {
     assert!(index.header("content-type").starts_with("application/xml"));
     assert!(index.text().contains("<loc>http://localhost/sitemap/0.xml</loc>"), "{}", index.text());
     let part = get(&node, "/sitemap/0.xml").await.text();
-    let id = id_of(&node, "realtid").await;
+    let id = find_dataset_id(&node, "realtid").await;
     let page = format!("<loc>http://localhost/dataset/{id}</loc><lastmod>2026-01-01T08:00:00Z<");
     assert!(part.contains(&page), "{part}");
     // The fixture's data service and catalogue have pages too, beside its four datasets.
@@ -250,11 +251,11 @@ async fn the_sitemap_has_every_dataset_and_robots_txt_names_it() {
 
 #[tokio::test]
 async fn pages_link_to_their_machine_readable_alternatives() {
-    let node = node();
+    let node = node_with_catalogues();
     let page = get(&node, "/search?q=luft&theme=ENVI").await.text();
     assert!(page.contains("href=\"/catalog.ttl?q=luft&amp;theme=ENVI\""), "{page}");
     assert!(page.contains("type=\"application/trig\" href=\"/feed\""), "{page}");
-    let id = id_of(&node, "realtid").await;
+    let id = find_dataset_id(&node, "realtid").await;
     let page = get(&node, &format!("/dataset/{id}")).await.text();
     for said in ["\"sameAs\":", "\"encodingFormat\":\"text/csv\"", "\"contentSize\":\"1234567 B\""]
     {
@@ -264,12 +265,12 @@ async fn pages_link_to_their_machine_readable_alternatives() {
 
 #[tokio::test]
 async fn every_dataset_is_known_by_an_identifier_of_its_own() {
-    let node = node();
+    let node = node_with_catalogues();
     let same = "<https://data.alvar.example/floden> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/identifier> \"1\" .
         <https://data.alvar.example/floden-2> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/identifier> \"1\" .";
-    node.world.lock().unwrap().other_publishes(same);
+    node.world().other_publishes(same);
     let property = "> <http://purl.org/dc/terms/identifier> \"";
     let identified = |answer: Answer| {
         let text = answer.text();
@@ -290,7 +291,7 @@ async fn every_dataset_is_known_by_an_identifier_of_its_own() {
 
 #[tokio::test]
 async fn a_data_json_has_the_own_datasets() {
-    let node = node();
+    let node = node_with_catalogues();
     let answer = get(&node, "/data.json").await;
     let file: serde_json::Value = answer.json();
     let datasets = file["dataset"].as_array().unwrap();
@@ -299,7 +300,12 @@ async fn a_data_json_has_the_own_datasets() {
     assert_eq!(identifiers, own.map(Some));
     assert_eq!(datasets[1]["contactPoint"]["hasEmail"], "mailto:miljo@sjovik.example");
     assert_eq!(datasets[1]["distribution"][0]["mediaType"], "text/csv");
-    let held =
-        request_with(&node, "GET", "/data.json", &[("if-none-match", answer.header("etag"))]).await;
+    let held = request_with_headers(
+        &node,
+        "GET",
+        "/data.json",
+        &[("if-none-match", answer.header("etag"))],
+    )
+    .await;
     assert_eq!(held.status, StatusCode::NOT_MODIFIED);
 }

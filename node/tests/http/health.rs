@@ -2,18 +2,18 @@
 
 use dela_protocol::api::{HealthPart, HealthReport, HealthState};
 
-use super::fixture::node;
-use super::{get, write};
+use super::fixture::node_with_catalogues;
+use super::{get, send_as_operator};
 
 mod problems;
 mod settings;
 
 #[tokio::test]
 async fn each_health_check_has_a_hint_and_a_metric() {
-    let node = node();
+    let node = node_with_catalogues();
     assert_eq!(get(&node, "/api/v1/health").await.status, 401);
     let path = "/api/v1/health?language=sv";
-    let report: HealthReport = write(&node, "GET", path, "text/plain", "").await.json();
+    let report: HealthReport = send_as_operator(&node, "GET", path, "text/plain", "").await.json();
     let parts: Vec<HealthPart> = report.parts.iter().map(|one| one.part).collect();
     assert_eq!(parts, HealthPart::ALL);
     let part = |part| report.parts.iter().find(|one| one.part == part).unwrap();

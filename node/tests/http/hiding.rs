@@ -4,9 +4,9 @@
 use axum::http::StatusCode;
 use dela_protocol::api::{HiddenList, Problem, SearchPage};
 
-use super::fixture::{Node, node};
+use super::fixture::{Node, node_with_catalogues};
 use super::share::Browser;
-use super::{get, write};
+use super::{get, send_as_operator};
 
 const REASON: &str = "Innehåller personuppgifter";
 
@@ -18,7 +18,7 @@ async fn found(node: &Node) -> SearchPage {
 
 #[tokio::test]
 async fn a_hidden_dataset_is_in_no_response_and_its_url_gives_the_reason() {
-    let node = node();
+    let node = node_with_catalogues();
     let before = found(&node).await;
     // Skip the dataset that another agency also describes.
     let one = before.datasets.iter().find(|one| one.iri.contains("alvar")).unwrap();
@@ -34,7 +34,8 @@ async fn a_hidden_dataset_is_in_no_response_and_its_url_gives_the_reason() {
     for export in &exports {
         assert!(get(&node, export).await.text().contains(iri), "{export} has it before");
     }
-    let put = async |body: &str| write(&node, "PUT", &path, "application/json", body).await;
+    let put =
+        async |body: &str| send_as_operator(&node, "PUT", &path, "application/json", body).await;
     for without in [r#"{"reason": " "}"#, "{}"] {
         assert_eq!(put(without).await.status, StatusCode::UNPROCESSABLE_ENTITY);
     }
@@ -60,17 +61,17 @@ async fn a_hidden_dataset_is_in_no_response_and_its_url_gives_the_reason() {
     assert_eq!((list.hidden.len(), list.hidden[0].id), (1, one.id));
     assert!(node.files().iter().any(|name| name == "hidden.json"));
 
-    let again = write(&node, "DELETE", &path, "application/json", "").await;
+    let again = send_as_operator(&node, "DELETE", &path, "application/json", "").await;
     assert_eq!(again.status, StatusCode::OK, "{}", again.text());
     assert_eq!(found(&node).await.total, before.total);
     assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.status, StatusCode::OK);
-    let nothing = write(&node, "DELETE", &path, "application/json", "").await;
+    let nothing = send_as_operator(&node, "DELETE", &path, "application/json", "").await;
     assert_eq!(nothing.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
 async fn a_dataset_is_hidden_from_the_page_by_the_address_of_its_page() {
-    let node = node();
+    let node = node_with_catalogues();
     let one = found(&node).await.datasets.remove(0);
     let browser = Browser::sign_in(&node).await;
     let address = format!("http://nod.example/dataset/{}?lang=sv", one.id);

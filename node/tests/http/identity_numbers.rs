@@ -8,9 +8,9 @@ use dela_protocol::api::{
 };
 use serde_json::json;
 
-use super::fixture::{OWN, node};
-use super::share::{Browser, cycles};
-use super::{get, id_of, write};
+use super::fixture::{OWN, node_with_catalogues};
+use super::share::{Browser, bicycle_dataset_form};
+use super::{find_dataset_id, get, send_as_operator};
 
 const TEXT: &str = "Gäller Tolvan, 19121212-1212.";
 
@@ -22,15 +22,16 @@ fn assert_warned(warnings: &[Finding]) {
 
 #[tokio::test]
 async fn a_file_without_a_table_is_held_if_it_has_a_number_or_is_damaged() {
-    let node = node();
-    let id = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "badplatser").await;
     for (name, content, status) in [
         ("case.xml", "<case>19121212-1212</case>", StatusCode::UNPROCESSABLE_ENTITY),
         ("cut.zip", "PK\x03\x04", StatusCode::UNPROCESSABLE_ENTITY),
         ("report.pdf", "%PDF-1.7", StatusCode::OK),
     ] {
         let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        let response = write(&node, "POST", &path, "application/octet-stream", content).await;
+        let response =
+            send_as_operator(&node, "POST", &path, "application/octet-stream", content).await;
         assert_eq!(response.status, status, "{name}: {}", response.text());
         if status != StatusCode::OK {
             assert_eq!(response.json::<Problem>().findings.len(), 1);
@@ -40,9 +41,10 @@ async fn a_file_without_a_table_is_held_if_it_has_a_number_or_is_damaged() {
 
 #[tokio::test]
 async fn the_api_publishes_descriptions_and_notes_with_a_warning() {
-    let node = node();
+    let node = node_with_catalogues();
     let catalogue = OWN.replace("Badplatser </script><b>norr</b>", TEXT);
-    let response = write(&node, "POST", "/api/v1/imports", "text/turtle", &catalogue).await;
+    let response =
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &catalogue).await;
     let report: ImportReport = response.json();
     assert_eq!(report.changed, 1);
     assert_warned(&report.warnings);
@@ -50,14 +52,16 @@ async fn the_api_publishes_descriptions_and_notes_with_a_warning() {
     let dataset = json!({ "title": [{ "text": "Beslut" }], "description": [{ "text": TEXT }] });
     let body = dataset.to_string();
     let report: PublishReport =
-        write(&node, "POST", "/api/v1/datasets", "application/json", &body).await.json();
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &body).await.json();
     assert_eq!(report.change, Some(ChangeKind::Created));
     assert_warned(&report.warnings);
 
     let body =
         json!({ "kind": "lesson", "title": [{ "text": "Råd" }], "text": [{ "text": TEXT }] });
     let report: Extended<NoteReport, NoteWarnings> =
-        write(&node, "POST", "/api/v1/notes", "application/json", &body.to_string()).await.json();
+        send_as_operator(&node, "POST", "/api/v1/notes", "application/json", &body.to_string())
+            .await
+            .json();
     assert_eq!(report.change, Some(ChangeKind::Created));
     assert_warned(&report.more.warnings);
 }
@@ -65,10 +69,10 @@ async fn the_api_publishes_descriptions_and_notes_with_a_warning() {
 #[tokio::test]
 async fn the_page_warns_before_a_description_or_a_note_is_signed() {
     const WARNING: &str = "Texten innehåller ett personnummer";
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     for (text, is_warned) in [("Antal cyklar.", false), (TEXT, true)] {
-        let mut fields = cycles();
+        let mut fields = bicycle_dataset_form();
         // The second field is the description.
         fields[1] = ("description_sv", text);
         let sent = browser.post("/share/dataset?lang=sv", &fields).await;

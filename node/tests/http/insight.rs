@@ -6,8 +6,8 @@ use dela_protocol::api::{
     FederationReport, HistoryPoint, InsightReport, Problem,
 };
 
-use super::fixture::{Node, empty_node, node};
-use super::{get, id_of, write};
+use super::fixture::{Node, empty_node, node_with_catalogues};
+use super::{find_dataset_id, get, send_as_operator};
 
 /// Records the current state of the catalogues in the history, under this date.
 fn record_history(node: &Node, date: &str) {
@@ -38,7 +38,7 @@ const FORMULAS: &str = r#"@prefix dcat: <http://www.w3.org/ns/dcat#> .
 
 #[tokio::test]
 async fn datasets_are_counted_for_one_agency_and_for_all() {
-    let node = node();
+    let node = node_with_catalogues();
     let ask = async |query: String| -> InsightReport {
         get(&node, &format!("/api/v1/insight{query}")).await.json()
     };
@@ -69,7 +69,7 @@ async fn datasets_are_counted_for_one_agency_and_for_all() {
     assert!(own.themes.values.iter().any(|one| one.label == "Miljö"), "{:?}", own.themes);
 
     // The counts come from the search index, so a new dataset counts at once.
-    node.world.lock().unwrap().other_publishes(FORMULAS);
+    node.world().other_publishes(FORMULAS);
     let after = ask(String::new()).await;
     assert_eq!(
         (after.datasets, after.licences.distinct),
@@ -79,7 +79,7 @@ async fn datasets_are_counted_for_one_agency_and_for_all() {
 
 #[tokio::test]
 async fn agencies_are_compared_in_the_requested_order() {
-    let node = node();
+    let node = node_with_catalogues();
     let ask = async |query: &str| -> AgencyInsightList {
         get(&node, &format!("/api/v1/insight/agencies{query}")).await.json()
     };
@@ -96,19 +96,19 @@ async fn agencies_are_compared_in_the_requested_order() {
 
 #[tokio::test]
 async fn changes_are_counted_daily_and_existing_datasets_are_not_new() {
-    let node = node();
+    let node = node_with_catalogues();
     record_history(&node, "2026-05-01");
     // The first entry has nothing to be compared with.
     assert_eq!(churn(&node), (None, None, None));
 
-    node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny"));
-    node.world.lock().unwrap().other_publishes(&dataset("ny2", "Också ny"));
+    node.world().other_publishes(&dataset("ny", "Ny"));
+    node.world().other_publishes(&dataset("ny2", "Också ny"));
     record_history(&node, "2026-05-02");
     assert_eq!(churn(&node), (Some(2), Some(0), Some(0)));
 
-    node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny igen"));
-    let id = id_of(&node, "badplatser").await;
-    let gone = write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
+    node.world().other_publishes(&dataset("ny", "Ny igen"));
+    let id = find_dataset_id(&node, "badplatser").await;
+    let gone = send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
     assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
     record_history(&node, "2026-05-03");
     assert_eq!(churn(&node), (Some(0), Some(1), Some(1)));
@@ -130,8 +130,8 @@ async fn changes_are_counted_daily_and_existing_datasets_are_not_new() {
 
 #[tokio::test]
 async fn downloaded_tables_leave_out_the_free_text_of_a_single_agency() {
-    let node = node();
-    node.world.lock().unwrap().other_publishes(FORMULAS);
+    let node = node_with_catalogues();
+    node.world().other_publishes(FORMULAS);
     let first_lines = [
         ("agencies", "agency,name,datasets,distributions,data_services,open_licence,"),
         ("licences", "licence,label,datasets\r\n"),
@@ -161,7 +161,7 @@ async fn downloaded_tables_leave_out_the_free_text_of_a_single_agency() {
 
 #[tokio::test]
 async fn the_federation_report_has_states_and_latest_changes() {
-    let node = node();
+    let node = node_with_catalogues();
     let report: FederationReport = get(&node, "/api/v1/federation").await.json();
     assert_eq!((report.agencies, report.peers, report.nodes), (2, 1, 2));
     // The fixture's other agency is late in confirming its catalogue.
@@ -181,9 +181,9 @@ async fn the_federation_report_has_states_and_latest_changes() {
     assert!(first.agencies[0].datasets >= second.agencies[0].datasets);
     assert_ne!(first.agencies[0].id, second.agencies[0].id);
 
-    node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny"));
-    node.world.lock().unwrap().other_publishes(&dataset("alltid-ny", "Ändras"));
-    node.world.lock().unwrap().other_publishes(&dataset("alltid-ny", "Ändrad"));
+    node.world().other_publishes(&dataset("ny", "Ny"));
+    node.world().other_publishes(&dataset("alltid-ny", "Ändras"));
+    node.world().other_publishes(&dataset("alltid-ny", "Ändrad"));
     let latest: EventList = get(&node, "/api/v1/events/latest?limit=2").await.json();
     let seen: Vec<_> =
         latest.events.iter().map(|event| (&*event.title, event.event, event.created)).collect();
@@ -201,7 +201,7 @@ async fn the_federation_report_has_states_and_latest_changes() {
 
 #[tokio::test]
 async fn the_page_of_the_federation_filters_orders_and_shows_no_addresses() {
-    let node = node();
+    let node = node_with_catalogues();
     let page = get(&node, "/federation?lang=sv").await.text();
     assert!(!page.contains("/ip4/") && !page.contains("192.0.2.7") && !page.contains("12D3KooW"));
     let rows = |page: &str| page.matches("<th scope=\"row\">").count();
@@ -221,7 +221,7 @@ async fn the_page_of_the_federation_filters_orders_and_shows_no_addresses() {
 
 #[tokio::test]
 async fn the_page_of_an_agency_shows_its_freshness_and_folds_technical_details() {
-    let node = node();
+    let node = node_with_catalogues();
     let own = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
     assert!(own.contains("<h1>Sjöviks kommun</h1>"), "{own}");
     assert!(own.contains("Det är den här webbplatsen."));
@@ -245,10 +245,10 @@ async fn the_page_of_an_agency_shows_its_freshness_and_folds_technical_details()
 
 #[tokio::test]
 async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
-    for node in [node(), empty_node()] {
+    for node in [node_with_catalogues(), empty_node()] {
         if node.index.agency_ids().len() == 2 {
             record_history(&node, "2026-01-01");
-            node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny <b>& farlig</b>"));
+            node.world().other_publishes(&dataset("ny", "Ny <b>& farlig</b>"));
             record_history(&node, "2026-05-01");
         }
         for path in ["/insight", "/agencies", "/quality", "/federation"] {
@@ -269,7 +269,7 @@ async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
 
 #[tokio::test]
 async fn unknown_input_is_refused_with_a_hint() {
-    let node = node();
+    let node = node_with_catalogues();
     for (path, status) in [
         ("/api/v1/insight?agency=kattskott", 404),
         ("/api/v1/insight?from=2026", 400),
@@ -293,7 +293,7 @@ async fn unknown_input_is_refused_with_a_hint() {
 
 #[tokio::test]
 async fn the_list_of_members_has_the_order_of_the_api_for_each_figure() {
-    let node = node();
+    let node = node_with_catalogues();
     for sort in ["datasets", "points", "high_value", "changes"] {
         let list: AgencyInsightList =
             get(&node, &format!("/api/v1/insight/agencies?sort={sort}")).await.json();

@@ -11,8 +11,8 @@ use axum::body::Body;
 use axum::http::Request;
 use serde_json::{Value, json};
 
-use super::fixture::{Node, TOKEN, node};
-use super::requests::{call, get_with, ok};
+use super::fixture::{Node, TOKEN, node_with_catalogues};
+use super::requests::{expect_json, get_with_headers, request_as_operator};
 use super::{Answer, get, send};
 
 const DATASETS: &str = "/api/v1/datasets";
@@ -47,7 +47,7 @@ fn fields() -> Value {
 
 /// Publishes a dataset, and returns its path in the API.
 async fn publish(node: &Node, fields: &Value) -> String {
-    let report = ok(&change(node, "POST", DATASETS, &[], fields).await);
+    let report = expect_json(&change(node, "POST", DATASETS, &[], fields).await);
     format!("{DATASETS}/{}", report["id"].as_str().unwrap())
 }
 
@@ -64,20 +64,22 @@ async fn share(node: &Node, dataset: &str, table: &str, headers: &[(&str, &str)]
 
 /// Returns a node with a table of twenty rows, and the path of its dataset.
 async fn node_with_table() -> (Node, String) {
-    let node = node();
+    let node = node_with_catalogues();
     let dataset = publish(&node, &fields()).await;
-    ok(&share(&node, &dataset, &invoices(0..20), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(0..20), &[]).await);
     (node, dataset)
 }
 
 /// Makes the amounts text, which changes the rows without a new edition.
 async fn change_schema(node: &Node, dataset: &str) {
     let columns = json!([{"name": "namn", "type": "string"}, {"name": "belopp", "type": "string"}]);
-    ok(&change(node, "PUT", &format!("{dataset}/schema"), &[], json!({"fields": columns})).await);
+    expect_json(
+        &change(node, "PUT", &format!("{dataset}/schema"), &[], json!({"fields": columns})).await,
+    );
 }
 
 async fn read(node: &Node, path: &str) -> Value {
-    ok(&get(node, path).await)
+    expect_json(&get(node, path).await)
 }
 
 /// Returns one text field of each item in a list.

@@ -7,7 +7,7 @@ use dela_protocol::api::{CheckReport, ImportReport, Problem};
 use super::fixture::{Node, OWN, TOKEN, empty_node};
 use super::share::Browser;
 use super::site::Site;
-use super::{Answer, get, send, write};
+use super::{Answer, get, send, send_as_operator};
 
 const INVENTORY: &str = "Titel;Beskrivning;Licens;Adress;Format;Handläggare
 Badplatser;Prover.;CC0;https://aby.example/bad.csv;CSV;Bo
@@ -22,7 +22,9 @@ async fn import(node: &Node, query: &str, file: impl Into<Vec<u8>>) -> Answer {
 }
 
 async fn export(node: &Node, query: &str) -> Answer {
-    let answer = write(node, "GET", &format!("/api/v1/inventory?{query}"), "text/plain", "").await;
+    let answer =
+        send_as_operator(node, "GET", &format!("/api/v1/inventory?{query}"), "text/plain", "")
+            .await;
     assert_eq!(answer.status, StatusCode::OK);
     answer
 }
@@ -37,7 +39,7 @@ fn changes(answer: &Answer) -> (u64, u64, u64) {
 #[tokio::test]
 async fn rows_are_published_and_a_removed_row_is_withdrawn() {
     let node = empty_node();
-    let answer = write(&node, "POST", "/api/v1/imports", "text/csv", INVENTORY).await;
+    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/csv", INVENTORY).await;
     assert_eq!(changes(&answer), (2, 0, 0));
     // "Handläggare" is not a column of the inventory.
     assert_eq!(answer.json::<ImportReport>().warnings[0].rule, "inventory-unknown-column");
@@ -54,12 +56,12 @@ async fn rows_are_published_and_a_removed_row_is_withdrawn() {
 async fn an_export_changes_only_what_was_edited() {
     let node = empty_node();
     assert_eq!(import(&node, "", OWN).await.status, StatusCode::OK);
-    let commands = node.world.lock().unwrap().commands;
+    let commands = node.world().commands;
     for query in ["format=xlsx&language=sv", "language=en", "format=csv&language=sv"] {
         let file = export(&node, query).await.body;
         assert_eq!(changes(&import(&node, "", file).await), (0, 0, 0), "{query}");
     }
-    assert_eq!(node.world.lock().unwrap().commands, commands, "nothing was signed");
+    assert_eq!(node.world().commands, commands, "nothing was signed");
     let edited = export(&node, "format=csv").await.text().replacen("\r\nLuft", "\r\nStadsluft", 1);
     assert_eq!(changes(&import(&node, "", edited).await), (0, 1, 0));
 }
@@ -75,12 +77,12 @@ async fn errors_name_the_cell_and_change_nothing() {
     assert!(import(&node, "", template).await.json::<Problem>().detail.contains("no rows"));
     let data: Problem = import(&node, "", "År;Antal\n2024;5\n2025;6\n").await.json();
     assert!(data.hint.unwrap().contains("dela put"));
-    let one = write(&node, "POST", "/api/v1/datasets", "text/csv", INVENTORY).await;
+    let one = send_as_operator(&node, "POST", "/api/v1/datasets", "text/csv", INVENTORY).await;
     assert!(one.json::<Problem>().detail.contains("inventory"));
     let strict = import(&node, "?strict=true", "Titel;Licens\nBad;CC0\n").await;
     assert!(strict.json::<Problem>().findings.iter().all(|finding| finding.line == Some(2)));
     assert_eq!(strict.status, StatusCode::UNPROCESSABLE_ENTITY);
-    assert_eq!(node.world.lock().unwrap().commands, 0);
+    assert_eq!(node.world().commands, 0);
     assert_eq!(get(&node, "/api/v1/inventory").await.status, StatusCode::UNAUTHORIZED);
 }
 
@@ -89,7 +91,7 @@ async fn an_inventory_is_checked_and_fetched_from_a_url() {
     let node = empty_node();
     let site = Site::start();
     let report: CheckReport =
-        write(&node, "POST", "/api/v1/check", "text/csv", INVENTORY).await.json();
+        send_as_operator(&node, "POST", "/api/v1/check", "text/csv", INVENTORY).await.json();
     assert_eq!((report.format.as_str(), report.datasets, report.errors), ("inventory", 2, 0));
     site.serve("/lista.csv", "text/csv", INVENTORY);
     let query = format!("?address={}", site.address("/lista.csv"));
@@ -128,5 +130,5 @@ async fn marked_rows_are_left_out_and_renumbered_rows_are_refused() {
     let shifted = import(&node, "", file("1;Avfall;Text;Klar\n2;Bad;Text;Klar\n")).await;
     let detail = shifted.json::<Problem>().detail;
     assert!(detail.contains("row 3, column B (Titel): \"Bad\" is published with the identifier 1"));
-    assert_eq!(node.world.lock().unwrap().commands, 1);
+    assert_eq!(node.world().commands, 1);
 }

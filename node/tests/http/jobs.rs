@@ -11,11 +11,11 @@ use dela_protocol::id::EntityId;
 use serde_json::{Value, from_value, json};
 
 use super::fixture::{Node, empty_node};
-use super::held::{only_waiting, table, waiting};
+use super::held::{held_editions, only_held_edition, sample_table};
 use super::notices::Program;
-use super::requests::call;
+use super::requests::request_as_operator;
 use super::site::Site;
-use super::{get, write};
+use super::{get, send_as_operator};
 
 mod apis;
 mod contracts;
@@ -54,12 +54,14 @@ impl Steward {
         let jobs = start_jobs(&node, &tasks);
         let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
         let PublishReport { id: dataset, .. } =
-            write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+            send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", new)
+                .await
+                .json();
         let job = json!({ "dataset": "", "file": "natt.csv", "from": site.address("/export"), "every_minutes": 365 * 24 * 60 });
         let job = jobs.add(from_value(job).unwrap(), dataset, true).await.unwrap();
         assert_eq!(job.state, "new");
         let steward = Self { node, site, tasks, jobs, dataset, id: job.id };
-        assert_eq!(steward.export(&table(20, 0)).await, "published");
+        assert_eq!(steward.export(&sample_table(20, 0)).await, "published");
         steward
     }
 
@@ -75,10 +77,12 @@ impl Steward {
 
     /// Accepts the held edition, and returns the reasons why it was held.
     async fn accept(&self) -> String {
-        let reasons = waiting(&self.node).await[0]["findings"].to_string();
-        let (held, _) = only_waiting(&self.node).await;
+        let reasons = held_editions(&self.node).await[0]["findings"].to_string();
+        let (held, _) = only_held_edition(&self.node).await;
         assert_eq!(
-            call(&self.node, "POST", &format!("{held}/accept?anyway=true")).await.status,
+            request_as_operator(&self.node, "POST", &format!("{held}/accept?anyway=true"))
+                .await
+                .status,
             200
         );
         reasons
@@ -99,7 +103,7 @@ impl Steward {
     /// Sends a request that must succeed, as a person would. `path` follows that of the dataset.
     async fn send(&self, method: &str, path: &str, body: &str) {
         let path = format!("/api/v1/datasets/{}{path}", self.dataset);
-        let response = write(&self.node, method, &path, "text/csv", body).await;
+        let response = send_as_operator(&self.node, method, &path, "text/csv", body).await;
         assert!(response.status.is_success(), "{}", response.text());
     }
 
@@ -152,51 +156,54 @@ async fn poll_until(is_done: impl Fn() -> bool) {
 #[tokio::test]
 async fn only_a_changed_file_is_signed() {
     let steward = Steward::new().await;
-    let signed = || steward.node.world.lock().unwrap().commands;
+    let signed = || steward.node.world().commands;
     let before = signed();
     assert_eq!(steward.run().await.state, "unchanged");
     assert_eq!(signed(), before);
-    assert_eq!(steward.export(&table(21, 0)).await, "published");
-    assert_eq!(steward.public().await, table(21, 0));
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
+    assert_eq!(steward.public().await, sample_table(21, 0));
     let runs = steward.jobs.log(&steward.id).unwrap().runs;
     assert_eq!(runs.iter().map(|run| run.rows).collect::<Vec<_>>(), [Some(21), None, Some(20)]);
 
-    steward.send("POST", "/files?name=natt.csv", &table(22, 0)).await;
-    assert_eq!(steward.export(&table(22, 0)).await, "unchanged", "a person was first");
+    steward.send("POST", "/files?name=natt.csv", &sample_table(22, 0)).await;
+    assert_eq!(steward.export(&sample_table(22, 0)).await, "unchanged", "a person was first");
 }
 
 #[tokio::test]
 async fn a_doubtful_file_is_held_until_the_source_is_healthy_again() {
     let steward = Steward::new().await;
     for doubtful in [
-        table(2, 0),
+        sample_table(2, 0),
         String::new(),
         "<!DOCTYPE html><title>Logga in</title>".to_owned(),
-        table(20, 0).replace("Strand 7", "19121212-1212"),
+        sample_table(20, 0).replace("Strand 7", "19121212-1212"),
     ] {
         for _ in 0..2 {
             assert_eq!(steward.export(&doubtful).await, "held", "{doubtful}");
-            only_waiting(&steward.node).await;
+            only_held_edition(&steward.node).await;
         }
-        assert_eq!(steward.public().await, table(20, 0));
-        assert_eq!(steward.export(&table(20, 0)).await, "unchanged");
-        assert!(waiting(&steward.node).await.is_empty());
+        assert_eq!(steward.public().await, sample_table(20, 0));
+        assert_eq!(steward.export(&sample_table(20, 0)).await, "unchanged");
+        assert!(held_editions(&steward.node).await.is_empty());
     }
 }
 
 #[tokio::test]
 async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
     let mut steward = Steward::new().await;
-    assert_eq!(steward.export(&table(2, 0)).await, "held");
-    let (held, _) = only_waiting(&steward.node).await;
-    assert_eq!(call(&steward.node, "POST", &format!("{held}/accept")).await.status, 200);
-    steward.site.serve("/export", "text/csv", table(20, 0));
+    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
+    let (held, _) = only_held_edition(&steward.node).await;
+    assert_eq!(
+        request_as_operator(&steward.node, "POST", &format!("{held}/accept")).await.status,
+        200
+    );
+    steward.site.serve("/export", "text/csv", sample_table(20, 0));
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.public().await, table(20, 0));
+    assert_eq!(steward.public().await, sample_table(20, 0));
 
     // The hold is forgotten, so the same file is now an ordinary correction.
-    steward.send("POST", "/files?name=natt.csv", &table(2, 0)).await;
+    steward.send("POST", "/files?name=natt.csv", &sample_table(2, 0)).await;
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
 }
@@ -205,21 +212,21 @@ async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
 async fn a_correction_outlasts_the_schedule_and_a_request() {
     let mut steward = Steward::new().await;
     // A person's correction stays through a scheduled run, and a requested run needs a review.
-    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
-    assert_eq!(steward.public().await, table(20, 1));
+    assert_eq!(steward.public().await, sample_table(20, 1));
     assert_eq!(steward.run().await.state, "held");
-    assert_eq!(steward.public().await, table(20, 1));
+    assert_eq!(steward.public().await, sample_table(20, 1));
     assert!(steward.accept().await.contains("may undo"));
-    assert_eq!(steward.public().await, table(20, 0));
-    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(steward.public().await, sample_table(20, 0));
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
 }
 
 #[tokio::test]
 async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
     let mut steward = Steward::new().await;
-    steward.site.serve("/export", "text/csv", table(21, 0));
+    steward.site.serve("/export", "text/csv", sample_table(21, 0));
     // This marks the data folder as restored from a backup.
     dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     for _ in 0..2 {
@@ -227,12 +234,12 @@ async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
         let job = steward.jobs.get(&steward.id).unwrap();
         assert_eq!((job.state.as_str(), job.next_at), ("paused", None));
         assert_eq!(steward.failure().await, "restored", "a script must not run it either");
-        assert_eq!(steward.public().await, table(20, 0));
+        assert_eq!(steward.public().await, sample_table(20, 0));
         assert!(steward.problems().is_empty(), "the node has one problem for all that waits");
     }
     steward.change(json!({ "is_paused": false }));
     assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.public().await, table(21, 0));
+    assert_eq!(steward.public().await, sample_table(21, 0));
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
 }
@@ -240,7 +247,7 @@ async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
 #[tokio::test]
 async fn a_node_that_went_back_has_one_problem_which_one_command_ends() {
     let mut steward = Steward::new().await;
-    steward.site.serve("/export", "text/csv", table(21, 0));
+    steward.site.serve("/export", "text/csv", sample_table(21, 0));
     dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     steward.restart_overdue().await;
     steward.node.reopen_data_folder();
@@ -255,21 +262,24 @@ async fn a_node_that_went_back_has_one_problem_which_one_command_ends() {
 
     assert!(dela_core::resume::resume(&app.reporter()).unwrap().had_gone_back);
     assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!((steward.public().await, problems()), (table(21, 0), vec![]));
+    assert_eq!((steward.public().await, problems()), (sample_table(21, 0), vec![]));
 }
 
 #[tokio::test]
 async fn a_discarded_file_is_a_problem_until_the_next_run_and_an_accepted_one_is_not() {
     let steward = Steward::new().await;
-    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
     assert!(steward.problems().is_empty(), "the held edition is the problem");
-    let (held, _) = only_waiting(&steward.node).await;
-    assert_eq!(call(&steward.node, "DELETE", &held).await.status, 200);
+    let (held, _) = only_held_edition(&steward.node).await;
+    assert_eq!(request_as_operator(&steward.node, "DELETE", &held).await.status, 200);
     assert!(steward.only_problem().contains("was discarded"));
 
-    assert_eq!(steward.export(&table(3, 0)).await, "held");
-    let (held, _) = only_waiting(&steward.node).await;
-    assert_eq!(call(&steward.node, "POST", &format!("{held}/accept")).await.status, 200);
+    assert_eq!(steward.export(&sample_table(3, 0)).await, "held");
+    let (held, _) = only_held_edition(&steward.node).await;
+    assert_eq!(
+        request_as_operator(&steward.node, "POST", &format!("{held}/accept")).await.status,
+        200
+    );
     assert!(steward.problems().is_empty());
 }
 
@@ -297,23 +307,24 @@ async fn a_missing_secret_stops_only_its_job_and_only_while_it_is_missing() {
     steward.tasks = Tasks::default();
     let access = config.job_access().unwrap();
     steward.jobs = Jobs::start(access, index.clone(), publisher.clone(), &steward.tasks).unwrap();
-    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
 
-    steward.site.serve("/locked", "text/csv", table(22, 0));
+    steward.site.serve("/locked", "text/csv", sample_table(22, 0));
     steward.change(json!({ "from": steward.site.address("/locked") }));
     assert_eq!(steward.failure().await, "secret");
     dela_os::atomic_file::replace_private(&config.base.data.join("key"), b"hemlig").unwrap();
     steward.run().await;
-    assert_eq!(steward.public().await, table(22, 0));
+    assert_eq!(steward.public().await, sample_table(22, 0));
 }
 
 #[tokio::test]
 async fn a_request_brings_back_a_file_that_the_disk_has_lost() {
     let steward = Steward::new().await;
-    let hash = dela_protocol::id::FileId::from_bytes(blake3::hash(table(20, 0).as_bytes()).into());
+    let hash =
+        dela_protocol::id::FileId::from_bytes(blake3::hash(sample_table(20, 0).as_bytes()).into());
     std::fs::remove_file(steward.node.publisher.files().find(&hash).unwrap()).unwrap();
     steward.run().await;
-    assert_eq!(steward.public().await, table(20, 0));
+    assert_eq!(steward.public().await, sample_table(20, 0));
 }
 
 #[tokio::test]
@@ -349,13 +360,14 @@ async fn a_failure_keeps_the_public_file_and_is_retried_soon_only_if_it_is_tempo
     ] {
         // The body is shorter than its stated length, so even the status 200 is a temporary
         // failure.
-        let cut_off = format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{}", table(20, 1));
+        let cut_off =
+            format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{}", sample_table(20, 1));
         steward.site.raw("/export", cut_off, false);
         assert_eq!(steward.failure().await, reason);
         let job = steward.jobs.get(&steward.id).unwrap();
         let wait = job.next_at.unwrap().since(job.last_run.unwrap().ended_at);
         assert_eq!(wait < Duration::from_secs(60 * 60), is_retried, "{status}: {wait:?}");
-        assert_eq!(steward.public().await, table(20, 0));
+        assert_eq!(steward.public().await, sample_table(20, 0));
     }
 }
 
@@ -363,8 +375,8 @@ async fn a_failure_keeps_the_public_file_and_is_retried_soon_only_if_it_is_tempo
 async fn a_removal_stops_the_job_until_a_person_resumes_it() {
     let mut steward = Steward::new().await;
     steward.send("DELETE", "/files?name=natt.csv", "").await;
-    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
-    steward.site.serve("/export", "text/csv", table(20, 2));
+    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
+    steward.site.serve("/export", "text/csv", sample_table(20, 2));
     steward.restart_overdue().await;
     tokio::task::yield_now().await;
     let job = steward.jobs.get(&steward.id).unwrap();
@@ -377,7 +389,7 @@ async fn a_removal_stops_the_job_until_a_person_resumes_it() {
     steward.change(json!({ "is_paused": false }));
     assert_eq!(steward.scheduled_run().await, "held");
     steward.accept().await;
-    assert_eq!(steward.public().await, table(20, 2));
+    assert_eq!(steward.public().await, sample_table(20, 2));
 }
 
 #[tokio::test]
@@ -392,7 +404,7 @@ async fn a_job_does_not_bring_back_a_withdrawn_dataset() {
 #[tokio::test]
 async fn a_recovering_node_fetches_nothing() {
     let steward = Steward::new().await;
-    steward.node.world.lock().unwrap().recover();
+    steward.node.world().recover();
     assert_eq!(steward.failure().await, "node");
     // The only request was that of the first run, in `Steward::new`.
     assert_eq!(steward.site.asked("/export"), 1);
@@ -420,9 +432,9 @@ async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
     // The first row is taken for headings, so a message about changed columns quotes the name.
     let headerless = "Berit Zyx;Storgatan\nArne;Lillgatan\nBo;Nygatan\n";
     steward.send("POST", "/files?name=natt.csv", headerless).await;
-    let (change, _) = only_waiting(&steward.node).await;
-    call(&steward.node, "POST", &format!("{change}/accept")).await;
-    assert_eq!(steward.export(&table(21, 0)).await, "held");
+    let (change, _) = only_held_edition(&steward.node).await;
+    request_as_operator(&steward.node, "POST", &format!("{change}/accept")).await;
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "held");
     let path = steward.node.dir.path().join("jobs").join(&steward.id);
     let has_cell = || std::fs::read_to_string(&path).unwrap().contains("Berit Zyx");
     assert!(has_cell());
@@ -435,22 +447,22 @@ async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
 #[tokio::test]
 async fn resuming_a_job_whose_source_is_unchanged_keeps_a_correction() {
     let steward = Steward::new().await;
-    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
     steward.change(json!({ "is_paused": true }));
     steward.change(json!({ "is_paused": false }));
     assert_eq!(steward.scheduled_run().await, "unchanged");
-    assert_eq!(steward.public().await, table(20, 1));
+    assert_eq!(steward.public().await, sample_table(20, 1));
 }
 
 #[tokio::test]
 async fn a_resumed_job_does_not_replace_an_edition_from_after_the_backup() {
     let mut steward = Steward::new().await;
-    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
     dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
     steward.restart_overdue().await;
     steward.change(json!({ "is_paused": false }));
     poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "unchanged").await;
-    assert_eq!(steward.public().await, table(20, 1));
+    assert_eq!(steward.public().await, sample_table(20, 1));
 
     assert_eq!(steward.run().await.state, "held");
     steward.accept().await;
@@ -461,10 +473,10 @@ async fn a_resumed_job_does_not_replace_an_edition_from_after_the_backup() {
 async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
     let steward = Steward::new().await;
     let Node { dir, publisher, stop, .. } = &steward.node;
-    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
     let state = dir.path().join(format!("datasets/{}", steward.dataset));
     let backup = std::fs::read(&state).unwrap();
-    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
     std::fs::write(&state, backup).unwrap();
     assert!(publisher.review().pending_editions().unwrap().is_empty());
 
@@ -475,7 +487,7 @@ async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
 #[tokio::test]
 async fn a_link_header_gives_the_whole_table_or_a_failure() {
     let steward = Steward::new().await;
-    let first = table(20, 0);
+    let first = sample_table(20, 0);
     let respond = |status: u16, link: &str, body: &str| {
         let head = format!("HTTP/1.1 {status} X\r\nConnection: close\r\nLink: </rest>; rel={link}");
         let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
@@ -484,7 +496,7 @@ async fn a_link_header_gives_the_whole_table_or_a_failure() {
     steward.site.serve("/rest", "text/csv", "id;badplats;besok\n21;Strand 21;121\n");
     respond(200, "next", &first);
     assert_eq!(steward.run().await.state, "published");
-    assert_eq!(steward.public().await, table(21, 0).replace(';', ","));
+    assert_eq!(steward.public().await, sample_table(21, 0).replace(';', ","));
 
     // The two pages have only 21 rows.
     respond(200, "next\r\nX-Total-Count: 22", &first);
@@ -503,26 +515,26 @@ async fn a_link_header_gives_the_whole_table_or_a_failure() {
 async fn any_url_can_be_fetched_as_it_is() {
     let steward = Steward::new().await;
     let path = "/wfs?service=WFS&request=GetFeature&typeName=bad&outputFormat=csv";
-    steward.site.serve(path, "text/csv", table(21, 0));
+    steward.site.serve(path, "text/csv", sample_table(21, 0));
     steward.change(json!({ "from": format!("download:{}", steward.site.address(path)) }));
     steward.run().await;
-    assert_eq!(steward.public().await, table(21, 0));
+    assert_eq!(steward.public().await, sample_table(21, 0));
 }
 
 #[tokio::test]
 async fn an_accepted_edition_ends_the_hold_and_removing_the_old_one_stops_nothing() {
     let mut steward = Steward::new().await;
-    assert_eq!(steward.export(&table(10, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(10, 0)).await, "held");
     steward.accept().await;
-    let old = blake3::hash(table(20, 0).as_bytes());
+    let old = blake3::hash(sample_table(20, 0).as_bytes());
     steward.send("DELETE", &format!("/files?name=natt.csv&edition={old}"), "").await;
     assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "published");
     assert!(steward.problems().is_empty());
 
-    steward.site.serve("/export", "text/csv", table(11, 0));
+    steward.site.serve("/export", "text/csv", sample_table(11, 0));
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.export(&table(20, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(20, 0)).await, "held");
     assert!(steward.accept().await.contains("may undo"));
 }
 
@@ -545,12 +557,13 @@ async fn neither_a_pause_nor_a_discard_is_announced_as_a_resolution() {
 
     steward.change(json!({ "is_paused": false }));
     for _ in 0..2 {
-        assert_eq!(steward.export(&table(2, 0)).await, "held");
+        assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
         assert_eq!(resolved(), 0);
-        call(&steward.node, "DELETE", &only_waiting(&steward.node).await.0).await;
+        request_as_operator(&steward.node, "DELETE", &only_held_edition(&steward.node).await.0)
+            .await;
         assert_eq!(resolved(), 0);
     }
-    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
     assert_eq!(resolved(), 2);
 }
 
@@ -558,7 +571,7 @@ async fn neither_a_pause_nor_a_discard_is_announced_as_a_resolution() {
 async fn the_webhook_gets_a_weekly_reminder_of_a_held_edition() {
     let steward = Steward::new().await;
     let program = Program::start(&[]);
-    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
     let pending = steward.node.app.notifications(Language::English).unwrap();
     let start = dela_os::clock::now();
     for (day, expected) in [(0, 0), (6, 0), (7, 1), (13, 1), (14, 2)] {

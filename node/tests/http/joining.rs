@@ -4,10 +4,10 @@ use axum::http::StatusCode;
 use dela_protocol::api::{DatasetView, MadeToken, SpecificationList, Trace};
 use serde_json::{Value, json};
 
-use super::fixture::{Node, node};
-use super::requests::{assert_has, put_csv};
-use super::share::{Browser, cycles, hidden_field};
-use super::{Answer, get, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::requests::{assert_contains_all, put_csv};
+use super::share::{Browser, bicycle_dataset_form, hidden_field};
+use super::{Answer, get, send_as_operator};
 
 const MAPPING: &str = "/share/files/specification?lang=en";
 const SAVE: &str = "/share/files/mapping?lang=en";
@@ -108,30 +108,36 @@ impl<'a> JoiningClerk<'a> {
 
 /// Posts JSON with the operator's token, and returns the `id` in the response.
 async fn post(node: &Node, path: &str, body: &Value) -> String {
-    let answer = write(node, "POST", path, "application/json", &body.to_string()).await;
+    let answer = send_as_operator(node, "POST", path, "application/json", &body.to_string()).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     answer.json::<Value>()["id"].as_str().unwrap().to_owned()
 }
 
 #[tokio::test]
 async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let form = clerk.page(&clerk.browser.begin_with_file("", "beaches.csv", BEACHES).await).await;
-    assert_has(&form, &["Filen liknar specifikationen Beaches", "Kopplade kolumner: 4 av 5."]);
+    assert_contains_all(
+        &form,
+        &["Filen liknar specifikationen Beaches", "Kopplade kolumner: 4 av 5."],
+    );
 
     let draft = hidden_field(&form, "draft");
     let choice = format!("specification:{}", clerk.specification);
     let target = ("draft", draft.as_str());
-    let mut typed = cycles();
+    let mut typed = bicycle_dataset_form();
     typed.retain(|(name, _)| *name != "do");
     typed.push(("do", &choice));
     let mapping = clerk.submit("/share/dataset?lang=en", target, &typed).await;
-    assert_has(&mapping, &["Map columns to Beaches", "combined table leaves out: Deepest."]);
+    assert_contains_all(
+        &mapping,
+        &["Map columns to Beaches", "combined table leaves out: Deepest."],
+    );
 
     // The field `t4` maps the specification's fifth column, `depth`, here to the file's fifth.
     let result = clerk.submit(MAPPING, target, &[("t4", "4"), ("do", "map")]).await;
-    assert_has(
+    assert_contains_all(
         &result,
         &["Row 2: ", "&lt;b&gt;deep&lt;/b&gt;", "corrected on the map: 3.", "on the map: 3 of 3."],
     );
@@ -139,16 +145,16 @@ async fn a_new_dataset_follows_a_suggested_specification_despite_its_deviations(
     assert!(!clerk.open(&preview).await.contains(IRI), "looking at the result joins nothing");
 
     let form = clerk.submit(MAPPING, target, &[("do", "follow")]).await;
-    assert_has(&form, &["Follows the specification Beaches", "Räknade cyklar"]);
+    assert_contains_all(&form, &["Follows the specification Beaches", "Räknade cyklar"]);
     let shown = hidden_field(&clerk.open(&preview).await, "shown");
     let done = clerk.submit("/share/dataset/publish?lang=en", target, &[("shown", &shown)]).await;
-    assert_has(&done, &[&format!("/specification/{}", clerk.specification)]);
+    assert_contains_all(&done, &[&format!("/specification/{}", clerk.specification)]);
     assert_eq!(clerk.depths().await, ["a1=2.5", "a2=<b>deep</b>", "a3=4.5"]);
 }
 
 #[tokio::test]
 async fn a_suggestion_that_is_ignored_or_declined_joins_nothing() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let target = ("dataset", id.as_str());
@@ -157,31 +163,34 @@ async fn a_suggestion_that_is_ignored_or_declined_joins_nothing() {
     assert!(!other.contains(SUGGESTED) && other.contains("Choose a specification yourself"));
 
     let review = clerk.page(&clerk.browser.send_file(&id, "b.csv", BEACHES).await).await;
-    assert_has(&review, &[SUGGESTED]);
+    assert_contains_all(&review, &[SUGGESTED]);
     clerk.submit(MAPPING, target, &[("t4", "4"), ("do", "follow")]).await;
     // The form was made before the decision to follow, and must not publish it unseen.
     let stale = clerk.submit(SHARE, target, &[("shown", &hidden_field(&review, "shown"))]).await;
-    assert_has(&stale, &["id=\"review\"", "Follows the specification Beaches"]);
+    assert_contains_all(&stale, &["id=\"review\"", "Follows the specification Beaches"]);
     let declined = clerk.submit(MAPPING, target, &[("do", "decline")]).await;
-    assert_has(&declined, &[SUGGESTED, "Mapped columns: 4 of 5."]);
+    assert_contains_all(&declined, &[SUGGESTED, "Mapped columns: 4 of 5."]);
     clerk.submit(SHARE, target, &[]).await;
     assert!(!clerk.follows(&id).await);
 }
 
 #[tokio::test]
 async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_similar_files() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let target = ("dataset", id.as_str());
     clerk.browser.send_file(&id, "may.csv", BEACHES).await;
     clerk.submit(MAPPING, target, &[("t4", "4"), ("do", "follow")]).await;
     assert!(!clerk.follows(&id).await, "nothing is published before the file is accepted");
-    assert_has(&clerk.submit(SHARE, target, &[]).await, &["See the combined table: Beaches"]);
+    assert_contains_all(
+        &clerk.submit(SHARE, target, &[]).await,
+        &["See the combined table: Beaches"],
+    );
 
     let next = BEACHES.replace("<b>deep</b>", "3,5").replace("4,5", "unknown depth");
     let review = clerk.page(&clerk.browser.send_file(&id, "may.csv", &next).await).await;
-    assert_has(&review, &["Mapped columns: 5 of 5.", "Row 3: "]);
+    assert_contains_all(&review, &["Mapped columns: 5 of 5.", "Row 3: "]);
 
     // Files that a program uploads get the mapping too.
     put_csv(&node, &id, "june.csv", MORE).await;
@@ -196,26 +205,41 @@ async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_simi
 
 #[tokio::test]
 async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_schema() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", BEACHES), ("b.csv", MORE)]).await;
     let target = ("dataset", id.as_str());
     let begin = [("name", "a.csv"), ("do", "begin")];
-    assert_has(&clerk.open(&format!("/share/files?lang=en&dataset={id}")).await, &[SUGGESTED]);
-    assert_has(&clerk.submit(MAPPING, target, &begin).await, &["with the same columns (1)"]);
+    assert_contains_all(
+        &clerk.open(&format!("/share/files?lang=en&dataset={id}")).await,
+        &[SUGGESTED],
+    );
+    assert_contains_all(
+        &clerk.submit(MAPPING, target, &begin).await,
+        &["with the same columns (1)"],
+    );
     let twice = clerk.submit(SAVE, target, &[("t1", "4"), ("t4", "4")]).await;
-    assert_has(&twice, &["The same column was chosen in two lists"]);
+    assert_contains_all(&twice, &["The same column was chosen in two lists"]);
     assert!(!clerk.follows(&id).await);
 
     let done = clerk.submit(SAVE, target, &[("t4", "4"), ("similar", "yes")]).await;
-    assert_has(&done, &["The dataset follows the specification.", "See the combined table"]);
+    assert_contains_all(
+        &done,
+        &["The dataset follows the specification.", "See the combined table"],
+    );
     assert_eq!(clerk.depths().await, ["a1=2.5", "a2=<b>deep</b>", "a3=4.5", "b1=7.5"]);
-    assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
-    assert_has(&clerk.open("/share/specifications?lang=en").await, &["Our beaches"]);
+    assert_contains_all(
+        &get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(),
+        &[INFERRED],
+    );
+    assert_contains_all(&clerk.open("/share/specifications?lang=en").await, &["Our beaches"]);
 
     put_csv(&node, &id, "a.csv", &MORE.replace("b1", "a9")).await;
     assert_eq!(clerk.depths().await, ["a9=7.5", "b1=7.5"], "an inferred schema keeps it too");
-    assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
+    assert_contains_all(
+        &get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(),
+        &[INFERRED],
+    );
 
     // An empty choice unmaps the depth. Without `similar`, the other file keeps its mapping.
     clerk.submit(MAPPING, target, &begin).await;
@@ -223,13 +247,13 @@ async fn a_published_dataset_joins_remaps_and_leaves_without_confirming_its_sche
     assert_eq!(clerk.depths().await, ["a9=", "b1=7.5"]);
 
     let left = clerk.submit("/share/files/leave?lang=en", target, &[]).await;
-    assert_has(&left, &["no longer follows"]);
+    assert_contains_all(&left, &["no longer follows"]);
     assert!(!clerk.follows(&id).await && clerk.depths().await.is_empty());
 }
 
 #[tokio::test]
 async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", BEACHES)]).await;
     let target = ("dataset", id.as_str());
@@ -238,54 +262,70 @@ async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
     // The review now has a renamed column, which the clerk has not accepted.
     let rename = [("c4-name", "Bottom"), ("do", "columns")];
     clerk.submit("/share/files/review?lang=en", target, &rename).await;
-    assert_has(&clerk.submit(SAVE, target, &[("t4", "4")]).await, &["id=\"review\""]);
+    assert_contains_all(&clerk.submit(SAVE, target, &[("t4", "4")]).await, &["id=\"review\""]);
     assert!(!clerk.follows(&id).await);
-    assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
+    assert_contains_all(
+        &get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(),
+        &[INFERRED],
+    );
 }
 
 #[tokio::test]
 async fn a_dataset_without_a_table_can_join() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[]).await;
     let done = clerk.submit("/share/files/join?lang=en", ("dataset", &id), &[]).await;
-    assert_has(&done, &["The dataset has no table yet."]);
+    assert_contains_all(&done, &["The dataset has no table yet."]);
     assert!(clerk.follows(&id).await);
 }
 
 #[tokio::test]
 async fn a_specification_is_previewed_published_revised_and_withdrawn() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let files = [("schema", SCHEMA), ("aliases", "column,alias\ndepth,Deepest\n")];
     let faulty = clerk.draft(&[("title", " "), ("iris", "no address")], &files).await;
-    assert_has(&faulty, &["Enter a title.", "one complete web address", ">no address<"]);
+    assert_contains_all(&faulty, &["Enter a title.", "one complete web address", ">no address<"]);
     // The files need not be chosen again.
     let shown = hidden_field(&faulty, "shown");
     let preview = clerk.draft(&[("title", "Lakes <i>"), ("shown", &shown)], &[]).await;
-    assert_has(&preview, &["Lakes &lt;i&gt;", "Columns (5)", "May also be called: Deepest"]);
+    assert_contains_all(
+        &preview,
+        &["Lakes &lt;i&gt;", "Columns (5)", "May also be called: Deepest"],
+    );
     // The one specification is the clerk's own, Beaches.
     assert_eq!(clerk.specifications().await.total, 1, "a preview signs nothing");
-    assert_has(&clerk.publish(&preview).await, &["has been published", "template.xlsx"]);
+    assert_contains_all(&clerk.publish(&preview).await, &["has been published", "template.xlsx"]);
     let id = clerk.specifications().await.specifications[1].id.to_string();
 
-    assert_has(&clerk.open(&format!("{DRAFT}&of={id}")).await, &["value=\"Lakes &lt;i&gt;\""]);
+    assert_contains_all(
+        &clerk.open(&format!("{DRAFT}&of={id}")).await,
+        &["value=\"Lakes &lt;i&gt;\""],
+    );
     let schema = SCHEMA.replace("depth", "width");
     let fields = [("of", id.as_str()), ("title", "Ponds"), ("version", "2")];
     let revised = clerk.draft(&fields, &[("schema", &schema)]).await;
-    assert_has(&revised, &["Replaces Lakes", "New columns:</strong> width", "are removed: 1."]);
+    assert_contains_all(
+        &revised,
+        &["Replaces Lakes", "New columns:</strong> width", "are removed: 1."],
+    );
     // The first preview is out of date by now.
-    assert_has(&clerk.publish(&preview).await, &["The draft was changed in another window."]);
+    assert_contains_all(
+        &clerk.publish(&preview).await,
+        &["The draft was changed in another window."],
+    );
     clerk.publish(&revised).await;
     let listed = clerk.specifications().await.specifications.remove(1);
     assert_eq!((listed.id.to_string(), &*listed.title), (id.clone(), "Ponds"));
 
     let path = "/share/specifications/withdraw?lang=en";
-    assert_has(&clerk.open(&format!("{path}&id={id}")).await, &["No dataset follows it."]);
-    assert_has(&clerk.submit(path, ("id", &id), &[]).await, &["has been withdrawn"]);
+    assert_contains_all(&clerk.open(&format!("{path}&id={id}")).await, &["No dataset follows it."]);
+    assert_contains_all(&clerk.submit(path, ("id", &id), &[]).await, &["has been withdrawn"]);
     assert_eq!(clerk.specifications().await.total, 1);
 
-    let trace: Trace = write(&node, "GET", "/api/v1/trace", "text/plain", "").await.json();
+    let trace: Trace =
+        send_as_operator(&node, "GET", "/api/v1/trace", "text/plain", "").await.json();
     let logged = trace.deeds.iter().filter(|deed| deed.about.as_ref() == Some(&id));
     let paths: Vec<&str> = logged.map(|deed| deed.path.trim_start_matches("/share/")).collect();
     let expected = ["specifications/withdraw", "specifications/publish", "specifications/publish"];
@@ -294,29 +334,35 @@ async fn a_specification_is_previewed_published_revised_and_withdrawn() {
 
 #[tokio::test]
 async fn a_specification_is_made_from_a_table_and_a_wrong_source_is_explained() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let id = clerk.dataset(&[("a.csv", "Street;Lamps\nHigh Street;4\nMill Lane;9\n")]).await;
     let table = format!("{id}:a.csv");
     let title = ("title", "Lamps");
-    assert_has(&clerk.draft(&[title], &[]).await, &["Choose a table or a schema file"]);
-    assert_has(&clerk.draft(&[title], &[("schema", BEACHES)]).await, &["id=\"schema-error\""]);
+    assert_contains_all(&clerk.draft(&[title], &[]).await, &["Choose a table or a schema file"]);
+    assert_contains_all(
+        &clerk.draft(&[title], &[("schema", BEACHES)]).await,
+        &["id=\"schema-error\""],
+    );
     let both = clerk.draft(&[title, ("table", &table)], &[("schema", SCHEMA)]).await;
-    assert_has(&both, &["not both"]);
-    assert_has(&clerk.draft(&[title, ("table", &table)], &[]).await, &["Columns (2)", "Street"]);
+    assert_contains_all(&both, &["not both"]);
+    assert_contains_all(
+        &clerk.draft(&[title, ("table", &table)], &[]).await,
+        &["Columns (2)", "Street"],
+    );
 
     // A new specification with the address of an existing one replaces it, and says so.
     clerk.submit("/share/files/join?lang=en", ("dataset", &id), &[]).await;
     let preview = clerk.draft(&[title, ("table", &table), ("iris", IRI)], &[]).await;
-    assert_has(&preview, &["Replaces Beaches", "Datasets that follow it: 1."]);
+    assert_contains_all(&preview, &["Replaces Beaches", "Datasets that follow it: 1."]);
 }
 
 #[tokio::test]
 async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let body = r#"{"name": "reader", "role": "read"}"#;
-    let token = write(&node, "POST", "/api/v1/tokens", "application/json", body).await;
+    let token = send_as_operator(&node, "POST", "/api/v1/tokens", "application/json", body).await;
     let reader = Browser::sign_in_with(&node, &token.json::<MadeToken>().token).await;
     let list = reader.get("/share/specifications?lang=en").await.text();
     assert!(list.contains("Beaches") && !list.contains("New version"), "{list}");
@@ -341,7 +387,7 @@ async fn a_reader_sees_the_list_and_no_form_works_without_its_role_and_secret() 
 
 #[tokio::test]
 async fn the_population_table_is_chosen_in_the_form() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = JoiningClerk::new(&node).await;
     let text = json!([{ "text": "Folkmängd per kommun", "language": "sv" }]);
     let table =
@@ -349,12 +395,15 @@ async fn the_population_table_is_chosen_in_the_form() {
     put_csv(&node, &table, "folk.csv", "kommun;folkmängd\nHabo;13000\nHjo;9000\n").await;
     let of = clerk.specification.as_str();
     let form = format!("/share/specifications/draft?lang=en&of={of}");
-    assert_has(&clerk.open(&form).await, &[&format!("value=\"{table}\">Folkmängd per kommun")]);
+    assert_contains_all(
+        &clerk.open(&form).await,
+        &[&format!("value=\"{table}\">Folkmängd per kommun")],
+    );
 
     let fields = [("of", of), ("title", "Beaches"), ("iris", IRI), ("population", &table)];
     let review = clerk.draft(&fields, &[]).await;
-    assert_has(&review, &["Population table: ", "Folkmängd per kommun"]);
+    assert_contains_all(&review, &["Population table: ", "Folkmängd per kommun"]);
     clerk.publish(&review).await;
     assert_eq!(node.index.specification(of).unwrap().definition.population.dataset, table);
-    assert_has(&clerk.open(&form).await, &[&format!("value=\"{table}\" selected")]);
+    assert_contains_all(&clerk.open(&form).await, &[&format!("value=\"{table}\" selected")]);
 }

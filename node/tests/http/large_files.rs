@@ -13,10 +13,10 @@ use dela_protocol::table_schema::FileSchemas;
 use dela_tables::limits::LOADED_BYTES_MAX;
 use serde_json::{Value, json};
 
-use super::fixture::{TOKEN, node};
+use super::fixture::{TOKEN, node_with_catalogues};
 use super::requests::put_csv;
 use super::share::Browser;
-use super::{get, id_of, send};
+use super::{find_dataset_id, get, send};
 
 const ROWS: u64 = 2_000;
 
@@ -33,8 +33,8 @@ fn large_table() -> String {
 
 #[tokio::test]
 async fn a_file_beyond_the_limit_is_refused_by_its_declared_length() {
-    let node = node();
-    let dataset = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let dataset = find_dataset_id(&node, "badplatser").await;
     for (path, header) in [
         (&*format!("/api/v1/datasets/{dataset}/files?name=a.csv"), "content-length"),
         ("/api/v1/previews?name=a.csv", "content-length"),
@@ -60,8 +60,8 @@ async fn a_file_beyond_the_limit_is_refused_by_its_declared_length() {
 
 #[tokio::test]
 async fn a_table_that_is_too_large_to_load_is_reviewed_and_corrected() {
-    let node = node();
-    let dataset = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let dataset = find_dataset_id(&node, "badplatser").await;
     put_csv(&node, &dataset, "a.csv", "Ort;Belopp;Text\nProvby;1;a\n").await;
     let browser = Browser::sign_in(&node).await;
     let sent = browser.send_file(&dataset, "a.csv", &large_table()).await;
@@ -93,8 +93,8 @@ async fn a_table_that_is_too_large_to_load_is_reviewed_and_corrected() {
 
 #[tokio::test]
 async fn a_table_that_the_release_stored_but_could_not_query_is_rebuilt() {
-    let node = node();
-    let dataset = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let dataset = find_dataset_id(&node, "badplatser").await;
     put_csv(&node, &dataset, "a.csv", "Ort;Belopp;Text\nProvby;1;a\n").await;
     let report: Value = put_csv(&node, &dataset, "a.csv", &large_table()).await.json();
     assert_eq!(report["schemas"][0]["fields"][1]["name"], "Belopp");
@@ -102,7 +102,7 @@ async fn a_table_that_the_release_stored_but_could_not_query_is_rebuilt() {
 
     // Release 0.1.0 signed no schema, and refused to load a stored table above 32 MiB.
     let schemas = FileSchemas::iri(&dataset.parse::<EntityId>().unwrap(), "a.csv");
-    node.world.lock().unwrap().publish(true, &[Statement::withdraw(&schemas, "")]);
+    node.world().publish(true, &[Statement::withdraw(&schemas, "")]);
 
     // The stored tables are replaced by a file of that kind: the length of a JSON head in four
     // bytes, the head, and a table that is as large as the limit.

@@ -17,7 +17,7 @@ use dela_protocol::time::Timestamp;
 use super::fixture::{Node, empty_node, impatient_node};
 use super::pxweb::{PxWeb, TABLE, TABLE_2};
 use super::site::Site;
-use super::{get, id_of, write};
+use super::{find_dataset_id, get, send_as_operator};
 
 const JSON: &str = "application/json";
 const CSV: &str = "text/csv";
@@ -36,7 +36,7 @@ async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
          \"Badvatten\"@sv {with} {} .\n",
         distributions.join(", ")
     );
-    let answer = write(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await;
+    let answer = send_as_operator(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     answer.json()
 }
@@ -44,7 +44,7 @@ async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
 /// Turns link fetching on or off.
 async fn turn(node: &Node, is_on: bool) {
     let body = format!("{{\"is_on\": {is_on}}}");
-    let answer = write(node, "PUT", "/api/v1/links", JSON, &body).await;
+    let answer = send_as_operator(node, "PUT", "/api/v1/links", JSON, &body).await;
     assert_eq!(answer.json::<LinkList>().is_on, is_on);
 }
 
@@ -54,11 +54,11 @@ async fn read(reader: &LinkReader, at: Timestamp) {
 }
 
 async fn links(node: &Node) -> Vec<Link> {
-    write(node, "GET", "/api/v1/links", JSON, "").await.json::<LinkList>().links
+    send_as_operator(node, "GET", "/api/v1/links", JSON, "").await.json::<LinkList>().links
 }
 
 async fn dataset(node: &Node) -> DatasetView {
-    let id = id_of(node, "Badvatten").await;
+    let id = find_dataset_id(node, "Badvatten").await;
     get(node, &format!("/api/v1/datasets/{id}")).await.json()
 }
 
@@ -93,9 +93,9 @@ async fn a_linked_file_is_shared_once_link_fetching_is_on() {
     assert_eq!(publish(&node, &[site.address("/prover.csv")]).await.unread_links, 0);
 
     // The file has not changed, so nothing is signed.
-    let signed = node.world.lock().unwrap().commands;
+    let signed = node.world().commands;
     read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!((site.asked("/prover.csv"), node.world.lock().unwrap().commands), (2, signed));
+    assert_eq!((site.asked("/prover.csv"), node.world().commands), (2, signed));
 
     // A file that changes constantly gets one new edition a day, even across a restart.
     let reader = node.links_again(1 << 30);
@@ -177,11 +177,11 @@ async fn turning_it_off_removes_only_the_fetched_files() {
     site.serve("/a.csv", CSV, PROVER);
     site.serve("/b.csv", CSV, PROVER.replace("15", "16"));
     publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
-    let id = id_of(&node, "Badvatten").await;
+    let id = find_dataset_id(&node, "Badvatten").await;
     // A user uploads a different file under the link's file name, and another under a new name.
     for (name, file) in [("127.0.0.1_b.csv", "a;b\n1;2\n"), ("egen.csv", "a;b\n1;3\n")] {
         let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        assert_eq!(write(&node, "POST", &path, CSV, file).await.status, 200);
+        assert_eq!(send_as_operator(&node, "POST", &path, CSV, file).await.status, 200);
     }
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
@@ -195,7 +195,7 @@ async fn turning_it_off_removes_only_the_fetched_files() {
 
     // A removed file is not fetched again until link fetching is turned on again.
     let path = format!("/api/v1/datasets/{id}/files?name=127.0.0.1_a.csv");
-    assert_eq!(write(&node, "DELETE", &path, "", "").await.status, 204);
+    assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, 204);
     site.serve("/a.csv", CSV, PROVER.replace("15", "17"));
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!(names(&dataset(&node).await).len(), 2);
@@ -277,7 +277,7 @@ async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
         let gone = u64::from(day >= 2);
         assert_eq!((status.checked, status.met, status.untested), (true, 1, 2 - gone), "{day}");
         let path = "/api/v1/links?gone=true";
-        let listed: LinkList = write(&node, "GET", path, JSON, "").await.json();
+        let listed: LinkList = send_as_operator(&node, "GET", path, JSON, "").await.json();
         assert_eq!(listed.links.len(), usize::from(day >= 2), "{day}");
         assert!(listed.links.iter().all(|link| link.failing_since == Some(begin())));
     }
@@ -363,12 +363,12 @@ async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
 
     // The table's data is not requested again at once, and a later identical response signs
     // nothing.
-    let signed = node.world.lock().unwrap().commands;
+    let signed = node.world().commands;
     read(&node.link_reader, begin().after(DAY)).await;
     assert_eq!(server.questions().len(), 1);
     // A table with unchanged metadata is fetched again after seven days.
     read(&node.link_reader, begin().after(DAY * 8)).await;
-    assert_eq!((server.questions().len(), node.world.lock().unwrap().commands), (2, signed));
+    assert_eq!((server.questions().len(), node.world().commands), (2, signed));
 
     // The server's rate limit is reached, which does not make the link broken.
     server.next_year();

@@ -12,11 +12,11 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::combined::{add_specification, each};
-use super::fixture::{Node, node};
-use super::requests::ok;
+use super::combined::{add_specification, field_of_each};
+use super::fixture::{Node, node_with_catalogues};
+use super::requests::expect_json;
 use super::site::Site;
-use super::{Answer, get, write};
+use super::{Answer, get, send_as_operator};
 
 const JSON: &str = "application/json";
 const SPECIFICATION: &str = "https://spec.example/ledger";
@@ -56,7 +56,7 @@ struct Lister {
 
 impl Lister {
     async fn new() -> Self {
-        let node = node();
+        let node = node_with_catalogues();
         let specification = add_specification(&node, SPECIFICATION).await;
         let now = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
         Self { node, site: Site::start(), specification, now }
@@ -87,12 +87,12 @@ impl Lister {
 
     async fn send(&self, method: &str, path: &str, body: Value) -> Answer {
         let body = if body.is_null() { String::new() } else { body.to_string() };
-        write(&self.node, method, &format!("/api/v1/{path}"), JSON, &body).await
+        send_as_operator(&self.node, method, &format!("/api/v1/{path}"), JSON, &body).await
     }
 
     /// Sends a request that must succeed, and returns its JSON.
     async fn change(&self, method: &str, path: &str, body: Value) -> Value {
-        ok(&self.send(method, path, body).await)
+        expect_json(&self.send(method, path, body).await)
     }
 
     async fn read(&self, path: &str) -> Value {
@@ -143,7 +143,7 @@ impl Lister {
         let sum = |row: &Value| {
             format!("{} {}", row["source_publisher"], row["belopp__sum"]).replace('"', "")
         };
-        let warnings = answer.get("warnings").map_or_default(|all| each(all, "code"));
+        let warnings = answer.get("warnings").map_or_default(|all| field_of_each(all, "code"));
         (answer["rows"].as_array().unwrap().iter().map(sum).collect(), warnings)
     }
 
@@ -156,7 +156,7 @@ impl Lister {
 
     /// Returns how many times the node has been asked to sign statements.
     fn commands(&self) -> u64 {
-        self.node.world.lock().unwrap().commands
+        self.node.world().commands
     }
 }
 
@@ -194,7 +194,7 @@ async fn a_listed_dataset_belongs_to_its_publisher_in_every_interface() {
 async fn a_listed_publisher_is_an_organisation_in_the_ckan_api() {
     let (lister, _) = Lister::with_ledger().await;
     let action = async |query: &str| {
-        ok(&get(&lister.node, &format!("/api/3/action/{query}")).await)["result"].take()
+        expect_json(&get(&lister.node, &format!("/api/3/action/{query}")).await)["result"].take()
     };
 
     let package = action(&format!("package_show?id={}", lister.id("grannby"))).await;
@@ -267,7 +267,8 @@ async fn a_portals_publishers_are_selected_excluded_and_taken_out() {
     // Sjöviks kommun is the node's own agency.
     let all = [("aby", "Aby kommun"), ("beby", "Beby kommun"), ("sjovik", "Sjöviks kommun")];
     let source = lister.list(&all.map(|(key, owner)| catalogue(key, owner, ""))).await;
-    let listed = async || each(&lister.read("organisations").await["organisations"], "name");
+    let listed =
+        async || field_of_each(&lister.read("organisations").await["organisations"], "name");
     assert_eq!(listed().await, ["Aby kommun", "Beby kommun"]);
     assert_eq!(lister.read(&source).await["listing"]["of_members"], 1, "its own are not listed");
 
@@ -307,7 +308,10 @@ async fn an_excluded_organisation_does_not_return_through_another_source() {
     // The other source now has a dataset of the excluded organisation too.
     serve(&[catalogue("beby", "Beby kommun", ""), catalogue("ny", "Aby kommun", "")]);
     lister.harvest(&other).await;
-    assert_eq!(each(&lister.read("organisations").await["organisations"], "name"), ["Beby kommun"]);
+    assert_eq!(
+        field_of_each(&lister.read("organisations").await["organisations"], "name"),
+        ["Beby kommun"]
+    );
 }
 
 #[tokio::test]
@@ -352,10 +356,10 @@ async fn the_report_and_a_campaign_count_a_listed_organisation_apart() {
     let new = json!({"specification": SPECIFICATION, "title": "Reskontra", "deadline": "2099-03"});
     let campaign = lister.change("POST", "campaigns", new).await;
     let progress = lister.read(&format!("campaigns/{}", campaign["id"].as_str().unwrap())).await;
-    assert_eq!(each(&progress["listed"], "name"), ["Grannby kommun"]);
+    assert_eq!(field_of_each(&progress["listed"], "name"), ["Grannby kommun"]);
     assert_eq!(progress["joined"], json!([]));
     assert!(
-        each(&progress["missing"], "name").contains(&"Sjöviks kommun".to_owned()),
+        field_of_each(&progress["missing"], "name").contains(&"Sjöviks kommun".to_owned()),
         "{progress}"
     );
 
@@ -364,7 +368,7 @@ async fn the_report_and_a_campaign_count_a_listed_organisation_apart() {
         let mut sections = report["sections"].as_array().unwrap().iter();
         sections.find(|section| section["name"] == name).unwrap()["figures"].clone()
     };
-    assert_eq!(each(&figures("invite"), "label"), ["Grannby kommun"]);
+    assert_eq!(field_of_each(&figures("invite"), "label"), ["Grannby kommun"]);
     assert_eq!(
         (&figures("listed")[0]["value"], &figures("participants")[0]["value"]),
         (&json!(1), &json!(0))
@@ -376,7 +380,7 @@ async fn a_listed_dataset_cannot_be_edited_or_get_an_upload() {
     let (lister, _) = Lister::with_ledger().await;
     let path = format!("datasets/{}", lister.id("grannby"));
     let edit = lister.send("PATCH", &path, json!({"title": [{"text": "Min"}]})).await;
-    let upload = write(
+    let upload = send_as_operator(
         &lister.node,
         "POST",
         &format!("/api/v1/{path}/files?name=a.csv"),

@@ -7,18 +7,18 @@ use dela_core::config::FullConfig;
 use dela_node::site::Site;
 use serde_json::{Value, json};
 
-use super::file_distributions::{publish_bare, upload};
-use super::fixture::{Node, empty_node, node_looking_like};
+use super::file_distributions::{publish_empty_dataset, upload_file};
+use super::fixture::{Node, empty_node, node_with_branding};
 use super::get;
-use super::requests::{between, get_with, page};
+use super::requests::{get_page, get_with_headers, text_between};
 
 const BEACHES: &str = "Namn;Typ;Lat;Lon\n\
     Viken <b>;hav;63,75;20,33\nUdden;hav;20,45;63,70\nSjön;sjö;63,83;20,11\n\
     Okänd;hav;;\nGammal;hav;7087000;1719000\n";
 
 async fn share(node: &Node, file: &str) -> String {
-    let id = publish_bare(node, "bad").await;
-    upload(node, &id, "bad.csv", "text/csv", file).await;
+    let id = publish_empty_dataset(node, "bad").await;
+    upload_file(node, &id, "bad.csv", "text/csv", file).await;
     id
 }
 
@@ -35,7 +35,7 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
     let id = share(&node, BEACHES).await;
     // Of the four rows by the sea, Udden is swapped, Okänd has no coordinates, and Gammal has them
     // in metres.
-    let first = page(&node, &format!("/dataset/{id}/table?lang=en&Typ=hav")).await;
+    let first = get_page(&node, &format!("/dataset/{id}/table?lang=en&Typ=hav")).await;
     for text in [
         "<figcaption>2 places",
         "1 row has no location.",
@@ -50,18 +50,18 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
 
     let closer = link(&first, "Zoom in");
     assert!(closer.contains("lang=en") && closer.contains("Typ=hav") && closer.ends_with("#map"));
-    let moved = page(&node, &link(&page(&node, &closer).await, "Move west")).await;
+    let moved = get_page(&node, &link(&get_page(&node, &closer).await, "Move west")).await;
     assert!(moved.contains("outside this view"), "{moved}");
     assert!(!link(&moved, "Reset the map").contains("_map"));
 
-    let opened = page(&node, &link(&first, "Udden")).await;
-    let card = between(&opened, "class=\"place-card", "</section>");
+    let opened = get_page(&node, &link(&first, "Udden")).await;
+    let card = text_between(&opened, "class=\"place-card", "</section>");
     assert!(card.contains("<dd>hav</dd>") && opened.contains("Viken &lt;b&gt;</text>"), "{card}");
-    let row = page(&node, &super::grouped_page::link(card, "Show in the table")).await;
+    let row = get_page(&node, &super::grouped_page::link(card, "Show in the table")).await;
     assert!(row.contains(">1 row</h2>") && !row.contains("Viken &lt;b&gt;</text>"), "{row}");
 
-    let dataset = page(&node, &format!("/dataset/{id}?lang=en")).await;
-    assert!(page(&node, &link(&dataset, "Sjön")).await.contains("<dd>sjö</dd>"));
+    let dataset = get_page(&node, &format!("/dataset/{id}?lang=en")).await;
+    assert!(get_page(&node, &link(&dataset, "Sjön")).await.contains("<dd>sjö</dd>"));
     let bad = get(&node, &format!("/dataset/{id}/table?_map=north")).await;
     assert_eq!(bad.status, StatusCode::BAD_REQUEST);
 }
@@ -81,7 +81,7 @@ async fn the_page_of_many_places_stays_small() {
     let id = share(&node, &file).await;
     // A view is a zoom level, a latitude and a longitude.
     for view in ["", "4,60,15", "6,58.5,15", "8,58.5,15", "11,58.5,15"] {
-        let page = page(&node, &format!("/dataset/{id}/table?lang=en&_map={view}")).await;
+        let page = get_page(&node, &format!("/dataset/{id}/table?lang=en&_map={view}")).await;
         assert!(page.contains("<figcaption>5,000 places"), "{page}");
         assert!(page.len() < 100_000, "{} bytes at {view}", page.len());
     }
@@ -95,7 +95,7 @@ async fn tiles_are_loaded_only_if_they_are_configured_and_the_visitor_asks() {
     config.map.attribution = Some("© Exempelby".to_owned());
     for tiles in [None, config.tiles().unwrap()] {
         let has_tiles = tiles.is_some();
-        let node = node_looking_like(Site::default().with_tiles(tiles));
+        let node = node_with_branding(Site::default().with_tiles(tiles));
         let id = share(&node, BEACHES).await;
         let map = format!("/dataset/{id}/table?lang=en&_map=10,63.83,20.26");
         let streets = format!("{map}&_streets=on");
@@ -107,7 +107,7 @@ async fn tiles_are_loaded_only_if_they_are_configured_and_the_visitor_asks() {
             (&streets, "cross-site", false),
             (&streets, "none", false),
         ] {
-            let table = get_with(&node, url, &[("sec-fetch-site", sender)]).await;
+            let table = get_with_headers(&node, url, &[("sec-fetch-site", sender)]).await;
             let is_loaded = has_tiles && is_asked;
             let images = if is_loaded { format!("'self' {ORIGIN}") } else { "'self'".to_owned() };
             assert!(
@@ -120,7 +120,7 @@ async fn tiles_are_loaded_only_if_they_are_configured_and_the_visitor_asks() {
             assert_eq!(table.text().contains("Show streets"), has_tiles && !is_asked);
         }
 
-        let privacy = page(&node, "/privacy?lang=en").await;
+        let privacy = get_page(&node, "/privacy?lang=en").await;
         assert_eq!(privacy.contains(ORIGIN), has_tiles);
         assert_eq!(privacy.contains("do not load anything from third parties"), !has_tiles);
     }
@@ -148,8 +148,9 @@ async fn the_places_of_a_town_lead_with_a_list() {
     let node = empty_node();
     let parks = "Namn;Lat;Lon\nVasaparken;59,6335;16,5349\nDjäkneparken;59,6171;16,5717\n";
     let id = share(&node, parks).await;
-    let shown = super::short_form::unfolded(&page(&node, &format!("/dataset/{id}?lang=en")).await);
-    let list = super::requests::between(&shown, "class=\"place-list\"", "</ul>");
+    let shown =
+        super::short_form::unfolded(&get_page(&node, &format!("/dataset/{id}?lang=en")).await);
+    let list = super::requests::text_between(&shown, "class=\"place-list\"", "</ul>");
     assert!(list.contains("Vasaparken") && list.contains("mlat=59.633"), "{list}");
     assert!(!shown.contains("<svg class=\"map\""), "{shown}");
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node};
 use super::site::Site;
-use super::{get, id_of, write};
+use super::{find_dataset_id, get, send_as_operator};
 
 const JSON: &str = "application/json";
 const TABLE: &str = "Brunn;Djup\nÅviken;15\n";
@@ -16,7 +16,7 @@ const TABLE: &str = "Brunn;Djup\nÅviken;15\n";
 async fn check_links(node: &Node) -> LinkList {
     let now = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
     while node.link_reader.step(now).await.is_none() {}
-    write(node, "GET", "/api/v1/links", JSON, "").await.json()
+    send_as_operator(node, "GET", "/api/v1/links", JSON, "").await.json()
 }
 
 #[tokio::test]
@@ -36,17 +36,17 @@ async fn a_marked_link_is_not_fetched_and_a_new_mark_takes_its_file_back() {
             marks[3],
             each.collect::<Vec<_>>().join(", ")
         );
-        write(&node, "POST", "/api/v1/imports", "text/turtle", &turtle).await.json()
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &turtle).await.json()
     };
     let files = async || -> Vec<String> {
-        let path = format!("/api/v1/datasets/{}", id_of(&node, "Brunnar").await);
+        let path = format!("/api/v1/datasets/{}", find_dataset_id(&node, "Brunnar").await);
         let files = get(&node, &path).await.json::<DatasetView>().files.into_iter();
         files.map(|file| file.name.replace("127.0.0.1_", "")).collect()
     };
 
     let report = publish(["PUBLIC", "NON_PUBLIC", "Efter prövning", "PUBLIC"]).await;
     assert!(report.warnings.iter().any(|it| it.rule == "access-unclear"));
-    write(&node, "PUT", "/api/v1/links", JSON, "{\"is_on\": true}").await;
+    send_as_operator(&node, "PUT", "/api/v1/links", JSON, "{\"is_on\": true}").await;
     let links = check_links(&node).await.links;
     let states: Vec<_> = links.iter().map(|link| link.state).collect();
     assert_eq!(states, [LinkState::Sensitive, LinkState::Shared]);
@@ -76,25 +76,32 @@ impl Harvested {
     async fn new(address: &str) -> Self {
         let node = empty_node();
         let body = json!({ "address": address }).to_string();
-        let source = write(&node, "POST", "/api/v1/sources", JSON, &body).await.json::<Source>().id;
+        let source = send_as_operator(&node, "POST", "/api/v1/sources", JSON, &body)
+            .await
+            .json::<Source>()
+            .id;
         let mut harvested = Self { node, source, file: String::new() };
         assert_eq!(harvested.run().await.run.outcome, Outcome::TakenIn);
-        let id = id_of(&harvested.node, "brunnar").await;
+        let id = find_dataset_id(&harvested.node, "brunnar").await;
         let path = format!("/api/v1/datasets/{id}/files?name=b.csv");
-        assert_eq!(write(&harvested.node, "POST", &path, "text/csv", TABLE).await.status, 200);
+        assert_eq!(
+            send_as_operator(&harvested.node, "POST", &path, "text/csv", TABLE).await.status,
+            200
+        );
         harvested.file = format!("/dataset/{id}/file/b.csv");
         harvested
     }
 
     async fn run(&self) -> SourceReport {
         let path = format!("/api/v1/sources/{}/run", self.source);
-        write(&self.node, "POST", &path, JSON, "").await.json()
+        send_as_operator(&self.node, "POST", &path, JSON, "").await.json()
     }
 
     /// Harvests, and returns whether the file is served and whether it is in the trash.
     async fn file_after_run(&self) -> (bool, bool) {
         self.run().await;
-        let trash: TrashList = write(&self.node, "GET", "/api/v1/trash", JSON, "").await.json();
+        let trash: TrashList =
+            send_as_operator(&self.node, "GET", "/api/v1/trash", JSON, "").await.json();
         (get(&self.node, &self.file).await.status == 200, !trash.files.is_empty())
     }
 }
@@ -120,12 +127,15 @@ async fn a_private_package_is_withdrawn_at_the_next_harvest_even_if_it_is_the_la
     // The withdrawal takes effect even if the strict harvest fails.
     let strict = |is_strict: bool| json!({ "strict": is_strict }).to_string();
     let path = format!("/api/v1/sources/{}", harvested.source);
-    assert_eq!(write(&harvested.node, "PATCH", &path, JSON, &strict(true)).await.status, 200);
+    assert_eq!(
+        send_as_operator(&harvested.node, "PATCH", &path, JSON, &strict(true)).await.status,
+        200
+    );
     serve(&[package("brunnar", true), package("skolor", false)]);
     assert_eq!(harvested.file_after_run().await, (false, true));
     assert_eq!(harvested.run().await.run.outcome, Outcome::Failed, "it has validation errors");
 
-    write(&harvested.node, "PATCH", &path, JSON, &strict(false)).await;
+    send_as_operator(&harvested.node, "PATCH", &path, JSON, &strict(false)).await;
     serve(&[package("brunnar", true), package("skolor", true)]);
     let report = harvested.run().await;
     assert_eq!((report.run.withdrawn, report.source.waiting), (1, None));

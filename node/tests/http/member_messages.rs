@@ -10,14 +10,14 @@ use dela_protocol::notice::NoticeBody;
 use dela_protocol::record::{RecordKind, Statement};
 use serde_json::json;
 
-use super::file_distributions::{publish, upload};
-use super::fixture::{Node, empty_node, node};
-use super::network::announce;
-use super::notes::{answer, note, sign};
-use super::requests::{assert_has, ok, page, request_with};
+use super::file_distributions::{publish_dataset, upload_file};
+use super::fixture::{Node, empty_node, node_with_catalogues};
+use super::network::announce_campaign;
+use super::notes::{answer, note, sign_notes};
+use super::requests::{assert_contains_all, expect_json, get_page, request_with_headers};
 use super::share::Browser;
-use super::specifications::{IRI, add, other_signs};
-use super::{Answer, get, write};
+use super::specifications::{IRI, publish_specification, sign_as_other_agency};
+use super::{Answer, get, send_as_operator};
 
 const NOTICES: &str = "/api/v1/notices";
 const EMAIL: &str = "data@habo.example";
@@ -31,7 +31,7 @@ fn other_has_address(node: &Node, name: &str) {
     ];
     let triples = properties.map(|(term, value)| (Name::Iri(iri.clone()), term.to_owned(), value));
     let profile = Description::new(&iri, triples).unwrap();
-    other_signs(node, &[Statement::describe(RecordKind::Profile, &profile)]);
+    sign_as_other_agency(node, &[Statement::describe(RecordKind::Profile, &profile)]);
 }
 
 fn notice(day: &str, title: &str) -> Statement {
@@ -40,7 +40,7 @@ fn notice(day: &str, title: &str) -> Statement {
 
 async fn post_notice(node: &Node, day: &str, title: &str) -> Answer {
     let new = json!({"day": day, "title": title});
-    write(node, "POST", NOTICES, "application/json", &new.to_string()).await
+    send_as_operator(node, "POST", NOTICES, "application/json", &new.to_string()).await
 }
 
 async fn titles(node: &Node) -> Vec<String> {
@@ -57,8 +57,8 @@ async fn to_do(node: &Node) -> String {
 async fn a_members_address_is_shown_wherever_it_is_named() {
     let node = empty_node();
     other_has_address(&node, "Habo kommun");
-    add(&node).await;
-    let campaign = ok(&announce(&node, "Beaches", "2099-03").await);
+    publish_specification(&node).await;
+    let campaign = expect_json(&announce_campaign(&node, "Beaches", "2099-03").await);
     let campaign = campaign["id"].as_str().unwrap();
 
     for path in [
@@ -69,7 +69,7 @@ async fn a_members_address_is_shown_wherever_it_is_named() {
         "/api/v1/members.csv".to_owned(),
         format!("/api/v1/campaigns/{campaign}/missing.csv"),
     ] {
-        assert!(page(&node, &path).await.contains(EMAIL), "{path}");
+        assert!(get_page(&node, &path).await.contains(EMAIL), "{path}");
     }
 }
 
@@ -77,63 +77,75 @@ async fn a_members_address_is_shown_wherever_it_is_named() {
 async fn a_members_name_is_no_formula_in_the_list_of_addresses() {
     let node = empty_node();
     other_has_address(&node, "=1+1");
-    let csv = page(&node, "/api/v1/members.csv?language=sv").await;
-    assert_has(&csv, &["\u{feff}name;email;", "'=1+1", EMAIL]);
+    let csv = get_page(&node, "/api/v1/members.csv?language=sv").await;
+    assert_contains_all(&csv, &["\u{feff}name;email;", "'=1+1", EMAIL]);
 }
 
 #[tokio::test]
 async fn a_table_with_other_columns_does_not_join_a_campaign() {
-    let node = node();
-    add(&node).await;
+    let node = node_with_catalogues();
+    publish_specification(&node).await;
     let new = json!({"specification": IRI, "title": "Beaches", "deadline": "2099-03"});
     let added =
-        write(&node, "POST", "/api/v1/campaigns", "application/json", &new.to_string()).await;
-    let path = format!("/api/v1/campaigns/{}", ok(&added)["id"].as_str().unwrap());
-    let dataset = publish(&node, "a", &format!("dct:conformsTo <{IRI}>")).await;
+        send_as_operator(&node, "POST", "/api/v1/campaigns", "application/json", &new.to_string())
+            .await;
+    let path = format!("/api/v1/campaigns/{}", expect_json(&added)["id"].as_str().unwrap());
+    let dataset = publish_dataset(&node, "a", &format!("dct:conformsTo <{IRI}>")).await;
 
-    upload(&node, &dataset, "a.csv", "text/csv", "colour;count\nRed;2\nBlue;3\n").await;
+    upload_file(&node, &dataset, "a.csv", "text/csv", "colour;count\nRed;2\nBlue;3\n").await;
     let progress: CampaignProgress = get(&node, &path).await.json();
     assert_eq!((progress.joined.len(), progress.describing.len()), (0, 1));
 
-    upload(&node, &dataset, "b.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
+    upload_file(&node, &dataset, "b.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
     let progress: CampaignProgress = get(&node, &path).await.json();
     assert_eq!((progress.joined.len(), progress.describing.len()), (1, 0));
 }
 
 #[tokio::test]
 async fn a_notice_is_on_the_to_do_list_until_its_day_has_passed() {
-    let node = node();
-    other_signs(&node, &[notice("2099-03-12", "<b>Spring meeting"), notice("2020-01-01", "Old")]);
+    let node = node_with_catalogues();
+    sign_as_other_agency(
+        &node,
+        &[notice("2099-03-12", "<b>Spring meeting"), notice("2020-01-01", "Old")],
+    );
     assert_eq!(titles(&node).await, ["<b>Spring meeting"]);
-    assert_has(&to_do(&node).await, &["2099-03-12: &lt;b&gt;Spring meeting", "At ten. From Mynd"]);
+    assert_contains_all(
+        &to_do(&node).await,
+        &["2099-03-12: &lt;b&gt;Spring meeting", "At ten. From Mynd"],
+    );
 }
 
 #[tokio::test]
 async fn a_notice_is_replaced_by_its_title_and_can_be_withdrawn() {
-    let node = node();
-    let first = ok(&post_notice(&node, "2099-03-12", "Meeting").await);
-    let second = ok(&post_notice(&node, "2099/3/13", "Meeting").await);
+    let node = node_with_catalogues();
+    let first = expect_json(&post_notice(&node, "2099-03-12", "Meeting").await);
+    let second = expect_json(&post_notice(&node, "2099/3/13", "Meeting").await);
     assert_eq!(second["id"], first["id"]);
     assert_eq!(second["day"], "2099-03-13");
     assert_eq!(titles(&node).await, ["Meeting"]);
 
     let path = format!("{NOTICES}/{}", first["id"].as_str().unwrap());
-    assert_eq!(request_with(&node, "DELETE", &path, &[]).await.status, StatusCode::UNAUTHORIZED);
-    ok(&write(&node, "DELETE", &path, "", "").await);
+    assert_eq!(
+        request_with_headers(&node, "DELETE", &path, &[]).await.status,
+        StatusCode::UNAUTHORIZED
+    );
+    expect_json(&send_as_operator(&node, "DELETE", &path, "", "").await);
     assert_eq!(titles(&node).await, [] as [&str; 0]);
 }
 
 #[tokio::test]
 async fn a_notice_can_be_withdrawn_by_its_title() {
-    let node = node();
-    ok(&post_notice(&node, "2099-03-12", "Spring meeting").await);
-    ok(&write(&node, "DELETE", &format!("{NOTICES}/Spring%20meeting"), "", "").await);
+    let node = node_with_catalogues();
+    expect_json(&post_notice(&node, "2099-03-12", "Spring meeting").await);
+    expect_json(
+        &send_as_operator(&node, "DELETE", &format!("{NOTICES}/Spring%20meeting"), "", "").await,
+    );
     assert_eq!(titles(&node).await, [] as [&str; 0]);
 }
 
 #[tokio::test]
 async fn a_notice_needs_a_coming_day_and_a_title_without_personal_data() {
-    let node = node();
+    let node = node_with_catalogues();
     for (day, title) in
         [("2020-01-01", "A"), ("soon", "A"), ("2099-03-12", " "), ("2099-03-12", "19121212-1212")]
     {
@@ -144,42 +156,45 @@ async fn a_notice_needs_a_coming_day_and_a_title_without_personal_data() {
 
 #[tokio::test]
 async fn a_clerk_posts_a_notice_on_the_page() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     let form = "/share/notices?lang=en";
     let refused = browser.post(form, &[("title", "Meeting"), ("day", "2020-01-01")]).await;
-    assert_has(&refused.text(), &["not a future date", "value=\"Meeting\""]);
+    assert_contains_all(&refused.text(), &["not a future date", "value=\"Meeting\""]);
 
     let posted = browser.post(form, &[("title", "Meeting"), ("day", "2099-03-12")]).await;
-    assert_has(&browser.follow(&posted).await.text(), &["has been posted", "2099-03-12: Meeting"]);
+    assert_contains_all(
+        &browser.follow(&posted).await.text(),
+        &["has been posted", "2099-03-12: Meeting"],
+    );
 }
 
 #[tokio::test]
 async fn one_member_cannot_flood_the_to_do_list_with_notices() {
-    let node = node();
+    let node = node_with_catalogues();
     let notices: Vec<_> = (0..30).map(|n| notice("2099-03-12", &format!("Urgent {n}"))).collect();
-    other_signs(&node, &notices);
-    ok(&post_notice(&node, "2099-12-01", "Meeting").await);
+    sign_as_other_agency(&node, &notices);
+    expect_json(&post_notice(&node, "2099-12-01", "Meeting").await);
     // Five of the other member's 30 notices are shown, beside the node's own.
     assert_eq!(titles(&node).await.len(), 6);
-    assert_has(&to_do(&node).await, &["2099-12-01: Meeting"]);
+    assert_contains_all(&to_do(&node).await, &["2099-12-01: Meeting"]);
 }
 
 #[tokio::test]
 async fn a_question_to_everybody_and_an_answer_to_ours_are_on_the_to_do_list() {
-    let node = node();
-    node.world.lock().unwrap().now = dela_os::clock::now();
+    let node = node_with_catalogues();
+    node.world().now = dela_os::clock::now();
     let ours = note("ours", NoteKind::Question, "Which licence?");
     let theirs = note("theirs", NoteKind::Question, "Which format?");
-    sign(&node, true, core::slice::from_ref(&ours));
-    sign(&node, false, core::slice::from_ref(&theirs));
+    sign_notes(&node, true, core::slice::from_ref(&ours));
+    sign_notes(&node, false, core::slice::from_ref(&theirs));
     let list = to_do(&node).await;
     assert!(list.contains("Which format?") && !list.contains("Which licence?"), "{list}");
 
     // Each agency answers the other's question.
-    sign(&node, true, &[answer("a", &theirs, None)]);
-    sign(&node, false, &[answer("b", &ours, None)]);
+    sign_notes(&node, true, &[answer("a", &theirs, None)]);
+    sign_notes(&node, false, &[answer("b", &ours, None)]);
     let list = to_do(&node).await;
-    assert_has(&list, &["Answer to your question", "Which licence?"]);
+    assert_contains_all(&list, &["Answer to your question", "Which licence?"]);
     assert!(!list.contains("Which format?"), "{list}");
 }

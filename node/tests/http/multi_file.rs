@@ -5,10 +5,10 @@ use axum::http::{Request, StatusCode};
 use dela_protocol::id::EntityId;
 use serde_json::{Value, json};
 
-use super::combined::each;
+use super::combined::field_of_each;
 use super::fixture::{Node, empty_node};
-use super::requests::{assert_has, call, ok};
-use super::{Answer, get, send, write};
+use super::requests::{assert_contains_all, expect_json, request_as_operator};
+use super::{Answer, get, send, send_as_operator};
 
 mod addresses;
 mod answers;
@@ -54,7 +54,10 @@ struct Dataset<'a> {
 
 impl<'a> Dataset<'a> {
     async fn new(node: &'a Node, name: &str) -> Self {
-        ok(&write(node, "POST", "/api/v1/datasets", "text/turtle", &turtle(name, "")).await);
+        expect_json(
+            &send_as_operator(node, "POST", "/api/v1/datasets", "text/turtle", &turtle(name, ""))
+                .await,
+        );
         Self { node, id: EntityId::of(&node.own, &format!("https://data.example/{name}")) }
     }
 
@@ -84,7 +87,7 @@ impl<'a> Dataset<'a> {
     }
 
     async fn put(self, name: &str, content: impl Into<Body>) -> Value {
-        ok(&self.try_put(name, content).await)
+        expect_json(&self.try_put(name, content).await)
     }
 
     /// Uploads a file as a part of the table `year`.
@@ -93,18 +96,26 @@ impl<'a> Dataset<'a> {
     }
 
     async fn remove(self, name: &str) {
-        let answer = call(self.node, "DELETE", &self.path(&format!("/files?name={name}"))).await;
+        let answer =
+            request_as_operator(self.node, "DELETE", &self.path(&format!("/files?name={name}")))
+                .await;
         assert!(answer.status.is_success(), "{}", answer.text());
     }
 
     /// Requests a change to how the files are grouped into tables.
     async fn try_change(self, change: Value) -> Answer {
-        write(self.node, "PATCH", &self.path("/tables"), "application/json", &change.to_string())
-            .await
+        send_as_operator(
+            self.node,
+            "PATCH",
+            &self.path("/tables"),
+            "application/json",
+            &change.to_string(),
+        )
+        .await
     }
 
     async fn change(self, change: Value) -> Value {
-        ok(&self.try_change(change).await)
+        expect_json(&self.try_change(change).await)
     }
 
     /// Masks a supplier's name in a file or a table.
@@ -112,7 +123,9 @@ impl<'a> Dataset<'a> {
         let rule = json!({ "action": "mask", "columns": ["Leverantör"], "filter": { "Leverantör": supplier } });
         let path = self.path(&format!("/redaction?name={name}"));
         let change = json!({ "rules": [rule] }).to_string();
-        ok(&write(self.node, "PATCH", &path, "application/json", &change).await);
+        expect_json(
+            &send_as_operator(self.node, "PATCH", &path, "application/json", &change).await,
+        );
     }
 
     async fn get(self, rest: &str) -> Answer {
@@ -120,7 +133,7 @@ impl<'a> Dataset<'a> {
     }
 
     async fn rows(self, query: &str) -> Value {
-        ok(&self.get(&format!("/rows?{query}")).await)
+        expect_json(&self.get(&format!("/rows?{query}")).await)
     }
 
     async fn status(self, query: &str) -> StatusCode {
@@ -139,7 +152,7 @@ impl<'a> Dataset<'a> {
 
 /// Returns the codes of a result's warnings.
 fn codes(result: &Value) -> Vec<String> {
-    each(&result["warnings"], "code")
+    field_of_each(&result["warnings"], "code")
 }
 
 /// Asserts that a result has a warning with this code, which mentions all of `texts`.
@@ -147,5 +160,8 @@ fn codes(result: &Value) -> Vec<String> {
 fn assert_warns(result: &Value, code: &str, texts: &[&str]) {
     let warnings = &result["warnings"];
     let found = warnings.as_array().unwrap().iter().find(|warning| warning["code"] == code);
-    assert_has(&found.unwrap_or_else(|| panic!("no {code} in {warnings}")).to_string(), texts);
+    assert_contains_all(
+        &found.unwrap_or_else(|| panic!("no {code} in {warnings}")).to_string(),
+        texts,
+    );
 }

@@ -12,27 +12,30 @@ use dela_protocol::summary::MonthlySummary;
 use dela_protocol::time::Timestamp;
 use serde_json::json;
 
-use super::file_distributions::{publish, turtle, upload};
-use super::fixture::{Node, empty_node, node, node_with, profile};
-use super::notes::{note, sign};
-use super::requests::{assert_has, between, ok, request_with};
+use super::file_distributions::{dataset_turtle, publish_dataset, upload_file};
+use super::fixture::{Node, agency_profile, empty_node, node_with_catalogues, node_with_config};
+use super::notes::{note, sign_notes};
+use super::requests::{assert_contains_all, expect_json, request_with_headers, text_between};
 use super::share::Browser;
-use super::specifications::{IRI, add, body, definition, other_shares_tables, other_signs};
-use super::{Answer, get, write};
+use super::specifications::{
+    IRI, other_shares_tables, publish_specification, sign_as_other_agency, specification_body,
+    specification_definition,
+};
+use super::{Answer, get, send_as_operator};
 
 const CAMPAIGNS: &str = "/api/v1/campaigns";
 
-pub(super) async fn report(node: &Node, period: &str) -> NetworkReport {
+pub(super) async fn network_report(node: &Node, period: &str) -> NetworkReport {
     get(node, &format!("/api/v1/report?period={period}")).await.json()
 }
 
-pub(super) fn figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFigure {
+pub(super) fn report_figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFigure {
     report.sections.iter().flat_map(|it| &it.figures).find(|it| it.name == name).unwrap()
 }
 
 /// Returns a month's summary with these numbers of datasets and of open ones. Its other figures are
 /// zero.
-pub(super) fn summary(month: &str, datasets: u32, open: u32) -> Statement {
+pub(super) fn monthly_summary(month: &str, datasets: u32, open: u32) -> Statement {
     MonthlySummary::new(month.to_owned(), [&[datasets, open][..], &[0; 18]].concat()).statement()
 }
 
@@ -44,9 +47,9 @@ async fn sign_summary(node: &Node, day: &str) {
         .unwrap();
 }
 
-pub(super) async fn announce(node: &Node, title: &str, deadline: &str) -> Answer {
+pub(super) async fn announce_campaign(node: &Node, title: &str, deadline: &str) -> Answer {
     let new = json!({ "specification": IRI, "title": title, "deadline": deadline, "municipalities": true });
-    write(node, "POST", CAMPAIGNS, "application/json", &new.to_string()).await
+    send_as_operator(node, "POST", CAMPAIGNS, "application/json", &new.to_string()).await
 }
 
 #[test]
@@ -67,27 +70,31 @@ fn the_encodings_are_fixed() {
 #[tokio::test]
 async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
     let node = empty_node();
-    publish(&node, "a", "dct:license <http://creativecommons.org/publicdomain/zero/1.0/>").await;
+    publish_dataset(&node, "a", "dct:license <http://creativecommons.org/publicdomain/zero/1.0/>")
+        .await;
     let position = node.index.own_position().unwrap();
     sign_summary(&node, "2026-01-02").await;
     assert_eq!(node.index.own_position().unwrap(), position, "it was no member in December");
     sign_summary(&node, "2026-02-01").await;
-    publish(&node, "b", "dct:issued \"2026\"").await;
+    publish_dataset(&node, "b", "dct:issued \"2026\"").await;
     sign_summary(&node, "2026-02-02").await;
     sign_summary(&node, "2026-03-20").await;
-    other_signs(&node, &[summary("2026-01", 50, 5)]);
+    sign_as_other_agency(&node, &[monthly_summary("2026-01", 50, 5)]);
 
-    let january = report(&node, "2026-01").await;
-    let february = report(&node, "2026-2").await;
+    let january = network_report(&node, "2026-01").await;
+    let february = network_report(&node, "2026-2").await;
     // In January, the node has 1 open dataset, and the other agency has 50, of which 5 are open.
-    assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
+    assert_eq!(
+        (report_figure(&january, "open").value, report_figure(&january, "open").of),
+        (Some(6), Some(51))
+    );
 
     // The node adds one in February. The other agency's January figures are carried forward.
-    let datasets = figure(&february, "datasets");
+    let datasets = report_figure(&february, "datasets");
     assert_eq!((datasets.value, datasets.change), (Some(52), Some(1)));
     assert_eq!(datasets.page.as_deref(), Some("/report/datasets?period=2026-02"));
-    assert_has(&february.notes[0], &["signed monthly summaries, for 2 of 2"]);
-    assert_has(
+    assert_contains_all(&february.notes[0], &["signed monthly summaries, for 2 of 2"]);
+    assert_contains_all(
         &february.summary.join(" "),
         &["rose by 1, to 52", "an earlier month are used", "(2026-01)"],
     );
@@ -97,12 +104,12 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
 
 /// Publishes a dataset while the clock shows a day.
 async fn publish_on(node: &Node, day: &str, name: &str) {
-    node.world.lock().unwrap().now = Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap();
-    publish(node, name, "dct:issued \"2026\"").await;
+    node.world().now = Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap();
+    publish_dataset(node, name, "dct:issued \"2026\"").await;
 }
 
 async fn datasets_in(node: &Node, month: &str) -> Option<u64> {
-    figure(&report(node, month).await, "datasets").value
+    report_figure(&network_report(node, month).await, "datasets").value
 }
 
 #[tokio::test]
@@ -139,8 +146,8 @@ async fn a_change_with_a_wrong_date_neither_blocks_nor_undoes_a_summary() {
 #[tokio::test]
 async fn a_summary_that_is_dated_in_the_future_is_ignored() {
     let node = empty_node();
-    node.world.lock().unwrap().now = Timestamp::parse_rfc3339("2099-01-01T00:00:00Z").unwrap();
-    other_signs(&node, &[summary("2026-01", 7, 1)]);
+    node.world().now = Timestamp::parse_rfc3339("2099-01-01T00:00:00Z").unwrap();
+    sign_as_other_agency(&node, &[monthly_summary("2026-01", 7, 1)]);
     assert_eq!(datasets_in(&node, "2026-01").await, None);
 }
 
@@ -148,10 +155,10 @@ async fn a_summary_that_is_dated_in_the_future_is_ignored() {
 async fn nothing_is_signed_or_recorded_just_after_the_clock_has_jumped() {
     let last_run = Timestamp::parse_rfc3339("2026-01-20T00:00:00Z").unwrap();
     for (trusted, is_steady) in [(last_run, false), (now(), true)] {
-        let node = node_with(|config| {
+        let node = node_with_config(|config| {
             SteadyClock::open(&config.base.data, Some(trusted)).save().unwrap();
         });
-        publish(&node, "a", "dct:issued \"2026\"").await;
+        publish_dataset(&node, "a", "dct:issued \"2026\"").await;
         let position = node.index.own_position().unwrap();
         node.publisher.sign_summary(now()).await.unwrap();
         assert_eq!(node.index.own_position().unwrap() != position, is_steady);
@@ -169,22 +176,22 @@ async fn nothing_is_signed_or_recorded_just_after_the_clock_has_jumped() {
 
 #[tokio::test]
 async fn months_without_a_valid_summary_are_local_or_unknown() {
-    let node = node();
+    let node = node_with_catalogues();
     // The first four summaries are invalid: more open datasets than datasets, an unreadable body, a
     // wrong IRI, and too few figures.
-    other_signs(
+    sign_as_other_agency(
         &node,
         &[
-            summary("2026-01", 1, 2),
-            Statement { body: vec![0xff], ..summary("2026-02", 1, 1) },
-            Statement { iri: "urn:example:second".into(), ..summary("2026-03", 1, 1) },
+            monthly_summary("2026-01", 1, 2),
+            Statement { body: vec![0xff], ..monthly_summary("2026-02", 1, 1) },
+            Statement { iri: "urn:example:second".into(), ..monthly_summary("2026-03", 1, 1) },
             MonthlySummary::new("2026-04".into(), vec![1]).statement(),
-            summary("2026-06", 7, 1),
+            monthly_summary("2026-06", 7, 1),
         ],
     );
     node.history.record(node.index.today("2026-05-31", None, &[].into()).unwrap()).unwrap();
 
-    let months = report(&node, "2026").await.months;
+    let months = network_report(&node, "2026").await.months;
     let found: Vec<_> = months.iter().map(|it| (&*it.basis, it.datasets)).collect();
     assert_eq!(found[..4], [("unknown", None); 4]);
     assert_eq!(
@@ -192,8 +199,8 @@ async fn months_without_a_valid_summary_are_local_or_unknown() {
         [("local", Some(node.index.status().unwrap().datasets)), ("signed", Some(7))]
     );
 
-    assert_eq!(figure(&report(&node, "2026-05").await, "fresh").value, None);
-    assert_has(
+    assert_eq!(report_figure(&network_report(&node, "2026-05").await, "fresh").value, None);
+    assert_contains_all(
         &get(&node, "/report?period=2026-05&lang=en").await.text(),
         &["local history", "unknown"],
     );
@@ -208,28 +215,29 @@ async fn months_without_a_valid_summary_are_local_or_unknown() {
 
 #[tokio::test]
 async fn current_figures_match_the_statistics_and_link_to_their_entries() {
-    let node = node();
-    sign(&node, false, &[note("a", NoteKind::Request, "A"), note("b", NoteKind::Use, "B")]);
+    let node = node_with_catalogues();
+    sign_notes(&node, false, &[note("a", NoteKind::Request, "A"), note("b", NoteKind::Use, "B")]);
     // The name would be a formula in a spreadsheet, and contains the CSV's delimiter.
-    other_signs(&node, &[profile(&node.other, "=1+1;x")]);
-    let report = report(&node, "").await;
-    let insight = ok(&get(&node, "/api/v1/insight").await);
+    sign_as_other_agency(&node, &[agency_profile(&node.other, "=1+1;x")]);
+    let report = network_report(&node, "").await;
+    let insight = expect_json(&get(&node, "/api/v1/insight").await);
     for (name, field) in [
         ("datasets", "datasets"),
         ("open", "open_licence"),
         ("machine_readable", "machine_readable"),
     ] {
-        assert_eq!(figure(&report, name).value, insight[field].as_u64());
+        assert_eq!(report_figure(&report, name).value, insight[field].as_u64());
     }
     for name in ["datasets", "open", "reuses", "requests_waiting"] {
-        let figure = figure(&report, name);
+        let figure = report_figure(&report, name);
         let page = get(&node, figure.page.as_ref().unwrap()).await.text();
-        let listed = between(&page, "class=\"entries\"", "</ul>").matches("<li>").count() as u64;
+        let listed =
+            text_between(&page, "class=\"entries\"", "</ul>").matches("<li>").count() as u64;
         assert!(listed > 0 && figure.value == Some(listed), "{figure:?}");
     }
     assert_eq!((report.maturity.questions.len(), report.maturity.unanswered.len()), (18, 4));
     let csv = get(&node, "/api/v1/report.csv?period=2026-01&language=sv").await.text();
-    assert_has(
+    assert_contains_all(
         &csv,
         &["\u{feff}period;", "unknown;datasets;datasets;Datamängder;;;\r\n", "\"'=1+1;x\""],
     );
@@ -238,41 +246,53 @@ async fn current_figures_match_the_statistics_and_link_to_their_entries() {
 #[tokio::test]
 async fn the_report_counts_a_dataset_that_was_published_a_moment_ago() {
     let node = empty_node();
-    publish(&node, "first", "dct:issued \"2026\"").await;
-    assert_eq!(figure(&report(&node, "").await, "datasets").value, Some(1));
+    publish_dataset(&node, "first", "dct:issued \"2026\"").await;
+    assert_eq!(report_figure(&network_report(&node, "").await, "datasets").value, Some(1));
     // The search index pauses between two commits.
     for (name, expected) in [("second", 2), ("third", 3)] {
-        node.world.lock().unwrap().publish_unindexed(&turtle(name, "dct:issued \"2026\""));
-        assert_eq!(figure(&report(&node, "").await, "datasets").value, Some(expected));
+        node.world().publish_unindexed(&dataset_turtle(name, "dct:issued \"2026\""));
+        assert_eq!(
+            report_figure(&network_report(&node, "").await, "datasets").value,
+            Some(expected)
+        );
     }
 }
 
 #[tokio::test]
 async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     let node = empty_node();
-    add(&node).await;
+    publish_specification(&node).await;
     for (title, deadline) in
         [(" ", "2099-03"), ("A", "2020-01-01"), ("A", "2099-02-30"), ("19121212-1212", "2099-03")]
     {
         assert_eq!(
-            announce(&node, title, deadline).await.status,
+            announce_campaign(&node, title, deadline).await.status,
             StatusCode::UNPROCESSABLE_ENTITY,
             "{title}"
         );
     }
-    assert_eq!(request_with(&node, "POST", CAMPAIGNS, &[]).await.status, StatusCode::UNAUTHORIZED);
+    assert_eq!(
+        request_with_headers(&node, "POST", CAMPAIGNS, &[]).await.status,
+        StatusCode::UNAUTHORIZED
+    );
 
-    let id = ok(&announce(&node, "First", "2099/1/5").await)["id"].as_str().unwrap().to_owned();
-    assert_eq!(ok(&announce(&node, "<b>Beaches", "2099-02").await)["deadline"], "2099-02-28");
+    let id = expect_json(&announce_campaign(&node, "First", "2099/1/5").await)["id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    assert_eq!(
+        expect_json(&announce_campaign(&node, "<b>Beaches", "2099-02").await)["deadline"],
+        "2099-02-28"
+    );
 
     // The other agency is Habo kommun. Two of the publishers are its departments.
-    other_signs(&node, &[profile(&node.other, "Habo kommun")]);
+    sign_as_other_agency(&node, &[agency_profile(&node.other, "Habo kommun")]);
     let publishers = [("a", "Parker"), ("b", "Kultur, Habo kommun"), ("c", "Hjo kommun")];
     let datasets = publishers.map(|(name, publisher)| {
         let publisher = format!("[ <http://xmlns.com/foaf/0.1/name> {publisher:?} ]");
-        turtle(name, &format!("dct:conformsTo <{IRI}> ; dct:publisher {publisher}"))
+        dataset_turtle(name, &format!("dct:conformsTo <{IRI}> ; dct:publisher {publisher}"))
     });
-    node.world.lock().unwrap().other_publishes(&datasets.join("\n"));
+    node.world().other_publishes(&datasets.join("\n"));
 
     let path = format!("{CAMPAIGNS}/{}", &id[..8]);
     let progress: CampaignProgress = get(&node, &path).await.json();
@@ -281,59 +301,68 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     other_shares_tables(&node).await;
     let report: NetworkReport = get(&node, "/api/v1/report").await.json();
     assert_eq!(
-        figure(&report, &format!("participants_{}", progress.campaign.specification)).value,
+        report_figure(&report, &format!("participants_{}", progress.campaign.specification)).value,
         Some(2)
     );
     let progress: CampaignProgress = get(&node, &path).await.json();
     let joined: Vec<_> = progress.joined.iter().map(|it| (&*it.name, it.via.as_deref())).collect();
     assert_eq!(joined, [("Habo kommun", None), ("Hjo kommun", Some("Habo kommun"))]);
-    assert_has(
+    assert_contains_all(
         &get(&node, &format!("/campaign/{id}?lang=en")).await.text(),
         // Håbo is another municipality than Habo.
         &["&lt;b&gt;Beaches", "<title>Hjo: Joined", "<title>Håbo: Non-member"],
     );
-    ok(&write(&node, "DELETE", &path, "application/json", "").await);
+    expect_json(&send_as_operator(&node, "DELETE", &path, "application/json", "").await);
     assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
 async fn participation_follows_each_change_to_a_dataset_and_its_files() {
     let node = empty_node();
-    let specification = add(&node).await;
+    let specification = publish_specification(&node).await;
     // The organisations in the report, and the datasets that name the specification.
     let counts = async || {
-        let report = report(&node, "").await;
+        let report = network_report(&node, "").await;
         let name = format!("participants_{specification}");
         let mut figures = report.sections.iter().flat_map(|section| &section.figures);
         let sharing = figures.find(|figure| figure.name == name).and_then(|figure| figure.value);
         let specification = node.index.specification(&specification).unwrap();
         (sharing.unwrap_or(0), node.index.participants(&specification).unwrap().len())
     };
-    let id = publish(&node, "a", &format!("dct:conformsTo <{IRI}>")).await;
-    upload(&node, &id, "a.pdf", "application/pdf", "%PDF-1.4").await;
+    let id = publish_dataset(&node, "a", &format!("dct:conformsTo <{IRI}>")).await;
+    upload_file(&node, &id, "a.pdf", "application/pdf", "%PDF-1.4").await;
     assert_eq!(counts().await, (0, 1));
-    upload(&node, &id, "a.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
+    upload_file(&node, &id, "a.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
     assert_eq!(counts().await, (1, 1));
 
     let hidden = format!("/api/v1/hidden/{id}");
-    ok(&write(&node, "PUT", &hidden, "application/json", r#"{"reason": "Wrong"}"#).await);
+    expect_json(
+        &send_as_operator(&node, "PUT", &hidden, "application/json", r#"{"reason": "Wrong"}"#)
+            .await,
+    );
     assert_eq!(counts().await, (0, 0));
-    assert!(write(&node, "DELETE", &hidden, "", "").await.status.is_success());
+    assert!(send_as_operator(&node, "DELETE", &hidden, "", "").await.status.is_success());
     assert_eq!(counts().await, (1, 1));
 
     let file = format!("/api/v1/datasets/{id}/files?name=a.csv");
-    assert_eq!(write(&node, "DELETE", &file, "", "").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(
+        send_as_operator(&node, "DELETE", &file, "", "").await.status,
+        StatusCode::NO_CONTENT
+    );
     assert_eq!(counts().await, (0, 1));
-    ok(&write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await);
+    expect_json(
+        &send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await,
+    );
     assert_eq!(counts().await, (0, 0));
 }
 
 #[tokio::test]
 async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
     let node = empty_node();
-    let mut statements = vec![profile(&node.other, "Spam kommun")];
+    let mut statements = vec![agency_profile(&node.other, "Spam kommun")];
     for number in 0..30 {
-        let specification = body(&format!("S{number}"), definition()).statement(&node.other);
+        let specification = specification_body(&format!("S{number}"), specification_definition())
+            .statement(&node.other);
         let campaign = CampaignBody::new(
             specification.entity(&node.other),
             "Urgent".into(),
@@ -341,9 +370,9 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
         );
         statements.extend([specification, campaign.statement()]);
     }
-    other_signs(&node, &statements);
+    sign_as_other_agency(&node, &statements);
 
-    sign(
+    sign_notes(
         &node,
         false,
         &[Note { about: vec![profile_iri(&node.own)], ..note("a", NoteKind::Request, "A") }],
@@ -352,22 +381,28 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
     let browser = Browser::sign_in(&node).await;
     let overview = browser.get("/share?lang=en").await.text();
     // At most ten suggestions of a kind come from one member, and one of those is hidden.
-    assert_eq!(between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(), 1);
+    assert_eq!(
+        text_between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(),
+        1
+    );
 
     // Another member's campaign cannot be withdrawn, but it can be hidden.
     let id = node.index.campaigns().unwrap().remove(0).id;
     let withdrawn =
-        write(&node, "DELETE", &format!("{CAMPAIGNS}/{id}"), "application/json", "").await;
+        send_as_operator(&node, "DELETE", &format!("{CAMPAIGNS}/{id}"), "application/json", "")
+            .await;
     assert_eq!(withdrawn.status, StatusCode::UNPROCESSABLE_ENTITY);
 
-    ok(&write(
-        &node,
-        "PUT",
-        &format!("/api/v1/hidden/{id}"),
-        "application/json",
-        r#"{"reason": "Spam"}"#,
-    )
-    .await);
+    expect_json(
+        &send_as_operator(
+            &node,
+            "PUT",
+            &format!("/api/v1/hidden/{id}"),
+            "application/json",
+            r#"{"reason": "Spam"}"#,
+        )
+        .await,
+    );
     assert_eq!(
         browser
             .get("/share/suggestions?lang=en")
@@ -381,7 +416,7 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
 
 #[tokio::test]
 async fn a_node_that_was_off_counts_the_months_before_its_first_change() {
-    let node = node();
+    let node = node_with_catalogues();
     let day = Day::of(now());
     let last_month = day.month_begin().before(1);
     let own_datasets = async |day: Day| {
@@ -390,7 +425,7 @@ async fn a_node_that_was_off_counts_the_months_before_its_first_change() {
     let before = own_datasets(day).await.unwrap();
     assert!(before > 0);
 
-    node.world.lock().unwrap().now = now();
+    node.world().now = now();
     node.publisher.withdraw_all_with_files(false).await.unwrap();
     node.publisher.sign_summary(now()).await.unwrap();
     for (day, datasets) in [(day, 0), (last_month, before), (last_month.before(31), before)] {
@@ -408,7 +443,7 @@ async fn the_evidence_counts_what_each_question_asks() {
         ("c", "dct:format \"application/vnd.ms-excel\"".to_owned()),
     ] {
         let more = format!("dct:description \"Prov\"@sv ; dcat:distribution [ {distribution} ]");
-        publish(&node, name, &more).await;
+        publish_dataset(&node, name, &more).await;
     }
     let report: NetworkReport = get(&node, "/api/v1/report").await.json();
     let counts = ["Q16", "Q21", "Q27"].map(|number| {

@@ -8,9 +8,9 @@ use dela_protocol::note::{Note, NoteKind, RequestState};
 
 use serde_json::json;
 
-use super::fixture::{Node, OWN, node};
-use super::share::{Browser, form, post};
-use super::{Answer, get, id_of, send, write};
+use super::fixture::{Node, OWN, node_with_catalogues};
+use super::share::{Browser, encode_form, post};
+use super::{Answer, find_dataset_id, get, send, send_as_operator};
 
 const BATHING: &str = "https://data.sjovik.example/bad";
 
@@ -29,9 +29,9 @@ pub(super) fn answer(name: &str, to: &Note, state: Option<RequestState>) -> Note
 }
 
 /// Signs notes as the node's own agency or as the other one.
-pub(super) fn sign(node: &Node, of_own: bool, notes: &[Note]) {
+pub(super) fn sign_notes(node: &Node, of_own: bool, notes: &[Note]) {
     let statements: Vec<_> = notes.iter().map(|note| note.statement().unwrap()).collect();
-    node.world.lock().unwrap().publish(of_own, &statements);
+    node.world().publish(of_own, &statements);
 }
 
 async fn notes(node: &Node, query: &str) -> NoteList {
@@ -51,14 +51,14 @@ async fn found(node: &Node, query: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn notes_are_found_by_kind_and_subject() {
-    let node = node();
-    let bathing = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let bathing = find_dataset_id(&node, "badplatser").await;
     let about = |note: Note, about: &[&str]| Note {
         about: about.iter().map(|iri| (*iri).to_owned()).collect(),
         ..note
     };
     let environment = "http://publications.europa.eu/resource/authority/data-theme/ENVI";
-    sign(
+    sign_notes(
         &node,
         false,
         &[
@@ -66,7 +66,7 @@ async fn notes_are_found_by_kind_and_subject() {
             about(note("cc0", NoteKind::Lesson, "Så valde vi CC0"), &[environment]),
         ],
     );
-    sign(
+    sign_notes(
         &node,
         true,
         &[about(
@@ -119,22 +119,22 @@ async fn notes_are_found_by_kind_and_subject() {
 
 #[tokio::test]
 async fn the_addressed_agency_sets_the_state_of_a_request() {
-    let node = node();
+    let node = node_with_catalogues();
     let wish = Note {
         about: vec![profile_iri(&node.own)],
         creator: Some("En seglare".to_owned()),
         ..note("djup", NoteKind::Request, "Sjödjup i Sjövik")
     };
     let open = note("alla", NoteKind::Request, "Isar");
-    sign(&node, false, &[wish.clone(), open.clone()]);
+    sign_notes(&node, false, &[wish.clone(), open.clone()]);
     assert_eq!(found(&node, "?unanswered=true").await, ["alla", "djup"]);
 
     // Neither refusal comes from an agency that the request addresses.
     let declined = Some(RequestState::Declined);
-    sign(&node, false, &[answer("annan", &wish, declined)]);
-    sign(&node, true, &[answer("avvisar", &open, declined)]);
+    sign_notes(&node, false, &[answer("annan", &wish, declined)]);
+    sign_notes(&node, true, &[answer("avvisar", &open, declined)]);
     let too = Note { about: vec![wish.iri.clone()], ..note("med", NoteKind::Request, "Jag med") };
-    sign(&node, true, &[too]);
+    sign_notes(&node, true, &[too]);
     assert_eq!(found(&node, "?unanswered").await, ["alla", "djup"], "nobody declines for others");
 
     let planned = answer("planerat", &wish, Some(RequestState::Planned));
@@ -142,9 +142,9 @@ async fn the_addressed_agency_sets_the_state_of_a_request() {
         dataset: vec![BATHING.to_owned()],
         ..answer("finns", &wish, Some(RequestState::Published))
     };
-    sign(&node, true, &[planned]);
+    sign_notes(&node, true, &[planned]);
     assert_eq!(found(&node, "?state=planned").await, ["djup"]);
-    sign(&node, true, &[published]);
+    sign_notes(&node, true, &[published]);
     assert_eq!(found(&node, "?state=published").await, ["djup"]);
     assert_eq!(found(&node, "?unanswered").await, ["alla"]);
 
@@ -161,7 +161,7 @@ async fn the_addressed_agency_sets_the_state_of_a_request() {
     {
         assert!(page.contains(text), "{text}: {page}");
     }
-    let bathing = id_of(&node, "badplatser").await;
+    let bathing = find_dataset_id(&node, "badplatser").await;
     let page = get(&node, &format!("/dataset/{bathing}?lang=sv")).await.text();
     assert!(page.contains("Svarar på") && page.contains("Sjödjup i Sjövik"), "{page}");
     let no_note = get(&node, &format!("/api/v1/notes/{bathing}")).await;
@@ -171,12 +171,12 @@ async fn the_addressed_agency_sets_the_state_of_a_request() {
 /// Writes a note with the token.
 async fn write_note(node: &Node, query: &str, body: &serde_json::Value) -> Answer {
     let path = format!("/api/v1/notes{query}");
-    write(node, "POST", &path, "application/json", &body.to_string()).await
+    send_as_operator(node, "POST", &path, "application/json", &body.to_string()).await
 }
 
 #[tokio::test]
 async fn a_new_note_is_shown_similar_ones_and_published_once() {
-    let node = node();
+    let node = node_with_catalogues();
     let title = |text: &str| json!([{ "text": text, "language": "sv" }]);
     let wish =
         json!({ "kind": "request", "title": title("Luftkvalitet i realtid"), "about": ["ENVI"] });
@@ -184,7 +184,7 @@ async fn a_new_note_is_shown_similar_ones_and_published_once() {
     let foreseen: NoteReport = write_note(&node, "?dry_run=true", &wish).await.json();
     let mut titles = foreseen.datasets.iter().flat_map(|one| &one.title);
     assert!(titles.any(|title| title.text == "Luftkvalitet i realtid"));
-    assert_eq!((notes(&node, "").await.total, node.world.lock().unwrap().commands), (Some(0), 0));
+    assert_eq!((notes(&node, "").await.total, node.world().commands), (Some(0), 0));
 
     let first: NoteReport = write_note(&node, "", &wish).await.json();
     assert_eq!(first.change, Some(ChangeKind::Created));
@@ -196,7 +196,7 @@ async fn a_new_note_is_shown_similar_ones_and_published_once() {
     assert_eq!(like.similar.iter().map(|one| one.id).collect::<Vec<_>>(), [first.id]);
 
     // A note about a dataset also gets the dataset's agency and theme as subjects.
-    let bathing = id_of(&node, "badplatser").await;
+    let bathing = find_dataset_id(&node, "badplatser").await;
     let about = json!({ "kind": "question", "title": title("När?"), "about": [bathing] });
     let about: NoteReport = write_note(&node, "", &about).await.json();
     assert_eq!(about.note.about[..2], [BATHING.to_owned(), profile_iri(&node.own)]);
@@ -212,35 +212,35 @@ async fn a_new_note_is_shown_similar_ones_and_published_once() {
         assert!(refused.text().contains(field), "{}", refused.text());
     }
     // An import replaces only datasets, and leaves the notes alone.
-    let import = write(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    let import = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
     assert_eq!(import.status, StatusCode::OK, "{}", import.text());
     assert_eq!(notes(&node, "").await.total, Some(2));
     let path = format!("/api/v1/datasets/{}?reason=x", first.id);
-    assert_eq!(write(&node, "DELETE", &path, "", "").await.status, StatusCode::OK);
+    assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, StatusCode::OK);
     assert_eq!(get(&node, &format!("/api/v1/notes/{}", first.id)).await.status, StatusCode::GONE);
 }
 
 /// Submits the public form for questions, and returns the response.
-pub(super) async fn ask(node: &Node, fields: &[(&str, &str)]) -> Answer {
+pub(super) async fn submit_question(node: &Node, fields: &[(&str, &str)]) -> Answer {
     let page = get(node, "/ask?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
     let page = page.text();
     let (_, rest) = page.split_once("name=\"form\" value=\"").expect("the page has a form");
     let mut all = vec![("form", rest.split('"').next().unwrap())];
     all.extend_from_slice(fields);
-    let request = post("/ask?lang=sv").body(form(&all).into()).unwrap();
+    let request = post("/ask?lang=sv").body(encode_form(&all).into()).unwrap();
     send(&node.router, request).await
 }
 
 #[tokio::test]
 async fn public_submissions_wait_for_moderation() {
-    let node = node();
-    let nothing = ask(&node, &[("kind", "request"), ("text", "Finns kvar")]).await;
+    let node = node_with_catalogues();
+    let nothing = submit_question(&node, &[("kind", "request"), ("text", "Finns kvar")]).await;
     assert_eq!(nothing.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(nothing.text().contains("Finns kvar") && nothing.text().contains("med några ord"));
 
     let wish = [("kind", "request"), ("title", "Sjödjup"), ("text", "<b>Till</b> rodden")];
-    let sent = ask(&node, &wish).await;
+    let sent = submit_question(&node, &wish).await;
     assert_eq!(sent.status, StatusCode::SEE_OTHER, "{}", sent.text());
     let address = sent.header("location").to_owned();
     let status_page = get(&node, &address).await;
@@ -281,7 +281,7 @@ async fn public_submissions_wait_for_moderation() {
     );
 
     // A message is published and answered in one step, and the sender can follow further answers.
-    let sent = ask(&node, &[("kind", "question"), ("title", "Isar")]).await;
+    let sent = submit_question(&node, &[("kind", "question"), ("title", "Isar")]).await;
     let address = sent.header("location");
     let id = address.trim_start_matches("/ask/").split('?').next().unwrap();
     let fields = [("id", id), ("deed", "own"), ("answer", "Mäts i januari & februari")];
@@ -297,7 +297,7 @@ async fn public_submissions_wait_for_moderation() {
 
     // One message is dismissed with a reason, and another is deleted without a trace.
     for (title, deed, left) in [("Klockor", "pass", "Reklam"), ("Mer", "delete", "finns inte")] {
-        let sent = ask(&node, &[("kind", "question"), ("title", title)]).await;
+        let sent = submit_question(&node, &[("kind", "question"), ("title", title)]).await;
         let address = sent.header("location").to_owned();
         let id = address.trim_start_matches("/ask/").split('?').next().unwrap();
         let fields = [("id", id), ("deed", deed), ("reason", "Reklam")];
@@ -308,7 +308,7 @@ async fn public_submissions_wait_for_moderation() {
 
 #[tokio::test]
 async fn the_note_form_shows_existing_notes_first() {
-    let node = node();
+    let node = node_with_catalogues();
     let desk = Browser::sign_in(&node).await;
     // The title is that of a dataset in the fixture.
     let fields = [("kind", "question"), ("title", "Luftkvalitet i realtid"), ("text", "Hur?")];
@@ -324,12 +324,12 @@ async fn the_note_form_shows_existing_notes_first() {
 
 #[tokio::test]
 async fn a_request_stops_waiting_when_its_addressee_answers_also_without_a_status() {
-    let node = node();
+    let node = node_with_catalogues();
     let wish =
         Note { about: vec![profile_iri(&node.own)], ..note("djup", NoteKind::Request, "Djup") };
-    sign(&node, false, &[wish.clone(), answer("tips", &wish, None)]);
+    sign_notes(&node, false, &[wish.clone(), answer("tips", &wish, None)]);
     assert_eq!(found(&node, "?unanswered").await, ["djup"]);
-    sign(&node, true, &[answer("svar", &wish, None)]);
+    sign_notes(&node, true, &[answer("svar", &wish, None)]);
     assert_eq!(found(&node, "?unanswered").await, [""; 0]);
     assert!(get(&node, "/report/requests_answered?lang=en").await.text().contains("requests: 1"));
 }
@@ -342,7 +342,7 @@ async fn words_also_find_an_answer() {
         title: note("", NoteKind::Answer, "Vi valde Creative Commons").title,
         ..answer("svar", &question, None)
     };
-    sign(&node, false, &[question, reply]);
+    sign_notes(&node, false, &[question, reply]);
     assert_eq!(found(&node, "?q=creative").await, ["svar"]);
     assert_eq!(found(&node, "").await, ["fraga"]);
 }

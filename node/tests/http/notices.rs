@@ -13,20 +13,21 @@ use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use super::council::{card, governed_by_two, post};
+use super::council::{agency_card, node_with_one_of_two_seats, post_to_council};
 use super::fixture::council_key;
 use super::get;
 
 #[tokio::test]
 async fn open_votes_and_applications_are_a_feed() {
-    let (node, id, _) = governed_by_two();
+    let (node, id, _) = node_with_one_of_two_seats();
     let empty = get(&node, "/feeds/council.atom").await;
     assert_eq!(empty.header("content-type"), "application/atom+xml; charset=utf-8");
     assert!(!empty.text().contains("<entry"), "{}", empty.text());
-    let ekby = card(3, "Ekby <b>stad</b>", id, &council_key());
+    let ekby = agency_card(3, "Ekby <b>stad</b>", id, &council_key());
     node.hears_of(ekby.clone());
     let motion = json!({ "kind": "admit", "card": dela_node::belonging::card_to_text(&ekby) });
-    let (status, moved) = post(&node, "/api/v1/federation/motions", &motion.to_string()).await;
+    let (status, moved) =
+        post_to_council(&node, "/api/v1/federation/motions", &motion.to_string()).await;
     assert_eq!(status, 201, "{}", moved.text());
 
     let feed = get(&node, "/feeds/council.atom?lang=en").await;

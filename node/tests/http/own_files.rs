@@ -19,10 +19,10 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::mpsc;
 
 use super::fixture::{Node, empty_node};
-use super::requests::{call, dataset_id, file_id, try_put_csv};
-use super::share::{Browser, cycles, hidden_field};
+use super::requests::{dataset_id, file_id, request_as_operator, try_put_csv};
+use super::share::{Browser, bicycle_dataset_form, hidden_field};
 use super::site::Site;
-use super::{Answer, get, write};
+use super::{Answer, get, send_as_operator};
 
 const FIRST: &str = "Plats;Halt\nÅviken;1\nAlsjön;2\n";
 const SECOND: &str = "Plats;Halt\nÅviken;3\nAlsjön;4\n";
@@ -45,7 +45,7 @@ fn turtle(name: &str, more: &str) -> String {
 
 async fn import(node: &Node, query: &str, catalogue: &str) -> Imported {
     let path = format!("/api/v1/imports?{query}");
-    let answer = write(node, "POST", &path, "text/turtle", catalogue).await;
+    let answer = send_as_operator(node, "POST", &path, "text/turtle", catalogue).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     answer.json()
 }
@@ -73,11 +73,12 @@ async fn view(node: &Node, dataset: &str) -> DatasetView {
 }
 
 async fn trash(node: &Node) -> Vec<TrashedFile> {
-    call(node, "GET", "/api/v1/trash").await.json::<TrashList>().files
+    request_as_operator(node, "GET", "/api/v1/trash").await.json::<TrashList>().files
 }
 
 async fn check(node: &Node, name: &str) -> HealthCheck {
-    let checks = call(node, "GET", "/api/v1/health").await.json::<HealthChecks>().checks;
+    let checks =
+        request_as_operator(node, "GET", "/api/v1/health").await.json::<HealthChecks>().checks;
     checks.into_iter().find(|check| check.part == name).unwrap()
 }
 
@@ -123,7 +124,7 @@ async fn an_add_only_import_withdraws_nothing() {
     let page = turtle("leder", "")
         + "<https://data.example.org/?page=1> a <http://www.w3.org/ns/hydra/core#PagedCollection> ; \
            <http://www.w3.org/ns/hydra/core#nextPage> \"https://data.example.org/?page=2\" .";
-    let refused = write(&node, "POST", "/api/v1/imports", "text/turtle", &page).await;
+    let refused = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &page).await;
     assert!(refused.json::<Problem>().hint.unwrap().contains("--add-only"));
     let report = import(&node, "add_only", &page).await;
     assert_eq!((report.created, report.withdrawn, &*report.warnings[0].rule), (1, 0, "one-page"));
@@ -137,26 +138,29 @@ async fn a_source_keeps_a_dataset_with_uploaded_files_until_its_withdrawal_is_co
     site.serve("/dcat", "text/turtle", turtle("bad", "") + &turtle("skolor", ""));
     let body = format!(r#"{{"address": "{}", "grace_hours": 0}}"#, site.address("/dcat"));
     let source: Source =
-        write(&node, "POST", "/api/v1/sources", "application/json", &body).await.json();
+        send_as_operator(&node, "POST", "/api/v1/sources", "application/json", &body).await.json();
     let source = format!("/api/v1/sources/{}", source.id);
-    call(&node, "POST", &format!("{source}/run")).await;
+    request_as_operator(&node, "POST", &format!("{source}/run")).await;
     put(&node, "bad", "name=prover.csv", FIRST).await;
 
     site.serve("/dcat", "text/turtle", turtle("skolor", ""));
     for _ in 0..2 {
         let run: Extended<SourceReport, ImportFiles> =
-            call(&node, "POST", &format!("{source}/run")).await.json();
+            request_as_operator(&node, "POST", &format!("{source}/run")).await.json();
         assert_eq!((run.run.withdrawn, &run.more.kept_for_files), (0, &named(&node)));
         assert_eq!(run.source.waiting, None);
     }
-    let files: SourceFiles = call(&node, "GET", &source).await.json();
+    let files: SourceFiles = request_as_operator(&node, "GET", &source).await.json();
     assert_eq!(files.kept_for_files, named(&node));
     assert_eq!(download(&node, "").await.text(), FIRST);
 
     let run: Extended<SourceReport, ImportFiles> =
-        call(&node, "POST", &format!("{source}/run?withdraw_files")).await.json();
+        request_as_operator(&node, "POST", &format!("{source}/run?withdraw_files")).await.json();
     assert_eq!((run.run.withdrawn, &run.more.trashed_files), (1, &named(&node)));
-    assert_eq!(call(&node, "GET", &source).await.json::<SourceFiles>().kept_for_files, []);
+    assert_eq!(
+        request_as_operator(&node, "GET", &source).await.json::<SourceFiles>().kept_for_files,
+        []
+    );
     assert_eq!(trash(&node).await.len(), 1);
 }
 
@@ -165,7 +169,7 @@ async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_wit
     let node = with_file().await;
     let before = view(&node, "bad").await;
     let path = format!("/api/v1/datasets/{}", dataset_id(&node, "bad"));
-    let report: PublishReport = call(&node, "DELETE", &path).await.json();
+    let report: PublishReport = request_as_operator(&node, "DELETE", &path).await.json();
     assert_eq!(report.warnings[0].rule, "files-trashed");
     assert_eq!(node.files_in("files"), 0, "nothing in the trash is served to peers");
     let trashed = trash(&node).await.remove(0);
@@ -174,9 +178,9 @@ async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_wit
     for path in ["/api/v1/trash", "/api/v1/trash/prover.csv"] {
         assert_eq!(get(&node, path).await.status, StatusCode::UNAUTHORIZED);
     }
-    assert_eq!(call(&node, "GET", "/api/v1/trash/prover.csv").await.text(), SECOND);
+    assert_eq!(request_as_operator(&node, "GET", "/api/v1/trash/prover.csv").await.text(), SECOND);
 
-    let restored = call(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
+    let restored = request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
     assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
     let after = view(&node, "bad").await;
     assert_eq!((after.resource, after.files), (before.resource, before.files));
@@ -189,12 +193,12 @@ async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_wit
 async fn a_restored_file_does_not_replace_a_newer_one() {
     let node = with_file().await;
     // This withdraws every dataset, and moves the files to the trash.
-    call(&node, "POST", "/api/v1/withdrawals").await;
+    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
     import(&node, "", &turtle("bad", "")).await;
     put(&node, "bad", "name=prover.csv", "Plats;Halt\nÅviken;9\n").await;
-    let refused = call(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
+    let refused = request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
     assert_eq!(refused.status, StatusCode::CONFLICT);
-    call(&node, "POST", "/api/v1/trash/prover.csv/restore?name=gamla.csv").await;
+    request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore?name=gamla.csv").await;
     assert_eq!(view(&node, "bad").await.files.len(), 2);
 }
 
@@ -203,16 +207,24 @@ async fn only_a_take_back_or_emptying_the_trash_deletes() {
     let node = with_file().await;
     // The same bytes in another dataset are a file of their own.
     put(&node, "skolor", "name=kopia.csv", SECOND).await;
-    call(&node, "DELETE", &format!("/api/v1/datasets/{}", dataset_id(&node, "skolor"))).await;
+    request_as_operator(
+        &node,
+        "DELETE",
+        &format!("/api/v1/datasets/{}", dataset_id(&node, "skolor")),
+    )
+    .await;
     assert_eq!(download(&node, "").await.text(), SECOND);
     let files = format!("/api/v1/datasets/{}/files?name=prover.csv", dataset_id(&node, "bad"));
-    assert_eq!(call(&node, "DELETE", &files).await.status, StatusCode::NO_CONTENT);
+    assert_eq!(request_as_operator(&node, "DELETE", &files).await.status, StatusCode::NO_CONTENT);
     assert_eq!(node.files_in("files"), 0);
     let names: Vec<_> = trash(&node).await.into_iter().map(|file| file.name.unwrap()).collect();
     assert_eq!(names, ["kopia.csv"]);
-    assert_eq!(call(&node, "GET", "/api/v1/trash/kopia.csv").await.text(), SECOND);
+    assert_eq!(request_as_operator(&node, "GET", "/api/v1/trash/kopia.csv").await.text(), SECOND);
 
-    assert_eq!(call(&node, "DELETE", "/api/v1/trash").await.json::<TrashList>().files.len(), 1);
+    assert_eq!(
+        request_as_operator(&node, "DELETE", "/api/v1/trash").await.json::<TrashList>().files.len(),
+        1
+    );
     assert_eq!(node.files_in("trash"), 0);
 }
 
@@ -281,7 +293,7 @@ async fn a_file_that_is_repaired_while_a_visitor_waits_for_peers_is_served() {
 
 #[tokio::test]
 async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back() {
-    let node = super::fixture::node();
+    let node = super::fixture::node_with_catalogues();
     import(&node, "add_only", &turtle("bad", "")).await;
     assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
     fs::remove_file(stored(&node, FIRST)).unwrap();
@@ -296,8 +308,9 @@ async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back()
     let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
     let restricted = turtle("bad", NON_PUBLIC);
     for answer in [
-        call(&node, "DELETE", &withdrawal).await,
-        write(&node, "POST", "/api/v1/imports?add_only", "text/turtle", &restricted).await,
+        request_as_operator(&node, "DELETE", &withdrawal).await,
+        send_as_operator(&node, "POST", "/api/v1/imports?add_only", "text/turtle", &restricted)
+            .await,
     ] {
         assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
         assert!(answer.text().contains("only copy"), "{}", answer.text());
@@ -305,8 +318,11 @@ async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back()
 
     // An upload repairs the file, and the withdrawal then works.
     assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
-    assert_eq!(call(&node, "DELETE", &withdrawal).await.status, StatusCode::OK);
-    assert_eq!(call(&node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len(), 1);
+    assert_eq!(request_as_operator(&node, "DELETE", &withdrawal).await.status, StatusCode::OK);
+    assert_eq!(
+        request_as_operator(&node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len(),
+        1
+    );
 }
 
 #[tokio::test]
@@ -316,7 +332,7 @@ async fn a_withdrawal_names_the_files_whose_editions_cannot_reach_the_trash() {
     let planned = import(&node, "add_only&dry_run", &turtle("bad", NON_PUBLIC)).await;
     assert!(format!("{:?}", planned.warnings).contains("editions-missing"));
     let path = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
-    assert!(call(&node, "DELETE", &path).await.text().contains("editions-missing"));
+    assert!(request_as_operator(&node, "DELETE", &path).await.text().contains("editions-missing"));
 }
 
 #[tokio::test]
@@ -349,7 +365,7 @@ async fn the_form_publishes_a_restricted_dataset_only_without_its_file() {
     let browser = Browser::sign_in(&node).await;
     let sent = browser.begin_with_file("", "prover.csv", FIRST).await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     fields.retain(|(name, _)| *name != "access_rights");
     fields.extend([("draft", draft.as_str()), ("access_rights", "NON_PUBLIC")]);
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
@@ -363,7 +379,7 @@ async fn the_form_publishes_a_restricted_dataset_only_without_its_file() {
     let refused = browser.post("/share/dataset/publish?lang=en", &publish[..1]).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
     browser.post("/share/dataset/publish?lang=en", &publish).await;
-    let id = super::id_of(&node, "cyklar").await;
+    let id = super::find_dataset_id(&node, "cyklar").await;
     assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().files, []);
 }
 
@@ -379,11 +395,14 @@ async fn restricting_a_dataset_withdraws_its_editions_and_keeps_the_bytes() {
     assert_eq!(node.files_in("files"), 0);
     assert_eq!(trash(&node).await[0].reason, "restricted");
     let restore = "/api/v1/trash/prover.csv/restore";
-    assert_eq!(call(&node, "POST", restore).await.status, StatusCode::UNPROCESSABLE_ENTITY);
+    assert_eq!(
+        request_as_operator(&node, "POST", restore).await.status,
+        StatusCode::UNPROCESSABLE_ENTITY
+    );
 
     import(&node, "add_only", &turtle("bad", PUBLIC)).await;
     assert_eq!(view(&node, "bad").await.files, [], "only a person shares it again");
-    assert_eq!(call(&node, "POST", restore).await.status, StatusCode::OK);
+    assert_eq!(request_as_operator(&node, "POST", restore).await.status, StatusCode::OK);
     assert_eq!(download(&node, "").await.text(), SECOND);
 }
 
@@ -393,8 +412,8 @@ async fn files_that_an_older_node_signed_for_a_restricted_dataset_are_not_shown(
     let files = view(&node, "bad").await.files;
     let dataset = EntityId::of(&node.other, "https://data.example.org/hemligt");
     let editions = dela_protocol::edition::Editions { dataset, files };
-    node.world.lock().unwrap().other_publishes(&turtle("hemligt", NON_PUBLIC));
-    node.world.lock().unwrap().publish(false, &[editions.statement()]);
+    node.world().other_publishes(&turtle("hemligt", NON_PUBLIC));
+    node.world().publish(false, &[editions.statement()]);
     for path in [format!("/api/v1/datasets/{dataset}"), format!("/dataset/{dataset}")] {
         let text = get(&node, &path).await.text();
         assert!(text.contains("hemligt") && !text.contains("Åviken"), "{text}");
@@ -417,7 +436,7 @@ async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
         "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#accessURL> <{}> ]",
         site.address("/prover.csv")
     );
-    write(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
+    send_as_operator(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
     let now = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
     let files_after = async |more: &str| {
         import(&node, "", &(turtle("bad", more) + &turtle("skolor", ""))).await;
@@ -473,10 +492,10 @@ async fn taking_back_the_newest_edition_shows_the_one_before() {
     let dataset = dataset_id(&node, "bad");
     let edition = file_id(SECOND);
     let path = format!("/api/v1/datasets/{dataset}/files?name=prover.csv&edition={edition}");
-    assert_eq!(call(&node, "DELETE", &path).await.status, StatusCode::NO_CONTENT);
+    assert_eq!(request_as_operator(&node, "DELETE", &path).await.status, StatusCode::NO_CONTENT);
     let file = view(&node, "bad").await.files.remove(0);
     assert_eq!(file.editions[0].tables[0].first_rows[0], ["Åviken", "1"]);
-    assert_eq!(call(&node, "DELETE", &path).await.status, StatusCode::NOT_FOUND);
+    assert_eq!(request_as_operator(&node, "DELETE", &path).await.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
@@ -491,7 +510,7 @@ async fn a_file_that_cannot_be_checked_is_shared_with_a_warning() {
 async fn a_dataset_is_published_again_with_one_button() {
     let node = with_file().await;
     put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;
-    call(&node, "POST", "/api/v1/withdrawals").await;
+    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
     let dataset = trash(&node).await[0].dataset.unwrap().to_string();
     let browser = Browser::sign_in(&node).await;
     let page = browser.get("/share/trash?lang=en").await.text();
@@ -510,7 +529,7 @@ async fn a_dataset_is_published_again_with_one_button() {
 async fn the_trash_is_managed_on_the_page() {
     let node = with_file().await;
     put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;
-    call(&node, "POST", "/api/v1/withdrawals").await;
+    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
     let browser = Browser::sign_in(&node).await;
     let page = browser.get("/share/trash?lang=en").await.text();
     assert!(page.contains("prover.csv") && page.contains("Its dataset was withdrawn"), "{page}");

@@ -2,17 +2,17 @@
 
 use serde_json::json;
 
-use super::fixture::{Node, node};
-use super::{get, mcp, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::{get, mcp, send_as_operator};
 
 /// Returns a node that has acknowledged a dataset without waking its indexer.
 async fn node_after_write() -> Node {
-    let node = node();
-    node.world.lock().unwrap().stop_notifying_indexer();
+    let node = node_with_catalogues();
+    node.world().stop_notifying_indexer();
 
     let turtle = r#"<https://data.sjovik.example/igelkott> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/title> "Igelkottar i parken"@sv ."#;
-    let answer = write(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await;
+    let answer = send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await;
     assert!(answer.status.is_success(), "{}", answer.text());
     node
 }
@@ -29,6 +29,6 @@ async fn the_api_the_page_and_ckan_find_a_write_at_once() {
 #[tokio::test]
 async fn an_assistant_finds_a_write_at_once() {
     let node = node_after_write().await;
-    let found = mcp::call(&node, "search_datasets", json!({ "query": "igelkottar" })).await;
+    let found = mcp::call_tool(&node, "search_datasets", json!({ "query": "igelkottar" })).await;
     assert!(found.to_string().contains(" i parken"), "{found}");
 }

@@ -4,9 +4,9 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use dela_protocol::api::Problem;
 
-use super::fixture::{Node, node, node_without_search};
+use super::fixture::{Node, node_with_catalogues, node_without_search};
 use super::share::Browser;
-use super::{Answer, get, id_of, send, write};
+use super::{Answer, find_dataset_id, get, send, send_as_operator};
 
 const BROWSER: &str = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
@@ -34,8 +34,8 @@ fn visible_text(answer: &Answer, status: u16) -> String {
 
 #[tokio::test]
 async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
-    let node = node();
-    let dataset = format!("/dataset/{}", id_of(&node, "realtid").await);
+    let node = node_with_catalogues();
+    let dataset = format!("/dataset/{}", find_dataset_id(&node, "realtid").await);
     let table = format!("{dataset}/table?");
     let file = format!("{dataset}/file/saknas.csv?");
     let bad_table = format!("{table}_table=x&");
@@ -92,14 +92,14 @@ async fn a_node_that_is_not_ready_says_why_and_offers_a_retry() {
 
 #[tokio::test]
 async fn a_withdrawn_dataset_names_its_agency_and_date_and_only_to_staff_its_title() {
-    let node = node();
-    let id = id_of(&node, "realtid").await;
-    let without_files = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "realtid").await;
+    let without_files = find_dataset_id(&node, "badplatser").await;
     let upload = format!("/api/v1/datasets/{id}/files?name=halt.csv");
-    write(&node, "POST", &upload, "text/csv", "Plats;Halt\nTorget;4\nHamnen;7\n").await;
+    send_as_operator(&node, "POST", &upload, "text/csv", "Plats;Halt\nTorget;4\nHamnen;7\n").await;
     for id in [&id, &without_files] {
         let path = format!("/api/v1/datasets/{id}?reason=Ersatt");
-        assert_eq!(write(&node, "DELETE", &path, "", "").await.status, StatusCode::OK);
+        assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, StatusCode::OK);
     }
     for page in ["", "/table", "/file/halt.csv"] {
         let answer = visit(&node, "GET", &format!("/dataset/{id}{page}"), String::new()).await;

@@ -4,8 +4,8 @@ use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use super::damaged_tables::sharing;
-use super::mcp::{call, has_note};
-use super::{get, write};
+use super::mcp::{call_tool, has_note};
+use super::{get, send_as_operator};
 
 const ENGLISH: &str = "the file has 3 of 250 rows";
 
@@ -28,13 +28,14 @@ async fn the_warning_follows_the_table_everywhere_and_outlasts_a_confirmation() 
 
     // The next edition has the same rows, but states a total of 250.
     let report: Value =
-        write(&node, "POST", &files, "application/json", &response(250)).await.json();
+        send_as_operator(&node, "POST", &files, "application/json", &response(250)).await.json();
     let mut warnings = report["warnings"].as_array().unwrap().iter();
     assert!(warnings.any(|it| it["rule"] == "partial-table"), "{report}");
     let fields =
         json!({ "fields": [{ "name": "belopp", "type": "number" }, { "name": "leverantor" }] });
     let schema = format!("{api}/schema");
-    let confirmed = write(&node, "PUT", &schema, "application/json", &fields.to_string()).await;
+    let confirmed =
+        send_as_operator(&node, "PUT", &schema, "application/json", &fields.to_string()).await;
     assert_eq!(confirmed.status, StatusCode::OK, "{}", confirmed.text());
 
     let sum: Value = get(&node, &format!("{rows}?belopp__sum")).await.json();
@@ -65,12 +66,13 @@ async fn the_warning_follows_the_table_everywhere_and_outlasts_a_confirmation() 
     ] {
         assert_eq!(get(&node, &path).await.header("x-table-warnings"), "partial-table", "{path}");
     }
-    let described = call(&node, "get_dataset", json!({ "dataset": id })).await;
+    let described = call_tool(&node, "get_dataset", json!({ "dataset": id })).await;
     assert!(described.to_string().contains(ENGLISH), "{described}");
-    let queried = call(&node, "query_rows", json!({ "dataset": id })).await;
+    let queried = call_tool(&node, "query_rows", json!({ "dataset": id })).await;
     assert!(has_note(&queried, "is partial") && queried.to_string().contains(ENGLISH), "{queried}");
 
     // A whole table ends the warning.
-    write(&node, "POST", &files, "application/json", &response(3).replace("70", "71")).await;
+    send_as_operator(&node, "POST", &files, "application/json", &response(3).replace("70", "71"))
+        .await;
     assert_eq!(get(&node, &rows).await.header("x-table-warnings"), "");
 }

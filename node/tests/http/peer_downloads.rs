@@ -29,8 +29,8 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
-use super::council::{card, governed, post};
-use super::fixture::{Node, council_key, node};
+use super::council::{agency_card, node_with_only_seat, post_to_council};
+use super::fixture::{Node, council_key, node_with_catalogues};
 use super::{Answer, get, send};
 
 const PIECE: usize = 1024 * 1024;
@@ -142,11 +142,11 @@ impl Setup {
     fn share(&self, iri: &str) {
         let files = vec![DataFile { name: "a.csv".into(), editions: vec![self.edition.clone()] }];
         let editions = Editions { dataset: self.named(iri).dataset, files };
-        self.node.world.lock().unwrap().publish(false, &[editions.statement()]);
+        self.node.world().publish(false, &[editions.statement()]);
     }
 
     fn withdraw(&self, iri: &str) {
-        self.node.world.lock().unwrap().publish(false, &[Statement::withdraw(iri, "")]);
+        self.node.world().publish(false, &[Statement::withdraw(iri, "")]);
     }
 
     /// Withdraws a dataset's list of files, but not the dataset.
@@ -222,7 +222,7 @@ async fn rest_of(body: BodyDataStream) -> Result<Vec<u8>, axum::Error> {
 
 #[tokio::test]
 async fn visitors_share_a_download_and_read_it_while_it_arrives() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     let bodies = [setup.read_start().await, setup.read_start().await];
     assert_eq!(setup.cache.files().find(&setup.edition.file), None);
     setup.script.send_modify(|script| script.held_from = None);
@@ -243,7 +243,7 @@ async fn visitors_share_a_download_and_read_it_while_it_arrives() {
 
 #[tokio::test]
 async fn head_ranges_and_conditions_are_answered_during_the_download() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     let tag = format!("\"{}\"", setup.edition.file);
     let bytes = setup.content.len();
     let with = |name: &str, value: &str| Request::builder().header(name, value);
@@ -288,7 +288,7 @@ async fn head_ranges_and_conditions_are_answered_during_the_download() {
 
 #[tokio::test]
 async fn a_failed_transfer_is_an_error_status_or_an_aborted_body() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     let body = setup.read_start().await;
     setup.script.send_modify(|script| (script.liars, script.held_from) = ([PEER].into(), None));
     assert!(rest_of(body).await.is_err());
@@ -306,7 +306,7 @@ async fn a_failed_transfer_is_an_error_status_or_an_aborted_body() {
 #[tokio::test]
 async fn a_file_that_is_taken_back_midway_aborts_the_body() {
     for has_arrived in [false, true] {
-        let setup = Setup::new(node());
+        let setup = Setup::new(node_with_catalogues());
         let body = setup.read_start().await;
         if has_arrived {
             setup.script.send_modify(|script| script.held_from = None);
@@ -321,7 +321,7 @@ async fn a_file_that_is_taken_back_midway_aborts_the_body() {
 
 #[tokio::test]
 async fn one_honest_holder_among_liars_and_empty_nodes_is_enough() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     // The honest holder has no offer, so it is the last source. Node 7 is this node.
     setup.offer((20..60).chain([7]));
     setup.script.send_modify(|script| {
@@ -336,7 +336,7 @@ async fn one_honest_holder_among_liars_and_empty_nodes_is_enough() {
 
 #[tokio::test]
 async fn pieces_are_requested_from_several_holders_at_once() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     setup.offer(20..21);
     setup.script.send_modify(|script| {
         script.holders.insert(20);
@@ -355,7 +355,7 @@ async fn pieces_are_requested_from_several_holders_at_once() {
 
 #[tokio::test]
 async fn a_background_download_resumes_from_its_verified_pieces() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     let path = setup.node.dir.path().join("part");
     let downloader = setup.cache.downloader();
     let key = FileKey { file: setup.edition.file, agency: setup.node.other };
@@ -377,7 +377,7 @@ async fn a_background_download_resumes_from_its_verified_pieces() {
 
 #[tokio::test]
 async fn a_replica_is_downloaded_and_queried_without_any_peer() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     setup.script.send_modify(|script| script.holders.clear());
     setup.hold_replica(&setup.content);
     setup.assert_downloads(FLOWS).await;
@@ -390,7 +390,7 @@ async fn a_replica_is_downloaded_and_queried_without_any_peer() {
 
 #[tokio::test]
 async fn a_damaged_replica_falls_back_to_the_network() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     setup.hold_replica(&vec![b'y'; setup.content.len()]);
     setup.assert_downloads(FLOWS).await;
     assert_eq!(setup.requested_pieces().len(), 4);
@@ -398,7 +398,7 @@ async fn a_damaged_replica_falls_back_to_the_network() {
 
 #[tokio::test]
 async fn bytes_that_two_datasets_share_stay_until_both_have_withdrawn_them() {
-    let setup = Setup::new(node());
+    let setup = Setup::new(node_with_catalogues());
     setup.share(AIR);
     setup.assert_downloads(FLOWS).await;
     setup.script.send_modify(|script| script.holders.clear());
@@ -415,19 +415,19 @@ async fn bytes_that_two_datasets_share_stay_until_both_have_withdrawn_them() {
 #[tokio::test]
 async fn a_suspended_members_files_are_served_and_an_expelled_members_are_not() {
     for disposition in ["keep", "hide", "purge"] {
-        let (node, id) = governed();
+        let (node, id) = node_with_only_seat();
         let setup = Setup::new(node);
         let node = &setup.node;
         let named = setup.named(FLOWS);
         let file = setup.edition.file;
         let decide = async |motion: Value| {
             let (status, answer) =
-                post(node, "/api/v1/federation/motions", &motion.to_string()).await;
+                post_to_council(node, "/api/v1/federation/motions", &motion.to_string()).await;
             assert_eq!(status, StatusCode::CREATED, "{}", answer.text());
         };
         assert_eq!(servable_editions(&node.index, named), None, "its admission is not known");
         // 3 is the seed of the fixture's other agency.
-        let ekby = card_to_text(&card(3, "Ekby", id, &council_key()));
+        let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
         decide(json!({ "kind": "admit", "card": ekby })).await;
         let agency = node.other.to_string();
         decide(json!({ "kind": "suspend", "agency": agency })).await;

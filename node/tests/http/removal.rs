@@ -11,11 +11,11 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::removal::Removal;
 use dela_protocol::time::Timestamp;
 
-use super::fixture::{Node, agency_of, empty_node};
-use super::requests::{call, file_id, put_csv};
+use super::fixture::{Node, agency_from_seed, empty_node};
+use super::requests::{file_id, put_csv, request_as_operator};
 use super::share::Browser;
 use super::site::Site;
-use super::{get, write};
+use super::{get, send_as_operator};
 
 const WRONG: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Vaktmästaren sjukskriven\n";
 const RIGHT: &str = "Månad;Kommentar\n2026-01;Öppet\n2026-02;Stängt\n";
@@ -26,18 +26,23 @@ async fn publish(node: &Node, name: &str, more: &str) -> EntityId {
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
          <{iri}> a dcat:Dataset ; <http://purl.org/dc/terms/title> \"{name}\"@sv {more} .\n"
     );
-    let answer = write(node, "POST", "/api/v1/imports?add_only", "text/turtle", &turtle).await;
+    let answer =
+        send_as_operator(node, "POST", "/api/v1/imports?add_only", "text/turtle", &turtle).await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     EntityId::of(&node.own, &iri)
 }
 
 async fn remove(node: &Node, dataset: EntityId, query: &str) {
-    let answer = call(node, "DELETE", &format!("/api/v1/datasets/{dataset}/files?{query}")).await;
+    let answer =
+        request_as_operator(node, "DELETE", &format!("/api/v1/datasets/{dataset}/files?{query}"))
+            .await;
     assert_eq!(answer.status, StatusCode::NO_CONTENT, "{}", answer.text());
 }
 
 async fn withdraw(node: &Node, dataset: EntityId) {
-    let answer = call(node, "DELETE", &format!("/api/v1/datasets/{dataset}?reason=Fel")).await;
+    let answer =
+        request_as_operator(node, "DELETE", &format!("/api/v1/datasets/{dataset}?reason=Fel"))
+            .await;
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
 }
 
@@ -48,12 +53,12 @@ async fn editions(node: &Node, dataset: EntityId) -> Vec<FileId> {
 }
 
 async fn trashed(node: &Node) -> usize {
-    call(node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len()
+    request_as_operator(node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len()
 }
 
 /// Restores `x.csv` from the trash.
 async fn restore(node: &Node) -> StatusCode {
-    call(node, "POST", "/api/v1/trash/x.csv/restore").await.status
+    request_as_operator(node, "POST", "/api/v1/trash/x.csv/restore").await.status
 }
 
 #[tokio::test]
@@ -145,13 +150,16 @@ async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
     site.serve("/x.csv", "text/csv", RIGHT);
     check(1).await;
     assert_eq!((site.asked("/x.csv"), editions(&node, dataset).await), (1, vec![]));
-    let paused: PausedLinkList = call(&node, "GET", "/api/v1/links/paused").await.json();
+    let paused: PausedLinkList =
+        request_as_operator(&node, "GET", "/api/v1/links/paused").await.json();
     assert_eq!(paused.links.len(), 1);
     let browser = Browser::sign_in(&node).await;
     let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
     assert!(page.contains("Resume the link"), "{page}");
 
-    let resumed = call(&node, "POST", &format!("/api/v1/datasets/{dataset}/links/resume")).await;
+    let resumed =
+        request_as_operator(&node, "POST", &format!("/api/v1/datasets/{dataset}/links/resume"))
+            .await;
     assert_eq!(resumed.json::<PausedLinkList>(), paused);
     check(2).await;
     assert_eq!(editions(&node, dataset).await, [file_id(RIGHT)]);
@@ -168,7 +176,7 @@ async fn a_web_page_is_no_csv_file_even_without_a_predecessor() {
     remove(&node, dataset, "name=x.csv").await;
 
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv");
-    let problem: Problem = write(&node, "POST", &path, "text/csv", PAGE).await.json();
+    let problem: Problem = send_as_operator(&node, "POST", &path, "text/csv", PAGE).await.json();
     assert_eq!((problem.status, &*problem.findings[0].rule), (422, "failed-export"));
     assert_eq!(editions(&node, dataset).await, []);
 
@@ -214,7 +222,8 @@ async fn an_ordinary_removal_spares_an_earlier_file_of_that_name_in_the_trash() 
     assert_eq!(trashed(&node).await, 1);
 
     let restored =
-        write(&node, "POST", "/api/v1/trash/x.csv/restore", "application/json", "{}").await;
+        send_as_operator(&node, "POST", "/api/v1/trash/x.csv/restore", "application/json", "{}")
+            .await;
     assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
     assert_eq!(editions(&node, dataset).await, [file_id(WRONG)]);
 }
@@ -230,11 +239,11 @@ async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_
     }
     // The guard holds this edition, which has far fewer rows.
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
-    write(&node, "POST", &path, "text/csv", RIGHT).await;
+    send_as_operator(&node, "POST", &path, "text/csv", RIGHT).await;
     remove(&node, dataset, &format!("name=x.csv&edition={}", file_id(WRONG))).await;
-    assert_eq!(super::held::waiting(&node).await.len(), 1);
+    assert_eq!(super::held::held_editions(&node).await.len(), 1);
     remove(&node, dataset, "name=x.csv").await;
-    assert_eq!(super::held::waiting(&node).await.len(), 0);
+    assert_eq!(super::held::held_editions(&node).await.len(), 0);
 }
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
@@ -247,8 +256,8 @@ async fn view(node: &Node, dataset: EntityId) -> DatasetView {
 async fn hold_edition(node: &Node, dataset: EntityId) {
     put_csv(node, &dataset, "x.csv", &format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50))).await;
     let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
-    write(node, "POST", &path, "text/csv", RIGHT).await;
-    assert_eq!(super::held::waiting(node).await.len(), 1);
+    send_as_operator(node, "POST", &path, "text/csv", RIGHT).await;
+    assert_eq!(super::held::held_editions(node).await.len(), 1);
 }
 
 #[tokio::test]
@@ -260,8 +269,13 @@ async fn removing_an_edition_from_a_fast_clock_does_not_misdate_later_uploads() 
     put_csv(&node, &dataset, "x.csv", WRONG).await;
     let mut files = view(&node, dataset).await.files;
     files[0].editions[0].issued_at = now().after(YEAR);
-    node.world.lock().unwrap().publish(true, &[Editions { dataset, files }.statement()]);
-    assert!(call(&node, "GET", "/api/v1/problems").await.text().contains("dated in the future"));
+    node.world().publish(true, &[Editions { dataset, files }.statement()]);
+    assert!(
+        request_as_operator(&node, "GET", "/api/v1/problems")
+            .await
+            .text()
+            .contains("dated in the future")
+    );
 
     remove(&node, dataset, "name=x.csv&personal_data=true").await;
     put_csv(&node, &dataset, "x.csv", RIGHT).await;
@@ -280,11 +294,11 @@ async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     let mut misdated = Removal::new(dataset, "x.csv", &edition, now().after(YEAR));
     misdated.is_personal_data = true;
     let removals = node.index.reader().removals();
-    removals.change(&agency_of(1).0, |set| set.add_own(misdated));
+    removals.change(&agency_from_seed(1).0, |set| set.add_own(misdated));
 
     hold_edition(&node, dataset).await;
     remove(&node, dataset, "name=y.csv").await;
-    assert_eq!(super::held::waiting(&node).await.len(), 1);
+    assert_eq!(super::held::held_editions(&node).await.len(), 1);
     let set = removals.of(&node.own).unwrap();
     assert!(set.removals().any(|removal| removal.removed_at > misdated.removed_at));
 
@@ -302,7 +316,7 @@ async fn removing_a_file_deletes_the_edition_that_is_held_under_its_earlier_name
     hold_edition(&node, dataset).await;
     put_csv(&node, &dataset, "y.csv&replaces=x.csv", WRONG).await;
     remove(&node, dataset, "name=y.csv&personal_data=true").await;
-    assert_eq!(super::held::waiting(&node).await.len(), 0);
+    assert_eq!(super::held::held_editions(&node).await.len(), 0);
 }
 
 #[tokio::test]
@@ -317,7 +331,7 @@ async fn a_revert_at_the_limit_on_editions_deletes_none() {
     expected.swap(0, 1);
     let path =
         format!("/api/v1/datasets/{dataset}/files/current?name=x.csv&edition={}", expected[0]);
-    assert_eq!(call(&node, "POST", &path).await.status, StatusCode::OK);
+    assert_eq!(request_as_operator(&node, "POST", &path).await.status, StatusCode::OK);
     assert_eq!(editions(&node, dataset).await, expected);
 }
 
@@ -358,7 +372,7 @@ async fn the_trash_does_not_lift_a_restriction_from_after_the_file_came_there() 
                       <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
     publish(&node, "a", restricted).await;
     withdraw(&node, dataset).await;
-    let answer = call(&node, "POST", "/api/v1/trash/x.csv/restore").await;
+    let answer = request_as_operator(&node, "POST", "/api/v1/trash/x.csv/restore").await;
     assert!(answer.text().contains("public"), "{}", answer.text());
     assert_eq!(trashed(&node).await, 1);
 }
@@ -395,8 +409,8 @@ async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash
 
     // The only earlier removal is dated 1970. 1 is the seed of the node's own agency.
     let retraction = Retraction::of_file(dataset, "x.csv", now(), false);
-    node.index.reader().removals().change(&agency_of(1).0, |set| {
-        *set = dela_protocol::removal::RemovalSet::new(agency_of(1).0);
+    node.index.reader().removals().change(&agency_from_seed(1).0, |set| {
+        *set = dela_protocol::removal::RemovalSet::new(agency_from_seed(1).0);
         set.retract(&[retraction], Timestamp::default());
     });
     publish(&node, "a", "").await;
@@ -415,7 +429,7 @@ async fn the_trash_says_that_a_restored_file_may_lack_later_changes() {
     for (backed_up_at, is_outdated) in [(Timestamp::default(), true), (now(), false)] {
         withdraw(&node, dataset).await;
         RestorePoint::record(node.dir.path(), backed_up_at).unwrap();
-        let answer = call(&node, "POST", "/api/v1/trash/x.csv/restore").await;
+        let answer = request_as_operator(&node, "POST", "/api/v1/trash/x.csv/restore").await;
         assert_eq!(answer.status, StatusCode::OK);
         assert_eq!(answer.text().contains("from-backup"), is_outdated);
     }

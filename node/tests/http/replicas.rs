@@ -21,10 +21,10 @@ use dela_protocol::record::Statement;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, watch};
 
-use super::fixture::{Node, node};
+use super::fixture::{Node, node_with_catalogues};
 use super::requests::put_csv;
 use super::share::Browser;
-use super::{Answer, get, send, write};
+use super::{Answer, get, send, send_as_operator};
 
 const BATHS: &str = "https://data.sjovik.example/bad";
 const FLOWS: &str = "https://data.alvar.example/floden";
@@ -49,7 +49,7 @@ fn reply(file: &FileId, chunk: u32) -> Reply {
 /// Starts a node with a replica service. The other agency confirms removals once the returned
 /// flag is set.
 pub(super) fn start() -> (Node, watch::Sender<bool>) {
-    let mut node = node();
+    let mut node = node_with_catalogues();
     let confirms = watch::Sender::new(false);
     let (commands, mut sent) = mpsc::channel(8);
     let (requests, mut asked) = mpsc::channel(8);
@@ -100,7 +100,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
 fn other_offers_room(node: &Node) {
     // Node 8 is the fixture's connected peer.
     let offer = Offer::new(NodeId::from_bytes([8; 32]), 1 << 30, true);
-    node.world.lock().unwrap().publish(false, &[offer.statement()]);
+    node.world().publish(false, &[offer.statement()]);
 }
 
 /// Shares a file with one of the agency's datasets, and returns the dataset's id.
@@ -116,13 +116,13 @@ async fn other_shares(node: &Node) -> EntityId {
     let view: DatasetView = get(node, &format!("/api/v1/datasets/{own}")).await.json();
     let dataset = EntityId::of(&node.other, FLOWS);
     let editions = Editions { dataset, files: view.files };
-    node.world.lock().unwrap().publish(false, &[editions.statement()]);
+    node.world().publish(false, &[editions.statement()]);
     other_offers_room(node);
     dataset
 }
 
 async fn call(node: &Node, method: &str, path: &str, body: &str) -> Answer {
-    write(node, method, &format!("/api/v1/{path}"), "application/json", body).await
+    send_as_operator(node, method, &format!("/api/v1/{path}"), "application/json", body).await
 }
 
 /// Repeats a request until the value at `pointer` is as expected, and returns the whole body.
@@ -278,7 +278,7 @@ async fn the_rule_of_a_hidden_or_withdrawn_dataset_can_be_removed() {
         assert_eq!(call(&node, "PUT", by_iri, r#"{"rule": "exclude"}"#).await.status, 200);
         if is_withdrawn {
             call(&node, "DELETE", &hidden, "").await;
-            node.world.lock().unwrap().publish(false, &[Statement::withdraw(FLOWS, "")]);
+            node.world().publish(false, &[Statement::withdraw(FLOWS, "")]);
         }
         let wrong = call(&node, "DELETE", &format!("{by_iri}?rule=pin"), "").await;
         assert!(wrong.status == 404 && wrong.text().contains("is not pinned"), "{}", wrong.text());

@@ -8,10 +8,10 @@ use dela_protocol::id::{EntityId, FileId};
 use serde_json::Value;
 
 use super::fixture::Node;
-use super::{Answer, get, send, write};
+use super::{Answer, get, send, send_as_operator};
 
 /// Sends a request with these headers and no body.
-pub(super) async fn request_with(
+pub(super) async fn request_with_headers(
     node: &Node,
     method: &str,
     path: &str,
@@ -23,13 +23,13 @@ pub(super) async fn request_with(
 }
 
 /// Sends a GET request with these headers.
-pub(super) async fn get_with(node: &Node, path: &str, headers: &[(&str, &str)]) -> Answer {
-    request_with(node, "GET", path, headers).await
+pub(super) async fn get_with_headers(node: &Node, path: &str, headers: &[(&str, &str)]) -> Answer {
+    request_with_headers(node, "GET", path, headers).await
 }
 
 /// Sends a request with the operator's token and no body.
-pub(super) async fn call(node: &Node, method: &str, path: &str) -> Answer {
-    write(node, method, path, "application/json", "").await
+pub(super) async fn request_as_operator(node: &Node, method: &str, path: &str) -> Answer {
+    send_as_operator(node, method, path, "application/json", "").await
 }
 
 /// Uploads a file with the operator's token. The query names the file, and may have options.
@@ -41,7 +41,7 @@ pub(super) async fn try_put_file(
     content: &str,
 ) -> Answer {
     let path = format!("/api/v1/datasets/{dataset}/files?{query}");
-    write(node, "POST", &path, media_type, content).await
+    send_as_operator(node, "POST", &path, media_type, content).await
 }
 
 /// Uploads a CSV file, as [`try_put_file`] does.
@@ -67,28 +67,28 @@ pub(super) async fn put_csv(
 }
 
 /// Follows a link, which may have a fragment, and returns the page. The status must be 200.
-pub(super) async fn page(node: &Node, link: &str) -> String {
+pub(super) async fn get_page(node: &Node, link: &str) -> String {
     let answer = get(node, link.split('#').next().unwrap()).await;
     assert_eq!(answer.status, StatusCode::OK, "{link}: {}", answer.text());
     answer.text()
 }
 
 /// Returns the JSON body of a response, whose status must be 200.
-pub(super) fn ok(answer: &Answer) -> Value {
+pub(super) fn expect_json(answer: &Answer) -> Value {
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     answer.json()
 }
 
 /// Asserts that a page contains each of these texts.
 #[track_caller]
-pub(super) fn assert_has(page: &str, texts: &[&str]) {
+pub(super) fn assert_contains_all(page: &str, texts: &[&str]) {
     for text in texts {
         assert!(page.contains(text), "{text} is missing from {page}");
     }
 }
 
 /// Returns the text between the first `start` and the next `end`.
-pub(super) fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+pub(super) fn text_between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
     let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("no {start} in {text}"));
     rest.split_once(end).unwrap().0
 }

@@ -8,17 +8,17 @@ use dela_protocol::api::{HealthPart, HealthReport, MadeToken, Problem, TokenList
 use futures::FutureExt as _;
 use tower::ServiceExt as _;
 
-use super::fixture::{Node, TOKEN, node};
-use super::notes::ask;
+use super::fixture::{Node, TOKEN, node_with_catalogues};
+use super::notes::submit_question;
 use super::share::{Browser, hidden_field};
-use super::{Answer, get, send, write};
+use super::{Answer, get, send, send_as_operator};
 
 const DATASET: &str = r#"{"title": [{"text": "Räknade cyklar", "language": "sv"}],
     "description": [{"text": "Antal per dygn", "language": "sv"}]}"#;
 
 async fn create_token(node: &Node, name: &str, role: &str) -> String {
     let body = format!(r#"{{"name": "{name}", "role": "{role}"}}"#);
-    let answer = write(node, "POST", "/api/v1/tokens", "application/json", &body).await;
+    let answer = send_as_operator(node, "POST", "/api/v1/tokens", "application/json", &body).await;
     assert_eq!(answer.status, StatusCode::CREATED, "{}", answer.text());
     answer.json::<MadeToken>().token
 }
@@ -33,17 +33,23 @@ fn request(token: &str, method: &str, path: &str, body: impl Into<Body>) -> Requ
         .unwrap()
 }
 
-pub(super) async fn with(node: &Node, token: &str, method: &str, path: &str, body: &str) -> Answer {
+pub(super) async fn send_with_token(
+    node: &Node,
+    token: &str,
+    method: &str,
+    path: &str,
+    body: &str,
+) -> Answer {
     send(&node.router, request(token, method, path, body.to_owned())).await
 }
 
 async fn trace(node: &Node) -> Trace {
-    write(node, "GET", "/api/v1/trace", "text/plain", "").await.json()
+    send_as_operator(node, "GET", "/api/v1/trace", "text/plain", "").await.json()
 }
 
 #[tokio::test]
 async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited() {
-    let node = node();
+    let node = node_with_catalogues();
     let watch = create_token(&node, "övervakning", "read").await;
     let asa = create_token(&node, "Åsa", "publish").await;
     let hide = "/api/v1/hidden/urn:x:1";
@@ -58,22 +64,30 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
         (&asa, "POST", "/api/v1/tokens", r#"{"name": "mer", "role": "govern"}"#, 403),
         (&asa, "POST", "/api/v1/imports?dry_run=true", "", 400),
     ] {
-        let answer = with(&node, token, method, path, body).await;
+        let answer = send_with_token(&node, token, method, path, body).await;
         assert_eq!(answer.status.as_u16(), status, "{method} {path}: {}", answer.text());
     }
 
-    let refused = with(&node, &watch, "POST", "/api/v1/datasets", DATASET).await.json::<Problem>();
+    let refused =
+        send_with_token(&node, &watch, "POST", "/api/v1/datasets", DATASET).await.json::<Problem>();
     assert!(refused.detail.contains("`övervakning` has the role `read`"), "{refused:?}");
     assert!(refused.hint.unwrap().contains("dela token add NAME --role publish"));
-    let list: TokenList = write(&node, "GET", "/api/v1/tokens", "text/plain", "").await.json();
+    let list: TokenList =
+        send_as_operator(&node, "GET", "/api/v1/tokens", "text/plain", "").await.json();
     assert_eq!(
         list.tokens.iter().map(|one| &*one.name).collect::<Vec<_>>(),
         ["Åsa", "övervakning"]
     );
 
     let revoke = "/api/v1/tokens/%C3%85sa";
-    assert_eq!(write(&node, "DELETE", revoke, "text/plain", "").await.status, StatusCode::OK);
-    assert_eq!(with(&node, &asa, "GET", "/api/v1/health", "").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(
+        send_as_operator(&node, "DELETE", revoke, "text/plain", "").await.status,
+        StatusCode::OK
+    );
+    assert_eq!(
+        send_with_token(&node, &asa, "GET", "/api/v1/health", "").await.status,
+        StatusCode::FORBIDDEN
+    );
 
     let audit_log = trace(&node).await;
     let audit_log: Vec<String> = audit_log
@@ -114,12 +128,13 @@ async fn a_token_has_the_rights_of_its_role_until_revoked_and_its_use_is_audited
 
 #[tokio::test]
 async fn a_read_token_sees_nothing_of_unpublished_submissions() {
-    let node = node();
+    let node = node_with_catalogues();
     let read = create_token(&node, "vakt", "read").await;
     let publish = create_token(&node, "Åsa", "publish").await;
     let reader = Browser::sign_in_with(&node, &read).await;
     let questions = async |token: &str| {
-        let report: HealthReport = with(&node, token, "GET", "/api/v1/health", "").await.json();
+        let report: HealthReport =
+            send_with_token(&node, token, "GET", "/api/v1/health", "").await.json();
         report.parts.into_iter().find(|one| one.part == HealthPart::Questions).unwrap()
     };
     let seen = async || {
@@ -132,7 +147,7 @@ async fn a_read_token_sees_nothing_of_unpublished_submissions() {
         seen
     };
     let before = seen().await;
-    let sent = ask(&node, &[("kind", "question"), ("title", "Min färdtjänst")]).await;
+    let sent = submit_question(&node, &[("kind", "question"), ("title", "Min färdtjänst")]).await;
     assert_eq!(sent.status, StatusCode::SEE_OTHER);
 
     assert_eq!(seen().await, before);
@@ -145,7 +160,7 @@ async fn a_read_token_sees_nothing_of_unpublished_submissions() {
 
 #[tokio::test]
 async fn a_client_that_disconnects_early_is_still_audited() {
-    let node = node();
+    let node = node_with_catalogues();
     let never = Body::from_stream(futures::stream::pending::<Result<Vec<u8>, std::io::Error>>());
     let asked = node.router.clone().oneshot(request(TOKEN, "POST", "/api/v1/datasets", never));
     assert!(asked.now_or_never().is_none(), "the body has no end");
@@ -155,7 +170,7 @@ async fn a_client_that_disconnects_early_is_still_audited() {
 
 #[tokio::test]
 async fn a_token_is_made_on_the_page_shown_once_and_its_session_ends_with_it() {
-    let node = node();
+    let node = node_with_catalogues();
     let operator = Browser::sign_in(&node).await;
     let fields = [("name", "Björn"), ("role", "read"), ("until", "")];
     let done = operator.post("/share/access?lang=sv", &fields).await;
@@ -198,7 +213,7 @@ async fn a_token_is_made_on_the_page_shown_once_and_its_session_ends_with_it() {
 
 #[tokio::test]
 async fn a_request_that_panics_is_audited_with_its_status() {
-    let node = node();
+    let node = node_with_catalogues();
     let token = create_token(&node, "clerk", "publish").await;
     let planted = || -> std::io::Result<String> { panic!("a planted bug") };
     let body = Body::from_stream(futures::stream::repeat_with(planted));
@@ -210,21 +225,23 @@ async fn a_request_that_panics_is_audited_with_its_status() {
 
 /// Returns the sentences of the audit log, newest first.
 async fn sentences(node: &Node) -> Vec<String> {
-    let log: serde_json::Value = write(node, "GET", "/api/v1/trace", "text/plain", "").await.json();
+    let log: serde_json::Value =
+        send_as_operator(node, "GET", "/api/v1/trace", "text/plain", "").await.json();
     let entries = log["deeds"].as_array().unwrap().iter();
     entries.map(|entry| entry["sentence"].as_str().unwrap().to_owned()).collect()
 }
 
 #[tokio::test]
 async fn the_audit_log_keeps_the_titles_of_removed_items() {
-    let node = node();
-    let published = write(&node, "POST", "/api/v1/datasets", "application/json", DATASET).await;
+    let node = node_with_catalogues();
+    let published =
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", DATASET).await;
     let id = published.json::<serde_json::Value>()["id"].as_str().unwrap().to_owned();
     let dataset = format!("/api/v1/datasets/{id}");
     let file = format!("/api/v1/datasets/{id}/files?name=a.csv");
     for (method, path) in [("POST", &file), ("DELETE", &file), ("DELETE", &dataset)] {
         let body = if method == "POST" { "day,count\n2026-01-01,7\n" } else { "" };
-        let answer = write(&node, method, path, "text/csv", body).await;
+        let answer = send_as_operator(&node, method, path, "text/csv", body).await;
         assert!(answer.status.is_success(), "{method} {path}: {}", answer.text());
     }
     assert_eq!(
@@ -241,7 +258,7 @@ async fn the_audit_log_keeps_the_titles_of_removed_items() {
 /// Sends a request to every route that the router has, and expects each to be refused and recorded.
 #[tokio::test]
 async fn every_route_that_changes_something_has_a_sentence() {
-    let node = node();
+    let node = node_with_catalogues();
     let for_api = create_token(&node, "api", "read").await;
     let for_page = create_token(&node, "page", "read").await;
     let browser = Browser::sign_in_with(&node, &for_page).await;
@@ -262,10 +279,11 @@ async fn every_route_that_changes_something_has_a_sentence() {
             let answer = if is_form {
                 browser.post_bare(&path, &[], &[]).await
             } else {
-                with(&node, &for_api, method, &path, "").await
+                send_with_token(&node, &for_api, method, &path, "").await
             };
 
-            let log = write(&node, "GET", "/api/v1/trace?limit=1", "text/plain", "").await;
+            let log =
+                send_as_operator(&node, "GET", "/api/v1/trace?limit=1", "text/plain", "").await;
             let entry = &log.json::<serde_json::Value>()["deeds"][0];
             let previous = core::mem::replace(&mut recorded, entry["number"].as_u64().unwrap());
             // The request left no entry, or the route does not have this method.

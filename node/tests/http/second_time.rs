@@ -5,10 +5,10 @@ use dela_protocol::dcat::Resource;
 
 use super::fixture::{Node, empty_node};
 use super::get;
-use super::requests::{assert_has, between};
+use super::requests::{assert_contains_all, text_between};
 use super::share::{Browser, hidden_field};
 use super::short_form::submit;
-use super::specifications::add;
+use super::specifications::publish_specification;
 
 /// Returns one row for the first day of each of these months of 2025.
 fn visits(months: core::ops::RangeInclusive<u32>) -> String {
@@ -35,7 +35,7 @@ async fn publish(clerk: &Browser<'_>, name: &str, file: &str, changes: &[(&str, 
     let preview = submit(clerk, &form, changes).await;
     let [draft, shown] = ["draft", "shown"].map(|name| hidden_field(&preview, name));
     let done = clerk.post("/share/dataset/publish", &[("draft", &draft), ("shown", &shown)]).await;
-    between(done.header("location"), "id=", "&").to_owned()
+    text_between(done.header("location"), "id=", "&").to_owned()
 }
 
 /// Drops a file on the first page, takes it for an update, and accepts it.
@@ -51,13 +51,13 @@ pub(super) async fn answer_and_accept(clerk: &Browser<'_>, question: &str, repla
         "" => ("joins", hidden_field(question, "joins")),
         name => ("replaces", name.to_owned()),
     };
-    assert_has(question, &[&format!("name=\"{button}\" value=\"{value}\"")]);
+    assert_contains_all(question, &[&format!("name=\"{button}\" value=\"{value}\"")]);
     let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(question, name));
     let answer = [("draft", &*draft), ("dataset", &dataset), (button, &value)];
     let review = clerk.follow(&clerk.post("/share/files/update", &answer).await).await.text();
     let shown = hidden_field(&review, "shown");
     let done = clerk.post("/share/files/share", &[("dataset", &dataset), ("shown", &shown)]).await;
-    assert_has(done.header("location"), &["done=shared"]);
+    assert_contains_all(done.header("location"), &["done=shared"]);
 }
 
 async fn described(node: &Node, id: &str) -> Resource {
@@ -111,7 +111,7 @@ async fn corrected_details_reach_the_datasets_that_were_given_the_former_ones() 
     save_details(&node, &clerk, &details).await;
 
     let turtle = get(&node, &format!("/dataset/{own}.ttl")).await.text();
-    assert_has(&turtle, &["Provby kommun", "9999999999", "b@provby.example"]);
+    assert_contains_all(&turtle, &["Provby kommun", "9999999999", "b@provby.example"]);
     assert!(!turtle.contains("Porvby") && !turtle.contains("a@provby"), "{turtle}");
     assert_eq!(described(&node, &other).await, before);
 }
@@ -119,12 +119,12 @@ async fn corrected_details_reach_the_datasets_that_were_given_the_former_ones() 
 #[tokio::test]
 async fn a_file_for_a_suggestion_goes_straight_to_the_mapping() {
     let node = empty_node();
-    let specification = add(&node).await;
+    let specification = publish_specification(&node).await;
     let clerk = named(&node).await;
     let page = clerk.get(&format!("/share/suggestions/start?id={specification}")).await.text();
-    let action = between(&page, "multipart/form-data\" action=\"", "\"").replace("&amp;", "&");
+    let action = text_between(&page, "multipart/form-data\" action=\"", "\"").replace("&amp;", "&");
     let sent = clerk.send_files(&action, &[("draft", "")], &[("file", &visits(1..=3))]).await;
-    assert_has(sent.header("location"), &["/share/files/specification?", &specification]);
+    assert_contains_all(sent.header("location"), &["/share/files/specification?", &specification]);
 }
 
 async fn newest_file(node: &Node, id: &str) -> dela_protocol::edition::DataFile {
@@ -205,10 +205,14 @@ async fn an_upload_is_on_the_to_do_list_until_it_is_published() {
     let clerk = named(&node).await;
     publish(&clerk, "visits april.csv", &month(4), &[]).await;
     clerk.begin_with_file("", "visits may.csv", &month(5)).await;
-    assert_has(&clerk.get("/share?lang=en").await.text(), &["Not published", "visits may.csv"]);
+    assert_contains_all(
+        &clerk.get("/share?lang=en").await.text(),
+        &["Not published", "visits may.csv"],
+    );
     let list = clerk.get("/share").await.text();
-    let question =
-        clerk.get(between(between(&list, "visits may.csv", "</a>"), "href=\"", "&")).await;
+    let question = clerk
+        .get(text_between(text_between(&list, "visits may.csv", "</a>"), "href=\"", "&"))
+        .await;
     answer_and_accept(&clerk, &question.text(), "").await;
     assert!(!clerk.get("/share?lang=en").await.text().contains("Not published"));
 }
@@ -232,7 +236,7 @@ async fn a_program_that_goes_back_still_finds_the_file_by_the_name_that_it_knows
     update(&clerk, "nov.csv", &visits(1..=11), "oct.csv").await;
     let edition = newest_file(&node, &id).await.editions[1].file;
     let path = format!("/api/v1/datasets/{id}/files/current?name=nov.csv&edition={edition}");
-    assert_eq!(super::requests::call(&node, "POST", &path).await.status, 200);
+    assert_eq!(super::requests::request_as_operator(&node, "POST", &path).await.status, 200);
     assert_eq!(newest_file(&node, &id).await.name, "nov.csv");
     assert_eq!(download(&node, &id, "nov.csv").await, visits(1..=10));
 }
@@ -254,15 +258,15 @@ async fn an_added_file_is_compared_with_its_series_even_with_another_column() {
     // May has an extra column, and its visits are a thousand times too many.
     let scaled = month(5).replace('\n', "000;Open\n").replace("Visits000", "Visits");
     let review = review_of_addition(&clerk, "may.csv", &scaled).await;
-    assert_has(between(&review, "role=\"alert\"", "</ul>"), &["Visits"]);
+    assert_contains_all(text_between(&review, "role=\"alert\"", "</ul>"), &["Visits"]);
 
     let corrected = month(4).replace(";3", ";4");
     let review = review_of_addition(&clerk, "corrected.csv", &corrected).await;
-    assert_has(&review, &["rows for the same period in april.csv"]);
+    assert_contains_all(&review, &["rows for the same period in april.csv"]);
 
     // One row from April is enough for the warning.
     let review = review_of_addition(&clerk, "may.csv", &(month(5) + "2025-04-28;Pool;328\n")).await;
-    assert_has(&review, &["rows for the same period in april.csv"]);
+    assert_contains_all(&review, &["rows for the same period in april.csv"]);
 }
 
 #[tokio::test]
@@ -283,11 +287,14 @@ async fn an_unpublished_file_outlasts_other_work_and_the_session_until_it_is_dis
     publish(&clerk, "parks.csv", parks, &[]).await;
     review_of_addition(&clerk, "may.csv", &month(5)).await;
     update(&clerk, "parks.csv", &parks.replace('4', "5"), "parks.csv").await;
-    assert_has(&clerk.get(&format!("/share/files?dataset={id}")).await.text(), &["may.csv"]);
+    assert_contains_all(
+        &clerk.get(&format!("/share/files?dataset={id}")).await.text(),
+        &["may.csv"],
+    );
 
     let later = Browser::sign_in(&node).await;
     let list = later.get("/share?lang=en").await.text();
-    assert_has(&list, &["may.csv", "Choose it again"]);
+    assert_contains_all(&list, &["may.csv", "Choose it again"]);
     later.post("/share/files/discard", &[("upload", &hidden_field(&list, "upload"))]).await;
     assert!(!later.get("/share?lang=en").await.text().contains("Not published"));
 }
@@ -301,7 +308,7 @@ async fn a_replacement_that_also_covers_another_file_has_a_warning() {
     let both = month(4) + month(5).split_once('\n').unwrap().1;
     clerk.send_file(&id, "may.csv", &both).await;
     let review = clerk.get(&format!("/share/files/review?lang=en&dataset={id}")).await.text();
-    assert_has(&review, &["rows for the same period in april.csv"]);
+    assert_contains_all(&review, &["rows for the same period in april.csv"]);
 }
 
 #[tokio::test]
@@ -312,12 +319,15 @@ async fn a_rule_for_one_month_is_offered_to_the_others() {
     update(&clerk, "may.csv", &month(5), "").await;
     let rules = r#"{"rules": [{"action": "drop-columns", "columns": ["Place"]}]}"#;
     let path = format!("/api/v1/datasets/{id}/redaction?name=april.csv");
-    assert_eq!(super::write(&node, "PATCH", &path, "application/json", rules).await.status, 200);
+    assert_eq!(
+        super::send_as_operator(&node, "PATCH", &path, "application/json", rules).await.status,
+        200
+    );
     let page = format!("/share/files?lang=en&dataset={id}");
-    assert_has(&clerk.get(&page).await.text(), &["applies to only some of the files"]);
+    assert_contains_all(&clerk.get(&page).await.text(), &["applies to only some of the files"]);
 
     let form = clerk.get(&format!("/share/files/rules?lang=en&dataset={id}&name=may.csv")).await;
-    assert_has(&form.text(), &["Does not apply to: may.csv", "Apply to all files"]);
+    assert_contains_all(&form.text(), &["Does not apply to: may.csv", "Apply to all files"]);
     let rule = r#"{"action": "drop-columns", "columns": ["Place"]}"#;
     let fields = [("dataset", &*id), ("name", "may.csv"), ("do", "extend"), ("rule", rule)];
     clerk.post("/share/files/rules", &fields).await;

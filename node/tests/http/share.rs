@@ -15,9 +15,9 @@ use dela_protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::fixture::{Node, OWN, TOKEN, empty_node, node, node_at};
+use super::fixture::{Node, OWN, TOKEN, empty_node, node_with_catalogues, node_with_public_url};
 use super::sources::corpus;
-use super::{Answer, get, id_of, send};
+use super::{Answer, find_dataset_id, get, send};
 
 /// A browser that keeps a cookie and reads forms.
 pub(super) struct Browser<'a> {
@@ -26,7 +26,7 @@ pub(super) struct Browser<'a> {
 }
 
 /// Encodes fields as the body of a form.
-pub(super) fn form(pairs: &[(&str, &str)]) -> String {
+pub(super) fn encode_form(pairs: &[(&str, &str)]) -> String {
     let escape = |text: &str| {
         let byte = |byte: u8| match byte {
             b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'.' | b'-' | b'_' => {
@@ -55,7 +55,7 @@ impl<'a> Browser<'a> {
     /// Signs in with another token.
     pub(super) async fn sign_in_with(node: &'a Node, token: &str) -> Self {
         let pairs = [("token", token), ("to", "/share/datasets?q=luft")];
-        let request = post("/share/sign-in?lang=sv").body(form(&pairs).into()).unwrap();
+        let request = post("/share/sign-in?lang=sv").body(encode_form(&pairs).into()).unwrap();
         let answer = send(&node.router, request).await;
         assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
         assert_eq!(answer.header("location"), "/share/datasets?q=luft&lang=sv");
@@ -97,7 +97,7 @@ impl<'a> Browser<'a> {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        send(&self.node.router, request.body(form(pairs).into()).unwrap()).await
+        send(&self.node.router, request.body(encode_form(pairs).into()).unwrap()).await
     }
 
     /// Uploads a catalogue for import, on the page in this language.
@@ -200,7 +200,7 @@ pub(super) fn hidden_field(page: &str, name: &str) -> String {
 }
 
 /// Returns the fields of a valid dataset form about counted bicycles, with its preview button.
-pub(super) fn cycles() -> Vec<(&'static str, &'static str)> {
+pub(super) fn bicycle_dataset_form() -> Vec<(&'static str, &'static str)> {
     vec![
         ("title_sv", "Räknade cyklar"),
         ("description_sv", "Antal cyklar per dygn <b>\"nära\"</b> torget."),
@@ -220,7 +220,7 @@ pub(super) fn cycles() -> Vec<(&'static str, &'static str)> {
 
 #[tokio::test]
 async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
-    let node = node();
+    let node = node_with_catalogues();
     let page = get(&node, "/share?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
     assert!(page.text().contains("Fråga den som sköter webbplatsen"));
@@ -233,7 +233,7 @@ async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
     assert!(send(&node.router, near).await.text().contains("/var/lib/dela/token"));
 
     let wrong = [("token", "hemligt")];
-    let request = post("/share/sign-in?lang=sv").body(form(&wrong).into()).unwrap();
+    let request = post("/share/sign-in?lang=sv").body(encode_form(&wrong).into()).unwrap();
     let answer = send(&node.router, request).await;
     assert_eq!(answer.status, StatusCode::FORBIDDEN);
     assert!(answer.text().contains("Nyckeln stämmer inte"));
@@ -241,17 +241,17 @@ async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
     assert!(!answer.text().contains("hemligt"));
     // Repeated failures are rate limited, and then even the right token has to wait.
     for _ in 0..20 {
-        let request = post("/share/sign-in").body(form(&wrong).into()).unwrap();
+        let request = post("/share/sign-in").body(encode_form(&wrong).into()).unwrap();
         send(&node.router, request).await;
     }
     let right = [("token", TOKEN)];
-    let request = post("/share/sign-in").body(form(&right).into()).unwrap();
+    let request = post("/share/sign-in").body(encode_form(&right).into()).unwrap();
     assert_eq!(send(&node.router, request).await.status, StatusCode::TOO_MANY_REQUESTS);
 }
 
 #[tokio::test]
 async fn a_session_opens_the_page_and_not_the_api_and_ends_at_sign_out() {
-    let node = node();
+    let node = node_with_catalogues();
     let away = get(&node, "/share/datasets?q=luft&lang=sv").await;
     assert_eq!(away.status, StatusCode::SEE_OTHER);
     assert_eq!(
@@ -261,7 +261,7 @@ async fn a_session_opens_the_page_and_not_the_api_and_ends_at_sign_out() {
     let browser = Browser::sign_in(&node).await;
     assert!(browser.get("/share?lang=sv").await.text().contains("Logga ut"));
 
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let request = Request::delete(format!("/api/v1/datasets/{id}"))
         .header(header::COOKIE, &browser.cookie)
         .body(Body::empty())
@@ -279,11 +279,11 @@ async fn a_session_opens_the_page_and_not_the_api_and_ends_at_sign_out() {
 
 #[tokio::test]
 async fn behind_a_proxy_the_cookie_goes_over_https_only() {
-    let node = node_at("https://oppna.sjovik.example/data");
+    let node = node_with_public_url("https://oppna.sjovik.example/data");
     let pairs = [("token", TOKEN)];
     let from = async |origin: &str| {
         let request = post("/share/sign-in").header("origin", origin);
-        send(&node.router, request.body(form(&pairs).into()).unwrap()).await
+        send(&node.router, request.body(encode_form(&pairs).into()).unwrap()).await
     };
     let answer = from("https://oppna.sjovik.example").await;
     assert_eq!(answer.status, StatusCode::SEE_OTHER, "{}", answer.text());
@@ -297,19 +297,20 @@ async fn behind_a_proxy_the_cookie_goes_over_https_only() {
 
 #[tokio::test]
 async fn signing_in_again_ends_the_previous_session() {
-    let node = node();
+    let node = node_with_catalogues();
     let first = Browser::sign_in(&node).await;
     let request = post("/share/sign-in").header(header::COOKIE, &first.cookie);
-    let again = send(&node.router, request.body(form(&[("token", TOKEN)]).into()).unwrap()).await;
+    let again =
+        send(&node.router, request.body(encode_form(&[("token", TOKEN)]).into()).unwrap()).await;
     assert_eq!(again.status, StatusCode::SEE_OTHER);
     assert_eq!(first.get("/share/datasets").await.status, StatusCode::SEE_OTHER);
 }
 
 #[tokio::test]
 async fn forms_of_other_pages_change_nothing() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let secret = browser.secret().await;
     let fields = [("id", id.as_str())];
     let with_secret = [("secret", secret.as_str()), ("id", id.as_str())];
@@ -348,20 +349,20 @@ async fn forms_of_other_pages_change_nothing() {
     // The sign-in form must also be submitted from the same origin.
     let pairs = [("token", TOKEN)];
     let request = post("/share/sign-in").header("origin", "https://evil.example");
-    let answer = send(&node.router, request.body(form(&pairs).into()).unwrap()).await;
+    let answer = send(&node.router, request.body(encode_form(&pairs).into()).unwrap()).await;
     assert_eq!((answer.status, answer.header("set-cookie")), (StatusCode::FORBIDDEN, ""));
 }
 
 #[tokio::test]
 async fn a_dataset_is_filled_in_previewed_published_and_found() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
 
     let blank = browser.get("/share/dataset?lang=sv").await.text();
     assert!(blank.contains("data-live=\"/share/dataset/check?lang=sv\""), "{blank}");
     assert!(blank.len() < 100_000, "the page has {} bytes", blank.len());
 
-    let sent = browser.post("/share/dataset?lang=sv", &cycles()).await;
+    let sent = browser.post("/share/dataset?lang=sv", &bicycle_dataset_form()).await;
     let preview = browser.follow(&sent).await.text();
     assert!(preview.contains("Så här blir det"), "{preview}");
     assert!(preview.contains("&lt;b&gt;&quot;nära&quot;&lt;/b&gt;"), "{preview}");
@@ -375,12 +376,12 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
 
     let done = browser.post("/share/dataset/publish?lang=sv", &[("draft", &draft)]).await;
     assert!(browser.follow(&done).await.text().contains("Publicerad."));
-    let id = id_of(&node, "cyklar").await;
+    let id = find_dataset_id(&node, "cyklar").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(turtle.contains("publishertype/LocalAuthority"), "{turtle}");
 
     // A second dataset with the same title is refused.
-    let again = browser.post("/share/dataset?lang=sv", &cycles()).await;
+    let again = browser.post("/share/dataset?lang=sv", &bicycle_dataset_form()).await;
     assert!(browser.follow(&again).await.text().contains("har redan den titeln"));
 
     // The publisher's details are prefilled from now on.
@@ -394,9 +395,9 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
 
 #[tokio::test]
 async fn typed_values_are_kept_beside_their_errors() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     // The form lacks its title, and has an invalid URL.
     fields.retain(|(name, _)| *name != "title_sv");
     fields.push(("d0.access_url", "javascript:alert(1)"));
@@ -427,15 +428,15 @@ async fn typed_values_are_kept_beside_their_errors() {
     let part = browser.post("/share/dataset/check?lang=en", &fields).await;
     assert_eq!(part.status, StatusCode::OK);
     assert!(part.text().starts_with("<h2>There is a problem"), "{}", part.text());
-    let part = browser.post("/share/dataset/check?lang=sv", &cycles()).await.text();
+    let part = browser.post("/share/dataset/check?lang=sv", &bicycle_dataset_form()).await.text();
     assert!(part.contains("av 405") && !part.contains("<html"), "{part}");
 }
 
 #[tokio::test]
 async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let page = browser.get(&format!("/share/dataset?of={id}&lang=sv")).await.text();
     assert!(page.contains("value=\"Badplatser &lt;/script&gt;"), "{page}");
 
@@ -456,7 +457,7 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
     let done = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
 
-    assert_eq!(id_of(&node, "badplatser").await, id);
+    assert_eq!(find_dataset_id(&node, "badplatser").await, id);
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(
         turtle.contains("sjovik.example/> ") && turtle.contains("\"Badplatser\"@sv"),
@@ -476,7 +477,7 @@ async fn a_dataset_from_elsewhere_is_changed_without_losing_anything() {
 }
 
 /// Returns the fields that a browser would submit for the page's unmodified dataset form.
-pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
+pub(super) fn unmodified_fields(page: &str) -> Vec<(String, String)> {
     let plain = |text: &str| {
         let text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"");
         text.replace("&amp;", "&")
@@ -523,7 +524,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
 /// Opens a dataset's form, saves it unchanged, and returns the resulting page.
 async fn saved(browser: &Browser<'_>, id: &str, language: &str) -> String {
     let page = browser.get(&format!("/share/dataset?of={id}&lang={language}")).await.text();
-    let fields = untouched(&page);
+    let fields = unmodified_fields(&page);
     let fields: Vec<_> = fields.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
     let sent = browser.post_bare("/share/dataset", &fields, &[]).await;
     let preview = browser.follow(&sent).await.text();
@@ -566,7 +567,7 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
     let chosen = |page: &str| {
-        let fields = untouched(page).into_iter();
+        let fields = unmodified_fields(page).into_iter();
         fields.filter(|(name, _)| name == "licence").map(|(_, key)| key).collect::<Vec<_>>()
     };
 
@@ -598,7 +599,7 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
 
     let draft = hidden_field(&preview, "draft");
     browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
-    let id = id_of(&node, "bicycles").await;
+    let id = find_dataset_id(&node, "bicycles").await;
     let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
     assert!(turtle.contains("\"Counted bicycles\"@en"), "{turtle}");
 
@@ -614,9 +615,9 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
 
 #[tokio::test]
 async fn a_withdrawal_that_an_earlier_release_postponed_waits_for_a_decision() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    let id = id_of(&node, "badplatser").await;
+    let id = find_dataset_id(&node, "badplatser").await;
     let postpone = || {
         let asked = Timestamp::from_millis(1_000);
         node.withdrawals.postpone(id.parse().unwrap(), "Titel", "Ersatt", asked).unwrap();
@@ -665,9 +666,9 @@ impl MockClock {
 
 #[tokio::test]
 async fn a_due_withdrawal_is_signed_without_another_request() {
-    let node = node();
-    let id = id_of(&node, "badplatser").await;
-    let other = id_of(&node, "realtid").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "badplatser").await;
+    let other = find_dataset_id(&node, "realtid").await;
     assert_ne!(id, other);
 
     let asked = Timestamp::from_millis(1_000);

@@ -11,8 +11,8 @@ use dela_node::http::serve;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::fixture::{Node, TOKEN, node};
-use super::{Answer, get, send, write};
+use super::fixture::{Node, TOKEN, node_with_catalogues};
+use super::{Answer, get, send, send_as_operator};
 
 /// Serves a node on a loopback port.
 async fn served(node: &Node) -> (SocketAddr, CancellationToken) {
@@ -42,7 +42,7 @@ const SEARCH: &str = "GET /api/v1/datasets?q=luft HTTP/1.1\nHost: localhost\nCon
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_half_sent_request_blocks_no_other_response() {
-    let node = node();
+    let node = node_with_catalogues();
     let (address, stop) = served(&node).await;
     // The requests stop before their first byte, within a header, and within two kinds of body.
     let halves = [
@@ -82,7 +82,7 @@ async fn a_half_sent_request_blocks_no_other_response() {
 
 #[tokio::test]
 async fn a_page_of_another_site_reads_what_is_open_and_does_nothing_else() {
-    let node = node();
+    let node = node_with_catalogues();
     let from_elsewhere = |method: &str, path: &str, body: &str| {
         let request = Request::builder().method(method).uri(path);
         let request = request.header("sec-fetch-site", "cross-site");
@@ -105,19 +105,19 @@ async fn a_page_of_another_site_reads_what_is_open_and_does_nothing_else() {
 async fn a_request_names_one_host() {
     let request = Request::get("/api/v1/datasets").header(header::HOST, "localhost");
     let request = request.header(header::HOST, "127.0.0.1").body(Body::empty()).unwrap();
-    assert_eq!(send(&node().router, request).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(send(&node_with_catalogues().router, request).await.status, StatusCode::BAD_REQUEST);
 }
 
 #[tokio::test]
 async fn a_body_that_is_not_an_object_changes_nothing() {
-    let node = node();
+    let node = node_with_catalogues();
     let policy = format!("{{\"blocked\":[\"{}\"]}}", node.other);
     let path = "/api/v1/federation/policy";
-    let before = write(&node, "PUT", path, "application/json", &policy).await;
+    let before = send_as_operator(&node, "PUT", path, "application/json", &policy).await;
     let held = get(&node, path).await.text();
     for body in ["[]", "null", "\"\"", "0", " [1]"] {
         for (method, path) in [("PUT", path), ("POST", "/api/v1/federation/key")] {
-            let answer = write(&node, method, path, "application/json", body).await;
+            let answer = send_as_operator(&node, method, path, "application/json", body).await;
             assert_eq!(answer.status, StatusCode::UNPROCESSABLE_ENTITY, "{path} {body}");
         }
     }
@@ -135,7 +135,7 @@ async fn preflight(node: &Node, path: &str, method: &str) -> Answer {
 
 #[tokio::test]
 async fn preflight_requests_allow_only_reading_public_data() {
-    let node = node();
+    let node = node_with_catalogues();
     for path in [
         "/api/v1/datasets",
         "/api/v1/datasets.csv",
@@ -166,7 +166,7 @@ async fn preflight_requests_allow_only_reading_public_data() {
     }
 
     let held = [("if-none-match", "*"), ("sec-fetch-site", "cross-site")];
-    let answer = super::requests::get_with(&node, "/catalog.ttl", &held).await;
+    let answer = super::requests::get_with_headers(&node, "/catalog.ttl", &held).await;
     assert_eq!(answer.status, StatusCode::NOT_MODIFIED);
     assert_eq!(answer.header("access-control-allow-origin"), "*");
 }

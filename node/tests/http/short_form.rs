@@ -2,9 +2,9 @@
 
 use dela_node::site::Site;
 
-use super::fixture::{empty_node, node_looking_like};
-use super::share::{Browser, hidden_field, untouched};
-use super::{Answer, get, id_of};
+use super::fixture::{empty_node, node_with_branding};
+use super::share::{Browser, hidden_field, unmodified_fields};
+use super::{Answer, find_dataset_id, get};
 
 const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
 
@@ -45,7 +45,7 @@ fn visible_fields(page: &str) -> Vec<String> {
 
 /// Submits the form of a page as a browser would, with some fields changed.
 pub(super) async fn submit(browser: &Browser<'_>, page: &str, changes: &[(&str, &str)]) -> String {
-    let all = untouched(page);
+    let all = unmodified_fields(page);
     let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let kept = all.filter(|(name, _)| changes.iter().all(|(changed, _)| changed != name));
     let fields: Vec<_> = kept.chain(changes.iter().copied()).collect();
@@ -61,7 +61,7 @@ async fn publish(browser: &Browser<'_>, preview: &str) -> Answer {
 async fn a_file_needs_three_fields_and_the_publisher_can_be_completed_later() {
     let mut site = Site::default();
     site.email = Some("data@sjovik.example".to_owned());
-    let node = node_looking_like(site);
+    let node = node_with_branding(site);
     let browser = Browser::sign_in(&node).await;
     let form = browser.follow(&browser.begin_with_file("", "besök.csv", VISITS).await).await.text();
     // The style sheet shows `licence_other` only when another licence is chosen.
@@ -84,7 +84,7 @@ async fn a_file_needs_three_fields_and_the_publisher_can_be_completed_later() {
     let linked = browser.get(&format!("/share/dataset?draft={draft}&open=period_start")).await;
     assert!(visible_fields(&linked.text()).contains(&"period_start".to_owned()));
     assert!(publish(&browser, &preview).await.header("location").contains("done=published"));
-    let id = id_of(&node, "besök").await;
+    let id = find_dataset_id(&node, "besök").await;
     let page = get(&node, &format!("/dataset/{id}?lang=en")).await.text();
     assert!(page.contains("has confirmed") && page.contains("<figure class=\"chart\""), "{page}");
 

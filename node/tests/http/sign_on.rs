@@ -15,18 +15,18 @@ use dela_core::oidc::{OidcSettings, Provider};
 use dela_node::http::router;
 use dela_os::clock::now;
 
-use super::fixture::{Node, node};
-use super::share::{Browser, form, hidden_field, post};
+use super::fixture::{Node, node_with_catalogues};
+use super::share::{Browser, encode_form, hidden_field, post};
 use super::{Answer, get, send};
 
 async fn redeem(node: &Node, code: &str) -> Answer {
-    let request = post("/share/sign-in/link?lang=en").body(form(&[("code", code)]).into());
+    let request = post("/share/sign-in/link?lang=en").body(encode_form(&[("code", code)]).into());
     send(&node.router, request.unwrap()).await
 }
 
 #[tokio::test]
 async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
-    let node = node();
+    let node = node_with_catalogues();
     let links = SignInLinks::new(node.dir.path());
     let code = links.create(now()).unwrap();
     let spare = links.create(now()).unwrap();
@@ -44,7 +44,7 @@ async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
 
     // Nor can another site redeem it.
     let foreign = post("/share/sign-in/link").header("origin", "https://evil.example");
-    let foreign = foreign.body(form(&[("code", &code)]).into()).unwrap();
+    let foreign = foreign.body(encode_form(&[("code", &code)]).into()).unwrap();
     assert_eq!(send(&node.router, foreign).await.status, StatusCode::FORBIDDEN);
 
     let signed_in = redeem(&node, &code).await;
@@ -63,7 +63,7 @@ async fn a_link_signs_in_once_and_leads_to_a_personal_token() {
     assert!(overview.contains("so that you can sign in tomorrow"), "{overview}");
     let secret = hidden_field(&overview, "secret");
     let submit = async |path: &str, fields: &[(&str, &str)]| {
-        let body = form(&[&[("secret", secret.as_str())], fields].concat());
+        let body = encode_form(&[&[("secret", secret.as_str())], fields].concat());
         let request = post(path).header(header::COOKIE, cookie).body(body.into());
         assert_eq!(send(&node.router, request.unwrap()).await.status, StatusCode::SEE_OTHER);
     };
@@ -96,7 +96,7 @@ async fn tokens_and_public_pages_work_while_the_provider_is_down() {
     settings.client_id = Some("dela".to_owned());
     settings.read_groups = vec!["staff".to_owned()];
     std::thread::spawn(move || listener.incoming().for_each(drop));
-    let mut node = node();
+    let mut node = node_with_catalogues();
     let public_url = Some("http://localhost:4800");
     let outbound = OutboundSettings::default();
     let provider = Provider::new(&settings, node.dir.path(), public_url, &outbound).unwrap();

@@ -6,10 +6,10 @@ use dela_protocol::api::{
     Status, Suspicion,
 };
 
-use super::fixture::{Node, empty_node, impatient_node, node};
+use super::fixture::{Node, empty_node, impatient_node, node_with_catalogues};
 use super::share::Browser;
 use super::site::Site;
-use super::{get, id_of, write};
+use super::{find_dataset_id, get, send_as_operator};
 
 #[path = "../../catalogue/tests/corpus.rs"]
 pub(super) mod corpus;
@@ -31,7 +31,7 @@ fn catalogue(numbers: impl IntoIterator<Item = u32>) -> String {
 /// Adds a source without a grace period, and returns its id.
 async fn add(node: &Node, address: &str) -> String {
     let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0}}");
-    let answer = write(node, "POST", "/api/v1/sources", JSON, &body).await;
+    let answer = send_as_operator(node, "POST", "/api/v1/sources", JSON, &body).await;
     assert_eq!(answer.status, 201, "{}", answer.text());
     answer.json::<Source>().id
 }
@@ -39,7 +39,7 @@ async fn add(node: &Node, address: &str) -> String {
 /// Posts an action on a source, such as `run` or `accept`.
 async fn post(node: &Node, id: &str, what: &str) -> SourceReport {
     let path = format!("/api/v1/sources/{id}/{what}");
-    let answer = write(node, "POST", &path, JSON, "").await;
+    let answer = send_as_operator(node, "POST", &path, JSON, "").await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     answer.json()
 }
@@ -76,7 +76,7 @@ async fn a_source_keeps_the_catalogue_in_step() {
     assert_eq!(datasets(&node).await, 10, "a dry run changes nothing");
     assert_eq!(counts(&run(&node, &id).await), (2, 1, 1, 8));
     assert_eq!(datasets(&node).await, 11);
-    assert_eq!(id_of(&node, "Mätning").await.len(), 32);
+    assert_eq!(find_dataset_id(&node, "Mätning").await.len(), 32);
 
     let report = run(&node, &id).await;
     assert_eq!(counts(&report), (0, 0, 0, 11));
@@ -115,7 +115,8 @@ async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
     assert_eq!(counts(&report), (0, 0, 50, 55));
     assert_eq!((report.source.state, report.source.waiting), (SourceState::InStep, None));
     assert_eq!(datasets(&node).await, 55);
-    let again = write(&node, "POST", &format!("/api/v1/sources/{id}/accept"), JSON, "").await;
+    let again =
+        send_as_operator(&node, "POST", &format!("/api/v1/sources/{id}/accept"), JSON, "").await;
     assert_eq!(again.status, 422, "there is nothing to agree to");
 }
 
@@ -145,7 +146,7 @@ async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
     let node = empty_node();
     let site = Site::start();
     site.serve("/dcat", TURTLE, catalogue(0..3));
-    node.world.lock().unwrap().recover();
+    node.world().recover();
     let id = add(&node, &site.address("/dcat")).await;
     node.keeper.start();
     let report = run(&node, &id).await;
@@ -166,9 +167,9 @@ async fn a_stalled_run_can_be_cancelled() {
             tokio::task::yield_now().await;
         }
         let path = format!("/api/v1/sources/{id}/run");
-        let again = write(&node, "POST", &path, JSON, "").await;
+        let again = send_as_operator(&node, "POST", &path, JSON, "").await;
         assert_eq!(again.json::<Problem>().problem_type, "/problems/busy");
-        assert_eq!(write(&node, "DELETE", &path, JSON, "").await.status, 200);
+        assert_eq!(send_as_operator(&node, "DELETE", &path, JSON, "").await.status, 200);
     };
     let (report, ()) = tokio::join!(running, cancelled);
     let reason = report.run.error.unwrap().reason;
@@ -190,7 +191,7 @@ async fn a_stalled_run_can_be_cancelled() {
 /// Harvests a source, and returns the status of the response.
 async fn run_until_stopped(node: &Node, id: &str) -> u16 {
     let path = format!("/api/v1/sources/{id}/run");
-    write(node, "POST", &path, JSON, "").await.status.as_u16()
+    send_as_operator(node, "POST", &path, JSON, "").await.status.as_u16()
 }
 
 #[tokio::test]
@@ -200,14 +201,14 @@ async fn a_missing_dataset_that_returns_is_not_withdrawn() {
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
-    let commands = node.world.lock().unwrap().commands;
+    let commands = node.world().commands;
     for _ in 0..4 {
         site.serve("/dcat", TURTLE, catalogue(0..3));
         assert_eq!(run(&node, &id).await.source.state, SourceState::Suspicious);
         site.serve("/dcat", TURTLE, catalogue(0..20));
         assert_eq!(run(&node, &id).await.source.state, SourceState::InStep);
     }
-    assert_eq!(node.world.lock().unwrap().commands, commands, "nothing was signed");
+    assert_eq!(node.world().commands, commands, "nothing was signed");
 }
 
 #[tokio::test]
@@ -233,7 +234,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;
-    let commands = node.world.lock().unwrap().commands;
+    let commands = node.world().commands;
 
     let half = catalogue(0..20).into_bytes();
     let head = |status: &str, length: usize| {
@@ -287,7 +288,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
         assert!(source.next_run_at > source.attempted_at, "{what}");
         assert_eq!(source.running_since, None, "{what}");
     }
-    assert_eq!(node.world.lock().unwrap().commands, commands, "nothing was signed");
+    assert_eq!(node.world().commands, commands, "nothing was signed");
 
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let source = run(&node, &id).await.source;
@@ -296,7 +297,7 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
 
 #[tokio::test]
 async fn a_source_leaves_other_sources_and_manual_publications_alone() {
-    let node = node();
+    let node = node_with_catalogues();
     let site = Site::start();
     let by_hand = datasets(&node).await;
     site.serve("/a", TURTLE, catalogue(0..10));
@@ -316,13 +317,14 @@ async fn a_source_leaves_other_sources_and_manual_publications_alone() {
 
     // An imported file replaces only the manually published datasets.
     let answer =
-        write(&node, "POST", "/api/v1/imports?dry_run=true", TURTLE, &catalogue(3..4)).await;
+        send_as_operator(&node, "POST", "/api/v1/imports?dry_run=true", TURTLE, &catalogue(3..4))
+            .await;
     let report: ImportReport = answer.json();
     assert_eq!((report.created, report.changed), (0, 0));
     assert!(report.warnings.iter().any(|warning| warning.rule == "kept-by-source"));
 
     // The datasets of a removed source stay published, and count as manually published.
-    let answer = write(&node, "DELETE", &format!("/api/v1/sources/{a}"), JSON, "").await;
+    let answer = send_as_operator(&node, "DELETE", &format!("/api/v1/sources/{a}"), JSON, "").await;
     assert_eq!(answer.status, 200);
     assert_eq!(datasets(&node).await, by_hand + 15);
     let list: SourceList = authorised(&node, "/api/v1/sources").await.json();
@@ -331,7 +333,7 @@ async fn a_source_leaves_other_sources_and_manual_publications_alone() {
 
 /// Sends a GET request with the operator's token.
 async fn authorised(node: &Node, path: &str) -> super::Answer {
-    write(node, "GET", path, JSON, "").await
+    send_as_operator(node, "GET", path, JSON, "").await
 }
 
 #[tokio::test]
@@ -383,13 +385,13 @@ async fn the_node_imports_and_checks_a_url() {
     let address: String =
         form_urlencoded::byte_serialize(site.address("/dcat").as_bytes()).collect();
     let path = format!("/api/v1/imports?address={address}");
-    let report: ImportReport = write(&node, "POST", &path, JSON, "").await.json();
+    let report: ImportReport = send_as_operator(&node, "POST", &path, JSON, "").await.json();
     assert_eq!((report.created, report.datasets), (3, 3));
     let check = format!("/api/v1/check?address={address}");
-    assert_eq!(write(&node, "POST", &check, JSON, "").await.status, 200);
+    assert_eq!(send_as_operator(&node, "POST", &check, JSON, "").await.status, 200);
 
     site.raw("/dcat", b"HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n".to_vec(), false);
-    let answer = write(&node, "POST", &path, JSON, "").await;
+    let answer = send_as_operator(&node, "POST", &path, JSON, "").await;
     let problem: Problem = answer.json();
     assert_eq!((problem.status, &*problem.problem_type), (502, "/problems/bad-source"));
 
@@ -397,7 +399,7 @@ async fn the_node_imports_and_checks_a_url() {
     for inside in ["http://169.254.169.254/", "http://localhost:1/", "file:///etc/passwd"] {
         let address: String = form_urlencoded::byte_serialize(inside.as_bytes()).collect();
         let path = format!("/api/v1/imports?address={address}");
-        let problem: Problem = write(&node, "POST", &path, JSON, "").await.json();
+        let problem: Problem = send_as_operator(&node, "POST", &path, JSON, "").await.json();
         assert_eq!(problem.status, 422, "{inside}: {}", problem.detail);
     }
 }
@@ -414,11 +416,11 @@ async fn a_scheduled_run_skips_an_unchanged_source() {
     node.keeper.start();
     let soon = "{\"every_minutes\": 5}";
     let path = format!("/api/v1/sources/{id}");
-    assert_eq!(write(&node, "PATCH", &path, JSON, soon).await.status, 200);
+    assert_eq!(send_as_operator(&node, "PATCH", &path, JSON, soon).await.status, 200);
     assert_eq!(site.asked("/dcat"), 2, "it is not due for minutes");
     // Only a confirmation would make the source due early, and there is nothing to confirm, so it
     // is added again.
-    write(&node, "DELETE", &path, JSON, "").await;
+    send_as_operator(&node, "DELETE", &path, JSON, "").await;
     add(&node, &site.address("/dcat")).await;
     let read = async {
         while node.keeper.sources().source(&id).unwrap().runs.is_empty() {
@@ -540,7 +542,7 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
     site.serve("/dcat", TURTLE, faultless(1));
     let address = site.address("/dcat");
     let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0, \"strict\": true}}");
-    let answer = write(&node, "POST", "/api/v1/sources", JSON, &body).await;
+    let answer = send_as_operator(&node, "POST", "/api/v1/sources", JSON, &body).await;
     let source = answer.json::<Source>();
     assert!(source.strict);
     let id = source.id;
@@ -565,7 +567,8 @@ async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
 
     // The unchanged response is validated again as soon as errors are allowed.
     let path = format!("/api/v1/sources/{id}");
-    let lenient: Source = write(&node, "PATCH", &path, JSON, "{\"strict\": false}").await.json();
+    let lenient: Source =
+        send_as_operator(&node, "PATCH", &path, JSON, "{\"strict\": false}").await.json();
     assert!(!lenient.strict);
     let report = run(&node, &id).await;
     assert_eq!((report.run.created, report.source.error), (1, None));
@@ -579,7 +582,7 @@ async fn an_unchanged_response_is_validated_when_its_source_becomes_strict() {
     let id = add(&node, &site.address("/dcat")).await;
     assert_eq!(run(&node, &id).await.run.created, 1);
     let path = format!("/api/v1/sources/{id}");
-    write(&node, "PATCH", &path, JSON, "{\"strict\": true}").await;
+    send_as_operator(&node, "PATCH", &path, JSON, "{\"strict\": true}").await;
     let report = run(&node, &id).await;
     assert_eq!(report.source.state, SourceState::Refused);
     assert_eq!(datasets(&node).await, 1);
@@ -619,7 +622,7 @@ async fn an_incomplete_harvest_is_shown_until_the_source_is_repaired() {
         );
         site.serve("/csw?*", "application/xml", response);
         assert_eq!(run(&node, &id).await.run.created, 1);
-        let list = write(&node, "GET", "/api/v1/sources", JSON, "").await.text();
+        let list = send_as_operator(&node, "GET", "/api/v1/sources", JSON, "").await.text();
         assert_eq!(list.contains("\"incomplete\":true"), is_incomplete, "{list}");
         let page = browser.get("/share/sources?lang=en").await.text();
         assert_eq!(page.contains("did not deliver all its records"), is_incomplete);

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::file_distributions::{publish, publish_bare, upload};
+use super::file_distributions::{publish_dataset, publish_empty_dataset, upload_file};
 use super::fixture::{Node, empty_node};
-use super::requests::{assert_has, between, page};
-use super::{get, write};
+use super::requests::{assert_contains_all, get_page, text_between};
+use super::{get, send_as_operator};
 
 const IRI: &str = "https://specs.example/ledger";
 
@@ -38,8 +38,14 @@ fn schema() -> Value {
 /// Publishes a specification, and returns the path of its page.
 async fn specify(node: &Node, title: &str, iris: &[&str], schema: Value) -> String {
     let body = json!({ "title": title, "description": title, "iris": iris, "schema": schema });
-    let answer =
-        write(node, "POST", "/api/v1/specifications", "application/json", &body.to_string()).await;
+    let answer = send_as_operator(
+        node,
+        "POST",
+        "/api/v1/specifications",
+        "application/json",
+        &body.to_string(),
+    )
+    .await;
     assert!(answer.status.is_success(), "{}", answer.text());
     format!("/specification/{}", answer.json::<Value>()["id"].as_str().unwrap())
 }
@@ -51,9 +57,9 @@ async fn join(node: &Node, name: &str, publisher: &str, rows: &str) -> String {
          dct:publisher [ <http://xmlns.com/foaf/0.1/name> {} ]",
         json!(publisher)
     );
-    let id = publish(node, name, &properties).await;
+    let id = publish_dataset(node, name, &properties).await;
     if !rows.is_empty() {
-        upload(node, &id, &format!("{name}.csv"), "text/csv", rows).await;
+        upload_file(node, &id, &format!("{name}.csv"), "text/csv", rows).await;
     }
     id
 }
@@ -82,8 +88,8 @@ fn link(page: &str, text: &str) -> String {
 #[tokio::test]
 async fn rows_have_their_source_and_their_deviations_in_words() {
     let (node, path, _) = ledger().await;
-    let rows = page(&node, &format!("{path}?lang=en")).await;
-    assert_has(
+    let rows = get_page(&node, &format!("{path}?lang=en")).await;
+    assert_contains_all(
         &rows,
         &[
             "8 rows from 3 municipalities: Aby kommun, Beby kommun and Ceby kommun.",
@@ -94,75 +100,96 @@ async fn rows_have_their_source_and_their_deviations_in_words() {
         ],
     );
     assert!(!rows.contains("id=\"partial\""), "{rows}");
-    let head = between(between(&rows, "id=\"rows\"", "</table>"), "<thead>", "</thead>");
+    let head = text_between(text_between(&rows, "id=\"rows\"", "</table>"), "<thead>", "</thead>");
     // The five are the publisher and the four columns that have values.
     assert_eq!(head.matches("Sort by").count(), 5, "{head}");
     assert_eq!(rows.matches("class=\"origin\"").count(), 8);
-    assert_has(&page(&node, &format!("{path}?lang=sv")).await, &[">−1\u{a0}000,25<", ">100,5"]);
+    assert_contains_all(
+        &get_page(&node, &format!("{path}?lang=sv")).await,
+        &[">−1\u{a0}000,25<", ">100,5"],
+    );
 
-    let found = page(&node, &format!("{path}?lang=en&_search=bygg+2000")).await;
-    let source = page(&node, &link(&found, "Source")).await;
-    assert_has(&source, &["aby.csv", "2–4 of 4"]);
+    let found = get_page(&node, &format!("{path}?lang=en&_search=bygg+2000")).await;
+    let source = get_page(&node, &link(&found, "Source")).await;
+    assert_contains_all(&source, &["aby.csv", "2–4 of 4"]);
 }
 
 #[tokio::test]
 async fn a_search_does_not_match_the_names_and_hashes_of_sources() {
     let (node, path, dataset) = ledger().await;
     for word in ["csv", dataset.as_str(), "false"] {
-        let found = page(&node, &format!("{path}?lang=en&_search={word}")).await;
-        assert_has(&found, &["No rows match."]);
+        let found = get_page(&node, &format!("{path}?lang=en&_search={word}")).await;
+        assert_contains_all(&found, &["No rows match."]);
     }
-    assert_has(&page(&node, &format!("{path}?lang=en&_search=beby")).await, &[">2 rows</h2>"]);
+    assert_contains_all(
+        &get_page(&node, &format!("{path}?lang=en&_search=beby")).await,
+        &[">2 rows</h2>"],
+    );
 }
 
 #[tokio::test]
 async fn the_downloads_are_above_the_table_and_keep_the_filters() {
     let (node, path, _) = ledger().await;
-    let rows = page(&node, &format!("{path}?lang=en&mottagare=Bygg+AB&_after=1")).await;
-    let top = between(&rows, "<summary>Download<", "id=\"rows\"");
+    let rows = get_page(&node, &format!("{path}?lang=en&mottagare=Bygg+AB&_after=1")).await;
+    let top = text_between(&rows, "<summary>Download<", "id=\"rows\"");
     assert!(!top.contains("GeoJSON"), "{top}");
     for format in ["Excel (xlsx)", "CSV for Excel", "CSV<", "Parquet"] {
         assert_eq!(get(&node, &link(top, format)).await.header("x-total-count"), "3", "{format}");
     }
-    assert_has(&rows, &["Mottagare = Bygg AB"]);
+    assert_contains_all(&rows, &["Mottagare = Bygg AB"]);
 }
 
 #[tokio::test]
 async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
     let (node, path, _) = ledger().await;
-    let rows = page(&node, &format!("{path}?lang=en&mottagare=Skolmat+AB&_sort=datum")).await;
-    let compared = page(&node, &link(&rows, "Compare")).await;
-    assert_has(&compared, &["<h2>Sum of Belopp (kr) by municipality</h2>", "Based on 5 rows."]);
+    let rows = get_page(&node, &format!("{path}?lang=en&mottagare=Skolmat+AB&_sort=datum")).await;
+    let compared = get_page(&node, &link(&rows, "Compare")).await;
+    assert_contains_all(
+        &compared,
+        &["<h2>Sum of Belopp (kr) by municipality</h2>", "Based on 5 rows."],
+    );
     // Skolmat AB gets 5000 − 1000.25 from Beby, and 100.50 + 200 from Aby.
-    let bars = between(&compared, "class=\"comparison\"", "</table>");
+    let bars = text_between(&compared, "class=\"comparison\"", "</table>");
     assert!(bars.find("3,999.75").unwrap() < bars.find("300.50").unwrap(), "{bars}");
     assert!(!bars.contains("Ceby"), "{bars}");
-    assert_has(between(&compared, "id=\"unmatched\"", "</details>"), &["Ceby kommun"]);
-    let own = page(&node, &link(bars, "Aby kommun")).await;
-    assert_has(&own, &[">3 rows</h2>", "Municipality = Aby kommun", "Mottagare = Skolmat AB"]);
+    assert_contains_all(
+        text_between(&compared, "id=\"unmatched\"", "</details>"),
+        &["Ceby kommun"],
+    );
+    let own = get_page(&node, &link(bars, "Aby kommun")).await;
+    assert_contains_all(
+        &own,
+        &[">3 rows</h2>", "Municipality = Aby kommun", "Mottagare = Skolmat AB"],
+    );
     let csv = get(&node, &link(&compared, "CSV<")).await.text();
-    assert_has(&csv, &["Beby kommun,3999.75,2", "Aby kommun,300.50,3"]);
+    assert_contains_all(&csv, &["Beby kommun,3999.75,2", "Aby kommun,300.50,3"]);
 
     // Aby's row with 200 repeats the id 2.
-    assert_has(&compared, &["the same key as an earlier row"]);
-    let once = page(&node, &link(&compared, "Leave out the duplicates")).await;
-    assert_has(&once, &["Without duplicates", ">100.50<"]);
+    assert_contains_all(&compared, &["the same key as an earlier row"]);
+    let once = get_page(&node, &link(&compared, "Leave out the duplicates")).await;
+    assert_contains_all(&once, &["Without duplicates", ">100.50<"]);
     assert!(!once.contains("the same key as an earlier row"), "{once}");
 
     let other = |measure: &str| format!("{path}/compare?lang=en&_measure={measure}");
-    assert_has(&page(&node, &other("__count")).await, &["Number of rows by municipality"]);
-    assert_has(&page(&node, &other("belopp__avg")).await, &["Average of Belopp", "7.50"]);
-    assert_has(&page(&node, &other("mottagare__sum")).await, &["cannot be compared"]);
+    assert_contains_all(
+        &get_page(&node, &other("__count")).await,
+        &["Number of rows by municipality"],
+    );
+    assert_contains_all(
+        &get_page(&node, &other("belopp__avg")).await,
+        &["Average of Belopp", "7.50"],
+    );
+    assert_contains_all(&get_page(&node, &other("mottagare__sum")).await, &["cannot be compared"]);
 }
 
 #[tokio::test]
 async fn the_comparison_states_periods_that_differ_and_offers_the_common_one() {
     let (node, path, _) = ledger().await;
-    let compared = page(&node, &format!("{path}/compare?lang=en")).await;
+    let compared = get_page(&node, &format!("{path}/compare?lang=en")).await;
     // Only Aby has rows in March.
-    assert_has(&compared, &["cover different periods", "4 rows · 2025-01 – 2025-03"]);
-    let common = page(&node, &link(&compared, "Compare only the common period")).await;
-    assert_has(&common, &["Period: 2025-01 – 2025-02.", "2,100.50"]);
+    assert_contains_all(&compared, &["cover different periods", "4 rows · 2025-01 – 2025-03"]);
+    let common = get_page(&node, &link(&compared, "Compare only the common period")).await;
+    assert_contains_all(&common, &["Period: 2025-01 – 2025-02.", "2,100.50"]);
     assert!(!common.contains("cover different periods"), "{common}");
 }
 
@@ -170,23 +197,26 @@ async fn the_comparison_states_periods_that_differ_and_offers_the_common_one() {
 async fn the_coverage_names_deviating_and_missing_publishers() {
     let (node, path, dataset) = ledger().await;
     join(&node, "deby", "Deby kommun", "").await;
-    let coverage = page(&node, &format!("{path}/coverage?lang=en")).await;
-    assert_has(
+    let coverage = get_page(&node, &format!("{path}/coverage?lang=en")).await;
+    assert_contains_all(
         &coverage,
         &["1 row deviates, 1 duplicate", "No deviations", "CC0 1.0", "Retrieved"],
     );
-    assert_has(
-        between(&coverage, "id=\"missing\"", "</section>"),
+    assert_contains_all(
+        text_between(&coverage, "id=\"missing\"", "</section>"),
         &["shares no file", "Deby kommun"],
     );
     assert!(!coverage.contains("id=\"partial\""), "{coverage}");
-    let deviating = page(&node, &link(&coverage, "Show the rows")).await;
-    assert_has(&deviating, &[">1 row</h2>", "Rows with deviations"]);
+    let deviating = get_page(&node, &link(&coverage, "Show the rows")).await;
+    assert_contains_all(&deviating, &[">1 row</h2>", "Rows with deviations"]);
 
-    let own = page(&node, &format!("{path}/coverage/{dataset}?lang=en")).await;
-    assert_has(&own, &["<q>cirka fem</q>", "Missing optional columns</dt><dd>Avtal"]);
-    assert_has(&page(&node, &link(&own, "Duplicates")).await, &[">1 row</h2>", "Dataset = aby"]);
-    assert_has(&page(&node, &link(&coverage, "Beby kommun")).await, &["Handläggare"]);
+    let own = get_page(&node, &format!("{path}/coverage/{dataset}?lang=en")).await;
+    assert_contains_all(&own, &["<q>cirka fem</q>", "Missing optional columns</dt><dd>Avtal"]);
+    assert_contains_all(
+        &get_page(&node, &link(&own, "Duplicates")).await,
+        &[">1 row</h2>", "Dataset = aby"],
+    );
+    assert_contains_all(&get_page(&node, &link(&coverage, "Beby kommun")).await, &["Handläggare"]);
     assert_eq!(get(&node, &format!("{path}/coverage/{}", "0".repeat(32))).await.status, 404);
 }
 
@@ -196,8 +226,11 @@ async fn every_page_of_a_partial_table_says_so() {
     // Deby's file has none of the specification's columns.
     join(&node, "deby", "Deby kommun", "Art;Antal\nGädda;3\nAbborre;5\n").await;
     for tab in ["", "/compare", "/coverage"] {
-        let shown = page(&node, &format!("{path}{tab}?lang=en")).await;
-        assert_has(&shown, &["This table is incomplete.", "Rows are missing from Deby kommun."]);
+        let shown = get_page(&node, &format!("{path}{tab}?lang=en")).await;
+        assert_contains_all(
+            &shown,
+            &["This table is incomplete.", "Rows are missing from Deby kommun."],
+        );
     }
 }
 
@@ -206,32 +239,32 @@ async fn real_municipalities_have_the_others_listed_by_county() {
     let node = empty_node();
     let path = specify(&node, "Fakturor", &[IRI], schema()).await;
     join(&node, "aby", "Umeå kommun", CEBY).await;
-    let coverage = page(&node, &format!("{path}/coverage?lang=en")).await;
-    let absent = between(&coverage, "id=\"municipalities\"", "</details>");
-    assert_has(absent, &["(289 of 290)", "Västerbottens län", "Skellefteå"]);
+    let coverage = get_page(&node, &format!("{path}/coverage?lang=en")).await;
+    let absent = text_between(&coverage, "id=\"municipalities\"", "</details>");
+    assert_contains_all(absent, &["(289 of 290)", "Västerbottens län", "Skellefteå"]);
     assert!(!absent.contains("Umeå"), "{absent}");
 }
 
 #[tokio::test]
 async fn the_start_page_the_list_and_datasets_link_to_the_table() {
     let (node, path, dataset) = ledger().await;
-    let start = page(&node, "/?lang=en").await;
+    let start = get_page(&node, "/?lang=en").await;
     assert_eq!(link(&start, "Compare"), format!("{path}/compare?lang=en"));
     for end in ["", "/table"] {
-        let own = page(&node, &format!("/dataset/{dataset}{end}?lang=en")).await;
+        let own = get_page(&node, &format!("/dataset/{dataset}{end}?lang=en")).await;
         assert_eq!(link(&own, "The same data from 2 other publishers"), format!("{path}?lang=en"));
     }
-    assert_has(&page(&node, "/sitemap/0.xml").await, &[&format!("{path}</loc>")]);
+    assert_contains_all(&get_page(&node, "/sitemap/0.xml").await, &[&format!("{path}</loc>")]);
 
-    let unjoined = publish_bare(&node, "eby").await;
-    upload(&node, &unjoined, "eby.csv", "text/csv", CEBY).await;
-    let similar = page(&node, &format!("/dataset/{unjoined}?lang=en")).await;
-    assert_has(&similar, &["Similar tables:", "This dataset is not included there."]);
-    assert_has(&page(&node, &format!("{path}?lang=en")).await, &["8 rows from"]);
+    let unjoined = publish_empty_dataset(&node, "eby").await;
+    upload_file(&node, &unjoined, "eby.csv", "text/csv", CEBY).await;
+    let similar = get_page(&node, &format!("/dataset/{unjoined}?lang=en")).await;
+    assert_contains_all(&similar, &["Similar tables:", "This dataset is not included there."]);
+    assert_contains_all(&get_page(&node, &format!("{path}?lang=en")).await, &["8 rows from"]);
 
     // A second specification claims the same IRI, so the list has each text twice.
     specify(&node, "Inköp", &["https://specs.example/other", IRI], schema()).await;
-    let list = page(&node, "/specifications?lang=en").await;
+    let list = get_page(&node, "/specifications?lang=en").await;
     for text in ["3 datasets", "Specification by", "uses the same address"] {
         assert_eq!(list.matches(text).count(), 2, "{text}: {list}");
     }
@@ -240,14 +273,20 @@ async fn the_start_page_the_list_and_datasets_link_to_the_table() {
 #[tokio::test]
 async fn a_specification_without_rows_explains_how_to_join() {
     let node = empty_node();
-    assert_has(&page(&node, "/specifications?lang=en").await, &["Nobody has published"]);
+    assert_contains_all(
+        &get_page(&node, "/specifications?lang=en").await,
+        &["Nobody has published"],
+    );
     let path = specify(&node, "Fakturor", &[IRI], schema()).await;
     for tab in ["/coverage", "/compare"] {
-        assert_has(&page(&node, &format!("{path}{tab}?lang=en")).await, &["no rows yet"]);
+        assert_contains_all(
+            &get_page(&node, &format!("{path}{tab}?lang=en")).await,
+            &["no rows yet"],
+        );
     }
-    let rows = page(&node, &format!("{path}?lang=en")).await;
-    let columns = page(&node, &link(&rows, "How to join")).await;
-    assert_has(&columns, &[IRI, "<strong>Mottagare</strong>", "required", "number, kr"]);
+    let rows = get_page(&node, &format!("{path}?lang=en")).await;
+    let columns = get_page(&node, &link(&rows, "How to join")).await;
+    assert_contains_all(&columns, &[IRI, "<strong>Mottagare</strong>", "required", "number, kr"]);
     for download in ["Empty template", "The columns as JSON"] {
         assert_eq!(get(&node, &link(&columns, download)).await.status, 200, "{download}");
     }
@@ -273,12 +312,12 @@ async fn places_have_a_map_and_download_as_geojson() {
         "namn,latitude,longitude\nHällan,20.1,63.7\nNäset,20.0,63.6\n",
     )
     .await;
-    let rows = page(&node, &format!("{path}?lang=en")).await;
+    let rows = get_page(&node, &format!("{path}?lang=en")).await;
     // Beby's coordinates are swapped, and the download has them corrected.
-    assert_has(&rows, &["id=\"picture\"", "swapped coordinates"]);
+    assert_contains_all(&rows, &["id=\"picture\"", "swapped coordinates"]);
     let places: Value = get(&node, &link(&rows, "GeoJSON")).await.json();
     assert_eq!(places["features"][2]["geometry"]["coordinates"], json!([20.1, 63.7]));
-    let compared = page(&node, &format!("{path}/compare?lang=en")).await;
+    let compared = get_page(&node, &format!("{path}/compare?lang=en")).await;
     assert!(!compared.contains("latitude__sum"), "{compared}");
 }
 
@@ -299,7 +338,7 @@ async fn hostile_text_stays_text_on_every_page() {
     let own = own.map(|tab| format!("{path}{tab}"));
     let others = ["/".to_owned(), "/specifications".to_owned(), format!("/dataset/{dataset}")];
     for path in own.iter().chain(&others) {
-        let shown = page(&node, &format!("{path}?lang=en&_search=%3Cscript%3E")).await;
+        let shown = get_page(&node, &format!("{path}?lang=en&_search=%3Cscript%3E")).await;
         assert!(shown.contains("&lt;script&gt;alert"), "{path}: {shown}");
         assert!(
             !shown.contains("<script>alert") && !shown.contains("<img src=x"),
@@ -314,6 +353,9 @@ async fn yes_and_no_are_in_the_language_of_the_page() {
     let fields = json!([{ "name": "namn" }, { "name": "brygga", "type": "boolean" }]);
     let path = specify(&node, "Bad", &[IRI], json!({ "fields": fields })).await;
     join(&node, "aby", "Aby kommun", "namn;brygga\nViken;Ja\nUdden;Nej\n").await;
-    let rows = page(&node, &format!("{path}?lang=sv&brygga=true")).await;
-    assert_has(&rows, &[">1 rad</h2>", "brygga = ja", ">ja</td>", "value=\"false\">nej</option>"]);
+    let rows = get_page(&node, &format!("{path}?lang=sv&brygga=true")).await;
+    assert_contains_all(
+        &rows,
+        &[">1 rad</h2>", "brygga = ja", ">ja</td>", "value=\"false\">nej</option>"],
+    );
 }

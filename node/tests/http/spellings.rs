@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::fixture::{Node, empty_node, node};
-use super::{get, write};
+use super::fixture::{Node, empty_node, node_with_catalogues};
+use super::{get, send_as_operator};
 
 const CATALOGUE: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
@@ -32,7 +32,8 @@ const CATALOGUE: &str = r#"
 
 async fn filled() -> Node {
     let node = empty_node();
-    let imported = write(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
+    let imported =
+        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
     assert!(imported.status.is_success(), "{}", imported.text());
     node
 }
@@ -101,7 +102,7 @@ async fn a_value_that_matches_nothing_gets_a_suggestion() {
 
 #[tokio::test]
 async fn an_agency_is_found_by_its_name() {
-    let node = node();
+    let node = node_with_catalogues();
     let own: Value = get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
     let name = own["name"].as_str().unwrap();
     let total = |text: &str| serde_json::from_str::<Value>(text).unwrap()["total"].clone();
@@ -135,9 +136,11 @@ async fn a_dataset_is_published_with_names_and_a_space_in_its_url() {
     };
     let vague = body("CC BY");
     let exact = body("CC BY 4.0");
-    let refused = write(&node, "POST", "/api/v1/datasets", "application/json", &vague).await;
+    let refused =
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &vague).await;
     assert!(refused.text().contains("add its version"), "{}", refused.text());
-    let published = write(&node, "POST", "/api/v1/datasets", "application/json", &exact).await;
+    let published =
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &exact).await;
     assert!(published.status.is_success(), "{}", published.text());
     let catalogue = get(&node, "/catalog.ttl").await.text();
     for part in ["licenses/by/4.0/", "ENVI", "bad%20vatten.csv"] {
@@ -149,7 +152,7 @@ async fn a_dataset_is_published_with_names_and_a_space_in_its_url() {
 async fn a_distant_word_is_offered_in_the_api_and_on_the_page() {
     let node = empty_node();
     let dataset = json!({"title": "Flyktingar", "description": "Mottagna per kommun"}).to_string();
-    write(&node, "POST", "/api/v1/datasets", "application/json", &dataset).await;
+    send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &dataset).await;
 
     let page: Value = get(&node, "/api/v1/datasets?q=mottagna+sl%C3%A4ktingar").await.json();
     assert_eq!((&page["total"], &page["corrected"]), (&json!(1), &Value::Null));

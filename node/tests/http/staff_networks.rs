@@ -8,15 +8,15 @@ use dela_node::clock::now;
 use dela_node::http::{ClientAddress, api_description};
 use dela_protocol::api::Problem;
 
-use super::fixture::{Node, TOKEN, empty_node, node_with};
-use super::share::{form, post};
+use super::fixture::{Node, TOKEN, empty_node, node_with_config};
+use super::share::{encode_form, post};
 use super::{Answer, send};
 
 const INSIDE: &str = "192.0.2.7";
 const OUTSIDE: &str = "198.51.100.7";
 
 fn confined_node() -> Node {
-    node_with(|config| config.staff_networks = Some(vec!["192.0.2.0/24".to_owned()]))
+    node_with_config(|config| config.staff_networks = Some(vec!["192.0.2.0/24".to_owned()]))
 }
 
 /// Sends a request as a reverse proxy on the node's machine does for `client`.
@@ -76,11 +76,11 @@ async fn nobody_signs_in_from_outside_and_a_session_does_not_travel() {
     for (path, field) in
         [("/share/sign-in", ("token", TOKEN)), ("/share/sign-in/link", ("code", code.as_str()))]
     {
-        let refused = from(OUTSIDE, &node, post(path), &form(&[field])).await;
+        let refused = from(OUTSIDE, &node, post(path), &encode_form(&[field])).await;
         assert_eq!((refused.status.as_u16(), refused.header("set-cookie")), (403, ""));
 
         // The refusal has not used up the link.
-        let accepted = from(INSIDE, &node, post(path), &form(&[field])).await;
+        let accepted = from(INSIDE, &node, post(path), &encode_form(&[field])).await;
         let cookie = accepted.header("set-cookie").split(';').next().unwrap();
         let page = || Request::get("/share/datasets?lang=en").header(header::COOKIE, cookie);
         assert_eq!(from(INSIDE, &node, page(), "").await.status, 200);

@@ -6,7 +6,7 @@ use dela_protocol::api::{CheckReport, ImportReport, Problem, PublishReport, Seve
 
 use super::fixture::{Node, OWN, empty_node};
 use super::site::Site;
-use super::{Answer, write};
+use super::{Answer, send_as_operator};
 
 const TURTLE: &str = "text/turtle";
 
@@ -18,13 +18,13 @@ const MENDED: &str = "
 ";
 
 async fn post(node: &Node, path: &str, media_type: &str, body: &str) -> Answer {
-    write(node, "POST", path, media_type, body).await
+    send_as_operator(node, "POST", path, media_type, body).await
 }
 
 /// Asserts that nothing was published, and returns the problem.
 fn refused(node: &Node, answer: &Answer) -> Problem {
     assert_eq!(answer.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", answer.text());
-    assert_eq!(node.world.lock().unwrap().commands, 0, "nothing was sent to be signed");
+    assert_eq!(node.world().commands, 0, "nothing was sent to be signed");
     let problem: Problem = answer.json();
     assert_eq!(problem.problem_type, "/problems/faulty");
     assert!(problem.findings.iter().all(|finding| finding.severity == Severity::Error));

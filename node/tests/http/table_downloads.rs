@@ -12,9 +12,9 @@ use futures::StreamExt as _;
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
-use super::fixture::{Node, node};
-use super::requests::get_with;
-use super::{Answer, get, id_of, send, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::requests::get_with_headers;
+use super::{Answer, find_dataset_id, get, send, send_as_operator};
 
 const LEDGER: &str = "Kommunkod;Leverantör;Datum;Belopp\n0164;=Alfa;2026-01-05;0,10\n\
     0164;Beta;2026-01-20;1 200,50\n0164;=Alfa;2026-02-01;0,20\n";
@@ -32,9 +32,9 @@ fn long_file() -> String {
 
 /// Shares a file, and returns the path of its rows.
 async fn share(node: &Node, file: &str) -> String {
-    let id = id_of(node, &format!("luftkvalitet&kind=dataset&agency={}", node.own)).await;
+    let id = find_dataset_id(node, &format!("luftkvalitet&kind=dataset&agency={}", node.own)).await;
     let path = format!("/api/v1/datasets/{id}/files?name=a.csv");
-    let shared = write(node, "POST", &path, "text/csv", file).await;
+    let shared = send_as_operator(node, "POST", &path, "text/csv", file).await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     format!("/api/v1/datasets/{id}/rows")
 }
@@ -46,7 +46,7 @@ fn tables(answer: &Answer) -> Vec<Table> {
 
 #[tokio::test]
 async fn rows_are_grouped_and_summed_with_their_totals() {
-    let node = node();
+    let node = node_with_catalogues();
     let rows = share(&node, LEDGER).await;
     let query = "Leverant%C3%B6r__groupby&Belopp__sum&__count&_sort=Belopp__sum";
     let answer = get(&node, &format!("{rows}?{query}&_limit=1")).await;
@@ -66,7 +66,7 @@ async fn rows_are_grouped_and_summed_with_their_totals() {
 
 #[tokio::test]
 async fn every_format_has_all_rows_of_a_long_table() {
-    let node = node();
+    let node = node_with_catalogues();
     let rows = share(&node, &long_file()).await;
     for format in ["csv", "csv-semicolon", "jsonl", "parquet", "xlsx"] {
         let answer = get(&node, &format!("{rows}?_sort_desc=Halt&_format={format}")).await;
@@ -82,7 +82,7 @@ async fn every_format_has_all_rows_of_a_long_table() {
 
 #[tokio::test]
 async fn a_download_is_aborted_when_the_node_stops_and_has_a_length_in_http_1_0() {
-    let node = node();
+    let node = node_with_catalogues();
     let path = format!("{}?_format=jsonl", share(&node, &long_file()).await);
     let old = Request::get(&path).version(Version::HTTP_10).body(Body::empty()).unwrap();
     let old = send(&node.router, old).await;
@@ -101,7 +101,7 @@ async fn a_download_is_aborted_when_the_node_stops_and_has_a_length_in_http_1_0(
 
 #[tokio::test]
 async fn a_client_has_three_large_downloads_at_a_time() {
-    let node = node();
+    let node = node_with_catalogues();
     let rows = share(&node, &long_file()).await;
     let start = |address: &str, query: &str| {
         let request =
@@ -127,7 +127,7 @@ async fn a_client_has_three_large_downloads_at_a_time() {
 
 #[tokio::test]
 async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
-    let node = node();
+    let node = node_with_catalogues();
     let rows = share(&node, LEDGER).await;
     let path = format!("{rows}.parquet");
     let by_format = format!("{rows}?_format=parquet");
@@ -139,11 +139,14 @@ async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
 
     let tag = whole.header("etag");
     let range = ("range", "bytes=-4");
-    let end = get_with(&node, &path, &[range, ("if-range", tag), ("if-match", tag)]).await;
+    let end = get_with_headers(&node, &path, &[range, ("if-range", tag), ("if-match", tag)]).await;
     // Every Parquet file ends with these four bytes.
     assert_eq!((end.status, end.text().as_str()), (StatusCode::PARTIAL_CONTENT, "PAR1"));
-    assert_eq!(get_with(&node, &path, &[range, ("if-range", "\"x\"")]).await.body, whole.body);
-    let unchanged = get_with(&node, &path, &[("if-none-match", tag)]).await;
+    assert_eq!(
+        get_with_headers(&node, &path, &[range, ("if-range", "\"x\"")]).await.body,
+        whole.body
+    );
+    let unchanged = get_with_headers(&node, &path, &[("if-none-match", tag)]).await;
     assert_eq!(unchanged.status, StatusCode::NOT_MODIFIED);
 
     // A lost export is rebuilt with the same bytes.
@@ -152,11 +155,11 @@ async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
     assert_eq!((again.header("etag"), &again.body), (tag, &whole.body));
 
     share(&node, &LEDGER.replace("Beta", "Gamma")).await;
-    let changed = get_with(&node, &path, &[range, ("if-match", tag)]).await;
+    let changed = get_with_headers(&node, &path, &[range, ("if-match", tag)]).await;
     assert_eq!(changed.status, StatusCode::PRECONDITION_FAILED);
     let file = rows.replace("/rows", "/files?name=a.csv");
     assert_eq!(
-        write(&node, "DELETE", &file, "text/plain", "").await.status,
+        send_as_operator(&node, "DELETE", &file, "text/plain", "").await.status,
         StatusCode::NO_CONTENT
     );
     assert_eq!(node.files_in("exports"), 0);
@@ -164,7 +167,7 @@ async fn the_whole_table_as_parquet_has_ranges_and_goes_with_its_file() {
 
 #[tokio::test]
 async fn a_workbook_keeps_codes_and_refuses_a_cell_that_is_too_long() {
-    let node = node();
+    let node = node_with_catalogues();
     let rows = share(&node, LEDGER).await;
     let answer = get(&node, &format!("{rows}?_format=xlsx")).await;
     assert!(answer.header("content-disposition").ends_with("a.xlsx"));

@@ -1,6 +1,6 @@
 //! The table page: its heading, downloads, search field, order, columns and number notation.
 
-use super::file_distributions::{publish_bare, upload};
+use super::file_distributions::{publish_empty_dataset, upload_file};
 use super::fixture::{Node, empty_node};
 use super::get;
 
@@ -13,8 +13,8 @@ const RATES: &str = "Ort,SNI-kod,År,Tal,Belopp,Version\n\
 /// Starts a node that shares [`RATES`], and returns it with the path of the dataset's page.
 async fn node_with_rates() -> (Node, String) {
     let node = empty_node();
-    let id = publish_bare(&node, "prover").await;
-    upload(&node, &id, "tal.csv", "text/csv", RATES).await;
+    let id = publish_empty_dataset(&node, "prover").await;
+    upload_file(&node, &id, "tal.csv", "text/csv", RATES).await;
     (node, format!("/dataset/{id}"))
 }
 
@@ -98,8 +98,8 @@ const LEDGER: &str = "Kommunkod;Postnummer;Byggd;Belopp;Andel;Ort, del\n\
 #[tokio::test]
 async fn amounts_follow_the_language_and_codes_stay_codes() {
     let node = empty_node();
-    let id = publish_bare(&node, "reskontra").await;
-    upload(&node, &id, "belopp.csv", "text/csv", LEDGER).await;
+    let id = publish_empty_dataset(&node, "reskontra").await;
+    upload_file(&node, &id, "belopp.csv", "text/csv", LEDGER).await;
     let dataset = format!("/dataset/{id}");
     let table = format!("/dataset/{id}/table");
     for (language, amounts) in [

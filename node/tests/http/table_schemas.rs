@@ -10,8 +10,8 @@ use dela_protocol::table_schema::FileSchemas;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, TOKEN, empty_node};
-use super::requests::{dataset_id, ok, try_put_csv};
-use super::{Answer, get, send, write};
+use super::requests::{dataset_id, expect_json, try_put_csv};
+use super::{Answer, get, send, send_as_operator};
 
 const AMBIGUOUS: &str = "Plats,Halt\nÅviken,\"1,250\"\nAlsjön,\"2,500\"\n";
 const NEXT_MONTH: &str = "Plats,Halt\nÅviken,\"1,750\"\nAlsjön,\"2,500\"\nEkudden,\"3,125\"\n";
@@ -21,14 +21,14 @@ async fn describe(node: &Node, name: &str, more: &str) {
         "<https://data.example.org/{name}> a <http://www.w3.org/ns/dcat#Dataset> ; \
          <http://purl.org/dc/terms/title> \"{name}\"@sv {more} ."
     );
-    ok(&write(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await);
+    expect_json(&send_as_operator(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await);
 }
 
 /// A node whose dataset `bad` has `file` as `prover.csv`, and the report of the upload.
 async fn sharing(file: &str) -> (Node, Value) {
     let node = empty_node();
     describe(&node, "bad", "").await;
-    let report = ok(&put(&node, "name=prover.csv", file).await);
+    let report = expect_json(&put(&node, "name=prover.csv", file).await);
     (node, report)
 }
 
@@ -42,13 +42,13 @@ async fn put(node: &Node, query: &str, file: &str) -> Answer {
 
 /// Returns the JSON at a path below the dataset `bad`.
 async fn read(node: &Node, rest: &str) -> Value {
-    ok(&get(node, &path(node, rest)).await)
+    expect_json(&get(node, &path(node, rest)).await)
 }
 
 /// Sends a schema for the dataset `bad`.
 async fn set(node: &Node, query: &str, schema: &Value) -> Answer {
     let path = path(node, &format!("schema?{query}"));
-    write(node, "PUT", &path, "application/json", &schema.to_string()).await
+    send_as_operator(node, "PUT", &path, "application/json", &schema.to_string()).await
 }
 
 /// Returns a schema by which "1,250" is 1.25.
@@ -101,9 +101,9 @@ async fn a_doubt_is_reported_wherever_the_table_is_until_a_schema_settles_it() {
     let listed = read(&node, "files").await;
     assert_eq!(codes(&listed["files"][0]["warnings"], "rule"), ["ambiguous-number"]);
 
-    ok(&set(&node, "dry_run=true", &decimal_comma()).await);
+    expect_json(&set(&node, "dry_run=true", &decimal_comma()).await);
     assert_eq!(read(&node, "rows").await, rows, "a dry run changes nothing");
-    let corrected = ok(&set(&node, "", &decimal_comma()).await);
+    let corrected = expect_json(&set(&node, "", &decimal_comma()).await);
     assert_eq!((&corrected["is_new"], &corrected["warnings"]), (&json!(false), &Value::Null));
     let rows = read(&node, "rows").await;
     assert_eq!(
@@ -119,12 +119,12 @@ async fn a_doubt_is_reported_wherever_the_table_is_until_a_schema_settles_it() {
 #[tokio::test]
 async fn a_confirmed_schema_carries_over_and_survives_the_same_bytes() {
     let (node, _) = sharing(AMBIGUOUS).await;
-    ok(&set(&node, "", &decimal_comma()).await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
     let signed = record(&node, "prover.csv");
-    ok(&put(&node, "name=prover.csv", AMBIGUOUS).await);
+    expect_json(&put(&node, "name=prover.csv", AMBIGUOUS).await);
     assert_eq!(record(&node, "prover.csv"), signed);
 
-    let report = ok(&put(&node, "name=prover.csv", NEXT_MONTH).await);
+    let report = expect_json(&put(&node, "name=prover.csv", NEXT_MONTH).await);
     let counts = json!({ "added": 1, "removed": 0, "changed": 1, "unchanged": 1 });
     assert_eq!((&report["warnings"], &report["difference"]["counts"]), (&Value::Null, &counts));
     assert_eq!(read(&node, "rows").await["rows"][2]["Halt"], 3.125);
@@ -141,8 +141,9 @@ async fn a_confirmed_schema_carries_over_and_survives_the_same_bytes() {
 #[tokio::test]
 async fn a_file_that_no_longer_fits_gets_a_warning_and_no_chart() {
     let (node, _) = sharing(AMBIGUOUS).await;
-    ok(&set(&node, "", &decimal_comma()).await);
-    let report = ok(&put(&node, "name=prover.csv", "Skola;Elever\nBok;300\nEk;200\n").await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
+    let report =
+        expect_json(&put(&node, "name=prover.csv", "Skola;Elever\nBok;300\nEk;200\n").await);
     assert_eq!(codes(&report["warnings"], "rule")[0], "schema-misfit");
     let rows = read(&node, "rows").await;
     assert_eq!(
@@ -157,7 +158,7 @@ async fn a_file_that_no_longer_fits_gets_a_warning_and_no_chart() {
         (&Value::Null, &json!("none"))
     );
 
-    ok(&put(&node, "name=prover.csv", NEXT_MONTH).await);
+    expect_json(&put(&node, "name=prover.csv", NEXT_MONTH).await);
     assert_eq!(read(&node, "rows").await["schema_status"], "confirmed", "the next one fits again");
 }
 
@@ -181,8 +182,10 @@ async fn a_supplied_schema_that_does_not_fit_changes_nothing() {
 #[tokio::test]
 async fn a_file_without_a_dataset_is_previewed_and_published_with_a_schema() {
     let node = empty_node();
-    let preview =
-        ok(&write(&node, "POST", "/api/v1/previews?name=a.csv", "text/csv", AMBIGUOUS).await);
+    let preview = expect_json(
+        &send_as_operator(&node, "POST", "/api/v1/previews?name=a.csv", "text/csv", AMBIGUOUS)
+            .await,
+    );
     assert_eq!(codes(&preview["warnings"], "rule"), ["ambiguous-number"]);
     assert_eq!(preview["schemas"][0]["fields"][1]["name"], "Halt");
     assert_eq!(node.files_in("files"), 0);
@@ -191,10 +194,11 @@ async fn a_file_without_a_dataset_is_previewed_and_published_with_a_schema() {
     let schema = upload(&node, &decimal_comma().to_string()).await;
     let dataset = json!({ "title": [{ "text": "Bad" }], "description": [{ "text": "Prover" }] });
     let path = format!("/api/v1/datasets?name=a.csv&upload={file}&schema={schema}");
-    let published =
-        ok(&write(&node, "POST", &path, "application/json", &dataset.to_string()).await);
+    let published = expect_json(
+        &send_as_operator(&node, "POST", &path, "application/json", &dataset.to_string()).await,
+    );
     let rows = format!("/api/v1/datasets/{}/rows", published["id"].as_str().unwrap());
-    assert_eq!(ok(&get(&node, &rows).await)["rows"][1]["Halt"], 2.5);
+    assert_eq!(expect_json(&get(&node, &rows).await)["rows"][1]["Halt"], 2.5);
 }
 
 #[tokio::test]
@@ -210,20 +214,32 @@ async fn a_file_without_a_table_says_why() {
 #[tokio::test]
 async fn two_datasets_with_the_same_bytes_each_get_their_own_reading() {
     let (node, _) = sharing(AMBIGUOUS).await;
-    ok(&set(&node, "", &decimal_comma()).await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
     describe(&node, "annat", "").await;
     let other = format!("/api/v1/datasets/{}", dataset_id(&node, "annat"));
-    ok(&write(&node, "POST", &format!("{other}/files?name=b.csv"), "text/csv", AMBIGUOUS).await);
+    expect_json(
+        &send_as_operator(
+            &node,
+            "POST",
+            &format!("{other}/files?name=b.csv"),
+            "text/csv",
+            AMBIGUOUS,
+        )
+        .await,
+    );
     for _ in 0..2 {
         assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.25);
-        assert_eq!(ok(&get(&node, &format!("{other}/rows")).await)["rows"][0]["Halt"], "1,250");
+        assert_eq!(
+            expect_json(&get(&node, &format!("{other}/rows")).await)["rows"][0]["Halt"],
+            "1,250"
+        );
     }
 }
 
 #[tokio::test]
 async fn a_file_replaces_one_with_another_name_and_its_citation_still_works() {
     let (node, _) = sharing(AMBIGUOUS).await;
-    ok(&set(&node, "", &decimal_comma()).await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
     let listed = read(&node, "files").await;
     let citation = listed["files"][0]["editions"][0]["citation"].as_str().unwrap();
     let cited = &citation[citation.find("/dataset/").unwrap()..];
@@ -231,18 +247,18 @@ async fn a_file_replaces_one_with_another_name_and_its_citation_still_works() {
     assert_eq!(missing.status, StatusCode::NOT_FOUND);
     // The same request may be repeated, although the old name has gone.
     for _ in 0..2 {
-        ok(&put(&node, "name=dec.csv&replaces=prover.csv", NEXT_MONTH).await);
+        expect_json(&put(&node, "name=dec.csv&replaces=prover.csv", NEXT_MONTH).await);
     }
     assert_eq!(codes(&read(&node, "files").await["files"], "name"), ["dec.csv"]);
     assert_eq!(read(&node, "rows?_file=prover.csv").await["rows"][0]["Halt"], 1.75);
     assert_eq!(get(&node, cited).await.text(), AMBIGUOUS);
     assert_eq!(record(&node, "prover.csv").kind(), RecordKind::Withdrawal);
     assert_eq!(
-        ok(&write(&node, "GET", "/api/v1/trash", "text/plain", "").await)["files"],
+        expect_json(&send_as_operator(&node, "GET", "/api/v1/trash", "text/plain", "").await)["files"],
         json!([])
     );
 
-    ok(&put(&node, "name=annat.csv", AMBIGUOUS).await);
+    expect_json(&put(&node, "name=annat.csv", AMBIGUOUS).await);
     let taken = put(&node, "name=annat.csv&replaces=dec.csv", NEXT_MONTH).await;
     assert_eq!(taken.status, StatusCode::UNPROCESSABLE_ENTITY);
 }
@@ -250,12 +266,12 @@ async fn a_file_replaces_one_with_another_name_and_its_citation_still_works() {
 #[tokio::test]
 async fn a_schema_goes_with_its_edition_and_comes_back_from_the_trash() {
     let (node, first) = sharing(AMBIGUOUS).await;
-    ok(&set(&node, "", &decimal_comma()).await);
-    ok(&put(&node, "name=prover.csv", NEXT_MONTH).await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
+    expect_json(&put(&node, "name=prover.csv", NEXT_MONTH).await);
     let first = first["edition"]["file"].as_str().unwrap();
     let remove = path(&node, &format!("files?name=prover.csv&edition={first}"));
     assert_eq!(
-        write(&node, "DELETE", &remove, "text/plain", "").await.status,
+        send_as_operator(&node, "DELETE", &remove, "text/plain", "").await.status,
         StatusCode::NO_CONTENT
     );
     assert_eq!(record(&node, "prover.csv").file_schemas().unwrap().editions.len(), 1);
@@ -267,7 +283,16 @@ async fn a_schema_goes_with_its_edition_and_comes_back_from_the_trash() {
     let events = get(&node, "/api/v1/events/latest").await.text();
     assert!(events.contains("example.org/bad") && !events.contains("urn:dela:"), "{events}");
     describe(&node, "bad", &restricted.replace("NON_PUBLIC", "PUBLIC")).await;
-    ok(&write(&node, "POST", "/api/v1/trash/prover.csv/restore", "application/json", "").await);
+    expect_json(
+        &send_as_operator(
+            &node,
+            "POST",
+            "/api/v1/trash/prover.csv/restore",
+            "application/json",
+            "",
+        )
+        .await,
+    );
     assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.75);
 }
 
@@ -290,7 +315,7 @@ async fn shared_by_release(file: &str, outlines: &[(&[&str], &[&str])]) -> Node 
     });
     files[0].editions[0].tables = outlines.collect();
     let no_schema = Statement::withdraw(&FileSchemas::iri(&dataset, "prover.csv"), "");
-    node.world.lock().unwrap().publish(true, &[no_schema, Editions { dataset, files }.statement()]);
+    node.world().publish(true, &[no_schema, Editions { dataset, files }.statement()]);
     node
 }
 
@@ -305,14 +330,14 @@ async fn an_edition_of_the_release_keeps_its_column_names_until_a_schema_is_conf
         assert_eq!(rows["rows"], json!([{ "column_1": "Provby", "column_2": 1200 }]));
         assert_eq!(rows["warnings"][0]["code"], "read-differently");
         assert!(rows["warnings"][0]["message"]["en"].as_str().unwrap().contains("region, 2024"));
-        ok(&put(&node, "name=prover.csv", file).await);
+        expect_json(&put(&node, "name=prover.csv", file).await);
     }
     assert_eq!(read(&node, "files").await["files"][0]["warnings"][0]["rule"], "read-differently");
     let page = get(&node, &format!("/dataset/{}", dataset_id(&node, "bad"))).await.text();
     assert!(!page.contains("<figure"), "{page}");
 
     let schema = json!({ "fields": [{ "name": "region" }, { "name": "2024", "type": "integer" }] });
-    ok(&set(&node, "", &schema).await);
+    expect_json(&set(&node, "", &schema).await);
     let rows = read(&node, "rows").await;
     assert_eq!((&rows["total"], &rows["warnings"]), (&json!(3), &json!([])));
 }
@@ -322,7 +347,16 @@ async fn an_edition_of_the_release_keeps_its_table_order() {
     let file = r#"{"orter": [{"ort": "A"}, {"ort": "B"}, {"ort": "C"}], "prov": [{"halt": 1}, {"halt": 2}]}"#;
     let node = empty_node();
     describe(&node, "bad", "").await;
-    ok(&write(&node, "POST", &path(&node, "files?name=a.json"), "application/json", file).await);
+    expect_json(
+        &send_as_operator(
+            &node,
+            "POST",
+            &path(&node, "files?name=a.json"),
+            "application/json",
+            file,
+        )
+        .await,
+    );
     assert_eq!(read(&node, "rows").await["columns"][0]["name"], "ort");
 
     // The release signed only the second list, which therefore stays first.
@@ -339,7 +373,7 @@ async fn a_signed_table_that_is_no_longer_detected_keeps_its_place_until_a_schem
     assert_eq!((&first["total"], &first["columns"][1]["name"]), (&json!(0), &json!("mig")));
     assert_eq!(codes(&first["warnings"], "code"), ["read-differently"]);
     assert_eq!(read(&node, "rows?_table=1").await["total"], 2);
-    ok(&set(&node, "", &decimal_comma()).await);
+    expect_json(&set(&node, "", &decimal_comma()).await);
     assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.25);
 }
 
@@ -347,9 +381,9 @@ async fn a_signed_table_that_is_no_longer_detected_keeps_its_place_until_a_schem
 async fn an_earlier_editions_notes_do_not_cut_rows_off_a_later_one() {
     let first = "Plats;Halt\nA;1,5\nB;2\nC;4\n\nKälla: Provby kommun\nUppdaterad i maj\n";
     let (node, _) = sharing(first).await;
-    ok(&set(&node, "", &read(&node, "schema").await).await);
+    expect_json(&set(&node, "", &read(&node, "schema").await).await);
     let later = "Plats;Halt\nA;1,5\nB;2\nC;4\nD;8\nE;16\n";
-    let report = ok(&put(&node, "name=prover.csv", later).await);
+    let report = expect_json(&put(&node, "name=prover.csv", later).await);
     assert_eq!(codes(&report["warnings"], "rule")[0], "schema-misfit");
     assert_eq!(report["difference"]["counts"]["added"], 2);
     let rows = read(&node, "rows").await;

@@ -5,8 +5,8 @@ use axum::http::{Request, StatusCode};
 use dela_protocol::api::{DatasetView, Problem, SearchPage};
 use serde_json::{Value, json};
 
-use super::fixture::{Node, node};
-use super::{Answer, get, send, write};
+use super::fixture::{Node, node_with_catalogues};
+use super::{Answer, get, send, send_as_operator};
 
 const SAMPLES: &str = "Badplats;År;E. coli\nÅviken;2025;1 200\nAlsjön;2026;15\nÅsjön;2026;\n";
 
@@ -29,12 +29,13 @@ const ROWSTORE: &str = "0f1d2c3b-5a69-4788-96a5-b4c3d2e1f001";
 /// Publishes the dataset with files of these names, and returns its id.
 async fn shared(node: &Node, names: &[&str]) -> String {
     let turtle = API.replace("ROWSTORE", ROWSTORE);
-    let published = write(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
+    let published =
+        send_as_operator(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
     assert_eq!(published.status, StatusCode::OK, "{}", published.text());
     let id = published.json::<Value>()["id"].as_str().unwrap().to_owned();
     for name in names {
         let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        let shared = write(node, "POST", &path, "text/csv", SAMPLES).await;
+        let shared = send_as_operator(node, "POST", &path, "text/csv", SAMPLES).await;
         assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     }
     id
@@ -48,7 +49,7 @@ async fn results(node: &Node, path: &str) -> Value {
 
 #[tokio::test]
 async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
 
@@ -96,7 +97,7 @@ async fn a_rowstore_is_queried_by_the_id_in_a_distributions_url() {
 
 #[tokio::test]
 async fn a_rowstore_describes_its_table() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
     let info = results(&node, &format!("{path}/info")).await;
@@ -116,7 +117,7 @@ async fn a_rowstore_describes_its_table() {
 
 #[tokio::test]
 async fn an_invalid_rowstore_request_is_refused_with_a_hint() {
-    let node = node();
+    let node = node_with_catalogues();
     let path = format!("/rowstore/dataset/{ROWSTORE}");
     assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND);
     shared(&node, &["a.csv", "b.csv"]).await;
@@ -142,7 +143,7 @@ async fn an_invalid_rowstore_request_is_refused_with_a_hint() {
 
 #[tokio::test]
 async fn a_rowstore_exports_sorts_and_lists_aliases() {
-    let node = node();
+    let node = node_with_catalogues();
     shared(&node, &["prover.csv"]).await;
     let path = format!("/rowstore/dataset/{ROWSTORE}");
     let rows = results(&node, &path).await["results"].take();
@@ -168,7 +169,7 @@ async fn a_rowstore_exports_sorts_and_lists_aliases() {
 
     // An id that is not a UUID is an alias.
     let turtle = API.replace("ROWSTORE", "badvatten");
-    write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
+    send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
     assert_eq!(results(&node, "/rowstore/dataset/badvatten/aliases").await, json!(["badvatten"]));
 }
 
@@ -190,7 +191,7 @@ async fn resource(node: &Node) -> String {
 
 #[tokio::test]
 async fn ckans_datastore_has_the_rows_of_a_shared_file() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = resource(&node).await;
     let path = format!("/api/3/action/datastore_search?resource_id={id}");
 
@@ -236,7 +237,7 @@ async fn ckans_datastore_has_the_rows_of_a_shared_file() {
 
 #[tokio::test]
 async fn ckans_datastore_refuses_unsupported_requests() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = resource(&node).await;
     for asked in [
         json!({}),
@@ -268,10 +269,10 @@ async fn ckans_datastore_refuses_unsupported_requests() {
 
 #[tokio::test]
 async fn an_older_edition_still_returns_its_own_rows() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/api/v1/datasets/{id}/files?name=prover.csv");
-    write(&node, "POST", &path, "text/csv", "Badplats;År\nÅviken;2027\n").await;
+    send_as_operator(&node, "POST", &path, "text/csv", "Badplats;År\nÅviken;2027\n").await;
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
     let older = view.files[0].editions[1].file;
     let rows = format!("/api/v1/datasets/{id}/rows?_format=csv&_limit=1");
@@ -286,10 +287,10 @@ async fn an_older_edition_still_returns_its_own_rows() {
 
 #[tokio::test]
 async fn rows_have_a_total_and_default_to_the_first_file_with_a_table() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &["prover.csv"]).await;
     let path = format!("/api/v1/datasets/{id}/files?name=a.txt");
-    write(&node, "POST", &path, "text/plain", "").await;
+    send_as_operator(&node, "POST", &path, "text/plain", "").await;
     let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
     assert_eq!(view.files.len(), 2);
     let path = format!("/api/v1/datasets/{id}/rows?_format=csv&_search=2026&_limit=1");
@@ -301,7 +302,7 @@ async fn rows_have_a_total_and_default_to_the_first_file_with_a_table() {
 /// Shares a file with the dataset, and returns the pages and API responses that show it.
 async fn drawn(node: &Node, id: &str, name: &str, csv: &str) -> Vec<String> {
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
-    let shared = write(node, "POST", &path, "text/csv", csv).await;
+    let shared = send_as_operator(node, "POST", &path, "text/csv", csv).await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     let table = format!("/dataset/{id}/table?_file={name}");
     let forms = ["info", "swagger", "json"].map(|form| format!("/rowstore/dataset/{id}/{form}"));
@@ -314,7 +315,7 @@ async fn drawn(node: &Node, id: &str, name: &str, csv: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn no_numbers_are_too_large_or_too_small_to_be_shown() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &[]).await;
     let extremes =
         ["-1", "0", "1", "1.0e300", "-1.0e308", "1.7e308", "5e-324", "9223372036854775807", "1e15"];
@@ -340,11 +341,14 @@ async fn no_numbers_are_too_large_or_too_small_to_be_shown() {
 
 #[tokio::test]
 async fn csv_for_spreadsheets_escapes_formulas_and_csv_for_programs_is_exact() {
-    let node = node();
+    let node = node_with_catalogues();
     let id = shared(&node, &[]).await;
     let file = "Namn;=2+2;Saldo\nA;=1+1;-1,5\nB;-2,5;3\nC;@SUM(1);-4\nD;- ingen;5\n";
     let path = format!("/api/v1/datasets/{id}/files?name=a.csv");
-    assert_eq!(write(&node, "POST", &path, "text/csv", file).await.status, StatusCode::OK);
+    assert_eq!(
+        send_as_operator(&node, "POST", &path, "text/csv", file).await.status,
+        StatusCode::OK
+    );
     let exact = "Namn,=2+2,Saldo\r\nA,=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,@SUM(1),-4\r\nD,- ingen,5\r\n";
     let comma =
         "Namn,'=2+2,Saldo\r\nA,'=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,'@SUM(1),-4\r\nD,'- ingen,5\r\n";

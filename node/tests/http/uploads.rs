@@ -5,8 +5,8 @@ use axum::http::{Request, StatusCode};
 use dela_protocol::api::{DatasetView, EditionReport, Problem, PublishReport};
 use futures::stream;
 
-use super::fixture::{Node, TOKEN, node};
-use super::{Answer, get, id_of, send, write};
+use super::fixture::{Node, TOKEN, node_with_catalogues};
+use super::{Answer, find_dataset_id, get, send, send_as_operator};
 
 const FILE: &str = "Badplats;Halt\nÅviken;12\nAlsjön;15\n";
 
@@ -49,8 +49,8 @@ async fn offset(node: &Node, place: &str) -> String {
 
 #[tokio::test]
 async fn an_interrupted_upload_is_resumed_and_shared() {
-    let node = node();
-    let id = id_of(&node, "badplatser").await;
+    let node = node_with_catalogues();
+    let id = find_dataset_id(&node, "badplatser").await;
     let hash = format!("?blake3={}", blake3::hash(FILE.as_bytes()).to_hex());
     let begun = begin(&node, FILE.len(), &hash).await;
     assert_eq!((begun.status, begun.header("tus-resumable")), (StatusCode::CREATED, "1.0.0"));
@@ -62,7 +62,7 @@ async fn an_interrupted_upload_is_resumed_and_shared() {
 
     let upload = place.rsplit('/').next().unwrap();
     let share = format!("/api/v1/datasets/{id}/files?name=a.csv&upload={upload}");
-    let early = write(&node, "POST", &share, "", "").await;
+    let early = send_as_operator(&node, "POST", &share, "", "").await;
     assert_eq!(early.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", early.text());
     assert_eq!(offset(&node, &place).await, "9");
 
@@ -75,20 +75,20 @@ async fn an_interrupted_upload_is_resumed_and_shared() {
 
     // A dry run previews the edition without publishing it.
     let seen: EditionReport =
-        write(&node, "POST", &format!("{share}&dry_run=true"), "", "").await.json();
+        send_as_operator(&node, "POST", &format!("{share}&dry_run=true"), "", "").await.json();
     assert_eq!((seen.is_new, seen.edition.tables[0].rows), (true, 2));
     let view = format!("/api/v1/datasets/{id}");
     assert!(get(&node, &view).await.json::<DatasetView>().files.is_empty());
-    let shared = write(&node, "POST", &share, "", "").await;
+    let shared = send_as_operator(&node, "POST", &share, "", "").await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     assert_eq!(get(&node, &format!("/dataset/{id}/file/a.csv")).await.text(), FILE);
-    assert!(!write(&node, "POST", &share, "", "").await.json::<EditionReport>().is_new);
+    assert!(!send_as_operator(&node, "POST", &share, "", "").await.json::<EditionReport>().is_new);
     assert_eq!(node.files_in("files"), 3, "the file, its tables and its pieces, and no upload");
 }
 
 #[tokio::test]
 async fn a_dataset_is_published_with_a_file_or_not_at_all() {
-    let node = node();
+    let node = node_with_catalogues();
     let file = "Personnummer;Namn\n19121212-1212;Eva\n";
     let place = begin(&node, file.len(), "").await.header("location").to_owned();
     append(&node, &place, 0, Body::from(file)).await;
@@ -96,19 +96,19 @@ async fn a_dataset_is_published_with_a_file_or_not_at_all() {
     let path = format!("/api/v1/datasets?upload={upload}&name=a.csv");
     let dataset =
         r#"{"title":[{"text":"Isläget"}],"description":[{"text":"När isen lägger sig."}]}"#;
-    let refused = write(&node, "POST", &path, "application/json", dataset).await;
+    let refused = send_as_operator(&node, "POST", &path, "application/json", dataset).await;
     assert_eq!(refused.json::<Problem>().findings.len(), 1);
     assert_eq!(get(&node, "/search?q=isläget").await.text().matches("class=\"hit\"").count(), 0);
     let path = format!("{path}&anyway=true");
     let report: PublishReport =
-        write(&node, "POST", &path, "application/json", dataset).await.json();
+        send_as_operator(&node, "POST", &path, "application/json", dataset).await.json();
     let view = get(&node, &format!("/api/v1/datasets/{}", report.id)).await;
     assert_eq!(view.json::<DatasetView>().files.len(), 1);
 }
 
 #[tokio::test]
 async fn false_claims_about_an_upload_change_nothing() {
-    let node = node();
+    let node = node_with_catalogues();
     let begun = begin(&node, 5, "").await;
     let place = begun.header("location").to_owned();
     assert_eq!(append(&node, &place, 0, Body::from("abc")).await.status, StatusCode::NO_CONTENT);
@@ -153,7 +153,7 @@ fn endless() -> Body {
 
 #[tokio::test]
 async fn an_empty_chunked_body_is_read_to_its_end_so_that_the_connection_stays_open() {
-    let node = node();
+    let node = node_with_catalogues();
     let (ended, has_ended) = std::sync::mpsc::channel();
     let body = stream::poll_fn(move |_| {
         ended.send(()).unwrap();
@@ -167,7 +167,7 @@ async fn an_empty_chunked_body_is_read_to_its_end_so_that_the_connection_stays_o
 
 #[tokio::test]
 async fn post_stands_in_for_the_method_that_it_names() {
-    let node = node();
+    let node = node_with_catalogues();
     let place = begin(&node, 5, "").await.header("location").to_owned();
     let send_as = async |actual: &str, named: &str, body: &'static str| {
         let headers = [
@@ -192,7 +192,7 @@ async fn post_stands_in_for_the_method_that_it_names() {
 
 #[tokio::test]
 async fn head_returns_the_metadata_of_an_upload() {
-    let node = node();
+    let node = node_with_catalogues();
     let create = async |metadata: &str| {
         let headers = [("upload-length", "5"), ("upload-metadata", metadata)];
         tus(&node, "POST", "/api/v1/uploads", &headers, Body::empty()).await

@@ -4,8 +4,8 @@ use dela_core::tables::sql::SqlSettings;
 use dela_protocol::api::{Problem, PublishReport};
 
 use super::fixture::{Node, empty_node};
-use super::held::table;
-use super::{get, write};
+use super::held::sample_table;
+use super::{get, send_as_operator};
 
 /// Returns a node with changed SQL settings, and the English page of one of its tables.
 async fn node_and_table_page(change: fn(&mut SqlSettings)) -> (Node, String) {
@@ -16,9 +16,9 @@ async fn node_and_table_page(change: fn(&mut SqlSettings)) -> (Node, String) {
         dela_web::router(node.app.clone().with_analysis(settings, node.app.population.clone()));
     let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
     let PublishReport { id, .. } =
-        write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
     let path = format!("/api/v1/datasets/{id}/files?name=bad.csv");
-    write(&node, "POST", &path, "application/octet-stream", &table(3, 0)).await;
+    send_as_operator(&node, "POST", &path, "application/octet-stream", &sample_table(3, 0)).await;
     let page = get(&node, &format!("/dataset/{id}/table?lang=en")).await;
     assert_eq!(page.status, 200);
     (node, page.text())

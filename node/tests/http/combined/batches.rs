@@ -18,11 +18,11 @@ impl Waiting {
     /// small table, and 1,000 turns it off.
     async fn new(batch_rows: u64) -> Self {
         let mut ledgers = Ledgers::with_files().await;
-        with_peer(&mut ledgers.node, FAR).send_replace(true);
+        attach_peer(&mut ledgers.node, FAR).send_replace(true);
         let mut settings = CombinedSettings::default();
         settings.batch_rows = batch_rows;
         ledgers.restart(settings);
-        ledgers.node.world.lock().unwrap().other_publishes(&turtle("far", "Bortby", JOINS));
+        ledgers.node.world().other_publishes(&turtle("far", "Bortby", JOINS));
         let dataset = EntityId::of(&ledgers.node.other, "https://data.example/far");
         let mut waiting = Self { ledgers, dataset, files: Vec::new() };
 
@@ -40,7 +40,7 @@ impl Waiting {
 
     fn announce(&self) {
         let editions = Editions { dataset: self.dataset, files: self.files.clone() };
-        self.ledgers.node.world.lock().unwrap().publish(false, &[editions.statement()]);
+        self.ledgers.node.world().publish(false, &[editions.statement()]);
     }
 }
 
@@ -48,7 +48,7 @@ impl Waiting {
 async fn an_earlier_edition_stays_with_its_date_and_holds_up_no_other_publisher() {
     for batch_rows in [0, 1_000] {
         let Waiting { ledgers, .. } = Waiting::new(batch_rows).await;
-        let page = ok(&ledgers.get("rows").await);
+        let page = expect_json(&ledgers.get("rows").await);
         assert!(page["partial"] == false && page["as_of"].is_string(), "{page}");
         assert!(ledgers.get("rows.csv").await.header("x-table-warnings").contains("outdated"));
         for form in ["", "/embed", "/compare"] {
@@ -71,8 +71,8 @@ async fn an_earlier_edition_goes_as_soon_as_it_is_removed() {
         // The newest edition comes first, so this removes the one whose row is in the table.
         waiting.files[0].editions.truncate(1);
         waiting.announce();
-        let page = ok(&waiting.ledgers.get("rows").await);
-        assert_eq!(each(&page["rows"], "id"), ["N1", "A1", "A2", "A3"]);
+        let page = expect_json(&waiting.ledgers.get("rows").await);
+        assert_eq!(field_of_each(&page["rows"], "id"), ["N1", "A1", "A2", "A3"]);
         assert_eq!(page["partial"], true);
         assert_eq!(waiting.ledgers.stored("part").len(), 3);
     }
@@ -99,8 +99,8 @@ async fn without_room_for_two_versions_the_old_one_is_deleted_first() {
     ledgers.restart(settings);
     ledgers.ids().await;
     ledgers.put("north", "ledger.csv", NORTH.replace("N1", "N2")).await;
-    let page = ok(&ledgers.get("rows?_complete=true").await);
-    assert_eq!(each(&page["rows"], "id"), ["N2", "A1", "A2", "A3"]);
+    let page = expect_json(&ledgers.get("rows?_complete=true").await);
+    assert_eq!(field_of_each(&page["rows"], "id"), ["N2", "A1", "A2", "A3"]);
     assert!(ledgers.node.app.combiner().figures().bytes <= settings.room_bytes);
 }
 
@@ -109,6 +109,9 @@ async fn the_last_version_ends_with_a_redaction() {
     let Waiting { ledgers, .. } = Waiting::new(0).await;
     let path = format!("/api/v1/datasets/{}/redaction?name=2025-01.csv", ledgers.dataset("south"));
     let rules = json!({"rules": [{"action": "drop-rows", "filter": {"id": "A2"}}]});
-    ok(&write(&ledgers.node, "PATCH", &path, "application/json", &rules.to_string()).await);
+    expect_json(
+        &send_as_operator(&ledgers.node, "PATCH", &path, "application/json", &rules.to_string())
+            .await,
+    );
     assert_eq!(ledgers.ids().await, ["F1", "N1", "A1", "A3"]);
 }

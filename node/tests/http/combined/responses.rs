@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use regex::Regex;
 use serde_json::json;
 
-use super::{Ledgers, ok};
-use crate::http::{Answer, get, write};
+use super::{Ledgers, expect_json};
+use crate::http::{Answer, get, send_as_operator};
 
 /// The values that differ between runs, and their placeholders. The files have dates of 2025.
 const VARIABLE: [(&str, &str); 8] = [
@@ -65,8 +65,9 @@ impl Transcript {
         let params = json!({ "name": tool, "arguments": arguments });
         let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });
         let body = self.expand(&call.to_string());
-        let answer = write(&self.ledgers.node, "POST", "/mcp", "application/json", &body).await;
-        let result = ok(&answer)["result"]["structuredContent"].take();
+        let answer =
+            send_as_operator(&self.ledgers.node, "POST", "/mcp", "application/json", &body).await;
+        let result = expect_json(&answer)["result"]["structuredContent"].take();
         writeln!(self.text, "> {tool} {arguments}\n{result:#}\n").unwrap();
     }
 
@@ -128,7 +129,7 @@ async fn the_api_serves_a_combined_table() {
 async fn the_compatibility_apis_and_feeds_serve_a_table() {
     let mut transcript = Transcript::new().await;
     let path = transcript.expand("/api/3/action/package_show?id=DATASET");
-    let package = ok(&get(&transcript.ledgers.node, &path).await);
+    let package = expect_json(&get(&transcript.ledgers.node, &path).await);
     let resource = package["result"]["resources"][0]["id"].as_str().unwrap();
     let paths = [
         &format!("/api/3/action/datastore_search?resource_id={resource}&limit=2&sort=belopp"),

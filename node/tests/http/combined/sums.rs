@@ -4,8 +4,10 @@ use futures::StreamExt as _;
 use oorandom::Rand32;
 use serde_json::json;
 
-use super::{CC0, IRI, JOINS, Ledgers, each, empty_node, get, ok, write};
-use crate::http::mcp::call;
+use super::{
+    CC0, IRI, JOINS, Ledgers, empty_node, expect_json, field_of_each, get, send_as_operator,
+};
+use crate::http::mcp::call_tool;
 
 mod basis;
 mod selections;
@@ -48,10 +50,15 @@ impl Ledgers {
         let fields = json!([{ "name": "id" }, { "name": "datum", "type": "date" }, { "name": "leverantör" }, amount]);
         let new = json!({ "title": "Ledger", "iris": [IRI], "schema": { "fields": fields } });
         let node = empty_node();
-        let added =
-            write(&node, "POST", "/api/v1/specifications", "application/json", &new.to_string())
-                .await;
-        Self { id: ok(&added)["id"].as_str().unwrap().to_owned(), node }
+        let added = send_as_operator(
+            &node,
+            "POST",
+            "/api/v1/specifications",
+            "application/json",
+            &new.to_string(),
+        )
+        .await;
+        Self { id: expect_json(&added)["id"].as_str().unwrap().to_owned(), node }
     }
 
     /// Publishes a dataset that follows the specification, from a publisher with the same name.
@@ -61,7 +68,10 @@ impl Ledgers {
 
     /// Returns the codes of the warnings about the sum of the amounts.
     async fn codes(&self, query: &str) -> Vec<String> {
-        each(&ok(&self.get(&format!("rows?belopp__sum&{query}")).await)["warnings"], "code")
+        field_of_each(
+            &expect_json(&self.get(&format!("rows?belopp__sum&{query}")).await)["warnings"],
+            "code",
+        )
     }
 }
 
@@ -149,7 +159,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
         let codes = ledgers.codes("").await;
         let strict = ledgers.get("rows?belopp__sum&_strict=true").await;
         // A few rows that are repeated within their own file are stated in the basis.
-        let notes = ok(&ledgers.get("rows?belopp__sum").await)["notes"].to_string();
+        let notes = expect_json(&ledgers.get("rows?belopp__sum").await)["notes"].to_string();
         let is_stated = |cause: &&str| match *cause {
             REPEATED_IN_FILE => {
                 codes.join(" ").contains("repeated-rows") || notes.contains("repeated-rows")
@@ -160,7 +170,7 @@ async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_th
 
         if causes.is_empty() {
             assert_eq!(codes, [""; 0], "seed {seed}");
-            assert_eq!(ok(&strict)["rows"][0]["belopp__sum"], right, "seed {seed}");
+            assert_eq!(expect_json(&strict)["rows"][0]["belopp__sum"], right, "seed {seed}");
         } else {
             assert_eq!(strict.status, 409, "seed {seed}");
             assert_eq!(ledgers.get("rows.parquet?_strict=true").await.status, 409, "seed {seed}");
@@ -198,7 +208,10 @@ async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
     assert!(ledgers.get("rows?belopp__total").await.text().contains("not a known aggregate"));
 
     let alone = format!("/api/v1/datasets/{}/rows?belopp__sum", ledgers.dataset("Aby"));
-    assert_eq!(ok(&get(&ledgers.node, &alone).await)["rows"][0]["belopp__sum"], total(&whole));
+    assert_eq!(
+        expect_json(&get(&ledgers.node, &alone).await)["rows"][0]["belopp__sum"],
+        total(&whole)
+    );
     let strict = get(&ledgers.node, &format!("{alone}&_strict=true")).await;
     assert!(strict.status == 409 && strict.text().contains("sum-unconfirmed"));
 }
@@ -225,9 +238,9 @@ async fn a_selected_period_that_a_publisher_or_a_file_lacks_has_a_warning() {
     }
     let filters = json!([{ "column": "datum", "value": "2025-Q1" }]);
     let arguments = json!({ "specification": ledgers.id, "as": "share", "filters": filters });
-    let shares = &call(&ledgers.node, "compare_publishers", arguments).await["untrusted_data"];
+    let shares = &call_tool(&ledgers.node, "compare_publishers", arguments).await["untrusted_data"];
     assert_eq!(shares["figures"][0]["value"], 100.0);
-    assert_eq!(each(&shares["warnings"], "code"), ["unequal-periods"]);
+    assert_eq!(field_of_each(&shares["warnings"], "code"), ["unequal-periods"]);
 
     let alone = format!("/api/v1/datasets/{}/rows?__count&datum=2025", ledgers.dataset("Aby"));
     assert_eq!(
@@ -248,7 +261,7 @@ async fn only_rows_that_are_identical_in_their_file_count_as_repeated() {
         let more = "F1;2025-01-02;Firma;100;1\n".repeat(repeated);
         ledgers.put("Aby", "a.csv", format!("{file}{more}")).await;
         assert_eq!(ledgers.codes("").await.join(" "), codes);
-        let result = ok(&ledgers.get("rows?belopp__sum").await);
+        let result = expect_json(&ledgers.get("rows?belopp__sum").await);
         assert_eq!(result["basis"][0]["repeated"], repeated);
         assert_eq!(result["notes"].to_string().contains("repeated-rows"), repeated == 1);
     }
@@ -281,7 +294,7 @@ async fn a_sum_for_one_supplier_says_that_masked_rows_may_be_its_own() {
     let rows = "F1;2025-01-02;Firma;100\nF2;2025-01-03;***;70\nF3;2025-01-04;Bolag;20\n";
     ledgers.put("Aby", "a.csv", format!("{HEADER}\n{rows}")).await;
     for query in ["leverant%C3%B6r=Firma", "leverant%C3%B6r__groupby"] {
-        let result = ok(&ledgers.get(&format!("rows?belopp__sum&{query}")).await);
+        let result = expect_json(&ledgers.get(&format!("rows?belopp__sum&{query}")).await);
         let warning = result["warnings"][0]["message"]["en"].as_str().unwrap();
         assert!(
             warning.contains("masked") && warning.contains("1 row, with a sum of 70 kr"),

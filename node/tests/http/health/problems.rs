@@ -16,19 +16,20 @@ use dela_protocol::federation::decision::Vote;
 use dela_protocol::time::Timestamp;
 use serde_json::json;
 
-use crate::http::council::{council_report, governed_by_two, post};
+use crate::http::council::{council_report, node_with_one_of_two_seats, post_to_council};
 use crate::http::fixture::{Node, council_key, empty_node};
 use crate::http::notices::Program;
 use crate::http::share::Browser;
 use crate::http::site::Site;
-use crate::http::{get, write};
+use crate::http::{get, send_as_operator};
 
 const JSON: &str = "application/json";
 const FREQUENCY: &str = "http://publications.europa.eu/resource/authority/frequency";
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 async fn problems(node: &Node, kind: &str) -> Vec<NodeProblem> {
-    let list: NodeProblemList = write(node, "GET", "/api/v1/problems", JSON, "").await.json();
+    let list: NodeProblemList =
+        send_as_operator(node, "GET", "/api/v1/problems", JSON, "").await.json();
     list.problems.into_iter().filter(|problem| problem.kind == kind).collect()
 }
 
@@ -44,7 +45,7 @@ async fn import(node: &Node, datasets: &[String]) {
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .\n{}",
         described.collect::<Vec<_>>().concat()
     );
-    let answer = write(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await;
+    let answer = send_as_operator(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
 }
 
@@ -68,7 +69,7 @@ async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
     let program = Program::start(&[]);
     let address = site.address("/bad.csv");
     import(&node, &[format!("dcat:distribution [ dcat:downloadURL <{address}> ]")]).await;
-    write(&node, "PUT", "/api/v1/links", JSON, r#"{"is_on": true}"#).await;
+    send_as_operator(&node, "PUT", "/api/v1/links", JSON, r#"{"is_on": true}"#).await;
     let begin = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
     for (day, messages) in [(0, 0), (2, 0), (4, 1), (6, 1)] {
         // A step returns `None` as long as there is more to do at that time.
@@ -78,7 +79,8 @@ async fn a_broken_link_reaches_every_view_and_is_announced_once_at_each_end() {
     let link = problems(&node, "link").await.remove(0);
     assert_eq!((link.state, link.since), (HealthState::Bad, begin));
     assert!(link.dataset.is_some() && link.detail.as_ref().unwrap().contains("404"), "{link:?}");
-    let health: HealthChecks = write(&node, "GET", "/api/v1/health", JSON, "").await.json();
+    let health: HealthChecks =
+        send_as_operator(&node, "GET", "/api/v1/health", JSON, "").await.json();
     assert!(health.problems.contains(&link));
     assert_eq!(get(&node, "/api/v1/problems").await.status, 401);
     let metrics = get(&node, "/metrics").await.text();
@@ -102,7 +104,8 @@ async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() 
     let site = Site::start();
     let program = Program::start(&[]);
     let new = json!({ "address": site.address("/dcat?key=hemlig") }).to_string();
-    let id = write(&node, "POST", "/api/v1/sources", JSON, &new).await.json::<Source>().id;
+    let id =
+        send_as_operator(&node, "POST", "/api/v1/sources", JSON, &new).await.json::<Source>().id;
     let mut starts = Vec::new();
 
     // A source becomes urgent with its third failure in a row.
@@ -115,7 +118,8 @@ async fn a_failing_source_becomes_urgent_and_its_url_stays_out_of_the_webhook() 
     }
     assert_eq!(starts, [starts[0]; 3]);
     assert!(program.bodies().iter().all(|body| !body.to_string().contains("hemlig")));
-    write(&node, "PATCH", &format!("/api/v1/sources/{id}"), JSON, r#"{"paused": true}"#).await;
+    send_as_operator(&node, "PATCH", &format!("/api/v1/sources/{id}"), JSON, r#"{"paused": true}"#)
+        .await;
     assert_eq!(problems(&node, "source").await, []);
 }
 
@@ -137,9 +141,9 @@ async fn an_overdue_dataset_is_marked_until_it_is_updated() {
     assert_eq!(announced(&node, &program, "overdue").len(), 1);
 
     // Without its catalogue, the node does not know whether the dataset is still overdue.
-    node.world.lock().unwrap().arrive(Arrival::Waiting);
+    node.world().arrive(Arrival::Waiting);
     assert_eq!(announced(&node, &program, "overdue").len(), 1);
-    node.world.lock().unwrap().arrive(Arrival::Complete);
+    node.world().arrive(Arrival::Complete);
     assert_eq!(announced(&node, &program, "overdue").len(), 1);
 
     import(&node, &[monthly(&now().to_string())]).await;
@@ -214,7 +218,7 @@ async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
     let clock = async |node: &Node| {
         problems(node, "health").await.into_iter().find(|problem| problem.id == "health-clock")
     };
-    node.world.lock().unwrap().alert(skew.clone());
+    node.world().alert(skew.clone());
     let first = clock(&node).await.unwrap();
     assert_eq!(announced(&node, &program, "skewed").len(), 1);
     let body = program.bodies().into_iter().find(|it| it["data"]["id"] == "health-clock").unwrap();
@@ -222,21 +226,22 @@ async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
     assert_eq!(body["data"]["hint"], "set it");
 
     // After a restart, the node needs its peers to detect the skew again.
-    node.world.lock().unwrap().alert(Vec::new());
+    node.world().alert(Vec::new());
     node.reopen_data_folder();
     assert_eq!(clock(&node).await, None);
     assert_eq!(announced(&node, &program, "skewed").len(), 1);
-    node.world.lock().unwrap().alert(skew);
+    node.world().alert(skew);
     assert_eq!(clock(&node).await, Some(first));
     assert_eq!(announced(&node, &program, "skewed").len(), 1);
 }
 
 #[tokio::test]
 async fn a_suspension_is_an_urgent_problem() {
-    let (node, id, other) = governed_by_two();
+    let (node, id, other) = node_with_one_of_two_seats();
     assert_eq!(problems(&node, "membership").await, []);
     let motion = json!({ "kind": "suspend", "agency": node.own, "reason": "En läcka" });
-    let (status, answer) = post(&node, "/api/v1/federation/motions", &motion.to_string()).await;
+    let (status, answer) =
+        post_to_council(&node, "/api/v1/federation/motions", &motion.to_string()).await;
     assert_eq!(status, 201, "{}", answer.text());
     let motion =
         council_report(&node).await.motions.into_iter().find(|it| it.reason == "En läcka").unwrap();
@@ -272,7 +277,7 @@ async fn a_backup_is_missing_stale_dated_in_the_future_or_good() {
 async fn an_interrupted_withdrawal_is_urgent_until_the_dataset_is_withdrawn() {
     let mut node = empty_node();
     import(&node, &[monthly("2023-01-15")]).await;
-    let id = crate::http::id_of(&node, "Besök").await;
+    let id = crate::http::find_dataset_id(&node, "Besök").await;
     node.withdrawals.postpone(id.parse().unwrap(), "Besök", "", now()).unwrap();
     assert_eq!(problems(&node, "withdrawal").await, []);
 
@@ -304,8 +309,10 @@ async fn an_unwritable_folder_is_urgent() {
 
 #[tokio::test]
 async fn an_hour_without_peers_is_a_problem_only_if_there_are_other_members() {
-    for (node, expected) in [(crate::http::fixture::node(), 1), (governed_alone(), 0)] {
-        node.world.lock().unwrap().change_status(|live| live.peers.clear());
+    for (node, expected) in
+        [(crate::http::fixture::node_with_catalogues(), 1), (governed_alone(), 0)]
+    {
+        node.world().change_status(|live| live.peers.clear());
         assert_eq!(problems(&node, "membership").await, []);
         tokio::time::pause();
         tokio::time::advance(Duration::from_secs(61 * 60)).await;
@@ -315,7 +322,7 @@ async fn an_hour_without_peers_is_a_problem_only_if_there_are_other_members() {
 }
 
 fn governed_alone() -> Node {
-    crate::http::council::found(empty_node(), "Provet").0
+    crate::http::council::found_federation(empty_node(), "Provet").0
 }
 
 #[tokio::test]
@@ -324,11 +331,18 @@ async fn a_token_in_use_is_a_problem_before_it_expires() {
     // A token is a problem in its last 28 days, but only if it has been used.
     let until = format!("{:.10}", now().after(7 * DAY).to_string());
     let new = json!({"name": "natt", "role": "read", "until": until}).to_string();
-    let made: serde_json::Value = write(&node, "POST", "/api/v1/tokens", JSON, &new).await.json();
+    let made: serde_json::Value =
+        send_as_operator(&node, "POST", "/api/v1/tokens", JSON, &new).await.json();
     assert!(problems(&node, "token").await.is_empty());
 
-    crate::http::roles::with(&node, made["token"].as_str().unwrap(), "GET", "/api/v1/token", "")
-        .await;
+    crate::http::roles::send_with_token(
+        &node,
+        made["token"].as_str().unwrap(),
+        "GET",
+        "/api/v1/token",
+        "",
+    )
+    .await;
     let found = problems(&node, "token").await;
     assert!(found.len() == 1 && found[0].cause.contains(&until), "{found:?}");
 }
@@ -336,7 +350,7 @@ async fn a_token_in_use_is_a_problem_before_it_expires() {
 #[tokio::test]
 async fn an_impaired_node_lists_only_the_cause() {
     let node = empty_node();
-    node.world.lock().unwrap().alert(vec![Trouble {
+    node.world().alert(vec![Trouble {
         kind: TroubleKind::Disk,
         message: "the disk is full".to_owned(),
         hint: "free some space".to_owned(),

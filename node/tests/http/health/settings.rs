@@ -6,7 +6,7 @@ use dela_protocol::api::{HealthChecks, HealthState};
 
 use crate::http::fixture::{Node, empty_node};
 use crate::http::share::Browser;
-use crate::http::{get, write};
+use crate::http::{get, send_as_operator};
 
 fn node_with_settings(text: &str) -> Node {
     let mut node = empty_node();
@@ -18,7 +18,7 @@ fn node_with_settings(text: &str) -> Node {
 }
 
 async fn health(node: &Node) -> HealthChecks {
-    write(node, "GET", "/api/v1/health", "application/json", "").await.json()
+    send_as_operator(node, "GET", "/api/v1/health", "application/json", "").await.json()
 }
 
 #[tokio::test]

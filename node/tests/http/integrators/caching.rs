@@ -50,16 +50,23 @@ async fn no_validator_of_a_file_outlasts_a_revert() {
     let (node, dataset) = node_with_table().await;
     let file = format!("/dataset/{}/file/f.csv", id_of(&dataset));
     let first = get(&node, &file).await.header("etag").replace('"', "");
-    ok(&share(&node, &dataset, &invoices(0..21), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(0..21), &[]).await);
     let second = get(&node, &file).await;
     assert!(!second.headers.contains_key("last-modified"));
 
-    ok(&call(&node, "POST", &format!("{dataset}/files/current?name=f.csv&edition={first}")).await);
+    expect_json(
+        &request_as_operator(
+            &node,
+            "POST",
+            &format!("{dataset}/files/current?name=f.csv&edition={first}"),
+        )
+        .await,
+    );
     for condition in [
         ("if-none-match", second.header("etag")),
         ("if-modified-since", "Fri, 01 Jan 2100 00:00:00 GMT"),
     ] {
-        assert_eq!(get_with(&node, &file, &[condition]).await.text(), invoices(0..20));
+        assert_eq!(get_with_headers(&node, &file, &[condition]).await.text(), invoices(0..20));
     }
 }
 
@@ -68,15 +75,17 @@ async fn a_compressed_response_has_a_weak_tag_which_still_works_as_a_preconditio
     let (node, dataset) = node_with_table().await;
     let gzip = ("accept-encoding", "gzip");
     let plain = get(&node, &dataset).await;
-    let packed = get_with(&node, &dataset, &[gzip]).await;
+    let packed = get_with_headers(&node, &dataset, &[gzip]).await;
     let weak = packed.header("etag");
     assert_eq!(weak, format!("W/{}", plain.header("etag")));
 
-    let again = get_with(&node, &dataset, &[gzip, ("if-none-match", weak)]).await;
+    let again = get_with_headers(&node, &dataset, &[gzip, ("if-none-match", weak)]).await;
     assert_eq!(again.status, 304);
     assert_eq!([again.header("etag"), again.header("vary")], [weak, "accept-encoding"]);
-    ok(&change(&node, "PATCH", &dataset, &[("if-match", weak)], json!({"frequency": "daily"}))
-        .await);
+    expect_json(
+        &change(&node, "PATCH", &dataset, &[("if-match", weak)], json!({"frequency": "daily"}))
+            .await,
+    );
 }
 
 #[tokio::test]
@@ -84,11 +93,11 @@ async fn a_range_is_clamped_or_ignored_where_it_can_be() {
     let (node, dataset) = node_with_table().await;
     let file = format!("/dataset/{}/file/f.csv", id_of(&dataset));
     for (range, status) in [("bytes=-99999", 206), ("bytes=0-1,4-5", 200), ("rows=0-1", 200)] {
-        let answer = get_with(&node, &file, &[("range", range)]).await;
+        let answer = get_with_headers(&node, &file, &[("range", range)]).await;
         assert_eq!((answer.status.as_u16(), answer.text()), (status, invoices(0..20)), "{range}");
     }
-    assert_eq!(get_with(&node, &file, &[("range", "bytes=5-10")]).await.text(), "belopp");
-    assert_eq!(get_with(&node, &file, &[("range", "bytes=99999-")]).await.status, 416);
+    assert_eq!(get_with_headers(&node, &file, &[("range", "bytes=5-10")]).await.text(), "belopp");
+    assert_eq!(get_with_headers(&node, &file, &[("range", "bytes=99999-")]).await.status, 416);
 }
 
 #[tokio::test]
@@ -98,7 +107,7 @@ async fn the_headers_of_a_long_query_fit_a_reverse_proxy() {
         let names: Vec<_> = (0..names).map(|number| format!("F{number}")).collect();
         let page =
             get(&node, &format!("{dataset}/rows?_limit=5&namn__in={}", names.join(","))).await;
-        assert!(ok(&page)["next"].is_string());
+        assert!(expect_json(&page)["next"].is_string());
         assert_eq!(page.headers.contains_key("link"), has_link);
     }
 }

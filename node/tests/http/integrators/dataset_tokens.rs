@@ -2,7 +2,7 @@
 
 use super::caching::{id_of, operations};
 use super::*;
-use crate::http::roles::with;
+use crate::http::roles::send_with_token;
 
 async fn token_for(node: &Node, dataset: &str) -> String {
     let new = json!({"name": "natt", "dataset": id_of(dataset)});
@@ -30,13 +30,16 @@ async fn it_uploads_only_to_its_dataset_and_changes_no_rule() {
     }
     assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 20);
 
-    ok(&upload(&dataset, "&guard=true").await);
-    assert_eq!(ok(&with(&node, &token, "GET", &format!("{dataset}/rows"), "").await)["total"], 21);
-    let log = ok(&call(&node, "GET", "/api/v1/trace").await);
+    expect_json(&upload(&dataset, "&guard=true").await);
+    assert_eq!(
+        expect_json(&send_with_token(&node, &token, "GET", &format!("{dataset}/rows"), "").await)["total"],
+        21
+    );
+    let log = expect_json(&request_as_operator(&node, "GET", "/api/v1/trace").await);
     // The audit log has the eight refused uploads and the accepted one.
     assert_eq!(each(&log["deeds"], "who")[..9], ["natt"; 9]);
 
-    ok(&call(&node, "DELETE", "/api/v1/tokens/natt").await);
+    expect_json(&request_as_operator(&node, "DELETE", "/api/v1/tokens/natt").await);
     assert_eq!(upload(&dataset, "").await.status, 403);
 }
 
@@ -51,11 +54,16 @@ async fn every_other_route_that_needs_a_role_refuses_it() {
     });
     assert!(guarded.len() > 90);
     for (method, path, _) in guarded {
-        assert_eq!(with(&node, &token, &method, &path, "{}").await.status, 403, "{method} {path}");
+        assert_eq!(
+            send_with_token(&node, &token, &method, &path, "{}").await.status,
+            403,
+            "{method} {path}"
+        );
     }
 
     let fetch =
-        with(&node, &token, "POST", "/api/v1/check?address=https://provby.example/", "").await;
+        send_with_token(&node, &token, "POST", "/api/v1/check?address=https://provby.example/", "")
+            .await;
     assert_eq!(fetch.status, 403);
     assert!(
         node.app.access.holder(&dela_http::access::hash(&token)).is_none(),
@@ -78,11 +86,17 @@ async fn its_limit_is_shown_and_is_never_lost_to_a_slip() {
     }
 
     let token = token_for(&node, &dataset).await;
-    let own = ok(&with(&node, &token, "GET", "/api/v1/token", "").await);
+    let own = expect_json(&send_with_token(&node, &token, "GET", "/api/v1/token", "").await);
     assert_eq!(own, json!({"name": "natt", "role": "publish", "dataset": id}));
-    assert_eq!(each(&ok(&call(&node, "GET", "/api/v1/tokens").await)["tokens"], "dataset"), [id]);
+    assert_eq!(
+        each(
+            &expect_json(&request_as_operator(&node, "GET", "/api/v1/tokens").await)["tokens"],
+            "dataset"
+        ),
+        [id]
+    );
 
-    let log = ok(&call(&node, "GET", "/api/v1/trace").await).to_string();
+    let log = expect_json(&request_as_operator(&node, "GET", "/api/v1/trace").await).to_string();
     let sentence = format!("“natt” only for uploads to one dataset (id {id:.8}).");
     assert!(log.contains(&sentence), "{log}");
 }

@@ -15,21 +15,21 @@ async fn every_change_to_a_file_is_one_event_of_its_dataset() {
         assert_eq!(batch["events"][0]["created"], false);
         position = batch["through"].take();
     };
-    ok(&share(&node, &dataset, &invoices(0..21), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(0..21), &[]).await);
     expect("published").await;
     change_schema(&node, &dataset).await;
     expect("published").await;
-    call(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
+    request_as_operator(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
     expect("published").await;
-    ok(&share(&node, &dataset, &invoices(0..22), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(0..22), &[]).await);
     expect("published").await;
-    ok(&call(&node, "DELETE", &dataset).await);
+    expect_json(&request_as_operator(&node, "DELETE", &dataset).await);
     expect("withdrawn").await;
 }
 
 #[tokio::test]
 async fn the_position_of_another_node_is_gone() {
-    let position = read(&node(), BATCH).await["through"].take();
+    let position = read(&node_with_catalogues(), BATCH).await["through"].take();
     let (other, _) = node_with_table().await;
     for path in [BATCH, "/api/v1/events"] {
         assert_eq!(get(&other, &format!("{path}?after={position}")).await.status, 410);
@@ -48,7 +48,7 @@ async fn a_listing_by_id_has_a_dataset_that_changes_meanwhile() {
         let page = read(&node, &format!("{DATASETS}?sort=id&limit=1&after={after}")).await;
         assert_eq!(each(&page["datasets"], "id"), [id]);
         after = page["next"].as_str().unwrap_or_default().to_owned();
-        ok(&share(&node, &dataset, &invoices(0..rows), &[]).await);
+        expect_json(&share(&node, &dataset, &invoices(0..rows), &[]).await);
     }
     assert_eq!(after, "");
 }

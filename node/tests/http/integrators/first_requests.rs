@@ -7,15 +7,17 @@ const CURL: (&str, &str) = ("content-type", "application/x-www-form-urlencoded")
 
 #[tokio::test]
 async fn a_plain_string_is_a_text_and_json_needs_no_media_type() {
-    let node = node();
+    let node = node_with_catalogues();
     let new = json!({
         "title": "Bilagor", "description": {"text": "Alla bilagor.", "language": "sv"},
         "keyword": ["bilaga", {"text": "appendix", "language": "en"}], "theme": "GOVE",
         "license": "CC0-1.0", "accrual_periodicity": "daily",
     });
-    let report = ok(&change(&node, "POST", DATASETS, &[CURL], new).await);
+    let report = expect_json(&change(&node, "POST", DATASETS, &[CURL], new).await);
     let dataset = format!("{DATASETS}/{}", report["id"].as_str().unwrap());
-    ok(&change(&node, "PATCH", &dataset, &[CURL], json!({"description": "Några bilagor."})).await);
+    expect_json(
+        &change(&node, "PATCH", &dataset, &[CURL], json!({"description": "Några bilagor."})).await,
+    );
 
     let view = read(&node, &dataset).await;
     assert_eq!(view["resource"]["title"], json!([{"text": "Bilagor"}]));
@@ -29,12 +31,15 @@ async fn json_ld_without_a_media_type_is_still_rdf() {
     let document = json!({
         "@id": IRI, "@type": "http://www.w3.org/ns/dcat#Dataset", "http://purl.org/dc/terms/title": "Fakturor",
     });
-    assert_eq!(ok(&change(&node(), "POST", DATASETS, &[CURL], document).await)["iri"], IRI);
+    assert_eq!(
+        expect_json(&change(&node_with_catalogues(), "POST", DATASETS, &[CURL], document).await)["iri"],
+        IRI
+    );
 }
 
 #[tokio::test]
 async fn an_error_names_the_field_and_shows_a_right_value() {
-    let node = node();
+    let node = node_with_catalogues();
     for (body, field, value) in [
         (r#"{"title": 5, "description": "b"}"#, "`title`", r#""Badplatser""#),
         (r#"{"title": "a"}"#, "`description`", r#""Badplatser""#),
@@ -56,13 +61,13 @@ async fn an_error_names_the_field_and_shows_a_right_value() {
 
 /// Returns a node with booleans, dates and numbers as people type them, and the path of their rows.
 async fn node_with_typed_cells() -> (Node, String) {
-    let node = node();
+    let node = node_with_catalogues();
     let dataset = publish(&node, &fields()).await;
     let table = format!(
         "kod;pdf;dag;halt\n0180;False;13/03/2024;<0,5\n{}",
         "0181;True;14/03/2024;1 200,5\n".repeat(30)
     );
-    ok(&share(&node, &dataset, &table, &[]).await);
+    expect_json(&share(&node, &dataset, &table, &[]).await);
     (node, format!("{dataset}/rows"))
 }
 

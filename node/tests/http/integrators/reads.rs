@@ -1,12 +1,12 @@
 //! A result names its edition, its pages stay on it, and no part of a query is dropped silently.
 
 use super::*;
-use crate::http::requests::between;
+use crate::http::requests::text_between;
 
 #[tokio::test]
 async fn the_next_page_stays_on_its_edition_in_every_interface() {
     let (node, dataset) = node_with_table().await;
-    ok(&share(&node, &dataset, &invoices(0..200), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(0..200), &[]).await);
     let id = dataset.rsplit('/').next().unwrap();
     let package = read(&node, &format!("/api/3/action/package_show?id={id}")).await;
     let resource = each(&package["result"]["resources"], "id")[0];
@@ -35,18 +35,18 @@ async fn the_next_page_stays_on_its_edition_in_every_interface() {
         csv.header("x-table-edition"),
         blake3::hash(invoices(0..200).as_bytes()).to_string()
     );
-    links.push(between(csv.header("link"), "<", ">").to_owned());
+    links.push(text_between(csv.header("link"), "<", ">").to_owned());
     let page = get(&node, &format!("/dataset/{id}/table?_sort_desc=belopp&_after=100")).await;
-    links.push(between(&page.text(), "rel=\"next\" href=\"", "#").replace("&amp;", "&"));
+    links.push(text_between(&page.text(), "rel=\"next\" href=\"", "#").replace("&amp;", "&"));
 
     // The links still lead to the old rows when a new edition has replaced them all.
-    ok(&share(&node, &dataset, &invoices(500..700), &[]).await);
+    expect_json(&share(&node, &dataset, &invoices(500..700), &[]).await);
     for link in &links {
         let next = get(&node, link).await;
         assert!(next.text().contains("F19") && !next.text().contains("F519"), "{link}");
     }
 
-    call(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
+    request_as_operator(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
     assert_eq!(get(&node, &links[0]).await.status, 410);
 }
 
@@ -58,13 +58,13 @@ async fn a_new_schema_ends_paging_and_changes_the_entity_tag() {
     for endpoint in ["rows", "rows.csv", "rows.parquet"] {
         let path = format!("{dataset}/{endpoint}?namn=F1");
         let tag = get(&node, &path).await.header("etag").to_owned();
-        assert_eq!(get_with(&node, &path, &[("if-none-match", &tag)]).await.status, 304);
+        assert_eq!(get_with_headers(&node, &path, &[("if-none-match", &tag)]).await.status, 304);
         copies.push((path, tag));
     }
     change_schema(&node, &dataset).await;
     assert_eq!(get(&node, next.as_str().unwrap()).await.status, 410);
     for (path, tag) in copies {
-        assert_eq!(get_with(&node, &path, &[("if-none-match", &tag)]).await.status, 200);
+        assert_eq!(get_with_headers(&node, &path, &[("if-none-match", &tag)]).await.status, 200);
     }
 }
 

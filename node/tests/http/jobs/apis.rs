@@ -44,14 +44,14 @@ async fn a_link_in_the_body_is_followed() {
 async fn a_total_in_a_header_is_compared_with_the_rows() {
     let steward = Steward::new().await;
     for header in ["X-Total-Count: 250", "Content-Range: 0-20/250"] {
-        for body in [rows(1..=21).to_string(), table(21, 0)] {
+        for body in [rows(1..=21).to_string(), sample_table(21, 0)] {
             steward.respond(header, &body);
             assert_eq!(steward.failure().await, "incomplete", "{header}");
         }
     }
-    steward.respond("X-Total-Count: 21", &table(21, 0));
+    steward.respond("X-Total-Count: 21", &sample_table(21, 0));
     steward.run().await;
-    assert_eq!(steward.public().await, table(21, 0));
+    assert_eq!(steward.public().await, sample_table(21, 0));
 }
 
 #[tokio::test]

@@ -10,10 +10,10 @@ use dela_protocol::api::{DatasetView, PublishReport};
 use dela_protocol::id::EntityId;
 
 use super::Steward;
-use crate::http::fixture::{Node, agency_of, empty_node};
-use crate::http::held::table;
+use crate::http::fixture::{Node, agency_from_seed, empty_node};
+use crate::http::held::sample_table;
+use crate::http::send_as_operator;
 use crate::http::site::Site;
-use crate::http::write;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const DAILY: &str = "http://publications.europa.eu/resource/authority/frequency/DAILY";
@@ -40,18 +40,18 @@ async fn an_unchanged_source_is_fresh_for_one_interval_and_only_at_its_own_node(
     let mut view = aged(&steward.node, steward.dataset);
 
     // A held edition confirms nothing.
-    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
     assert!(matches!(after(&view, 0), Some(Freshness::Overdue(_))));
 
     // A confirmation lasts for the interval of one day, and three days of grace.
-    assert_eq!(steward.export(&table(20, 0)).await, "unchanged");
+    assert_eq!(steward.export(&sample_table(20, 0)).await, "unchanged");
     assert!(matches!(after(&view, 3), Some(Freshness::Confirmed(_))));
     assert!(matches!(after(&view, 5), Some(Freshness::Overdue(_))));
 
-    view.summary.agency = agency_of(99).0.id();
+    view.summary.agency = agency_from_seed(99).0.id();
     assert!(matches!(after(&view, 0), Some(Freshness::Unconfirmed(_))));
 
-    steward.send("POST", "/files?name=senare.csv", &table(20, 1)).await;
+    steward.send("POST", "/files?name=senare.csv", &sample_table(20, 1)).await;
     let view = aged(&steward.node, steward.dataset);
     assert!(matches!(after(&view, 0), Some(Freshness::Overdue(_))), "no job reads the later table");
 }
@@ -60,7 +60,7 @@ async fn an_unchanged_source_is_fresh_for_one_interval_and_only_at_its_own_node(
 async fn an_unchanged_link_is_fresh_and_a_failing_one_is_not() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/bad.csv", "text/csv", table(20, 0));
+    site.serve("/bad.csv", "text/csv", sample_table(20, 0));
     let turtle = format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
          <https://provby.example/bad> a dcat:Dataset ; dct:title 'Bad'@sv ;
@@ -68,8 +68,8 @@ async fn an_unchanged_link_is_fresh_and_a_failing_one_is_not() {
         site.address("/bad.csv")
     );
     let PublishReport { id, .. } =
-        write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await.json();
-    write(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
+        send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await.json();
+    send_as_operator(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
     let check_after = async |days: u32| {
         let at = now().after(DAY * days);
         while node.link_reader.step(at).await.is_none() {}

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use serde_json::{Value, json};
 
 use super::Steward;
-use crate::http::held::{only_waiting, waiting};
-use crate::http::requests::call;
-use crate::http::share::{Browser, form};
-use crate::http::{Answer, get, write};
+use crate::http::held::{held_editions, only_held_edition};
+use crate::http::requests::request_as_operator;
+use crate::http::share::{Browser, encode_form};
+use crate::http::{Answer, get, send_as_operator};
 
 /// Every private cell has this word.
 const SECRET: &str = "Zyx";
@@ -51,18 +51,18 @@ impl Steward {
     }
 
     async fn accept_under(&self, rules: &Value) {
-        let (held, _) = only_waiting(&self.node).await;
-        let path = format!("{held}/accept?{}", form(&[("redact", &rules.to_string())]));
-        expect(&call(&self.node, "POST", &path).await, 200, "natt.csv");
+        let (held, _) = only_held_edition(&self.node).await;
+        let path = format!("{held}/accept?{}", encode_form(&[("redact", &rules.to_string())]));
+        expect(&request_as_operator(&self.node, "POST", &path).await, 200, "natt.csv");
     }
 
     async fn redact(&self, query: &str, change: &Value) -> Answer {
         let path = self.path(&format!("redaction?language=en&{query}"));
-        write(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
+        send_as_operator(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
     }
 
     async fn put(&self, query: &str, content: &str) -> Answer {
-        write(
+        send_as_operator(
             &self.node,
             "POST",
             &self.path(&format!("files?language=en&{query}")),
@@ -106,11 +106,15 @@ async fn a_renamed_column_stops_everybody_until_the_rules_are_replaced() {
     expect(&steward.put("name=natt.csv&anyway=true", &renamed(41)).await, 409, "“namn”");
     expect(&steward.upload("<!DOCTYPE html><title>Logga in</title>").await, 422, "failed-export");
     assert_eq!(steward.export(&renamed(41)).await, "held");
-    let (held, rule) = only_waiting(&steward.node).await;
+    let (held, rule) = only_held_edition(&steward.node).await;
     assert_eq!(rule, "redaction");
-    expect(&call(&steward.node, "GET", &held).await, 200, "firma");
-    expect(&call(&steward.node, "GET", &format!("{held}/file")).await, 422, "namn");
-    expect(&call(&steward.node, "POST", &format!("{held}/accept?anyway=true")).await, 422, "namn");
+    expect(&request_as_operator(&steward.node, "GET", &held).await, 200, "firma");
+    expect(&request_as_operator(&steward.node, "GET", &format!("{held}/file")).await, 422, "namn");
+    expect(
+        &request_as_operator(&steward.node, "POST", &format!("{held}/accept?anyway=true")).await,
+        422,
+        "namn",
+    );
     steward.accept_under(&all_rules("firma")).await;
     assert_eq!(steward.export(&renamed(42)).await, "published");
 }
@@ -120,8 +124,12 @@ async fn a_script_cannot_add_a_column_and_staff_download_only_the_redacted_form(
     let steward = Steward::with_redaction().await;
     let wider = ledger(41).replace('\n', ";x\n");
     expect(&steward.put("name=natt.csv&anyway=true", &wider).await, 409, "nobody has reviewed");
-    let (held, _) = only_waiting(&steward.node).await;
-    expect(&call(&steward.node, "GET", &format!("{held}/file")).await, 200, "***;***");
+    let (held, _) = only_held_edition(&steward.node).await;
+    expect(
+        &request_as_operator(&steward.node, "GET", &format!("{held}/file")).await,
+        200,
+        "***;***",
+    );
     expect(&steward.put("name=maj.csv", &wider).await, 409, "nobody has reviewed");
 }
 
@@ -167,12 +175,12 @@ async fn an_added_rule_rewrites_the_public_edition_and_the_job_goes_on() {
         assert_eq!(get(&steward.node, &download).await.status, 410);
         let revert =
             steward.path(&format!("files/current?language=en&name=natt.csv&edition={hash}"));
-        expect(&call(&steward.node, "POST", &revert).await, 422, "later editions");
+        expect(&request_as_operator(&steward.node, "POST", &revert).await, 422, "later editions");
 
         // Release 0.4.0's client does this for `--remove-earlier`.
         steward.send("DELETE", &format!("/files?name=natt.csv&edition={hash}"), "").await;
     }
-    expect(&call(&steward.node, "GET", "/api/v1/trash").await, 200, r#""files":[]"#);
+    expect(&request_as_operator(&steward.node, "GET", "/api/v1/trash").await, 200, r#""files":[]"#);
     assert_eq!(steward.export(&ledger(45)).await, "published");
 }
 
@@ -205,7 +213,11 @@ async fn a_new_schema_keeps_the_notice_and_ending_the_redaction_drops_it() {
     let steward = Steward::with_redaction().await;
     let path = steward.path("schema");
     let schema = get(&steward.node, &path).await.text();
-    expect(&write(&steward.node, "PUT", &path, "application/json", &schema).await, 200, "redacted");
+    expect(
+        &send_as_operator(&steward.node, "PUT", &path, "application/json", &schema).await,
+        200,
+        "redacted",
+    );
     expect(&steward.rows("").await, 200, "redacted");
     assert_eq!(steward.export(&ledger(41)).await, "published");
     expect(&steward.redact("", &json!({"rules": [], "replace": true})).await, 200, r#""rules":[]"#);
@@ -225,7 +237,9 @@ async fn a_mistyped_file_column_or_value_changes_nothing() {
     expect(&steward.redact("", &misspelt("Social", "Sosial")).await, 422, "matches no row");
     expect(&steward.redact("dry_run=true", &without_social()).await, 200, "Social");
     assert_eq!(fs::read(steward.rules_file()).unwrap(), before);
-    assert!(steward.public().await.contains("Vård") && waiting(&steward.node).await.is_empty());
+    assert!(
+        steward.public().await.contains("Vård") && held_editions(&steward.node).await.is_empty()
+    );
 }
 
 #[tokio::test]
@@ -253,7 +267,7 @@ async fn a_review_of_a_new_file_gets_the_rule_that_a_colleague_adds_meanwhile() 
 async fn a_guarded_upload_does_not_store_a_rule_that_the_public_edition_lacks() {
     let steward = Steward::with_redaction().await;
     let rule = without_social().to_string();
-    let query = form(&[("name", "natt.csv"), ("guard", "true"), ("redact", &rule)]);
+    let query = encode_form(&[("name", "natt.csv"), ("guard", "true"), ("redact", &rule)]);
     expect(&steward.put(&query, &ledger(10)).await, 422, "cannot also add redaction rules");
     expect(&steward.redact("", &without_social()).await, 200, r#""is_new":true"#);
     assert!(!steward.public().await.contains("Vård"));

@@ -4,7 +4,7 @@ use dela_protocol::api::NewJob;
 use serde_json::{from_value, json};
 
 use super::Steward;
-use crate::http::held::table;
+use crate::http::held::sample_table;
 use crate::http::second_time::update;
 use crate::http::share::Browser;
 
@@ -14,11 +14,11 @@ async fn a_job_goes_on_after_a_correction_with_another_name() {
     let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
     steward.node.router = dela_node::http::router(app);
     let clerk = Browser::sign_in(&steward.node).await;
-    update(&clerk, "natt (2).csv", &table(21, 0), "natt.csv").await;
-    assert_eq!(steward.public().await, table(21, 0));
-    assert_eq!(steward.export(&table(22, 0)).await, "held");
+    update(&clerk, "natt (2).csv", &sample_table(21, 0), "natt.csv").await;
+    assert_eq!(steward.public().await, sample_table(21, 0));
+    assert_eq!(steward.export(&sample_table(22, 0)).await, "held");
     steward.accept().await;
-    assert_eq!(steward.export(&table(23, 0)).await, "published");
+    assert_eq!(steward.export(&sample_table(23, 0)).await, "published");
 }
 
 #[tokio::test]

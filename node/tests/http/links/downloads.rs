@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::*;
 use crate::http::combined::add_specification;
-use crate::http::requests::{assert_has, ok};
+use crate::http::requests::{assert_contains_all, expect_json};
 
 /// Publishes a ledger with these distributions, fetches its links, and returns its combined rows.
 async fn combined_rows(node: &Node, distributions: &str) -> Value {
@@ -15,10 +15,10 @@ async fn combined_rows(node: &Node, distributions: &str) -> Value {
          :bad a dcat:Dataset ; dct:title 'Badvatten'@sv ;
            dct:conformsTo <https://spec.example/ledger> ; dcat:distribution {distributions} ."
     );
-    ok(&write(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await);
+    expect_json(&send_as_operator(node, "POST", "/api/v1/imports", "text/turtle", &turtle).await);
     turn(node, true).await;
     read(&node.link_reader, begin()).await;
-    ok(&get(node, &format!("/api/v1/specifications/{specification}/rows")).await)
+    expect_json(&get(node, &format!("/api/v1/specifications/{specification}/rows")).await)
 }
 
 /// Serves a ledger with two rows for the month, and returns its URL.
@@ -45,7 +45,7 @@ async fn every_download_url_is_checked_fetched_and_exported() {
         &format!("/api/3/action/package_show?id={id}"),
         &format!("/dataset/{id}"),
     ] {
-        assert_has(&get(&node, path).await.text(), &urls.each_ref().map(String::as_str));
+        assert_contains_all(&get(&node, path).await.text(), &urls.each_ref().map(String::as_str));
     }
 }
 
@@ -72,6 +72,7 @@ async fn a_file_and_its_outdated_api_count_once() {
 
     let view = dataset(&node).await;
     assert_eq!(view.files.len(), 2);
-    let tables = ok(&get(&node, &format!("/api/v1/datasets/{}/tables", view.summary.id)).await);
+    let tables =
+        expect_json(&get(&node, &format!("/api/v1/datasets/{}/tables", view.summary.id)).await);
     assert_eq!(tables["undecided"], serde_json::json!([]));
 }

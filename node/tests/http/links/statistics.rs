@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::super::fixture::{Node, empty_node};
 use super::super::pxweb::{PxWeb, TABLE, TABLE_2};
 use super::super::site::Site;
-use super::super::{get, write};
+use super::super::{get, send_as_operator};
 use super::{DAY, JSON, begin, dataset, links, publish, read, turn};
 
 /// Publishes a link to a path on the server, and checks it once.
@@ -34,13 +34,13 @@ async fn table(node: &Node) -> TableOutline {
 
 /// Returns the first link to a PxWeb server that has closed version 1, or null.
 async fn closed(node: &Node) -> Value {
-    let list: Value = write(node, "GET", "/api/v1/links", JSON, "").await.json();
+    let list: Value = send_as_operator(node, "GET", "/api/v1/links", JSON, "").await.json();
     list["closed_pxweb_links"][0].clone()
 }
 
 /// Returns the state of the health check for links, if there is one.
 async fn health(node: &Node) -> Option<Value> {
-    let report: Value = write(node, "GET", "/api/v1/health", JSON, "").await.json();
+    let report: Value = send_as_operator(node, "GET", "/api/v1/health", JSON, "").await.json();
     let check = report["checks"].as_array().unwrap().iter().find(|it| it["part"] == "links");
     check.map(|check| check["state"].clone())
 }

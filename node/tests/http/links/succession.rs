@@ -1,6 +1,6 @@
 //! Links that are changed or removed. The node's copy may be the only one.
 
-use super::super::held::{only_waiting, table};
+use super::super::held::{only_held_edition, sample_table};
 use super::{CSV, DAY, Node, Site, begin, dataset, empty_node, publish, read, turn};
 
 /// Returns the name of each shared file, and its number of editions.
@@ -31,7 +31,7 @@ fn file(name: &str, editions: usize) -> (String, usize) {
 async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/gammal.csv", CSV, table(30, 0));
+    site.serve("/gammal.csv", CSV, sample_table(30, 0));
     turn(&node, true).await;
     link_to(&node, &site, &["/gammal.csv"], 0).await;
 
@@ -41,13 +41,13 @@ async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
     assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
 
     // The next link delivers only 2 rows instead of 30, so its edition is held.
-    site.serve("/ny.csv", CSV, table(2, 0));
+    site.serve("/ny.csv", CSV, sample_table(2, 0));
     link_to(&node, &site, &["/ny.csv"], 3).await;
-    assert_eq!(only_waiting(&node).await.1, "sharp-change");
+    assert_eq!(only_held_edition(&node).await.1, "sharp-change");
     assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
 
     // A plausible file continues the old one as its second edition.
-    site.serve("/ny.csv", CSV, table(31, 0));
+    site.serve("/ny.csv", CSV, sample_table(31, 0));
     read(&node.link_reader, begin().after(DAY * 4)).await;
     assert_eq!((shared(&node).await, trashed(&node)), (vec![file("ny.csv", 2)], vec![]));
 
@@ -62,7 +62,7 @@ async fn several_changed_links_continue_only_where_the_pair_is_clear() {
     let node = empty_node();
     let site = Site::start();
     for (seed, path) in (0..).zip(["/a.csv", "/b.csv", "/c.csv", "/ny/a.csv", "/x.csv", "/y.csv"]) {
-        site.serve(path, CSV, table(10, seed));
+        site.serve(path, CSV, sample_table(10, seed));
     }
     turn(&node, true).await;
     link_to(&node, &site, &["/a.csv", "/b.csv", "/c.csv"], 0).await;

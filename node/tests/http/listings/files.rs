@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, each};
+use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, field_of_each};
 
 impl Lister {
     /// Makes the file of `key` respond with this status and no body.
@@ -127,7 +127,10 @@ async fn an_attachment_and_its_mapping_outlast_a_harvest_and_a_new_file() {
     let source = lister.list(&[catalogue("grannby", "Grannby kommun", &file)]).await;
     lister.check_links().await;
     let id = lister.id("grannby").to_string();
-    assert_eq!(each(&lister.read("attachment-candidates").await["candidates"], "dataset"), [&*id]);
+    assert_eq!(
+        field_of_each(&lister.read("attachment-candidates").await["candidates"], "dataset"),
+        [&*id]
+    );
 
     // The file has no column "Summa".
     let mut new =

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Lister, catalogue, each, iri};
+use super::{Lister, catalogue, field_of_each, iri};
 
 #[tokio::test]
 async fn a_dataset_that_the_catalogue_names_without_describing_it_stays() {
@@ -40,7 +40,7 @@ async fn an_entry_that_is_too_large_is_skipped_and_its_earlier_version_stays() {
     let report = lister.harvest(&source).await;
     assert!(report.to_string().contains("entry-skipped"), "{report}");
 
-    let mut listed = each(&json!(lister.hits("q=reskontra").await), "iri");
+    let mut listed = field_of_each(&json!(lister.hits("q=reskontra").await), "iri");
     listed.sort();
     assert_eq!(listed, [iri("aby"), iri("beby")]);
 }

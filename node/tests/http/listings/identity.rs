@@ -6,8 +6,8 @@ use dela_protocol::listing::{Attachment, ListingBody as _, Mark, MarkBatch, Mark
 use serde_json::{Value, json};
 
 use super::members::attached_ledger;
-use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, SPECIFICATION, catalogue, each, iri};
-use crate::http::specifications::other_signs;
+use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, SPECIFICATION, catalogue, field_of_each, iri};
+use crate::http::specifications::sign_as_other_agency;
 
 const OWNER: &str = "Grannby kommun";
 
@@ -18,13 +18,13 @@ fn renamed_ledger() -> String {
 
 impl Lister {
     async fn listed_iris(&self) -> Vec<String> {
-        let mut iris = each(&json!(self.hits("q=reskontra").await), "iri");
+        let mut iris = field_of_each(&json!(self.hits("q=reskontra").await), "iri");
         iris.sort();
         iris
     }
 
     async fn listing_causes(&self) -> Vec<String> {
-        each(&json!(self.problems("listing").await), "cause")
+        field_of_each(&json!(self.problems("listing").await), "cause")
     }
 }
 
@@ -110,10 +110,10 @@ async fn a_confirmed_members_upload_of_a_listed_file_counts_once() {
     let (lister, _) = Lister::with_ledger().await;
     let node = &lister.node;
     let turtle = PREFIXES.to_owned() + &catalogue("egen", OWNER, FOLLOWS);
-    node.world.lock().unwrap().other_publishes(&turtle);
+    node.world().other_publishes(&turtle);
     let dataset = EntityId::of(&node.other, &iri("egen"));
     let editions = node.index.editions(&node.own, &lister.id("grannby")).unwrap().unwrap();
-    other_signs(node, &[Editions { dataset, ..editions }.statement()]);
+    sign_as_other_agency(node, &[Editions { dataset, ..editions }.statement()]);
 
     assert_eq!(lister.sums().await.0.len(), 2, "the member has another name");
 
@@ -141,8 +141,8 @@ async fn a_new_member_is_told_of_its_listings_and_takes_them_over_with_their_map
     let mut attachment = Attachment::new(listing);
     attachment.specifications.push(SPECIFICATION.to_owned());
     attachment.columns.push(("Utbetalt".to_owned(), "belopp".to_owned()));
-    other_signs(node, &[marks.statement(), attachment.statement()]);
-    node.world.lock().unwrap().other_publishes(&format!("{PREFIXES}{own}"));
+    sign_as_other_agency(node, &[marks.statement(), attachment.statement()]);
+    node.world().other_publishes(&format!("{PREFIXES}{own}"));
     let [told] = member.problems("listing").await.try_into().unwrap();
     assert!(told.to_string().contains("take-over"), "{told}");
 
@@ -152,7 +152,7 @@ async fn a_new_member_is_told_of_its_listings_and_takes_them_over_with_their_map
         member.change("POST", "organisations/takeovers", json!({"address": address})).await;
     assert_eq!([&report["datasets"], &report["attached"], &report["unmatched"]], [1, 1, 0]);
     let own_datasets = member.hits(&format!("q=reskontra&agency={}", member.node.own)).await;
-    assert_eq!(each(&json!(own_datasets), "iri"), [iri("sjovik")]);
+    assert_eq!(field_of_each(&json!(own_datasets), "iri"), [iri("sjovik")]);
 
     member.change("PUT", "links", json!({"is_on": true})).await;
     member.check_links().await;

@@ -9,8 +9,10 @@ use dela_protocol::record::Statement;
 use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, SPECIFICATION, catalogue, each, get, iri};
-use crate::http::specifications::other_signs;
+use super::{
+    CC0, FOLLOWS, LEDGER, Lister, PREFIXES, SPECIFICATION, catalogue, field_of_each, get, iri,
+};
+use crate::http::specifications::sign_as_other_agency;
 
 impl Lister {
     /// Lets the other agency publish Grannby's dataset, with the lister's file if there is one.
@@ -18,12 +20,12 @@ impl Lister {
     fn other_publishes(&self, edit: impl Fn(&mut Editions)) -> EntityId {
         let node = &self.node;
         let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", FOLLOWS);
-        node.world.lock().unwrap().other_publishes(&turtle);
+        node.world().other_publishes(&turtle);
         let dataset = EntityId::of(&node.other, &iri("grannby"));
         if let Some(editions) = node.index.editions(&node.own, &self.id("grannby")).unwrap() {
             let mut editions = Editions { dataset, ..editions };
             edit(&mut editions);
-            other_signs(node, &[editions.statement()]);
+            sign_as_other_agency(node, &[editions.statement()]);
         }
         dataset
     }
@@ -44,7 +46,7 @@ impl Lister {
         group.entries.push(Mark::new(EntityId::of(&self.node.other, &iri("grannby")), later, true));
         let mut batch = MarkBatch::default();
         batch.groups.push(group);
-        other_signs(&self.node, &[batch.statement()]);
+        sign_as_other_agency(&self.node, &[batch.statement()]);
     }
 }
 
@@ -74,7 +76,10 @@ async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
     assert_eq!((&report["withdrawn"], &report["without_rows"]), (&json!(1), &json!(0)));
     // The second round follows a new harvest, which must not bring the listing back.
     for _ in 0..2 {
-        assert_eq!(each(&json!(lister.hits("q=reskontra").await), "id"), [own.to_string()]);
+        assert_eq!(
+            field_of_each(&json!(lister.hits("q=reskontra").await), "id"),
+            [own.to_string()]
+        );
         assert_eq!(lister.sums().await.0.len(), 1);
         assert!(lister.sums().await.0[0].ends_with(" 14"));
         for path in ["", "/embed"] {
@@ -92,12 +97,12 @@ async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
 async fn a_members_own_dataset_in_a_portal_is_not_listed_again() {
     let lister = Lister::new().await;
     let published = catalogue("alv", "Myndigheten för älvar", "");
-    lister.node.world.lock().unwrap().other_publishes(&format!("{PREFIXES}{published}"));
+    lister.node.world().other_publishes(&format!("{PREFIXES}{published}"));
     // The member has not brought this one to the network.
     let other = catalogue("flod", "Myndigheten för älvar", "");
     lister.list(&[published, other]).await;
     let listed = lister.hits(&format!("listed_by={}", lister.node.own)).await;
-    assert_eq!(each(&json!(listed), "iri"), [iri("flod")]);
+    assert_eq!(field_of_each(&json!(listed), "iri"), [iri("flod")]);
 }
 
 #[tokio::test]
@@ -106,10 +111,10 @@ async fn two_listings_of_one_dataset_count_once_and_say_if_their_files_differ() 
     lister.other_marks();
     lister.other_publishes(|_| {});
     assert_eq!(
-        each(&json!(lister.hits("q=reskontra").await), "id"),
+        field_of_each(&json!(lister.hits("q=reskontra").await), "id"),
         [lister.id("grannby").to_string()]
     );
-    let everything = each(&json!(lister.hits("sort=id&limit=100").await), "iri");
+    let everything = field_of_each(&json!(lister.hits("sort=id&limit=100").await), "iri");
     // Sorting by id shows both listings.
     assert_eq!(everything.iter().filter(|one| **one == iri("grannby")).count(), 2);
     let differs = "listings-differ".to_owned();
@@ -131,7 +136,7 @@ async fn a_listing_stays_until_the_members_dataset_has_its_rows() {
     // The member's dataset has no file yet, whether or not it follows the specification.
     for more in ["", FOLLOWS] {
         let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", more);
-        lister.node.world.lock().unwrap().other_publishes(&turtle);
+        lister.node.world().other_publishes(&turtle);
         let report = lister.confirm().await;
         assert_eq!((&report["withdrawn"], &report["waiting"]), (&json!(0), &json!(1)), "{more}");
         lister.harvest(&source).await;
@@ -154,7 +159,7 @@ async fn a_confirmed_member_takes_over_a_listing_with_the_same_file_under_anothe
         ])
         .await;
     let turtle = PREFIXES.to_owned() + &catalogue("nytt-system", "Grannby kommun", &file);
-    lister.node.world.lock().unwrap().other_publishes(&turtle);
+    lister.node.world().other_publishes(&turtle);
     assert_eq!(
         lister.read("organisations").await["claims"],
         json!([]),
@@ -172,7 +177,7 @@ async fn a_confirmed_member_takes_over_a_listing_with_the_same_file_under_anothe
 async fn a_members_own_withdrawal_ends_a_listing_but_that_of_its_former_listing_does_not() {
     let (lister, _) = Lister::with_ledger().await;
     for (reason, withdrawn) in [(NO_LONGER_LISTED, 0), ("Fel i filen", 1)] {
-        other_signs(&lister.node, &[Statement::withdraw(&iri("grannby"), reason)]);
+        sign_as_other_agency(&lister.node, &[Statement::withdraw(&iri("grannby"), reason)]);
         assert_eq!(lister.confirm().await["withdrawn"], withdrawn, "{reason}");
     }
 }
@@ -210,7 +215,7 @@ async fn a_listing_stays_until_the_members_file_serves_the_mapped_columns() {
 async fn a_waiting_listing_outlasts_a_file_that_is_down_and_a_narrower_source() {
     let (mut lister, source) = attached_ledger().await;
     let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", "");
-    lister.node.world.lock().unwrap().other_publishes(&turtle);
+    lister.node.world().other_publishes(&turtle);
     assert_eq!(lister.confirm().await["waiting"], 1);
 
     lister.fail("grannby", 404);

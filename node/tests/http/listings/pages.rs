@@ -3,7 +3,7 @@
 use dela_protocol::id::EntityId;
 
 use super::{CC0, LEDGER, Lister, PREFIXES, catalogue, get, iri};
-use crate::http::requests::assert_has;
+use crate::http::requests::assert_contains_all;
 use crate::http::share::Browser;
 
 #[tokio::test]
@@ -13,24 +13,30 @@ async fn pages_name_the_publisher_first_and_give_no_badge() {
     let page = async |path: &str| get(&lister.node, &format!("{path}lang=en")).await.text();
 
     let dataset = page(&format!("/dataset/{id}?")).await;
-    assert_has(&dataset, &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"]);
+    assert_contains_all(
+        &dataset,
+        &["Grannby kommun</a>, listed by ", "mailto:data@grannby.example"],
+    );
     // 405 is the highest quality score.
     assert!(!dataset.contains("Verified source") && !dataset.contains("of 405"), "{dataset}");
-    assert_has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
-    assert_has(
+    assert_contains_all(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
+    assert_contains_all(
         &page(&format!("/search?listed_by={}&", lister.node.own)).await,
         &["listed by Sjöviks kommun"],
     );
-    assert_has(
+    assert_contains_all(
         &page(&format!("/dataset/{id}/embed?")).await,
         &["Grannby kommun, listed by Sjöviks kommun"],
     );
 
-    assert_has(&page("/organisations?").await, &["Grannby kommun</a>", "Sjöviks kommun</a>"]);
+    assert_contains_all(
+        &page("/organisations?").await,
+        &["Grannby kommun</a>", "Sjöviks kommun</a>"],
+    );
     let found = page("/organisations?q=SJOVIK&").await;
     assert!(found.contains("Sjöviks kommun</a>") && !found.contains("Grannby"), "{found}");
     let own_page = page("/organisations?name=Grannby+kommun&").await;
-    assert_has(&own_page, &["data@grannby.example", &format!("/dataset/{id}")]);
+    assert_contains_all(&own_page, &["data@grannby.example", &format!("/dataset/{id}")]);
 }
 
 #[tokio::test]
@@ -38,16 +44,16 @@ async fn a_question_about_others_data_leads_to_their_publisher() {
     let (lister, _) = Lister::with_ledger().await;
     let node = &lister.node;
     let turtle = PREFIXES.to_owned() + &catalogue("alv", "Myndigheten för älvar", "");
-    node.world.lock().unwrap().other_publishes(&turtle);
+    node.world().other_publishes(&turtle);
     let form = async |id: &str| get(node, &format!("/ask?lang=en&about={id}")).await.text();
 
     let listed = form(&lister.id("grannby").to_string()).await;
-    assert_has(
+    assert_contains_all(
         &listed,
         &["belongs to <strong>Grannby kommun", "mailto:data@grannby.example", "is not forwarded"],
     );
     let others = form(&EntityId::of(&node.other, &iri("alv")).to_string()).await;
-    assert_has(&others, &["belongs to <strong>Myndigheten för älvar"]);
+    assert_contains_all(&others, &["belongs to <strong>Myndigheten för älvar"]);
     let own = lister.hits(&format!("agency={}", node.own)).await.remove(0);
     assert!(!form(own["id"].as_str().unwrap()).await.contains("belongs to"));
 }
@@ -60,7 +66,7 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
     let mut fields = vec![("address", &*address), ("every", "360"), ("grace", "72")];
     let browser = Browser::sign_in(&lister.node).await;
     let asked = browser.follow(&browser.post("/share/sources?lang=en", &fields).await).await.text();
-    assert_has(&asked, &["Choose whose catalogue it is", "Grannby kommun (1)", &address]);
+    assert_contains_all(&asked, &["Choose whose catalogue it is", "Grannby kommun (1)", &address]);
     assert_eq!(lister.read("sources").await["sources"].as_array().unwrap().len(), 0);
 
     fields.extend([
@@ -76,15 +82,15 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
 
     let browser = Browser::sign_in(&lister.node).await;
     let id = lister.id("grannby").to_string();
-    assert_has(&browser.get("/share/sources?lang=en").await.text(), &["Listed datasets"]);
-    assert_has(
+    assert_contains_all(&browser.get("/share/sources?lang=en").await.text(), &["Listed datasets"]);
+    assert_contains_all(
         &browser.get("/share/organisations?lang=en").await.text(),
         &["Similar to a specification", "Copied", &id],
     );
     let attach = [("dataset", &*id), ("specification", &*lister.specification)];
     browser.follow(&browser.post("/share/organisations/attach", &attach).await).await;
     assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
-    assert_has(
+    assert_contains_all(
         &browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text(),
         &["You only list", "Supplier ledger"],
     );
@@ -92,7 +98,7 @@ async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
     // The name is misspelt.
     let refused = browser.post("/share/organisations/exclude", &[("organisation", "Granby")]).await;
     assert_eq!(refused.status, 422);
-    assert_has(&refused.text(), &["value=\"Granby\""]);
+    assert_contains_all(&refused.text(), &["value=\"Granby\""]);
     browser
         .follow(
             &browser

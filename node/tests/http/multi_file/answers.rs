@@ -2,24 +2,24 @@
 
 use super::periods::{ledger, problems_of, strip, with_ledgers};
 use super::*;
-use crate::http::held::{only_waiting, waiting};
+use crate::http::held::{held_editions, only_held_edition};
 use crate::http::share::Browser;
 
 /// Submits a part that the node must hold, and returns the questions about it.
 async fn hold(dataset: Dataset<'_>, name: &str, content: String) -> Value {
     let response = dataset.try_put(&format!("{name}&part_of=year&guard=true"), content).await;
     assert_eq!(response.status, StatusCode::CONFLICT, "{}", response.text());
-    waiting(dataset.node).await[0]["questions"].take()
+    held_editions(dataset.node).await[0]["questions"].take()
 }
 
 async fn try_accept(node: &Node, answers: &str) -> Answer {
-    let (held, _) = only_waiting(node).await;
-    call(node, "POST", &format!("{held}/accept?{answers}")).await
+    let (held, _) = only_held_edition(node).await;
+    request_as_operator(node, "POST", &format!("{held}/accept?{answers}")).await
 }
 
 async fn accept(node: &Node, answers: &str) {
-    ok(&try_accept(node, answers).await);
-    assert_eq!(waiting(node).await, [] as [Value; 0]);
+    expect_json(&try_accept(node, answers).await);
+    assert_eq!(held_editions(node).await, [] as [Value; 0]);
 }
 
 /// Returns the query parameter that answers that `heading` is the column `known`.
@@ -54,7 +54,7 @@ async fn a_correction_replaces_its_month_and_so_does_the_next() {
     assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
     // Each of the seven suppliers has 8 of a month's 56 rows.
     assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 16);
-    let files = ok(&dataset.get("/tables").await)["tables"][0]["files"].take();
+    let files = expect_json(&dataset.get("/tables").await)["tables"][0]["files"].take();
     assert_eq!(files, json!(["export-1.csv", "export-2.csv", "export-3.csv"]));
 }
 
@@ -73,12 +73,12 @@ async fn a_wrong_answer_changes_nothing() {
     ] {
         let refused = try_accept(&node, &answer).await;
         assert!(refused.status.is_client_error(), "{answer}");
-        assert_has(&refused.text(), &[error]);
+        assert_contains_all(&refused.text(), &[error]);
     }
 
     // The two published months have 56 rows each.
     assert_eq!(dataset.count().await, 112);
-    assert_eq!(waiting(&node).await.len(), 1);
+    assert_eq!(held_editions(&node).await.len(), 1);
 }
 
 #[tokio::test]
@@ -155,16 +155,16 @@ async fn a_row_of_totals_is_answered_once_for_earlier_and_later_months() {
     // January is replaced without the guard, so its total is published as a row.
     let earlier = dataset.try_put("export-1.csv", with_total(1)).await;
     assert!(earlier.status.is_success());
-    assert_has(
+    assert_contains_all(
         &problems_of(&node, "table").await.concat(),
         &["last row of export-1.csv is a total"],
     );
 
-    let held = waiting(&node).await.remove(0);
+    let held = held_editions(&node).await.remove(0);
     assert_eq!(held["questions"], json!([{ "parameter": "last_row_is_total" }]));
     let path =
         format!("/api/v1/held/{}/accept?last_row_is_total=true", held["id"].as_str().unwrap());
-    ok(&call(&node, "POST", &path).await);
+    expect_json(&request_as_operator(&node, "POST", &path).await);
     dataset.put("4.csv&part_of=year&guard=true", with_total(4)).await;
 
     assert_eq!(dataset.sum().await, sum_of(&[1, 3, 4]));
@@ -189,7 +189,7 @@ async fn an_amount_that_is_split_by_its_headings_is_a_problem_until_staff_answer
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2]).await;
     dataset.add("3.csv", ledger(3, 28).replace("Belopp", "Netto")).await;
-    assert_has(
+    assert_contains_all(
         &problems_of(&node, "table").await.concat(),
         &["column Belopp and the others Netto"],
     );
@@ -206,7 +206,10 @@ async fn a_part_that_may_be_misread_is_a_problem_until_it_is_corrected() {
     let dataset = with_ledgers(&node, &[1]).await;
     // One row gets a cell too many.
     dataset.add("2.csv", ledger(2, 28).replacen("Inköp", "Inköp;varor", 1)).await;
-    assert_has(&problems_of(&node, "table").await.concat(), &["rows of 2.csv may be misread"]);
+    assert_contains_all(
+        &problems_of(&node, "table").await.concat(),
+        &["rows of 2.csv may be misread"],
+    );
     dataset.add("2.csv", ledger(2, 28)).await;
     assert!(problems_of(&node, "table").await.is_empty());
 }
@@ -220,14 +223,14 @@ async fn the_page_asks_all_questions_at_once() {
 
     let clerk = Browser::sign_in(&node).await;
     let asked = clerk.get("/share/held?lang=en").await.text();
-    assert_has(&asked, &["It replaces export-2.csv", "the same as “Belopp”"]);
+    assert_contains_all(&asked, &["It replaces export-2.csv", "the same as “Belopp”"]);
     assert!(!asked.contains(" checked") && !asked.contains(" selected"));
 
-    let id = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
+    let id = held_editions(&node).await[0]["id"].as_str().unwrap().to_owned();
     let fields =
         [("id", &*id), ("place", "replaces:export-2.csv"), ("column:Netto", "same:Belopp")];
     let done = clerk.follow(&clerk.post("/share/held/accept?lang=en", &fields).await).await.text();
-    assert_has(&done, &["has been accepted", "No edition is waiting"]);
+    assert_contains_all(&done, &["has been accepted", "No edition is waiting"]);
     assert_eq!(dataset.sum().await, sum_of(&[1, 2]));
     assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
 }

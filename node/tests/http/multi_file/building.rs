@@ -8,7 +8,7 @@ use dela_protocol::api::DatasetView;
 use dela_protocol::edition::Editions;
 
 use super::*;
-use crate::http::combined::{add_specification, with_peer};
+use crate::http::combined::{add_specification, attach_peer};
 
 /// Returns the numbers of files read and of merges.
 pub(super) fn work(node: &Node) -> (u64, u64) {
@@ -84,9 +84,18 @@ async fn a_removed_or_restricted_part_leaves_every_answer_and_the_disk() {
 
     assert_shown("Skolmat", true).await;
     let rights = "; dct:accessRights <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
-    ok(&write(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle("ledger", rights)).await);
+    expect_json(
+        &send_as_operator(
+            &node,
+            "POST",
+            "/api/v1/datasets",
+            "text/turtle",
+            &turtle("ledger", rights),
+        )
+        .await,
+    );
     assert_shown("Skolmat", false).await;
-    assert_eq!(ok(&ledger.get("/tables").await)["tables"], json!([]));
+    assert_eq!(expect_json(&ledger.get("/tables").await)["tables"], json!([]));
 }
 
 #[tokio::test]
@@ -94,13 +103,13 @@ async fn a_part_that_cannot_be_fetched_makes_the_result_partial() {
     let mut node = empty_node();
     let elsewhere = empty_node();
     // The peer has only January's file, and serves it once `has_january` is true.
-    let has_january = with_peer(&mut node, month(1).leak());
+    let has_january = attach_peer(&mut node, month(1).leak());
     let files =
         Dataset::with_months(&elsewhere, 2, "").await.get("").await.json::<DatasetView>().files;
     let far = Dataset { node: &node, id: EntityId::of(&node.other, "https://data.example/far") };
     {
         // Like a release of 0.1.0, it signs no schemas.
-        let mut world = node.world.lock().unwrap();
+        let mut world = node.world();
         world.other_publishes(&turtle("far", ""));
         world.publish(false, &[Editions { dataset: far.id, files }.statement()]);
     }
@@ -121,7 +130,7 @@ async fn a_part_that_cannot_be_fetched_makes_the_result_partial() {
     }
     let download = far.get("/rows.csv?_file=*").await;
     assert_eq!(download.header("x-table-partial"), "true");
-    assert_has(download.header("content-disposition"), &["-partial.csv"]);
+    assert_contains_all(download.header("content-disposition"), &["-partial.csv"]);
 }
 
 #[tokio::test]
@@ -133,7 +142,7 @@ async fn a_crawl_of_small_tables_evicts_only_their_own_kind() {
     let specification = add_specification(&node, "https://spec.example/ledger").await;
     Dataset::with_months(&node, 1, "&conforms_to=https://spec.example/ledger").await;
     let combined = format!("/api/v1/specifications/{specification}/rows");
-    let before = ok(&get(&node, &combined).await);
+    let before = expect_json(&get(&node, &combined).await);
     let own_bytes = node.app.combiner().figures().bytes;
 
     // These are more than are kept in use at once, and more than fit.
@@ -142,7 +151,7 @@ async fn a_crawl_of_small_tables_evicts_only_their_own_kind() {
         small
             .add(
                 "a.zip",
-                crate::http::combined::zip(&[
+                crate::http::combined::zip_archive(&[
                     ("1.csv", month(1).as_bytes()),
                     ("2.csv", month(2).as_bytes()),
                 ]),
@@ -152,7 +161,7 @@ async fn a_crawl_of_small_tables_evicts_only_their_own_kind() {
     }
     let figures = node.app.combiner().figures();
     assert!(figures.tables < 18 && figures.bytes <= own_bytes + 70_000, "{figures:?}");
-    assert_eq!(ok(&get(&node, &combined).await), before);
+    assert_eq!(expect_json(&get(&node, &combined).await), before);
     // The 18 small tables and the specification's table make 19.
     assert_eq!(work(&node), (19, 19), "the specification's table was built once");
 }

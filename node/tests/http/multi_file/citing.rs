@@ -4,7 +4,7 @@ use super::building::{is_stored, restart, until, work};
 use super::reading::local;
 use super::*;
 use crate::http::mcp;
-use crate::http::requests::{get_with, page};
+use crate::http::requests::{get_page, get_with_headers};
 
 const TAXI: &str = "Leverant%C3%B6r=Taxi+AB&Belopp__sum";
 
@@ -22,7 +22,7 @@ impl Cited {
 
     /// Returns the result.
     async fn assert_lasts(&self, node: &Node) -> Value {
-        let result = ok(&get(node, &self.path).await);
+        let result = expect_json(&get(node, &self.path).await);
         assert_eq!(result["rows"], self.rows, "{}", self.path);
         result
     }
@@ -31,10 +31,10 @@ impl Cited {
     async fn assert_ended(&self, node: &Node, cause: &str) {
         let answer = get(node, &self.path).await;
         assert_eq!(answer.status, StatusCode::GONE, "{}", answer.text());
-        assert_has(&answer.text(), &[cause]);
+        assert_contains_all(&answer.text(), &[cause]);
 
         let link = answer.header("link");
-        assert_has(link, &["rel=\"latest-version\""]);
+        assert_contains_all(link, &["rel=\"latest-version\""]);
         assert!(!link.contains("_edition"), "{link}");
     }
 }
@@ -148,7 +148,9 @@ async fn a_new_mask_ends_a_citation() {
     let rules =
         json!({ "rules": [{ "action": "drop-rows", "filter": { "Leverantör": "Taxi AB" } }] });
     let path = ledger.path("/redaction?name=year");
-    ok(&write(&node, "PATCH", &path, "application/json", &rules.to_string()).await);
+    expect_json(
+        &send_as_operator(&node, "PATCH", &path, "application/json", &rules.to_string()).await,
+    );
     for cited in all {
         cited.assert_ended(&node, "has masked").await;
     }
@@ -160,10 +162,12 @@ async fn a_corrected_type_ends_a_citation_but_a_description_does_not() {
     let ledger = Dataset::year(&node, 2).await;
     let all = [Cited::new(ledger, TAXI).await, Cited::new(ledger, "_file=01.csv").await];
     let set = async |field: &str, value: &str| {
-        let mut schema = ok(&ledger.get("/schema?_file=01.csv").await);
+        let mut schema = expect_json(&ledger.get("/schema?_file=01.csv").await);
         schema["fields"][0][field] = json!(value);
         let path = ledger.path("/schema?_file=01.csv");
-        ok(&write(&node, "PUT", &path, "application/json", &schema.to_string()).await);
+        expect_json(
+            &send_as_operator(&node, "PUT", &path, "application/json", &schema.to_string()).await,
+        );
     };
 
     set("description", "Betalningsdag").await;
@@ -233,30 +237,30 @@ async fn the_page_cites_a_chart_with_its_filters_in_every_form() {
     let node = empty_node();
     let ledger = Dataset::year(&node, 2).await;
     let query = "lang=en&Datum__groupby=month&Belopp__sum&Leverant%C3%B6r=Taxi+AB";
-    let quote = page(&node, &format!("/dataset/{}/quote?{query}", ledger.id)).await;
-    assert_has(&quote, &["It ends if the publisher removes or masks data"]);
+    let quote = get_page(&node, &format!("/dataset/{}/quote?{query}", ledger.id)).await;
+    assert_contains_all(&quote, &["It ends if the publisher removes or masks data"]);
     let [table, embed] = ["[Data set]", "id=\"fixed\""].map(|start| link_after(&quote, start));
     let figures = embed.replace("/embed?", "/chart.csv?");
-    assert_has(&quote.replace("&amp;", "&"), &[&figures]);
-    let before = page(&node, &figures).await;
+    assert_contains_all(&quote.replace("&amp;", "&"), &[&figures]);
+    let before = get_page(&node, &figures).await;
 
     // Taxi AB's payment in March is 203.25, which only today's table has.
     ledger.add("03.csv", month(3)).await;
     ledger.put("01.csv", corrected(1)).await;
-    assert_eq!(page(&node, &figures).await, before);
+    assert_eq!(get_page(&node, &figures).await, before);
     for link in [&table, &embed, &embed.replace("/embed?", "/chart.svg?")] {
-        let shown = page(&node, link).await;
+        let shown = get_page(&node, link).await;
         assert!(shown.contains("Taxi AB") && !shown.contains("2025-03"), "{shown}");
     }
-    let today = link_after(&page(&node, &table).await, "id=\"cited\"");
-    assert_has(&page(&node, &today).await, &["203.25"]);
+    let today = link_after(&get_page(&node, &table).await, "id=\"cited\"");
+    assert_contains_all(&get_page(&node, &today).await, &["203.25"]);
 
     ledger.remove("02.csv").await;
     for link in [&table, &embed] {
-        let gone = get_with(&node, link, &[("accept", "text/html")]).await;
+        let gone = get_with_headers(&node, link, &[("accept", "text/html")]).await;
         assert_eq!(gone.status, StatusCode::GONE);
         let today = link_after(&gone.text(), "has removed data that the citation used");
-        assert_has(&page(&node, &today).await, &["203.25", "Taxi AB"]);
+        assert_contains_all(&get_page(&node, &today).await, &["203.25", "Taxi AB"]);
     }
 }
 
@@ -264,12 +268,12 @@ async fn the_page_cites_a_chart_with_its_filters_in_every_form() {
 async fn rows_without_a_chart_are_cited_on_the_page() {
     let node = empty_node();
     let ledger = Dataset::year(&node, 2).await;
-    let table = page(&node, &format!("/dataset/{}/table?lang=en&{TAXI}", ledger.id)).await;
-    let quote = page(&node, &link_after(&table, "id=\"quote\"")).await;
+    let table = get_page(&node, &format!("/dataset/{}/table?lang=en&{TAXI}", ledger.id)).await;
+    let quote = get_page(&node, &link_after(&table, "id=\"quote\"")).await;
 
     ledger.add("03.csv", month(3)).await;
     // The sum for Taxi AB is still that of January and February.
-    assert_has(&page(&node, &link_after(&quote, "[Data set]")).await, &["403.5"]);
+    assert_contains_all(&get_page(&node, &link_after(&quote, "[Data set]")).await, &["403.5"]);
 }
 
 #[tokio::test]
@@ -279,8 +283,8 @@ async fn a_later_page_of_a_citation_stays_on_its_state() {
     let cited = Cited::new(ledger, "_limit=4").await;
     ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
 
-    let first = ok(&get(&node, &cited.path).await);
-    let second = ok(&get(&node, &local(&first["next"])).await);
+    let first = expect_json(&get(&node, &cited.path).await);
+    let second = expect_json(&get(&node, &local(&first["next"])).await);
     // The fifth row has February's amount from before the correction.
     assert_eq!(second["rows"][0]["Belopp"], 202.25);
 }
@@ -294,15 +298,22 @@ async fn an_assistant_gets_a_citation_with_its_query() {
         "filters": [{ "column": "Leverantör", "value": "Taxi AB" }],
         "aggregates": [{ "function": "sum", "column": "Belopp" }],
     });
-    let source = mcp::call(&node, "query_rows", query).await["untrusted_data"]["source"].take();
-    let described = mcp::call(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
+    let source =
+        mcp::call_tool(&node, "query_rows", query).await["untrusted_data"]["source"].take();
+    let described = mcp::call_tool(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
     let link = |source: &Value| link_after(source["citation"].as_str().unwrap(), "[Data set]");
 
     ledger.put("feb.csv&replaces=02.csv", corrected(2)).await;
     // The citations have the amounts from before the correction: 201.25 and 202.25.
-    assert_has(&page(&node, &format!("{}&lang=en", link(&source))).await, &["403.5"]);
-    assert_eq!(ok(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"], 403.5);
-    assert_has(&page(&node, &link(&described["untrusted_data"]["source"])).await, &["202,25"]);
+    assert_contains_all(&get_page(&node, &format!("{}&lang=en", link(&source))).await, &["403.5"]);
+    assert_eq!(
+        expect_json(&get(&node, &local(&source["api_url"])).await)["rows"][0]["Belopp__sum"],
+        403.5
+    );
+    assert_contains_all(
+        &get_page(&node, &link(&described["untrusted_data"]["source"])).await,
+        &["202,25"],
+    );
 }
 
 /// Keeps the newest edition of `night.csv`, and returns the response with the path that it was sent to.
@@ -310,7 +321,7 @@ async fn keep_newest(dataset: Dataset<'_>) -> (Answer, String) {
     let edition = dataset.rows("_file=night.csv").await["edition"].take();
     let path =
         dataset.path(&format!("/files/kept?name=night.csv&edition={}", edition.as_str().unwrap()));
-    (call(dataset.node, "PUT", &path).await, path)
+    (request_as_operator(dataset.node, "PUT", &path).await, path)
 }
 
 /// Returns a file that gains a row each night.
@@ -338,16 +349,25 @@ async fn six_kept_editions_outlast_the_nights_and_leave_room_for_new_ones() {
 
     let (unkept, path) = all.pop().unwrap();
     unkept.assert_ended(&node, "no longer kept").await;
-    assert_has(&call(&node, "PUT", &path).await.text(), &["has no public edition"]);
+    assert_contains_all(
+        &request_as_operator(&node, "PUT", &path).await.text(),
+        &["has no public edition"],
+    );
     for (cited, _) in &all {
         cited.assert_lasts(&node).await;
     }
-    let editions = ok(&ledger.get("/files").await)["files"][0]["editions"].take();
+    let editions = expect_json(&ledger.get("/files").await)["files"][0]["editions"].take();
     assert_eq!(editions.as_array().unwrap().len(), 12);
 
     // An edition that is no longer kept stays until a new one needs its place.
     let (released, path) = &all[2];
-    assert_eq!(ok(&call(&node, "DELETE", path).await)["editions"].as_array().unwrap().len(), 5);
+    assert_eq!(
+        expect_json(&request_as_operator(&node, "DELETE", path).await)["editions"]
+            .as_array()
+            .unwrap()
+            .len(),
+        5
+    );
     released.assert_lasts(&node).await;
     ledger.put("night.csv", night(21)).await;
     released.assert_ended(&node, "no longer kept").await;
@@ -355,7 +375,7 @@ async fn six_kept_editions_outlast_the_nights_and_leave_room_for_new_ones() {
     let (removed, path) = &all[0];
     ledger.remove(path.split_once("name=").unwrap().1).await;
     removed.assert_ended(&node, "has removed").await;
-    let kept = ok(&call(&node, "GET", &ledger.path("/files/kept")).await);
+    let kept = expect_json(&request_as_operator(&node, "GET", &ledger.path("/files/kept")).await);
     assert_eq!(kept["editions"].as_array().unwrap().len(), 4);
 }
 
@@ -366,11 +386,13 @@ async fn a_kept_edition_of_a_masked_file_lasts_until_it_shows_what_the_newest_hi
     let drop_rows = async |date: &str| {
         let rules = json!({ "rules": [{ "action": "drop-rows", "filter": { "Datum": date } }] });
         let path = ledger.path("/redaction?name=night.csv");
-        ok(&write(&node, "PATCH", &path, "application/json", &rules.to_string()).await);
+        expect_json(
+            &send_as_operator(&node, "PATCH", &path, "application/json", &rules.to_string()).await,
+        );
     };
     ledger.put("night.csv", night(1)).await;
     drop_rows("2025-01-15").await;
-    ok(&keep_newest(ledger).await.0);
+    expect_json(&keep_newest(ledger).await.0);
     let cited = Cited::new(ledger, "").await;
 
     for number in 2..=16 {
@@ -381,5 +403,8 @@ async fn a_kept_edition_of_a_masked_file_lasts_until_it_shows_what_the_newest_hi
     // The kept edition still shows the row of this date.
     drop_rows("2025-01-28").await;
     cited.assert_ended(&node, "has masked").await;
-    assert_eq!(ok(&call(&node, "GET", &ledger.path("/files/kept")).await)["editions"], json!([]));
+    assert_eq!(
+        expect_json(&request_as_operator(&node, "GET", &ledger.path("/files/kept")).await)["editions"],
+        json!([])
+    );
 }

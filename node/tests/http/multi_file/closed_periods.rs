@@ -2,7 +2,7 @@
 
 use super::periods::{ledger, problems_of, strip};
 use super::*;
-use crate::http::held::{only_waiting, waiting};
+use crate::http::held::{held_editions, only_held_edition};
 use crate::http::share::Browser;
 
 const MONTH_ROWS: u32 = 56;
@@ -18,9 +18,9 @@ fn year_to_date(year: u32, months: u32) -> String {
 async fn start_again(dataset: Dataset<'_>, year: u32) -> Value {
     dataset.put("ytd.csv", year_to_date(year, 12)).await;
     let report = dataset.put("ytd.csv", year_to_date(year + 1, 1)).await;
-    for change in waiting(dataset.node).await.iter().filter(|it| it["is_published"] == true) {
+    for change in held_editions(dataset.node).await.iter().filter(|it| it["is_published"] == true) {
         let path = format!("/api/v1/held/{}/accept", change["id"].as_str().unwrap());
-        ok(&call(dataset.node, "POST", &path).await);
+        expect_json(&request_as_operator(dataset.node, "POST", &path).await);
     }
     report
 }
@@ -33,14 +33,23 @@ async fn with_closed_year(node: &Node) -> Dataset<'_> {
 }
 
 async fn accept(node: &Node) {
-    let (held, _) = only_waiting(node).await;
-    ok(&call(node, "POST", &format!("{held}/accept")).await);
+    let (held, _) = only_held_edition(node).await;
+    expect_json(&request_as_operator(node, "POST", &format!("{held}/accept")).await);
 }
 
 /// Sets what happens to later closed periods.
 async fn answer_for_later(dataset: Dataset<'_>, answer: &str) {
     let change = json!({ "closed_periods": answer }).to_string();
-    ok(&write(dataset.node, "PATCH", &dataset.path("/guard"), "application/json", &change).await);
+    expect_json(
+        &send_as_operator(
+            dataset.node,
+            "PATCH",
+            &dataset.path("/guard"),
+            "application/json",
+            &change,
+        )
+        .await,
+    );
 }
 
 #[tokio::test]
@@ -53,15 +62,15 @@ async fn a_closed_year_outlasts_its_edition_and_joins_the_table_at_the_same_addr
         let content = year_to_date(2023, 2).replace("Inköp", &format!("Inköp {months}"));
         dataset.put("ytd.csv", content).await;
     }
-    assert_has(&problems_of(&node, "edition").await.concat(), &["kept as ytd-2022.csv"]);
-    assert_eq!(waiting(&node).await[0]["closed_file"], "ytd.csv");
+    assert_contains_all(&problems_of(&node, "edition").await.concat(), &["kept as ytd-2022.csv"]);
+    assert_eq!(held_editions(&node).await[0]["closed_file"], "ytd.csv");
     assert_eq!(dataset.count().await, 2 * MONTH_ROWS);
 
     accept(&node).await;
     let rows = dataset.rows(&format!("_file={address}")).await;
     assert_eq!(rows["total"], YEAR_ROWS + 2 * MONTH_ROWS);
-    assert_has(&strip(dataset, "calendar").await, &["2022 whole"]);
-    assert!(waiting(&node).await.is_empty());
+    assert_contains_all(&strip(dataset, "calendar").await, &["2022 whole"]);
+    assert!(held_editions(&node).await.is_empty());
 }
 
 #[tokio::test]
@@ -70,8 +79,8 @@ async fn every_later_year_is_kept_although_the_checks_have_learnt_the_restart() 
     let dataset = with_closed_year(&node).await;
     accept(&node).await;
     let report = start_again(dataset, 2023).await;
-    assert_has(&report["warnings"].to_string(), &["no longer has 2023"]);
-    assert_eq!(waiting(&node).await[0]["name"], "ytd-2023.csv");
+    assert_contains_all(&report["warnings"].to_string(), &["no longer has 2023"]);
+    assert_eq!(held_editions(&node).await[0]["name"], "ytd-2023.csv");
 }
 
 #[tokio::test]
@@ -79,18 +88,21 @@ async fn the_answer_on_the_page_can_hold_for_later_years() {
     let node = empty_node();
     let dataset = with_closed_year(&node).await;
     let clerk = Browser::sign_in(&node).await;
-    assert_has(&clerk.get("/share/held?lang=en").await.text(), &["Publish as a part of the table"]);
-    let id = waiting(&node).await[0]["id"].as_str().unwrap().to_owned();
+    assert_contains_all(
+        &clerk.get("/share/held?lang=en").await.text(),
+        &["Publish as a part of the table"],
+    );
+    let id = held_editions(&node).await[0]["id"].as_str().unwrap().to_owned();
     clerk.post("/share/held/accept", &[("id", &id), ("always", "yes")]).await;
 
     start_again(dataset, 2023).await;
-    assert!(waiting(&node).await.is_empty());
+    assert!(held_editions(&node).await.is_empty());
     assert_eq!(dataset.count().await, 2 * YEAR_ROWS + MONTH_ROWS);
 
     // From now on closed years are discarded, so 2024 is not added.
     answer_for_later(dataset, "discard").await;
     start_again(dataset, 2024).await;
-    assert!(waiting(&node).await.is_empty());
+    assert!(held_editions(&node).await.is_empty());
     assert_eq!(dataset.count().await, 2 * YEAR_ROWS + MONTH_ROWS);
 }
 
@@ -107,20 +119,20 @@ async fn a_restart_that_was_published_unexamined_is_found_at_the_next_edition() 
     let mut files = view(other).await.files;
     files[0].editions.extend(view(dataset).await.files.remove(0).editions);
     let list = dela_protocol::edition::Editions { dataset: dataset.id, files };
-    node.world.lock().unwrap().publish(true, &[list.statement()]);
+    node.world().publish(true, &[list.statement()]);
 
     dataset.put("ytd.csv", year_to_date(2023, 2)).await;
-    assert_eq!(waiting(&node).await[0]["name"], "ytd-2022.csv");
+    assert_eq!(held_editions(&node).await[0]["name"], "ytd-2022.csv");
 }
 
 #[tokio::test]
 async fn a_discarded_year_is_not_asked_about_again() {
     let node = empty_node();
     let dataset = with_closed_year(&node).await;
-    let (held, _) = only_waiting(&node).await;
-    ok(&call(&node, "DELETE", &held).await);
+    let (held, _) = only_held_edition(&node).await;
+    expect_json(&request_as_operator(&node, "DELETE", &held).await);
     dataset.put("ytd.csv", year_to_date(2023, 2)).await;
-    assert!(waiting(&node).await.is_empty());
+    assert!(held_editions(&node).await.is_empty());
 }
 
 #[tokio::test]
@@ -130,10 +142,17 @@ async fn undoing_the_restart_opens_the_year_again() {
     dataset.put("ytd.csv", year_to_date(2022, 12)).await;
     dataset.put("ytd.csv", year_to_date(2023, 1)).await;
     // Discarding the published change undoes the restart.
-    let change = waiting(&node).await.pop().unwrap();
-    ok(&call(&node, "DELETE", &format!("/api/v1/held/{}", change["id"].as_str().unwrap())).await);
+    let change = held_editions(&node).await.pop().unwrap();
+    expect_json(
+        &request_as_operator(
+            &node,
+            "DELETE",
+            &format!("/api/v1/held/{}", change["id"].as_str().unwrap()),
+        )
+        .await,
+    );
 
-    assert!(waiting(&node).await.is_empty());
+    assert!(held_editions(&node).await.is_empty());
     assert_eq!(dataset.count().await, YEAR_ROWS);
 }
 
@@ -146,8 +165,8 @@ async fn a_closed_year_has_its_masks_and_those_that_its_file_gets_later() {
     start_again(dataset, 2022).await;
     dataset.mask_supplier("ytd.csv", "Bolag 2 AB").await;
 
-    let (held, _) = only_waiting(&node).await;
-    let download = call(&node, "GET", &format!("{held}/file")).await.text();
+    let (held, _) = only_held_edition(&node).await;
+    let download = request_as_operator(&node, "GET", &format!("{held}/file")).await.text();
     assert!(download.contains("Bolag 3") && !download.contains("Bolag 2"), "{download}");
 
     accept(&node).await;
@@ -161,10 +180,10 @@ async fn a_closed_year_is_erased_with_its_edition_or_its_file() {
     for is_whole_file in [false, true] {
         let node = empty_node();
         let dataset = with_closed_year(&node).await;
-        let edition = waiting(&node).await[0]["edition"].as_str().unwrap().to_owned();
+        let edition = held_editions(&node).await[0]["edition"].as_str().unwrap().to_owned();
         let which = if is_whole_file { String::new() } else { format!("&edition={edition}") };
         dataset.remove(&format!("ytd.csv{which}")).await;
-        assert!(waiting(&node).await.is_empty(), "{which}");
+        assert!(held_editions(&node).await.is_empty(), "{which}");
     }
 }
 
@@ -181,7 +200,7 @@ async fn a_ledger_without_dates_is_kept_when_it_loses_all_its_rows() {
     dataset.put("ytd.csv", rows(2026, 30)).await;
     accept(&node).await;
     let report = dataset.put("ytd.csv", rows(2026, 40)).await;
-    assert_has(&report["warnings"].to_string(), &["no longer has its earlier rows"]);
+    assert_contains_all(&report["warnings"].to_string(), &["no longer has its earlier rows"]);
 
     // The closed file has 300 rows, and the current one has 40.
     accept(&node).await;
@@ -196,7 +215,7 @@ async fn a_restart_waits_for_the_decision_on_the_last_export_of_the_year() {
     let renamed = |year, months| year_to_date(year, months).replace("Konto", "Slag");
     assert_eq!(dataset.try_put("ytd.csv&guard=true", renamed(2022, 12)).await.status, 409);
     let refused = dataset.try_put("ytd.csv&guard=true", renamed(2023, 1)).await;
-    assert_has(&refused.text(), &["its last period has a held edition"]);
+    assert_contains_all(&refused.text(), &["its last period has a held edition"]);
 
     accept(&node).await;
     assert_eq!(dataset.count().await, YEAR_ROWS);
@@ -225,17 +244,17 @@ async fn an_export_of_two_years_is_kept_when_it_drops_the_first() {
     dataset.put("ytd.csv", two_years(2022, 12)).await;
     dataset.try_put("ytd.csv&guard=true", two_years(2023, 1)).await;
     accept(&node).await;
-    assert_eq!(waiting(&node).await[0]["closed_file"], "ytd.csv");
+    assert_eq!(held_editions(&node).await[0]["closed_file"], "ytd.csv");
 }
 
 #[tokio::test]
 async fn a_closed_year_outlasts_the_trash_and_a_file_that_takes_its_name() {
     let node = empty_node();
     let dataset = with_closed_year(&node).await;
-    let edition = waiting(&node).await[0]["edition"].as_str().unwrap().to_owned();
+    let edition = held_editions(&node).await[0]["edition"].as_str().unwrap().to_owned();
     dataset.remove(&format!("ytd.csv&edition={edition}&trash=true")).await;
     dataset.put("ytd-2022.csv", "Notering\nÅret är stängt\n").await;
-    assert_eq!(waiting(&node).await[0]["name"], "ytd-2022 (2).csv");
+    assert_eq!(held_editions(&node).await[0]["name"], "ytd-2022 (2).csv");
 
     accept(&node).await;
     assert_eq!(dataset.count().await, YEAR_ROWS + MONTH_ROWS);
@@ -246,8 +265,11 @@ async fn a_month_that_the_next_replaces_is_kept_although_the_dataset_may_shrink(
     let node = empty_node();
     let dataset = Dataset::new(&node, "ledger").await;
     let change = json!({ "allow_shrink": true }).to_string();
-    ok(&write(&node, "PATCH", &dataset.path("/guard"), "application/json", &change).await);
+    expect_json(
+        &send_as_operator(&node, "PATCH", &dataset.path("/guard"), "application/json", &change)
+            .await,
+    );
     dataset.put("month.csv", ledger(3, 28)).await;
     dataset.put("month.csv", ledger(4, 28)).await;
-    assert!(waiting(&node).await.iter().any(|held| held["name"] == "month-2025-03.csv"));
+    assert!(held_editions(&node).await.iter().any(|held| held["name"] == "month-2025-03.csv"));
 }

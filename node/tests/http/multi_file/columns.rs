@@ -1,17 +1,17 @@
 //! The columns and the chart of a table: inheriting them, and correcting them in all parts.
 
 use super::*;
-use crate::http::requests::page;
+use crate::http::requests::get_page;
 use crate::http::share::Browser;
 
 impl Dataset<'_> {
     async fn schema(self, name: &str) -> Value {
-        ok(&self.get(&format!("/schema?_file={name}")).await)
+        expect_json(&self.get(&format!("/schema?_file={name}")).await)
     }
 
     async fn try_set_schema(self, query: &str, schema: &Value) -> Answer {
         let path = self.path(&format!("/schema?{query}"));
-        write(self.node, "PUT", &path, "application/json", &schema.to_string()).await
+        send_as_operator(self.node, "PUT", &path, "application/json", &schema.to_string()).await
     }
 
     /// Calls the amounts `Kronor`, and gives them a unit, a description and a chart.
@@ -31,7 +31,7 @@ impl Dataset<'_> {
         schema["dela:chart"] =
             json!({ "along": "Leverantör", "measure": "Kronor", "operation": "sum" });
         schema["dela:chartTitle"] = "Vem får mest".into();
-        ok(&self.try_set_schema(&format!("_file={name}"), &schema).await)
+        expect_json(&self.try_set_schema(&format!("_file={name}"), &schema).await)
     }
 
     /// Returns the name, the unit and the description of the amounts in a file or a table.
@@ -65,8 +65,8 @@ async fn a_new_part_inherits_the_columns_the_chart_and_its_title() {
     }
     // The four months add up to 603.75 + 606.75 + 609.75 + 612.75.
     assert_eq!(ledger.rows("Kronor__sum").await["rows"][0]["Kronor__sum"], 2433.0);
-    let front = page(&node, &format!("/dataset/{}?lang=en", ledger.id)).await;
-    assert_has(&front, &["Vem får mest", "Utan moms"]);
+    let front = get_page(&node, &format!("/dataset/{}?lang=en", ledger.id)).await;
+    assert_contains_all(&front, &["Vem får mest", "Utan moms"]);
 }
 
 #[tokio::test]
@@ -80,13 +80,13 @@ async fn one_correction_reaches_all_parts_unless_it_names_a_file() {
 
     let mut schema = ledger.schema("02.csv").await;
     schema["fields"][3]["dela:unit"] = "tkr".into();
-    ok(&ledger.try_set_schema("_file=02.csv", &schema).await);
+    expect_json(&ledger.try_set_schema("_file=02.csv", &schema).await);
     assert_eq!(ledger.amounts("01.csv").await, corrected());
 
     // A correction without a name spreads from the first file, but not over another unit.
     let mut schema = ledger.schema("01.csv").await;
     schema["fields"][3]["dela:unit"] = "SEK".into();
-    ok(&ledger.try_set_schema("", &schema).await);
+    expect_json(&ledger.try_set_schema("", &schema).await);
     assert_eq!(ledger.amounts("02.csv").await[1], "tkr");
     assert_eq!(ledger.amounts("03.csv").await[1], "SEK");
 }
@@ -103,11 +103,14 @@ async fn a_correction_that_does_not_fit_every_part_changes_none() {
 
     let schema = json!({ "fields": [{ "name": "Konto", "type": "number" }] });
     let refused = ledger.try_set_schema("_file=year", &schema).await;
-    assert_has(&refused.text(), &["does not fit 02.csv"]);
+    assert_contains_all(&refused.text(), &["does not fit 02.csv"]);
     let schema = json!({ "fields": [{ "name": "Okänd" }] });
-    assert_has(&ledger.try_set_schema("_file=year", &schema).await.text(), &["has no column"]);
+    assert_contains_all(
+        &ledger.try_set_schema("_file=year", &schema).await.text(),
+        &["has no column"],
+    );
     let schema = json!({ "fields": [{ "name": "Konto", "description": "Kontoplan" }] });
-    ok(&ledger.try_set_schema("_file=year&dry_run=true", &schema).await);
+    expect_json(&ledger.try_set_schema("_file=year&dry_run=true", &schema).await);
     assert_eq!(ledger.schema("01.csv").await, before);
 }
 
@@ -122,7 +125,7 @@ async fn a_row_of_totals_is_left_out_of_the_parts_that_have_one() {
 
     let mut schema = ledger.schema("year").await;
     schema["dela:dialect"] = json!({ "footerRows": 1 });
-    ok(&ledger.try_set_schema("_file=year", &schema).await);
+    expect_json(&ledger.try_set_schema("_file=year", &schema).await);
     // Three payments remain of each month, also of February, which has no total.
     assert_eq!((ledger.count().await, ledger.sum().await), (json!(9), json!(1820.25)));
 
@@ -145,13 +148,16 @@ async fn a_clerk_describes_a_column_for_the_whole_table_or_for_one_file() {
 
     for (scope, text) in [("table", "Utan moms"), ("file", "Med moms")] {
         let review = submit("review", &[("do", "begin"), ("name", "01.csv")]).await;
-        assert_has(&review, &["the whole table (2 files)"]);
+        assert_contains_all(&review, &["the whole table (2 files)"]);
         submit("review", &[("do", "show"), ("scope", scope), ("c3-description", text)]).await;
         submit("share", &[]).await;
         assert_eq!(ledger.amounts("01.csv").await[2], text);
         assert_eq!(ledger.amounts("02.csv").await[2], "Utan moms");
     }
-    assert_has(&page(&node, &format!("/dataset/{id}/table?lang=en")).await, &["Utan moms"]);
+    assert_contains_all(
+        &get_page(&node, &format!("/dataset/{id}/table?lang=en")).await,
+        &["Utan moms"],
+    );
 }
 
 #[tokio::test]
@@ -164,11 +170,11 @@ async fn joining_is_offered_by_the_original_headings_whatever_the_name() {
         field["name"] = name.into();
     }
     schema["dela:chart"] = "none".into();
-    ok(&ledger.try_set_schema("", &schema).await);
+    expect_json(&ledger.try_set_schema("", &schema).await);
 
     let clerk = Browser::sign_in(&node).await;
     let sent = clerk.send_file(&ledger.id.to_string(), "export.csv", &month(2)).await;
-    assert_has(&clerk.follow(&sent).await.text(), &["joins:01.csv"]);
+    assert_contains_all(&clerk.follow(&sent).await.text(), &["joins:01.csv"]);
 }
 
 #[tokio::test]
@@ -177,7 +183,7 @@ async fn a_column_keeps_its_type_while_its_values_fit() {
     let places = Dataset::new(&node, "places").await;
     let kinds = async |content: &'static str| {
         places.put("a.csv", content).await;
-        each(&places.rows("").await["columns"], "kind")
+        field_of_each(&places.rows("").await["columns"], "kind")
     };
     let first = kinds("Namn;Ruta;Djup\nViken;0114;3\nUdden;1280;4\n").await;
     assert_eq!(first, ["text", "code", "number"]);
@@ -195,7 +201,7 @@ async fn ckan_dates_a_corrected_schema_and_a_removed_edition_as_changes() {
     let newest = ledger.put("01.csv", month(2)).await["edition"]["file"].take();
     let times = async || {
         let path = format!("/api/3/action/package_show?id={}", ledger.id);
-        let package = ok(&get(&node, &path).await)["result"].take();
+        let package = expect_json(&get(&node, &path).await)["result"].take();
         [&package["metadata_modified"], &package["resources"][0]["last_modified"]]
             .map(|time| time.as_str().unwrap().to_owned())
     };
@@ -204,7 +210,7 @@ async fn ckan_dates_a_corrected_schema_and_a_removed_edition_as_changes() {
     // Makes the node sign its records this many hours from now.
     let sign_in_hours = |hours: u64| {
         let later = dela_os::clock::now().after(std::time::Duration::from_secs(hours * 3_600));
-        node.world.lock().unwrap().now = later;
+        node.world().now = later;
     };
 
     let uploaded = times().await;

@@ -100,7 +100,10 @@ async fn stray_dates_neither_hide_a_missing_month_nor_cause_a_warning() {
 
     for form in ["table", "embed"] {
         let page = table.web(form, "Leverantör__groupby&Belopp__sum").await;
-        assert_has(&page, &["Periods included: 2025-01 – 2025-02, 2025-04.", "Missing: 2025-03"]);
+        assert_contains_all(
+            &page,
+            &["Periods included: 2025-01 – 2025-02, 2025-04.", "Missing: 2025-03"],
+        );
     }
 }
 
@@ -186,7 +189,10 @@ async fn the_api_has_all_snapshots_and_warns_of_sums_and_counts_across_them() {
     assert_warns(&sum, "sum-over-periods", &["source_period__exact", "2023"]);
 
     let arguments = json!({ "dataset": table.id, "aggregates": [{ "function": "count" }] });
-    assert_has(&mcp::call(&node, "query_rows", arguments).await.to_string(), &["sum-over-periods"]);
+    assert_contains_all(
+        &mcp::call_tool(&node, "query_rows", arguments).await.to_string(),
+        &["sum-over-periods"],
+    );
 }
 
 #[tokio::test]
@@ -195,7 +201,7 @@ async fn snapshots_use_their_own_year_and_are_no_copies_of_each_other() {
     let with_year = |year| format!("År;Skola;Elever\n{year};Alm;100\n{year};Ek;200\n");
     let table = Dataset::snapshots(&node, with_year).await;
     let all = table.rows("").await;
-    assert_eq!(each(&all["columns"], "name"), ["År", "Skola", "Elever", "source_file"]);
+    assert_eq!(field_of_each(&all["columns"], "name"), ["År", "Skola", "Elever", "source_file"]);
     assert_eq!(table.about_periods("__count").await, "sum-over-periods");
 
     let node = empty_node();
@@ -212,15 +218,24 @@ async fn pages_open_on_the_latest_snapshot_and_add_no_periods_up() {
     let table = Dataset::snapshots(&node, schools).await;
 
     let latest = table.web("table", "").await;
-    assert_has(&latest, &["4 rows", "from the latest period", "source_period__exact=2023"]);
-    assert_has(&table.web("table", "_period=2021").await, &["4 rows", "source_period__exact=2021"]);
-    assert_has(&table.web("table", "_period=all").await, &["12 rows", "from all periods"]);
+    assert_contains_all(
+        &latest,
+        &["4 rows", "from the latest period", "source_period__exact=2023"],
+    );
+    assert_contains_all(
+        &table.web("table", "_period=2021").await,
+        &["4 rows", "source_period__exact=2021"],
+    );
+    assert_contains_all(&table.web("table", "_period=all").await, &["12 rows", "from all periods"]);
 
     let by_area = "Område__groupby&Elever__sum";
     // In 2023, Norr has 103 + 203 pupils and Söder has 303 + 403.
     assert_eq!(table.points(by_area).await, ["Norr,306", "Söder,706"]);
     assert_eq!(table.points(&format!("{by_area}&_period=2021")).await, ["Norr,302", "Söder,702"]);
-    assert_has(&table.web("embed", by_area).await, &["from the latest period", "All periods"]);
+    assert_contains_all(
+        &table.web("embed", by_area).await,
+        &["from the latest period", "All periods"],
+    );
     let by_year = table.web("table", "source_period__groupby&Elever__sum").await;
     assert!(by_year.contains("3 groups") && !by_year.contains("id=\"total\""));
 
@@ -240,7 +255,9 @@ async fn files_are_periods_if_a_sum_must_stay_within_one_and_nothing_else_dates_
     let pupils = json!({ "name": "Elever", "type": "number", "dela:summing": "within_periods" });
     let schema = json!({ "fields": [{ "name": "Skola" }, { "name": "Område" }, pupils] });
     let path = table.path("/schema?_file=2022.csv");
-    ok(&write(&node, "PUT", &path, "application/json", &schema.to_string()).await);
+    expect_json(
+        &send_as_operator(&node, "PUT", &path, "application/json", &schema.to_string()).await,
+    );
 
     assert_eq!(table.about_periods("Elever__sum").await, "sum-over-periods");
     assert_eq!(table.about_periods("Elever__sum&source_file__groupby").await, "");
@@ -260,7 +277,7 @@ async fn a_map_has_the_places_of_the_latest_snapshot() {
     let embed = table.web("embed", "").await;
     let dataset = get(&node, &format!("/dataset/{}?lang=en", table.id)).await.text();
     for page in [embed, dataset] {
-        assert_has(&page, &["Bad2023", "the latest period"]);
+        assert_contains_all(&page, &["Bad2023", "the latest period"]);
         assert!(!page.contains("Bad2022"));
     }
 }

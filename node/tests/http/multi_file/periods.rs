@@ -22,7 +22,7 @@ pub(super) async fn with_ledgers<'a>(node: &'a Node, months: &[u32]) -> Dataset<
 
 /// Returns each period of the first table with its state. `field` names the calendar.
 pub(super) async fn strip(dataset: Dataset<'_>, field: &str) -> String {
-    let tables = ok(&dataset.get("/tables").await);
+    let tables = expect_json(&dataset.get("/tables").await);
     let periods = tables["tables"][0][field]["periods"].as_array().cloned().unwrap_or_default();
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let periods =
@@ -36,7 +36,7 @@ async fn problems(node: &Node) -> Vec<String> {
 
 /// Returns the causes of the problems of a kind.
 pub(super) async fn problems_of(node: &Node, kind: &str) -> Vec<String> {
-    let all = ok(&call(node, "GET", "/api/v1/problems?language=en").await);
+    let all = expect_json(&request_as_operator(node, "GET", "/api/v1/problems?language=en").await);
     let own = all["problems"].as_array().unwrap().iter().filter(|it| it["kind"] == kind);
     own.map(|problem| problem["cause"].as_str().unwrap().to_owned()).collect()
 }
@@ -71,12 +71,12 @@ async fn the_page_asks_once_and_then_shows_the_calendar() {
     let clerk = crate::http::share::Browser::sign_in(&node).await;
     let id = dataset.id.to_string();
     let asked = clerk.get(&format!("/share/files?dataset={id}&lang=en")).await.text();
-    assert_has(&asked, &["Yes, and they add up", "missing"]);
+    assert_contains_all(&asked, &["Yes, and they add up", "missing"]);
 
     let fields = [("dataset", &*id), ("table", "year"), ("length", "month"), ("do", "adds-up")];
     let answer = clerk.post("/share/files/tables?lang=en", &fields).await;
     assert!(!clerk.follow(&answer).await.text().contains("Yes, and they add up"));
-    assert_has(&strip(dataset, "calendar").await, &["2025-03 missing"]);
+    assert_contains_all(&strip(dataset, "calendar").await, &["2025-03 missing"]);
 }
 
 #[tokio::test]
@@ -84,14 +84,19 @@ async fn half_a_month_is_held_and_stays_partial_until_it_is_replaced() {
     let node = empty_node();
     let dataset = with_ledgers(&node, &[1, 2]).await;
     let held = dataset.try_put("march.csv&part_of=year&guard=true", ledger(3, 12)).await;
-    assert_has(&held.text(), &["only a part of 2025-03", "2025-03-12"]);
+    assert_contains_all(&held.text(), &["only a part of 2025-03", "2025-03-12"]);
     // January and February have 56 rows each.
     assert_eq!(dataset.count().await, 112);
 
     // Accepting it states the periods, since readers could not be told otherwise.
-    let id = ok(&call(&node, "GET", "/api/v1/held").await).to_string();
+    let id = expect_json(&request_as_operator(&node, "GET", "/api/v1/held").await).to_string();
     let id = id.split("\"id\":\"").nth(1).unwrap().split('"').next().unwrap();
-    assert!(call(&node, "POST", &format!("/api/v1/held/{id}/accept")).await.status.is_success());
+    assert!(
+        request_as_operator(&node, "POST", &format!("/api/v1/held/{id}/accept"))
+            .await
+            .status
+            .is_success()
+    );
     assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 partial");
     assert!(problems(&node).await.is_empty(), "a person has seen it");
 
@@ -105,7 +110,7 @@ async fn removing_a_correction_makes_its_period_partial_again() {
     let dataset = with_ledgers(&node, &[1, 2]).await;
     dataset.change(json!({ "periods": "month" })).await;
     let report = dataset.put("march.csv&part_of=year", ledger(3, 12)).await;
-    assert_has(&report["warnings"].to_string(), &["only a part of 2025-03"]);
+    assert_contains_all(&report["warnings"].to_string(), &["only a part of 2025-03"]);
     assert_eq!(problems(&node).await.len(), 1);
 
     let whole = dataset.put("march.csv", ledger(3, 28)).await;
@@ -127,9 +132,9 @@ async fn a_second_file_for_a_month_doubles_it_unless_it_adds_to_the_first() {
     dataset.change(json!({ "periods": "month" })).await;
     let other = ledger(2, 28).replace("Bolag", "Firma");
     let report = dataset.put("cards.csv&part_of=year", other).await;
-    assert_has(&report["warnings"].to_string(), &["already has 2025-02, in export-2.csv"]);
+    assert_contains_all(&report["warnings"].to_string(), &["already has 2025-02, in export-2.csv"]);
     assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 doubled, 2025-03 whole");
-    assert_has(&problems(&node).await.concat(), &["several files for 2025-02"]);
+    assert_contains_all(&problems(&node).await.concat(), &["several files for 2025-02"]);
 
     dataset.change(json!({ "whole": ["cards.csv"] })).await;
     assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
@@ -151,7 +156,7 @@ async fn a_stated_period_outlasts_a_correction_and_a_wrong_one_is_refused() {
         assert_eq!(dataset.try_change(wrong).await.status, StatusCode::UNPROCESSABLE_ENTITY);
     }
     let alone = dataset.try_put("other.csv&period=2025-04", "a;b\n1;2\n").await;
-    assert_has(&alone.text(), &["a part of no table"]);
+    assert_contains_all(&alone.text(), &["a part of no table"]);
 }
 
 #[tokio::test]
@@ -205,7 +210,7 @@ async fn years_without_dates_are_a_problem_until_staff_say_whether_they_add_up()
         let pupils = format!("Skola;Elever\nÅskolan;{}\nÖskolan;80\n", year - 1900);
         dataset.add(&format!("elever-{year}.csv"), pupils).await;
     }
-    assert_has(&problems(&node).await.concat(), &["look like snapshots"]);
+    assert_contains_all(&problems(&node).await.concat(), &["look like snapshots"]);
     dataset.change(json!({ "periods": "year" })).await;
     assert!(problems(&node).await.is_empty());
 }
@@ -238,7 +243,7 @@ async fn a_month_or_a_year_with_a_gap_in_the_middle_is_held() {
     };
     let april = without(without(ledger(4, 28), "2025-04-1"), "2025-04-20");
     let held = dataset.try_put("april.csv&part_of=year&guard=true", april).await;
-    assert_has(&held.text(), &["no rows from 2025-04-10 to 2025-04-20"]);
+    assert_contains_all(&held.text(), &["no rows from 2025-04-10 to 2025-04-20"]);
 
     let years = Dataset::new(&node, "years").await;
     let year = |year: u32| {
@@ -250,7 +255,7 @@ async fn a_month_or_a_year_with_a_gap_in_the_middle_is_held() {
     let held =
         years.try_put("2024.csv&part_of=year&guard=true", without(year(2024), "2024-06")).await;
     // The months of `ledger` end on the 28th.
-    assert_has(&held.text(), &["no rows from 2024-05-29 to 2024-06-30"]);
+    assert_contains_all(&held.text(), &["no rows from 2024-05-29 to 2024-06-30"]);
     years.put("2024.csv&part_of=year&guard=true", year(2024)).await;
 }
 
@@ -263,5 +268,5 @@ async fn a_month_that_repeats_the_last_days_of_the_one_before_is_held() {
     let repeated = ledger(3, 28).replace(&ledger(3, 26), "");
     let held =
         dataset.try_put("april.csv&part_of=year&guard=true", ledger(4, 28) + &repeated).await;
-    assert_has(&held.text(), &["Some of the rows are already in export-3.csv"]);
+    assert_contains_all(&held.text(), &["Some of the rows are already in export-3.csv"]);
 }

@@ -165,7 +165,7 @@ fn random_query(random: &mut Rand32) -> String {
 
 /// Returns the rows of a result, in which `5` equals `5.00`.
 fn values(result: &Value) -> Vec<Vec<Value>> {
-    let names = each(&result["columns"], "name");
+    let names = field_of_each(&result["columns"], "name");
     let value = |cell: &Value| cell.as_f64().map_or_else(|| cell.clone(), Value::from);
     let rows = result["rows"].as_array().unwrap().iter();
     rows.map(|row| names.iter().map(|name| value(&row[name])).collect()).collect()

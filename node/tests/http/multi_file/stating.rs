@@ -1,13 +1,13 @@
 //! Stating, changing and undoing a table, and the warnings where nobody has.
 
 use super::*;
-use crate::http::combined::zip;
-use crate::http::held::only_waiting;
+use crate::http::combined::zip_archive;
+use crate::http::held::only_held_edition;
 
 /// Returns the number of open questions about whether similar files are one table.
 async fn questions(node: &Node) -> usize {
-    let problems = ok(&call(node, "GET", "/api/v1/problems").await);
-    each(&problems["problems"], "kind").iter().filter(|kind| *kind == "like-files").count()
+    let problems = expect_json(&request_as_operator(node, "GET", "/api/v1/problems").await);
+    field_of_each(&problems["problems"], "kind").iter().filter(|kind| *kind == "like-files").count()
 }
 
 #[tokio::test]
@@ -53,7 +53,10 @@ async fn the_first_of_several_like_sheets_says_so() {
     let node = empty_node();
     let ledger = Dataset::new(&node, "ledger").await;
     ledger
-        .put("a.zip", zip(&[("jan.csv", month(1).as_bytes()), ("feb.csv", month(2).as_bytes())]))
+        .put(
+            "a.zip",
+            zip_archive(&[("jan.csv", month(1).as_bytes()), ("feb.csv", month(2).as_bytes())]),
+        )
         .await;
     assert_warns(&ledger.rows("_file=a.zip").await, "one-of-several", &["a.zip", ".csv"]);
     assert_eq!(ledger.status("_strict=true").await, StatusCode::CONFLICT);
@@ -70,7 +73,7 @@ async fn the_first_of_several_like_sheets_says_so() {
 async fn a_table_is_stated_changed_and_undone_without_changing_a_file() {
     let node = empty_node();
     let ledger = Dataset::with_months(&node, 3, "").await;
-    let files = ok(&ledger.get("").await)["files"].take();
+    let files = expect_json(&ledger.get("").await)["files"].take();
     let before = ledger.rows("").await;
 
     let stated = ledger.change(json!({ "add": ["01.csv", "02.csv"] })).await;
@@ -85,12 +88,15 @@ async fn a_table_is_stated_changed_and_undone_without_changing_a_file() {
     );
 
     ledger.change(json!({ "add": ["03.csv"], "separate": ["01.csv"] })).await;
-    assert_eq!(each(&ledger.rows("_strict=true").await["parts"], "file"), ["02.csv", "03.csv"]);
+    assert_eq!(
+        field_of_each(&ledger.rows("_strict=true").await["parts"], "file"),
+        ["02.csv", "03.csv"]
+    );
 
     ledger.change(json!({ "add": ["01.csv"] })).await;
     ledger.change(json!({ "dissolve": true })).await;
     assert_eq!(ledger.rows("").await, before);
-    assert_eq!(ok(&ledger.get("").await)["files"], files);
+    assert_eq!(expect_json(&ledger.get("").await)["files"], files);
 }
 
 #[tokio::test]
@@ -98,7 +104,7 @@ async fn a_change_that_does_not_fit_is_refused_whole() {
     let node = empty_node();
     let ledger = Dataset::year(&node, 2).await;
     ledger.put("om.pdf", "%PDF-1.4\n").await;
-    let before = ok(&ledger.get("/tables").await);
+    let before = expect_json(&ledger.get("/tables").await);
     for (change, reason) in [
         (json!({ "separate": ["01.csv", "nope.csv"] }), "nope.csv"),
         (json!({ "add": ["om.pdf"] }), "has no table"),
@@ -111,12 +117,18 @@ async fn a_change_that_does_not_fit_is_refused_whole() {
     ] {
         let answer = ledger.try_change(change).await;
         assert!(answer.status.is_client_error(), "{reason}");
-        assert_has(&answer.text(), &[reason, "hint"]);
+        assert_contains_all(&answer.text(), &[reason, "hint"]);
     }
-    assert_has(&ledger.try_put("year", month(3)).await.text(), &["multi-file table named"]);
-    assert_has(&ledger.try_put("03.csv&part_of=2.csv", month(3)).await.text(), &["no file of"]);
+    assert_contains_all(
+        &ledger.try_put("year", month(3)).await.text(),
+        &["multi-file table named"],
+    );
+    assert_contains_all(
+        &ledger.try_put("03.csv&part_of=2.csv", month(3)).await.text(),
+        &["no file of"],
+    );
     ledger.put("03.csv&part_of=year&dry_run=true", month(3)).await;
-    assert_eq!(ok(&ledger.get("/tables").await), before);
+    assert_eq!(expect_json(&ledger.get("/tables").await), before);
 }
 
 #[tokio::test]
@@ -130,7 +142,10 @@ async fn a_pattern_adds_later_tables_but_never_overrules_a_person() {
     ledger.change(json!({ "drop_patterns": ["*"] })).await;
     // Without the pattern, a later file is not added.
     ledger.put("04.csv", month(4)).await;
-    assert_eq!(ok(&ledger.get("/tables").await)["tables"][0]["files"], json!(["01.csv", "03.csv"]));
+    assert_eq!(
+        expect_json(&ledger.get("/tables").await)["tables"][0]["files"],
+        json!(["01.csv", "03.csv"])
+    );
 }
 
 #[tokio::test]
@@ -139,13 +154,16 @@ async fn a_part_keeps_its_place_under_a_new_name_and_through_a_hold() {
     let ledger = Dataset::with_months(&node, 2, "").await;
     ledger.put("03.csv&part_of=02.csv", month(3)).await;
     ledger.put("mars.csv&replaces=03.csv", month(3).replace("Taxi", "Buss")).await;
-    assert_eq!(each(&ledger.rows("").await["parts"], "file"), ["01.csv", "02.csv", "mars.csv"]);
+    assert_eq!(
+        field_of_each(&ledger.rows("").await["parts"], "file"),
+        ["01.csv", "02.csv", "mars.csv"]
+    );
 
     // April is published with another heading, so its corrected edition is held.
     ledger.put("04.csv", month(4).replace("Belopp", "Summa")).await;
     let held = ledger.try_put("04.csv&guard=true&part_of=01.csv", month(4)).await;
     assert_eq!((held.status, ledger.count().await), (StatusCode::CONFLICT, json!(9)));
-    let (held, _) = only_waiting(&node).await;
-    ok(&call(&node, "POST", &format!("{held}/accept")).await);
+    let (held, _) = only_held_edition(&node).await;
+    expect_json(&request_as_operator(&node, "POST", &format!("{held}/accept")).await);
     assert_eq!(ledger.count().await, 12);
 }

@@ -1,7 +1,7 @@
 //! Parts that differ from each other give the right rows, or a warning that names the file.
 
 use super::*;
-use crate::http::combined::zip;
+use crate::http::combined::zip_archive;
 
 #[tokio::test]
 async fn a_renamed_column_is_named_until_the_publisher_joins_the_two() {
@@ -24,7 +24,7 @@ async fn a_renamed_column_is_named_until_the_publisher_joins_the_two() {
     ledger.change(json!({ "rename": { "summa": "Belopp", "Konto": "Slag" } })).await;
     let joined = ledger.rows("_strict=true").await;
     assert_eq!(
-        each(&joined["columns"], "name"),
+        field_of_each(&joined["columns"], "name"),
         ["Datum", "Leverantör", "Slag", "Belopp", "source_file"]
     );
     assert_eq!(ledger.sum().await, 1820.25);
@@ -103,7 +103,7 @@ async fn ambiguous_dates_are_read_as_in_the_other_files_and_say_so() {
     ledger.add("01.csv", "Datum,Belopp\n13/01/2025,5\n30/01/2025,6\n").await;
     ledger.add("02.csv", "Datum,Belopp\n03/02/2025,7\n04/02/2025,8\n").await;
     let february = ledger.rows("Datum=2025-02").await;
-    assert_eq!(each(&february["rows"], "Datum"), ["2025-02-03", "2025-02-04"]);
+    assert_eq!(field_of_each(&february["rows"], "Datum"), ["2025-02-03", "2025-02-04"]);
     assert_warns(&february, "ambiguous-date", &["02.csv", "as in the other files"]);
 }
 
@@ -115,8 +115,8 @@ async fn codes_texts_and_reserved_names_stay_as_they_are() {
     places.add("a.csv", format!("{header}1280;'Ö';x;1;2\n1480;-;y;3;4\n2480;Ö;z;5;6\n")).await;
     places.add("b.csv", format!("{header}0180;Summa;w;7;8\n0114;Å;v;9;9\n")).await;
     let rows = places.rows("").await["rows"].take();
-    assert_eq!(each(&rows, "Område"), ["1280", "1480", "2480", "0180", "0114"]);
-    assert_eq!(each(&rows, "duplicate"), ["'Ö'", "-", "Ö", "Summa", "Å"]);
+    assert_eq!(field_of_each(&rows, "Område"), ["1280", "1480", "2480", "0180", "0114"]);
+    assert_eq!(field_of_each(&rows, "duplicate"), ["'Ö'", "-", "Ö", "Summa", "Å"]);
     assert_eq!(
         (&rows[0]["source_file_3"], &rows[0]["source_file"]),
         (&json!("x"), &json!("a.csv"))
@@ -130,7 +130,7 @@ async fn the_like_sheets_of_a_part_are_included_and_its_code_list_is_not() {
     let node = empty_node();
     let ledger = Dataset::year(&node, 1).await;
     let archive = |march: &str| {
-        zip(&[
+        zip_archive(&[
             ("a.csv", b"Konto;Text\nA;Mat\nB;Hyra\n"),
             ("feb.csv", month(2).as_bytes()),
             ("mar.csv", march.as_bytes()),
@@ -150,8 +150,8 @@ async fn amounts_keep_their_decimals_and_are_compared_by_value() {
     rents.add("jan.csv", "Lokal;Belopp\nSkolan;900,50\nBadet;250,00\nTorget;50,10\n").await;
     rents.add("feb.csv", "Lokal,Belopp\nSkolan,900.5\nBadet,250\nParken,7.2\n").await;
 
-    assert_has(&rents.get("/rows.csv").await.text(), &["Skolan,900.50,", "Skolan,900.5,"]);
-    assert_has(&rents.get("/rows.csv?Belopp__sum").await.text(), &["2358.30"]);
+    assert_contains_all(&rents.get("/rows.csv").await.text(), &["Skolan,900.50,", "Skolan,900.5,"]);
+    assert_contains_all(&rents.get("/rows.csv?Belopp__sum").await.text(), &["2358.30"]);
     assert_eq!(rents.rows("Belopp=900.5").await["total"], 2);
     // 900.50 equals 900.5 and 250.00 equals 250, which leaves four amounts.
     assert_eq!(rents.rows("Belopp__groupby&__count").await["total"], 4);

@@ -1,15 +1,18 @@
 //! The ticks above the columns and beside the sheets decide what becomes public.
 
-use super::super::requests::between;
-use super::super::share::untouched;
-use super::{PUBLISH, REVIEW, ReviewingClerk, SHARE, assert_has, assert_lacks, get, node};
+use super::super::requests::text_between;
+use super::super::share::unmodified_fields;
+use super::{
+    PUBLISH, REVIEW, ReviewingClerk, SHARE, assert_contains_all, assert_lacks, get,
+    node_with_catalogues,
+};
 
 const PREMISES: &str = "Lokal;Hyra;Hyresgäst\nSal 1;900;Prov Provsson\nSal 2;931;Test Testsson\n";
 
 impl ReviewingClerk<'_> {
     /// Presses a button of the review as a browser would. A change to an empty value unticks a box.
     async fn press(&self, page: &str, button: &str, changes: &[(&str, &str)]) -> String {
-        let all = untouched(page);
+        let all = unmodified_fields(page);
         let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let kept = all.filter(|(name, _)| {
             *name != "do" && changes.iter().all(|(changed, _)| changed != name)
@@ -27,14 +30,14 @@ impl ReviewingClerk<'_> {
 
 #[tokio::test]
 async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     // The box `publish-0` is the tick above the first column.
     let done = clerk.press(&review, "publish", &[("publish-0", ""), ("c1-unit", "kr")]).await;
-    assert_has(&done, &["The file has been published."]);
+    assert_contains_all(&done, &["The file has been published."]);
     assert_lacks(&clerk.download("lokaler.csv").await, &["Sal", "Lokal"]);
-    assert_has(&clerk.public("", "").await, &["(kr)", "Prov Provsson"]);
+    assert_contains_all(&clerk.public("", "").await, &["(kr)", "Prov Provsson"]);
 
     // The next edition leaves out the same column.
     let next = clerk.upload("lokaler.csv", &format!("{PREMISES}Sal 3;950;Ny Provsson\n")).await;
@@ -45,21 +48,21 @@ async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
 
 #[tokio::test]
 async fn a_column_can_be_ticked_again_until_the_file_is_published() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     let review = clerk.press(&review, "go:view=layout", &[("publish-2", "")]).await;
     assert_lacks(&review, &["Provsson"]);
     // Cells that have not been shown are not published at once.
     let review = clerk.press(&review, "publish", &[("publish-2", "Hyresgäst")]).await;
-    assert_has(&review, &["Nothing has been published yet", "Prov Provsson"]);
+    assert_contains_all(&review, &["Nothing has been published yet", "Prov Provsson"]);
     clerk.press(&review, "publish", &[]).await;
     assert_eq!(clerk.download("lokaler.csv").await, PREMISES);
 }
 
 #[tokio::test]
 async fn a_file_without_a_ticked_column_is_not_published() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let review = clerk.upload("lokaler.csv", PREMISES).await;
     clerk
@@ -70,11 +73,11 @@ async fn a_file_without_a_ticked_column_is_not_published() {
 
 #[tokio::test]
 async fn identity_numbers_are_marked_and_left_out_with_the_unticked_columns() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let file = "Klubb;Belopp;Ombud;Personnummer\nÖSK;900;Tolvan;19121212-1212\nIFK;400;Ingen;\n";
     let review = clerk.upload("bidrag.csv", file).await;
-    assert_has(&review, &["id=\"first-mark\">19121212-1212", "Leave out these columns"]);
+    assert_contains_all(&review, &["id=\"first-mark\">19121212-1212", "Leave out these columns"]);
     assert_lacks(&review, &["Mask only the rows"]);
     let review = clerk.press(&review, "leave-out", &[("publish-2", "")]).await;
     clerk.press(&review, "publish", &[]).await;
@@ -83,7 +86,7 @@ async fn identity_numbers_are_marked_and_left_out_with_the_unticked_columns() {
 
 #[tokio::test]
 async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let table = |heading: &str, value: &str| {
         format!("<table><tr><th>{heading}<th>Antal<tr><td>{value}<td>12<tr><td>Annan<td>4</table>")
@@ -91,11 +94,11 @@ async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
     let file =
         format!("<html><body>{}{}</body></html>", table("Bad", "Åviken"), table("Vakt", "Eva"));
     let review = clerk.upload("bad.xls", &file).await;
-    assert_has(&clerk.press(&review, "go:rows=1", &[]).await, &[">Eva<"]);
+    assert_contains_all(&clerk.press(&review, "go:rows=1", &[]).await, &[">Eva<"]);
 
     // The node cannot write HTML, so it offers the remaining sheet as XLSX.
     let review = clerk.press(&review, "publish", &[("sheet-1", "")]).await;
-    assert_has(&review, &["Nothing has been published yet", "bad.xlsx"]);
+    assert_contains_all(&review, &["Nothing has been published yet", "bad.xlsx"]);
     clerk.press(&review, "publish", &[]).await;
     assert_eq!(clerk.files().await, [("bad.xlsx".to_owned(), 1)]);
     assert_lacks(&clerk.public("", "").await, &["Eva", "Tables in the file"]);
@@ -103,7 +106,7 @@ async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
 
 #[tokio::test]
 async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let line = |cell: &dyn Fn(usize) -> String| (0..40).map(cell).collect::<Vec<_>>().join(";");
     let mut lines = vec![line(&|column| format!("Uppgift om ärendet {column}"))];
@@ -114,23 +117,29 @@ async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
     }));
     let sent = clerk.browser.begin_with_file("", "bred.csv", &lines.join("\n")).await;
     let review = clerk.page(&sent).await;
-    assert_has(&review, &["name=\"publish-39\" value=\"Uppgift om ärendet 39\"", PUBLISH]);
+    assert_contains_all(&review, &["name=\"publish-39\" value=\"Uppgift om ärendet 39\"", PUBLISH]);
     assert!(review.len() < 100_000, "{} bytes", review.len());
 }
 
 #[tokio::test]
 async fn text_and_cells_outside_the_table_are_shown_and_have_a_tick() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let file = format!("Hyror 2026;;\nFråga Eva, som är sjuk;;\n;;\n{PREMISES}");
     let review = clerk.upload("lokaler.csv", &file).await;
-    assert_has(between(&review, "class=\"outside", "</div>"), &["Hyror 2026", "som är sjuk"]);
+    assert_contains_all(
+        text_between(&review, "class=\"outside", "</div>"),
+        &["Hyror 2026", "som är sjuk"],
+    );
     let review = clerk.press(&review, "show", &[("range", "A4:B6")]).await;
-    assert_has(between(&review, "class=\"outside", "</div>"), &["Prov Provsson", "outside A4:B "]);
+    assert_contains_all(
+        text_between(&review, "class=\"outside", "</div>"),
+        &["Prov Provsson", "outside A4:B "],
+    );
     clerk.press(&review, "publish", &[("outside", "")]).await;
     let public = clerk.download("lokaler.csv").await;
     assert_eq!(public, "\u{feff}Lokal;Hyra\nSal 1;900\nSal 2;931\n");
-    assert_has(&clerk.public("", "").await, &["Text outside the table is left out."]);
+    assert_contains_all(&clerk.public("", "").await, &["Text outside the table is left out."]);
 }
 
 #[tokio::test]
@@ -138,11 +147,11 @@ async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
     let rows = (1..=9).map(|number| format!("Sal {number};{number}00;Eva\n"));
     let file = format!("Lokal;Hyra;Ombud\n{}Summa;4500;\n", rows.collect::<Vec<_>>().concat());
     for buttons in [["total-row", "show"], ["show", "total-row"]] {
-        let node = node();
+        let node = node_with_catalogues();
         let clerk = ReviewingClerk::new(&node).await;
         let mut review = clerk.upload("lokaler.csv", &file).await;
         for button in buttons {
-            assert_has(&review, &[&format!("value=\"{button}\"")]);
+            assert_contains_all(&review, &[&format!("value=\"{button}\"")]);
             let untick = [("publish-2", "")];
             review =
                 clerk.press(&review, button, if button == "show" { &untick } else { &[] }).await;
@@ -155,23 +164,29 @@ async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
 
 #[tokio::test]
 async fn a_column_that_another_file_still_shows_is_named_before_publishing() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     clerk.share("januari.csv", PREMISES).await;
     clerk.upload("februari.csv", &PREMISES.replace('9', "8")).await;
     let review = clerk.correct(&[("do", "place"), ("placement", "joins:januari.csv")]).await;
     let review = clerk.press(&review, "publish", &[("publish-2", "")]).await;
-    assert_has(&review, &["The column Hyresgäst is still public in other files", "januari.csv"]);
+    assert_contains_all(
+        &review,
+        &["The column Hyresgäst is still public in other files", "januari.csv"],
+    );
     let done = clerk.press(&review, "publish", &[("anyway", "yes")]).await;
-    assert_has(&done, &["Leave out the column Hyresgäst: januari.csv"]);
+    assert_contains_all(&done, &["Leave out the column Hyresgäst: januari.csv"]);
 }
 
 #[tokio::test]
 async fn the_review_says_when_it_shows_only_some_of_the_notes() {
-    let node = node();
+    let node = node_with_catalogues();
     let clerk = ReviewingClerk::new(&node).await;
     let notes: Vec<String> =
         (1..=20).map(|number| format!("Anmärkning nummer {number}.\n")).collect();
     let review = clerk.upload("lokaler.csv", &format!("{PREMISES}\n{}", notes.concat())).await;
-    assert_has(between(&review, "class=\"outside", "</div>"), &["more such text than is shown"]);
+    assert_contains_all(
+        text_between(&review, "class=\"outside", "</div>"),
+        &["more such text than is shown"],
+    );
 }

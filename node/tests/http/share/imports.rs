@@ -4,14 +4,14 @@ use axum::http::StatusCode;
 use dela_protocol::api::SearchPage;
 
 use super::Browser;
-use crate::http::fixture::{OWN, empty_node, node};
+use crate::http::fixture::{OWN, empty_node, node_with_catalogues};
 use crate::http::harvest::dataset;
 use crate::http::site::Site;
-use crate::http::{get, id_of, write};
+use crate::http::{find_dataset_id, get, send_as_operator};
 
 #[tokio::test]
 async fn a_file_is_compared_first_and_then_imported() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
     let secret = browser.secret().await;
     let new = OWN.replace("Badplatser </script><b>norr</b>", "Lekplatser");
@@ -23,7 +23,7 @@ async fn a_file_is_compared_first_and_then_imported() {
     let done = browser.post("/share/import/do?lang=en", &[]).await;
     let report = browser.follow(&done).await.text();
     assert!(report.contains("Done.") && report.contains("Lekplatser"), "{report}");
-    id_of(&node, "lekplatser").await;
+    find_dataset_id(&node, "lekplatser").await;
     // An upload can be imported only once.
     assert_eq!(browser.post("/share/import/do", &[]).await.status, StatusCode::NOT_FOUND);
 
@@ -62,7 +62,7 @@ async fn a_shrinking_catalogue_needs_confirmation_and_a_changed_one_is_previewed
 
     browser.upload(&secret, "m.ttl", &dataset(1)).await;
     // Meanwhile, another client publishes a dataset.
-    write(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset(77)).await;
+    send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset(77)).await;
     let moved = browser.post("/share/import/do?lang=en", &[("allow_shrink", "yes")]).await;
     assert!(browser.follow(&moved).await.text().contains("Your catalogue has changed since"));
     assert_eq!(total().await, 12);
@@ -73,7 +73,7 @@ async fn a_shrinking_catalogue_needs_confirmation_and_a_changed_one_is_previewed
 
 #[tokio::test]
 async fn sources_are_managed_on_the_page() {
-    let node = node();
+    let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
 
     // The interval is in minutes, and the grace period is in hours.

@@ -5,11 +5,11 @@ use dela_catalogue::check::plain::{Medium, PlainFinding};
 use dela_catalogue::language::Language;
 use dela_protocol::api::Finding;
 
-use super::{Browser, cycles, hidden_field};
+use super::{Browser, bicycle_dataset_form, hidden_field};
 use crate::http::fixture::{Node, OTHER};
 use crate::http::short_form::unfolded;
 use crate::http::site::Site;
-use crate::http::{Answer, id_of};
+use crate::http::{Answer, find_dataset_id};
 
 const TECHNICAL: [&str; 14] = [
     "dcterms:", "dcat:", "foaf:", "vcard:", "xsd:", "IRI", "urn:", "/share/", "/api/", "/metrics",
@@ -98,7 +98,7 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
 
     let sent = browser.begin_with_file("", "bad.csv", "Bad;Besök\nÅviken;120\n").await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
-    let mut fields = cycles();
+    let mut fields = bicycle_dataset_form();
     fields.retain(|(name, _)| !name.starts_with("publisher_"));
     fields.extend([("draft", draft.as_str()), ("high_value", "c_ac64a52d")]);
     check(language, browser.follow(&post("/share/dataset", &fields).await).await, &[]);
@@ -107,7 +107,7 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
     let preview = browser.follow(&post("/share/dataset", &fields).await).await;
     check(language, preview, &[["saknar organisationsnummer", "has no organisation number"]]);
 
-    let id = id_of(node, "realtid").await;
+    let id = find_dataset_id(node, "realtid").await;
     let edited = format!("/share/dataset?draft={draft}");
     for path in [
         edited,
@@ -141,7 +141,7 @@ async fn technical_text_is_folded_on_every_page_in_both_languages() {
     let id = node.keeper.sources().list()[0].id.clone();
     node.keeper.run(&id, false).await.unwrap();
 
-    let dataset = id_of(&node, "badplatser").await;
+    let dataset = find_dataset_id(&node, "badplatser").await;
     browser.send_file(&dataset, "djup.csv", "Namn;Djup\nAlsjön;12\n").await;
     browser.post("/share/files/share", &[("dataset", &dataset)]).await;
     browser.post("/share/links", &[("is_on", "yes")]).await;

@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 
 use super::provider::{MockProvider, Session};
 use crate::http::Answer;
-use crate::http::fixture::{Node, TOKEN, node};
-use crate::http::roles::with;
+use crate::http::fixture::{Node, TOKEN, node_with_catalogues};
+use crate::http::roles::send_with_token;
 use crate::http::share::Browser;
 
 fn in_days(days: u64) -> String {
@@ -30,21 +30,21 @@ async fn create_on_page(node: &Node, session: &Session, name: &str, until: &str)
 /// Creates a token through the API, with `token` as the creator.
 async fn create(node: &Node, token: &str, name: &str) -> MadeToken {
     let body = json!({"name": name, "role": "govern"}).to_string();
-    with(node, token, "POST", "/api/v1/tokens", &body).await.json()
+    send_with_token(node, token, "POST", "/api/v1/tokens", &body).await.json()
 }
 
 async fn api(node: &Node, method: &str, path: &str) -> Answer {
-    with(node, TOKEN, method, &format!("/api/v1/{path}"), "").await
+    send_with_token(node, TOKEN, method, &format!("/api/v1/{path}"), "").await
 }
 
 async fn works(node: &Node, token: &str) -> bool {
-    with(node, token, "GET", "/api/v1/tokens", "").await.status == StatusCode::OK
+    send_with_token(node, token, "GET", "/api/v1/tokens", "").await.status == StatusCode::OK
 }
 
 #[tokio::test]
 async fn a_token_that_stems_from_a_work_account_expires() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
     let session = provider.sign_in(&node, "Åsa Berg", "7").await;
     let month = in_days(30);
@@ -72,7 +72,7 @@ async fn a_token_that_stems_from_a_work_account_expires() {
 #[tokio::test]
 async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_them() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
     // The provider's subject has characters that must be escaped in a URL.
     let before = provider.sign_in(&node, "Åsa Ek", "a/b=").await;
@@ -113,7 +113,7 @@ async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_the
 #[tokio::test]
 async fn the_access_page_ends_a_user_and_reports_tokens_that_it_could_not_revoke() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
     let admin = provider.sign_in(&node, "Åsa Berg", "7").await;
     let token = create(&node, TOKEN, "Bo").await.token;

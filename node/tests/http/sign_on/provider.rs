@@ -17,7 +17,7 @@ use libp2p::identity::ed25519::{Keypair, SecretKey};
 use serde_json::{Value, json};
 
 use crate::http::fixture::Node;
-use crate::http::share::{form, hidden_field, post};
+use crate::http::share::{encode_form, hidden_field, post};
 use crate::http::{Answer, get, send};
 
 /// The provider's behaviour. The fields of each object replace those of an ordinary response.
@@ -112,7 +112,7 @@ impl Session {
     /// Submits a form, and returns the page that follows.
     pub(super) async fn submit(&self, node: &Node, path: &str, fields: &[(&str, &str)]) -> String {
         let secret = hidden_field(&self.get(node, "/share").await.text(), "secret");
-        let body = form(&[&[("secret", secret.as_str())], fields].concat());
+        let body = encode_form(&[&[("secret", secret.as_str())], fields].concat());
         let request = post(&format!("{path}?lang=en")).header(header::COOKIE, &self.0);
         let answer = send(&node.router, request.body(body.into()).unwrap()).await;
         if answer.status != StatusCode::SEE_OTHER {

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use super::provider::MockProvider;
-use crate::http::fixture::{Node, node};
+use crate::http::fixture::{Node, node_with_catalogues};
 use crate::http::get;
 
 /// Attempts a sign-in, and asserts the status and a text of the page that follows.
@@ -17,7 +17,7 @@ async fn expect(provider: &MockProvider, node: &Node, status: u16, text: &str) {
 #[tokio::test]
 async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
     for fields in [
         json!({"expires_in": "3599"}),
@@ -46,7 +46,7 @@ async fn unused_fields_are_ignored_and_nested_claims_are_merged() {
 #[tokio::test]
 async fn settings_name_the_discovery_url_and_the_authentication_method() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.script().has_own_key = true;
     provider.script().needs_post = true;
     provider.connect(&mut node, &json!({"token_endpoint_auth_method": "client_secret_basic"}));
@@ -71,7 +71,7 @@ async fn settings_name_the_discovery_url_and_the_authentication_method() {
 #[tokio::test]
 async fn cancelled_sign_ins_lock_nobody_out_but_invented_codes_do() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
     // The limit is ten failed attempts.
     for _ in 0..12 {
@@ -90,7 +90,7 @@ async fn cancelled_sign_ins_lock_nobody_out_but_invented_codes_do() {
 #[tokio::test]
 async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     let rejection = provider.connect(&mut node, &Value::Null);
     let fail_with = |status: StatusCode, error: &str| {
         provider.script().token_status = status;
@@ -125,7 +125,7 @@ async fn a_rejected_secret_is_remembered_until_the_provider_accepts_it() {
 #[tokio::test]
 async fn the_secret_goes_in_the_body_unless_the_client_is_registered_for_basic_only() {
     let provider = MockProvider::start().await;
-    let mut node = node();
+    let mut node = node_with_catalogues();
     provider.connect(&mut node, &Value::Null);
 
     // The node starts with the method that worked last, and tries the other after a refusal.

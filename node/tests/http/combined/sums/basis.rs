@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use oorandom::Rand32;
 
-use super::{HEADER, Ledgers, csv, each, get, ok, write, year};
+use super::{HEADER, Ledgers, csv, expect_json, field_of_each, get, send_as_operator, year};
 
 /// Returns a ledger with one invoice on each of some days in January.
 fn january(year: u32, days: RangeInclusive<u32>, supplier: &str) -> String {
@@ -30,14 +30,16 @@ async fn a_combined_table_uses_the_stated_periods_of_a_member() {
     // One late invoice in January's file makes February look covered until the periods are stated.
     ledgers.put("Aby", "a.csv&part_of=t", in_month("01") + "F1;2025-02-03;Alm;5\n").await;
     ledgers.put("Aby", "c.csv&part_of=t", in_month("03")).await;
-    let before = ok(&ledgers.get("rows?belopp__sum").await);
-    assert_eq!(each(&before["warnings"], "code"), [""; 0]);
+    let before = expect_json(&ledgers.get("rows?belopp__sum").await);
+    assert_eq!(field_of_each(&before["warnings"], "code"), [""; 0]);
 
     let tables = format!("/api/v1/datasets/{}/tables", ledgers.dataset("Aby"));
     let periods = r#"{"periods": "month", "period_of": {"a.csv": "2025-01", "c.csv": "2025-03"}}"#;
-    ok(&write(&ledgers.node, "PATCH", &tables, "application/json", periods).await);
-    let after = ok(&ledgers.get("rows?belopp__sum").await);
-    assert_eq!(each(&after["warnings"], "code"), ["missing-months"]);
+    expect_json(
+        &send_as_operator(&ledgers.node, "PATCH", &tables, "application/json", periods).await,
+    );
+    let after = expect_json(&ledgers.get("rows?belopp__sum").await);
+    assert_eq!(field_of_each(&after["warnings"], "code"), ["missing-months"]);
     assert_eq!(after["version"], before["version"]);
     assert_eq!(ledgers.codes("datum=2025-03").await, [""; 0]);
 }
@@ -54,9 +56,10 @@ async fn a_change_falls_to_zero_only_if_the_later_year_is_covered() {
         }
     }
     for filter in ["", "&datum=2025"] {
-        let result =
-            ok(&ledgers.get(&format!("comparison?_as=change&leverant%C3%B6r=Alm{filter}")).await);
-        assert_eq!(each(&result["figures"], "publisher"), ["Aby", "Beby"]);
+        let result = expect_json(
+            &ledgers.get(&format!("comparison?_as=change&leverant%C3%B6r=Alm{filter}")).await,
+        );
+        assert_eq!(field_of_each(&result["figures"], "publisher"), ["Aby", "Beby"]);
         assert_eq!(result["figures"][1]["value"], -100.0);
         assert!(
             result["warnings"].to_string().contains("from Ceby cover other periods"),
@@ -88,7 +91,7 @@ async fn a_single_table_counts_its_repeated_rows() {
         [("", 10, "notes"), ("datum=2025-03-01", 2, "warnings"), ("datum=2025-04", 0, "")]
     {
         let path = format!("/api/v1/datasets/{}/rows?belopp__sum&{filter}", ledgers.dataset("Aby"));
-        let result = ok(&get(&ledgers.node, &path).await);
+        let result = expect_json(&get(&ledgers.node, &path).await);
         assert_eq!(result["basis"][0]["repeated"], repeated);
         for list in ["warnings", "notes"] {
             assert_eq!(

@@ -6,7 +6,7 @@ use futures::StreamExt as _;
 use oorandom::Rand32;
 use serde_json::Value;
 
-use super::{HEADER, Invoice, Ledgers, csv, each, ok, total, year};
+use super::{HEADER, Invoice, Ledgers, csv, expect_json, field_of_each, total, year};
 
 const PUBLISHERS: [&str; 3] = ["Aby", "Beby", "Ceby"];
 
@@ -182,7 +182,7 @@ async fn ask(ledgers: &Ledgers, books: &Books, selection: Selection, form: u32) 
     let response: Value = answer.json();
     let is_right = match response.get("figures") {
         Some(figures) => agrees(figures, ["publisher", "value"], &right),
-        None => agrees(&ok(&answer)["rows"], ["source_publisher", "belopp__sum"], &right),
+        None => agrees(&expect_json(&answer)["rows"], ["source_publisher", "belopp__sum"], &right),
     };
     (is_right, response)
 }
@@ -209,7 +209,7 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
         for round in 0..80 {
             let selection = Selection::random(&mut random);
             let (is_right, response) = ask(&ledgers, &books, selection, round % 4).await;
-            let codes = each(&response["warnings"], "code");
+            let codes = field_of_each(&response["warnings"], "code");
             let holds = if selection.is_sound(fault) {
                 is_right && codes.is_empty()
             } else {

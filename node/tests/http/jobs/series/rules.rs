@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::http::Answer;
-use crate::http::requests::ok;
-use crate::http::share::form;
+use crate::http::requests::expect_json;
+use crate::http::share::encode_form;
 
 pub(super) const SUPPLIER: &str = "Hemligt Boende AB";
 
@@ -44,7 +44,7 @@ impl Ledger {
             {"action": "mask", "columns": ["namn", "orgnr"]},
             {"action": "drop-columns", "columns": ["sekretess"]},
         ]});
-        ok(&ledger.redact("name=*", &rules).await);
+        expect_json(&ledger.redact("name=*", &rules).await);
         for number in 1..=months {
             ledger.export(number as _, &month(number));
         }
@@ -60,7 +60,7 @@ impl Ledger {
 
     pub(super) async fn redact(&self, query: &str, change: &Value) -> Answer {
         let path = self.api(&format!("redaction?language=en&{query}"));
-        write(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
+        send_as_operator(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
     }
 
     /// Returns everything that visitors can download or compare.
@@ -79,23 +79,23 @@ impl Ledger {
     }
 
     pub(super) async fn redaction_problems(&self) -> usize {
-        let listed = ok(&call(&self.node, "GET", "/api/v1/problems").await);
+        let listed = expect_json(&request_as_operator(&self.node, "GET", "/api/v1/problems").await);
         column(&listed["problems"], "kind").iter().filter(|kind| *kind == "redaction").count()
     }
 
     async fn trash(&self) -> Value {
-        ok(&call(&self.node, "GET", "/api/v1/trash").await)["files"].take()
+        expect_json(&request_as_operator(&self.node, "GET", "/api/v1/trash").await)["files"].take()
     }
 }
 
 #[tokio::test]
 async fn one_request_hides_a_supplier_in_every_month_and_holds_none() {
     let ledger = Ledger::masked(4).await;
-    let preview = ok(&ledger.redact("dry_run=true", &hide_supplier()).await);
+    let preview = expect_json(&ledger.redact("dry_run=true", &hide_supplier()).await);
     assert_eq!(column(&preview["files"], "rows"), [0, 10, 0, 10]);
     assert!(ledger.everything().await.contains(SUPPLIER));
 
-    let changed = ok(&ledger.redact("", &hide_supplier()).await);
+    let changed = expect_json(&ledger.redact("", &hide_supplier()).await);
     assert_eq!(
         column(&changed["files"], "outcome"),
         ["unchanged", "redacted", "unchanged", "redacted"]
@@ -120,20 +120,22 @@ async fn a_rule_that_hides_nothing_in_any_month_changes_nothing() {
     let ledger = Ledger::masked(2).await;
     let refused = ledger.redact("", &mask(&json!({"namn": "Hemlit AB"}), &["namn"])).await;
     assert_eq!(refused.status, 422);
-    assert_has(&refused.text(), &["matches no row"]);
-    let listed = ok(&call(&ledger.node, "GET", &ledger.api("redaction")).await);
+    assert_contains_all(&refused.text(), &["matches no row"]);
+    let listed =
+        expect_json(&request_as_operator(&ledger.node, "GET", &ledger.api("redaction")).await);
     assert_eq!(listed["rules"].as_array().unwrap().len(), 2);
 }
 
 #[tokio::test]
 async fn a_rule_for_one_file_stays_there_and_reaches_later_months() {
     let ledger = Ledger::masked(4).await;
-    let changed = ok(&ledger.redact("name=m-02.csv", &hide_supplier()).await);
+    let changed = expect_json(&ledger.redact("name=m-02.csv", &hide_supplier()).await);
     assert_eq!(changed["other_files"], json!(["m-01.csv", "m-03.csv", "m-04.csv"]));
 
     ledger.export(6, &month(6));
     ledger.run().await;
-    let listed = ok(&call(&ledger.node, "GET", &ledger.api("redaction")).await);
+    let listed =
+        expect_json(&request_as_operator(&ledger.node, "GET", &ledger.api("redaction")).await);
     assert_eq!(column(&listed["partial_rules"], "not_in"), [changed["other_files"].clone()]);
     // Only April still shows the supplier.
     assert_eq!(ledger.everything().await.matches(&format!(";{SUPPLIER};")).count(), 10);
@@ -144,18 +146,18 @@ async fn a_rule_takes_both_names_of_a_renamed_column() {
     let ledger = Ledger::masked(2).await;
     ledger.export(4, &month(4).replace("namn", "firma"));
     ledger.run().await;
-    let (held, _) = only_waiting(&ledger.node).await;
+    let (held, _) = only_held_edition(&ledger.node).await;
     let rules = json!({"replace": true, "rules": [
         {"action": "mask", "columns": ["firma", "orgnr"]},
         {"action": "drop-columns", "columns": ["sekretess"]},
     ]});
-    let accept = format!("{held}/accept?{}", form(&[("redact", &rules.to_string())]));
-    ok(&call(&ledger.node, "POST", &accept).await);
+    let accept = format!("{held}/accept?{}", encode_form(&[("redact", &rules.to_string())]));
+    expect_json(&request_as_operator(&ledger.node, "POST", &accept).await);
     assert_eq!(ledger.redaction_problems().await, 0);
 
     let refused = ledger.redact("", &hide_supplier()).await;
-    assert_has(&refused.text(), &["m-04.csv", "old|new"]);
-    ok(&ledger.redact("", &mask(&json!({"namn|firma": SUPPLIER}), &["namn|firma"])).await);
+    assert_contains_all(&refused.text(), &["m-04.csv", "old|new"]);
+    expect_json(&ledger.redact("", &mask(&json!({"namn|firma": SUPPLIER}), &["namn|firma"])).await);
     assert!(!ledger.everything().await.contains("Hemligt"));
     assert_eq!(ledger.run().await, ["unchanged"; 3]);
 }
@@ -166,7 +168,7 @@ async fn a_rule_on_a_column_that_is_left_out_waits_for_the_originals() {
     // The supplier's ten rows are marked as secret, in a column that the public edition lacks.
     ledger.export(2, &month(2).replacen("0793;N", "0793;J", 10));
     ledger.run().await;
-    let changed = ok(&ledger.redact("", &without_secret_rows()).await);
+    let changed = expect_json(&ledger.redact("", &without_secret_rows()).await);
     assert_eq!(column(&changed["files"], "outcome"), ["awaits-original"; 2]);
     assert_eq!(ledger.redaction_problems().await, 1);
 
@@ -179,7 +181,7 @@ async fn a_rule_on_a_column_that_is_left_out_waits_for_the_originals() {
 #[tokio::test]
 async fn a_rule_that_has_waited_and_hides_nothing_holds_the_last_month() {
     let ledger = Ledger::masked(3).await;
-    ok(&ledger.redact("", &without_secret_rows()).await);
+    expect_json(&ledger.redact("", &without_secret_rows()).await);
     assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
 }
 
@@ -198,16 +200,18 @@ async fn an_earlier_edition_stays_public_only_while_the_newest_has_all_its_rows(
     assert_eq!(trash.as_array().unwrap().len(), 2);
 
     // Going back is a privacy finding, and applies the rules that have come since.
-    ok(&ledger.redact("", &hide_supplier()).await);
+    expect_json(&ledger.redact("", &hide_supplier()).await);
     let restore = format!("/api/v1/trash/{}/restore", trash[0]["id"].as_str().unwrap());
-    assert_eq!(call(&ledger.node, "POST", &restore).await.status, 422);
+    assert_eq!(request_as_operator(&ledger.node, "POST", &restore).await.status, 422);
     let elsewhere = format!("{restore}?anyway=true&name=copy.csv");
-    assert_eq!(call(&ledger.node, "POST", &elsewhere).await.status, 422);
-    ok(&call(&ledger.node, "POST", &format!("{restore}?anyway=true")).await);
+    assert_eq!(request_as_operator(&ledger.node, "POST", &elsewhere).await.status, 422);
+    expect_json(
+        &request_as_operator(&ledger.node, "POST", &format!("{restore}?anyway=true")).await,
+    );
     let public = ledger.everything().await;
     assert!(public.contains("V2-20") && !public.contains("Hemligt"));
 
-    call(&ledger.node, "DELETE", &ledger.api("files?name=m-02.csv")).await;
+    request_as_operator(&ledger.node, "DELETE", &ledger.api("files?name=m-02.csv")).await;
     assert_eq!(ledger.trash().await, json!([]));
 }
 
@@ -216,13 +220,30 @@ async fn a_scripts_sharp_change_is_listed_although_the_good_edition_is_private()
     let ledger = Ledger::masked(1).await;
     // Only the header and three of the 30 rows are left.
     let cut = month(1).split_inclusive('\n').take(4).collect::<String>();
-    ok(&write(&ledger.node, "POST", &ledger.api("files?name=m-01.csv"), "text/csv", &cut).await);
+    expect_json(
+        &send_as_operator(
+            &ledger.node,
+            "POST",
+            &ledger.api("files?name=m-01.csv"),
+            "text/csv",
+            &cut,
+        )
+        .await,
+    );
 
-    let (change, rule) = only_waiting(&ledger.node).await;
+    let (change, rule) = only_held_edition(&ledger.node).await;
     assert_eq!(rule, "sharp-change");
-    assert_has(&call(&ledger.node, "DELETE", &change).await.text(), &["dela trash restore"]);
-    ok(&call(&ledger.node, "POST", "/api/v1/trash/m-01.csv/restore?anyway=true").await);
-    assert!(waiting(&ledger.node).await.is_empty() && ledger.everything().await.contains("V1-29"));
+    assert_contains_all(
+        &request_as_operator(&ledger.node, "DELETE", &change).await.text(),
+        &["dela trash restore"],
+    );
+    expect_json(
+        &request_as_operator(&ledger.node, "POST", "/api/v1/trash/m-01.csv/restore?anyway=true")
+            .await,
+    );
+    assert!(
+        held_editions(&ledger.node).await.is_empty() && ledger.everything().await.contains("V1-29")
+    );
 }
 
 #[tokio::test]
@@ -231,18 +252,19 @@ async fn accepting_corrected_rules_does_not_accept_a_column_that_nobody_has_seen
     let wider = month(2).replace('\n', ";Qwv\n").replacen("Qwv", "notering", 1);
     ledger.export(2, &wider.replace("namn", "firma"));
     ledger.run().await;
-    let (held, _) = only_waiting(&ledger.node).await;
+    let (held, _) = only_held_edition(&ledger.node).await;
     let rules = json!({"replace": true, "rules": [
         {"action": "mask", "columns": ["firma", "orgnr"]},
         {"action": "drop-columns", "columns": ["sekretess"]},
     ]});
 
-    let accept = format!("{held}/accept?anyway=true&{}", form(&[("redact", &rules.to_string())]));
-    let again = call(&ledger.node, "POST", &accept).await;
+    let accept =
+        format!("{held}/accept?anyway=true&{}", encode_form(&[("redact", &rules.to_string())]));
+    let again = request_as_operator(&ledger.node, "POST", &accept).await;
     assert_eq!(again.status, 409);
-    assert_has(&again.text(), &["notering"]);
+    assert_contains_all(&again.text(), &["notering"]);
     assert!(!ledger.everything().await.contains("Qwv"));
-    ok(&call(&ledger.node, "POST", &format!("{held}/accept")).await);
+    expect_json(&request_as_operator(&ledger.node, "POST", &format!("{held}/accept")).await);
 }
 
 #[tokio::test]
@@ -250,54 +272,76 @@ async fn a_review_names_a_new_value_and_lists_the_names_that_are_shown() {
     let ledger = Ledger::masked(1).await;
     ledger.export(2, &month(2).replacen("0793;N", "0793;J", 2));
     ledger.run().await;
-    ok(&ledger.redact("", &without_secret_rows()).await);
+    expect_json(&ledger.redact("", &without_secret_rows()).await);
     ledger.run().await;
     ledger.export(4, &month(4).replacen("0793;N", "0793;Kanske", 2));
     ledger.run().await;
 
-    let (held, _) = only_waiting(&ledger.node).await;
-    let review = ok(&call(&ledger.node, "GET", &format!("{held}?language=en")).await);
-    assert_has(&review["warnings"].to_string(), &["new values: Kanske"]);
+    let (held, _) = only_held_edition(&ledger.node).await;
+    let review = expect_json(
+        &request_as_operator(&ledger.node, "GET", &format!("{held}?language=en")).await,
+    );
+    assert_contains_all(&review["warnings"].to_string(), &["new values: Kanske"]);
     let names = review["redaction"]["visible_values"][0].to_string();
     assert!(
         names.contains(SUPPLIER) && !names.contains("Zyx") && !names.contains("***"),
         "{names}"
     );
 
-    let problems = call(&ledger.node, "GET", "/api/v1/problems?language=en").await.text();
+    let problems =
+        request_as_operator(&ledger.node, "GET", "/api/v1/problems?language=en").await.text();
     assert!(problems.contains("Reason: the redaction rules") && !problems.contains("Kanske"));
 }
 
 #[tokio::test]
 async fn next_years_job_is_previewed_and_gets_all_rules() {
     let ledger = Ledger::masked(2).await;
-    ok(&ledger.redact("", &hide_supplier()).await);
-    let job = ok(&call(&ledger.node, "GET", "/api/v1/jobs").await)["jobs"][0]["id"].take();
+    expect_json(&ledger.redact("", &hide_supplier()).await);
+    let job = expect_json(&request_as_operator(&ledger.node, "GET", "/api/v1/jobs").await)["jobs"]
+        [0]["id"]
+        .take();
     let query = format!("?rules_of={}", job.as_str().unwrap());
     let new = r#"{"title":[{"text":"Nästa år"}],"description":[{"text":"Fakturor."}]}"#;
-    let dataset =
-        ok(&write(&ledger.node, "POST", "/api/v1/datasets", "application/json", new).await);
+    let dataset = expect_json(
+        &send_as_operator(&ledger.node, "POST", "/api/v1/datasets", "application/json", new).await,
+    );
     let copy =
         json!({"dataset": dataset["id"], "file": "*", "from": "folder:ut/m-02.csv"}).to_string();
-    let post =
-        async |path: &str| write(&ledger.node, "POST", path, "application/json", &copy).await;
+    let post = async |path: &str| {
+        send_as_operator(&ledger.node, "POST", path, "application/json", &copy).await
+    };
 
-    let unmasked = ok(&post("/api/v1/job-previews").await);
+    let unmasked = expect_json(&post("/api/v1/job-previews").await);
     assert_eq!(unmasked["would_publish"], false);
-    assert_has(&unmasked["warnings"].to_string(), &["file-content"]);
-    let preview = ok(&post(&format!("/api/v1/job-previews{query}")).await);
+    assert_contains_all(&unmasked["warnings"].to_string(), &["file-content"]);
+    let preview = expect_json(&post(&format!("/api/v1/job-previews{query}")).await);
     assert_eq!(preview["would_publish"], true, "{preview}");
     assert_eq!(preview["edition"]["tables"][0]["first_rows"][1][1], "***");
 
     let rules = format!("/api/v1/datasets/{}/redaction?name=*", dataset["id"].as_str().unwrap());
-    assert_eq!(ok(&call(&ledger.node, "GET", &rules).await)["rules"], json!([]));
+    assert_eq!(
+        expect_json(&request_as_operator(&ledger.node, "GET", &rules).await)["rules"],
+        json!([])
+    );
     let table = json!({"table": "inköp", "add": ["m-01.csv", "m-02.csv"]}).to_string();
-    ok(&write(&ledger.node, "PATCH", &ledger.api("tables"), "application/json", &table).await);
+    expect_json(
+        &send_as_operator(&ledger.node, "PATCH", &ledger.api("tables"), "application/json", &table)
+            .await,
+    );
     assert_eq!(post(&format!("/api/v1/jobs{query}")).await.status, 201);
     let tables = rules.replace("redaction?name=*", "tables");
-    assert_has(&call(&ledger.node, "GET", &tables).await.text(), &["inköp"]);
+    assert_contains_all(
+        &request_as_operator(&ledger.node, "GET", &tables).await.text(),
+        &["inköp"],
+    );
     // The new dataset has the two rules from `masked`, and the supplier's.
-    assert_eq!(ok(&call(&ledger.node, "GET", &rules).await)["rules"].as_array().unwrap().len(), 3);
+    assert_eq!(
+        expect_json(&request_as_operator(&ledger.node, "GET", &rules).await)["rules"]
+            .as_array()
+            .unwrap()
+            .len(),
+        3
+    );
 }
 
 #[tokio::test]
@@ -306,7 +350,7 @@ async fn a_clerk_hides_a_supplier_with_one_form() {
     let clerk = Browser::sign_in(&ledger.node).await;
     let dataset = ledger.dataset.to_string();
     let page = clerk.get(&format!("/share/files?dataset={dataset}&lang=en")).await.text();
-    assert_has(&page, &["Hide data in m-02.csv and the files like it"]);
+    assert_contains_all(&page, &["Hide data in m-02.csv and the files like it"]);
     let submit = async |value: &str| {
         let fields = [
             ("dataset", dataset.as_str()),
@@ -319,7 +363,10 @@ async fn a_clerk_hides_a_supplier_with_one_form() {
         clerk.post("/share/files/rules?lang=en", &fields).await.text()
     };
 
-    assert_has(&submit("Hemlit AB").await, &["Nothing was changed", "Add the rule anyway"]);
-    assert_has(&submit(SUPPLIER).await, &["m-02.csv</strong>: rows hidden: 10"]);
+    assert_contains_all(
+        &submit("Hemlit AB").await,
+        &["Nothing was changed", "Add the rule anyway"],
+    );
+    assert_contains_all(&submit(SUPPLIER).await, &["m-02.csv</strong>: rows hidden: 10"]);
     assert!(!ledger.everything().await.contains("Hemligt"));
 }

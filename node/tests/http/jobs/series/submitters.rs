@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use oorandom::Rand32;
 
 use super::*;
-use crate::http::requests::ok;
+use crate::http::requests::expect_json;
 
 /// Returns 40 to 59 random payments in month `number` of 2025.
 fn month(random: &mut Rand32, number: u32) -> String {
@@ -50,19 +50,20 @@ async fn a_random_month_has_equal_findings_for_every_submitter() {
     let ledger = Ledger::without_job().await;
     let put = async |query: &str, content: &str| {
         let path = format!("/api/v1/datasets/{}/files?language=en&{query}", ledger.dataset);
-        write(&ledger.node, "POST", &path, "text/csv", content).await
+        send_as_operator(&ledger.node, "POST", &path, "text/csv", content).await
     };
     let random = &mut Rand32::new(1);
     let earlier = [1, 2].map(|number| month(random, number));
     for (content, number) in earlier.iter().zip(1..) {
-        ok(&put(&format!("name=m-0{number}.csv"), content).await);
+        expect_json(&put(&format!("name=m-0{number}.csv"), content).await);
     }
 
     let mut faulty = 0;
     for case in 0..14 {
         let healthy = month(random, 3);
         let content = with_fault(random, &healthy, &earlier[1]);
-        let script = changes(&ok(&put("name=m-03.csv&dry_run=true", &content).await)["warnings"]);
+        let script =
+            changes(&expect_json(&put("name=m-03.csv&dry_run=true", &content).await)["warnings"]);
         faulty += usize::from(!script.is_empty());
         assert_eq!(script.is_empty(), content == healthy, "case {case}: {script:?}");
 
@@ -73,8 +74,10 @@ async fn a_random_month_has_equal_findings_for_every_submitter() {
         let job =
             json!({"dataset": ledger.dataset, "file": "m-03.csv", "from": "folder:ut/m-03.csv"});
         let path = "/api/v1/job-previews?language=en";
-        let job =
-            ok(&write(&ledger.node, "POST", path, "application/json", &job.to_string()).await);
+        let job = expect_json(
+            &send_as_operator(&ledger.node, "POST", path, "application/json", &job.to_string())
+                .await,
+        );
         assert_eq!(changes(&job["warnings"]), script, "case {case}: a job");
         assert_eq!(job["would_publish"], script.is_empty(), "case {case}");
 
@@ -116,13 +119,15 @@ async fn a_table_without_its_line_breaks_is_a_failed_export() {
     let ledger = Ledger::without_job().await;
     let content = month(&mut Rand32::new(3), 1);
     let path = format!("/api/v1/datasets/{}/files?name=a.csv&language=en", ledger.dataset);
-    let put = async |content: &str| write(&ledger.node, "POST", &path, "text/csv", content).await;
-    ok(&put(&content).await);
+    let put = async |content: &str| {
+        send_as_operator(&ledger.node, "POST", &path, "text/csv", content).await
+    };
+    expect_json(&put(&content).await);
 
     let refused = put(&content.replace('\n', "")).await;
     assert_eq!(refused.status, 422);
-    assert_has(&refused.text(), &["failed-export", "--data-binary"]);
+    assert_contains_all(&refused.text(), &["failed-export", "--data-binary"]);
 
     // A file with only the header is accepted.
-    ok(&put(content.split_inclusive('\n').next().unwrap()).await);
+    expect_json(&put(content.split_inclusive('\n').next().unwrap()).await);
 }
