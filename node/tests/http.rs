@@ -3,16 +3,16 @@
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use dela_node::http::ClientAddress;
 use dela_protocol::api::{
     DatasetQuality, ImportReport, IndicatorOutcome, Problem, PublishReport, QualityReport,
     SearchPage,
 };
-use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
 use tower::ServiceExt as _;
 
 mod answers;
+mod availability;
+mod browsers;
 mod charts;
 mod ckan;
 mod ckan_search;
@@ -26,6 +26,7 @@ mod datastore;
 mod described;
 mod downloads;
 mod earlier_editions;
+mod events;
 mod expected_members;
 mod exploring;
 mod face;
@@ -48,6 +49,7 @@ mod identity_numbers;
 mod inbox;
 mod insight;
 mod integrators;
+mod invalid_requests;
 mod inventory;
 mod jobs;
 mod joining;
@@ -99,7 +101,8 @@ mod tables;
 mod uploads;
 mod without_sql;
 
-use fixture::{Node, OWN, TOKEN, empty_node, node_with_catalogues, node_without_search};
+use fixture::{Node, OWN, TOKEN, empty_node, node_with_catalogues};
+use invalid_requests::{NO_TYPE, REFUSED};
 
 /// A response with its whole body.
 struct Answer {
@@ -313,32 +316,6 @@ async fn agencies_are_listed_and_their_catalogues_exported() {
 }
 
 #[tokio::test]
-async fn a_dataset_is_returned_in_the_format_that_the_client_accepts() {
-    let node = node_with_catalogues();
-    let id = find_dataset_id(&node, "luftkvalitet").await;
-    for (extension, media_type) in [
-        ("ttl", "text/turtle; charset=utf-8"),
-        ("rdf", "application/rdf+xml"),
-        ("jsonld", "application/ld+json"),
-        ("nt", "application/n-triples"),
-    ] {
-        let answer = get(&node, &format!("/dataset/{id}.{extension}")).await;
-        assert_eq!((answer.status, answer.header("content-type")), (StatusCode::OK, media_type));
-        assert_eq!(answer.header("access-control-allow-origin"), "*");
-    }
-
-    // Without an extension, the `Accept` header decides, and the default is HTML.
-    let request = Request::get(format!("/dataset/{id}"))
-        .header(header::ACCEPT, "text/turtle")
-        .body(Body::empty())
-        .unwrap();
-    let answer = send(&node.router, request).await;
-    assert_eq!(answer.header("content-type"), "text/turtle; charset=utf-8");
-    let page = get(&node, &format!("/dataset/{id}")).await;
-    assert_eq!(page.header("content-type"), "text/html; charset=utf-8");
-}
-
-#[tokio::test]
 async fn the_same_import_twice_changes_nothing() {
     let node = empty_node();
     let first = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
@@ -493,263 +470,6 @@ async fn nothing_is_published_or_exported_during_recovery() {
     let status: dela_protocol::api::Status = get(&node, "/api/v1/status").await.json();
     assert_eq!(status.state, dela_protocol::api::NodeState::Recovering);
 }
-
-#[tokio::test]
-async fn a_node_that_lost_its_store_reports_that_instead_of_empty_results() {
-    let node = empty_node();
-    node.world().recover();
-    let of_own = format!("/api/v1/agencies/{}", node.own);
-    let away = [
-        "/readyz",
-        "/api/v1/datasets",
-        "/api/v1/datasets?q=luft",
-        "/api/v1/datasets?iri=urn:x:7",
-        "/api/v1/datasets/urn:x:7",
-        "/api/v1/datasets/0123456789abcdef",
-        "/api/v1/agencies",
-        &of_own,
-        "/datasets/dcat",
-        "/dataset/0123456789abcdef.ttl",
-    ];
-    for path in away {
-        let answer = get(&node, path).await;
-        assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{path}");
-        assert!(!answer.header("retry-after").is_empty(), "{path}");
-        let problem: Problem = answer.json();
-        assert_eq!(problem.problem_type, "/problems/recovering", "{path}");
-    }
-
-    // The start page is unavailable too, but monitoring still works.
-    assert_eq!(get(&node, "/").await.status, StatusCode::SERVICE_UNAVAILABLE);
-    assert_eq!(get(&node, "/healthz").await.status, StatusCode::OK);
-    assert_eq!(get(&node, "/metrics").await.status, StatusCode::OK);
-}
-
-#[tokio::test]
-async fn an_incomplete_search_index_is_never_served() {
-    let node = node_without_search(8);
-    for path in ["/api/v1/datasets", "/api/v1/datasets?q=luft", "/api/v1/agencies", "/readyz"] {
-        let answer = get(&node, path).await;
-        assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{path}");
-        assert!(!answer.header("retry-after").is_empty(), "{path}");
-        let problem: Problem = answer.json();
-        assert!(problem.detail.contains("8 changes remain"), "{}", problem.detail);
-    }
-    let page = get(&node, "/").await;
-    assert_eq!(page.status, StatusCode::SERVICE_UNAVAILABLE);
-
-    // Requests that do not need the search index are served.
-    let status: dela_protocol::api::Status = get(&node, "/api/v1/status").await.json();
-    assert_eq!(status.state, dela_protocol::api::NodeState::CatchingUp);
-    let one = get(&node, "/api/v1/datasets/urn:x:7").await;
-    assert_eq!(one.status, StatusCode::OK);
-
-    // A node that was ready stays ready when its index lags behind new records.
-    let ready = node_without_search(0);
-    assert_eq!(get(&ready, "/readyz").await.status, StatusCode::OK);
-    ready
-        .world
-        .lock()
-        .unwrap()
-        .other_publishes("<urn:x:9> a <http://www.w3.org/ns/dcat#Dataset> .");
-    assert_eq!(get(&ready, "/readyz").await.status, StatusCode::OK);
-}
-
-#[tokio::test]
-async fn the_token_path_is_shown_only_to_local_clients() {
-    let node = node_with_catalogues();
-    let ask = async |address: &str, proxied: bool| {
-        let mut request = Request::get("/api/v1/token-file");
-        if proxied {
-            request = request.header("x-forwarded-for", "192.0.2.7");
-        }
-        let mut request = request.body(Body::empty()).unwrap();
-        request.extensions_mut().insert(ClientAddress(address.parse().unwrap()));
-        send(&node.router, request).await
-    };
-    let local = ask("127.0.0.1:50000", false).await;
-    assert_eq!(local.text(), r#"{"path":"/var/lib/dela/token"}"#);
-    assert_eq!(local.header("access-control-allow-origin"), "");
-    assert_eq!(ask("127.0.0.1:50000", true).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(ask("192.0.2.7:50000", false).await.status, StatusCode::FORBIDDEN);
-}
-
-#[tokio::test]
-async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
-    let node = node_with_catalogues();
-    let number = |change| node.app.index.reader().event_number(change);
-    let id = |change| format!("id: {}\n", number(change));
-
-    // Changes 1 to 4 are the own agency's records, and 5 to 8 are the other agency's.
-    let request = Request::get(format!("/api/v1/events?after={}", number(4)))
-        .header(header::ACCEPT, "text/event-stream")
-        .body(Body::empty())
-        .unwrap();
-    let response = node.router.clone().oneshot(request).await.unwrap();
-    assert_eq!(response.status(), StatusCode::OK);
-    let mut stream = response.into_body().into_data_stream();
-    let mut seen = String::new();
-    while !seen.contains(&id(8)) {
-        seen.push_str(core::str::from_utf8(&stream.next().await.unwrap().unwrap()).unwrap());
-    }
-    // There are four changes, but the agency's profile produces no event.
-    assert_eq!(seen.matches("event: published\n").count(), 3, "{seen}");
-
-    // The open stream also gets later events.
-    let new = "<https://data.alvar.example/ny> a <http://www.w3.org/ns/dcat#Dataset> ; \
-               <http://purl.org/dc/terms/title> \"Ny\"@sv .";
-    node.world().other_publishes(new);
-    let next = stream.next().await.unwrap().unwrap();
-    let next = core::str::from_utf8(&next).unwrap();
-    assert!(next.contains(&id(9)) && next.contains("\"title\":\"Ny\""), "{next}");
-
-    node.stop.cancel();
-    assert!(stream.next().await.is_none());
-}
-
-#[tokio::test]
-async fn an_event_number_from_a_lost_log_is_gone() {
-    let node = node_with_catalogues();
-    // The fixture's log ends with change 8.
-    let newest = format!("the newest is {}", node.app.index.reader().event_number(8));
-    for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
-        let answer = get(&node, path).await;
-        assert_eq!(answer.status, StatusCode::GONE, "{path}");
-        let problem: Problem = answer.json();
-        assert!(problem.detail.contains(&newest), "{}", problem.detail);
-    }
-}
-
-#[tokio::test]
-async fn head_requests_work_and_other_sites_may_read_but_not_write() {
-    let node = node_with_catalogues();
-    for path in ["/api/v1/status", "/", "/datasets/dcat", "/metrics", "/style.css"] {
-        let head = send(&node.router, Request::head(path).body(Body::empty()).unwrap()).await;
-        assert_eq!((head.status, head.body.len()), (StatusCode::OK, 0), "{path}");
-        assert_eq!(head.header("x-content-type-options"), "nosniff", "{path}");
-    }
-
-    assert_eq!(get(&node, "/api/v1/status").await.header("access-control-allow-origin"), "*");
-    let import =
-        send_as_operator(&node, "POST", "/api/v1/imports?dry_run", "text/turtle", OWN).await;
-    assert_eq!(import.header("access-control-allow-origin"), "");
-    let page = get(&node, "/").await;
-    assert!(page.header("content-security-policy").starts_with("default-src 'none'"));
-}
-
-#[tokio::test]
-async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
-    let node = node_with_catalogues();
-    let swedish = get(&node, "/search").await.text();
-    assert!(swedish.contains("<html lang=\"sv\">") && swedish.contains("Luftkvalitet i realtid"));
-    let english = get(&node, "/search?lang=en&q=air").await.text();
-    assert!(
-        english.contains("<html lang=\"en\">")
-            && english.contains("<mark>Air</mark> quality in real time")
-    );
-
-    // One of this dataset's distributions has a `javascript:` URL.
-    let id = find_dataset_id(&node, "luftkvalitet").await;
-    let dataset = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
-    assert!(dataset.contains("Tekniska uppgifter"));
-    assert!(!dataset.contains("href=\"javascript:"));
-    assert!(dataset.contains("<code>javascript:alert(1)</code>"));
-
-    // This dataset's title contains HTML.
-    let id = find_dataset_id(&node, "badplatser").await;
-    let hostile = get(&node, &format!("/dataset/{id}")).await.text();
-    assert!(!hostile.contains("</script><b>"));
-    for path in ["/agencies", "/agency/0badc0de", &format!("/agency/{}", node.other)] {
-        let page = get(&node, path).await;
-        assert_eq!(page.header("content-type"), "text/html; charset=utf-8");
-    }
-
-    // The page for a missing dataset does not mention the API.
-    let missing = get(&node, "/dataset/0badc0de").await;
-    let missing = missing.text();
-    assert!(missing.contains("Sidan finns inte") && !missing.contains("/api/v1/"));
-    assert!(get(&node, "/dataset/kort").await.text().contains("Gör så här"));
-}
-
-#[tokio::test]
-async fn an_empty_node_answers_everywhere() {
-    let node = empty_node();
-    for path in
-        ["/", "/search", "/agencies", "/api/v1/datasets", "/api/v1/agencies", "/api/v1/status"]
-    {
-        assert_eq!(get(&node, path).await.status, StatusCode::OK, "{path}");
-    }
-    assert_eq!(get(&node, "/datasets/dcat").await.status, StatusCode::NOT_FOUND);
-}
-
-const NO_TYPE: &str = "";
-const JSON: &str = "application/json";
-const TURTLE: &str = "text/turtle";
-const FORM: &str = r#"{ "title": [], "description": [] }"#;
-const UNKNOWN_FIELD: &str = r#"{ "title": [], "description": [], "color": 1 }"#;
-const TWO: &str = "<urn:x:a> a <http://www.w3.org/ns/dcat#Dataset> . <urn:x:b> a \
-                   <http://www.w3.org/ns/dcat#Dataset> .";
-const TOO_MANY: &str = "<urn:x:too-many> a <http://www.w3.org/ns/dcat#Dataset> .";
-
-/// The method, path, media type and body of each request that must be refused.
-const REFUSED: &[(&str, &str, &str, &str)] = &[
-    ("GET", "/api/v1/status?verbose=1", NO_TYPE, ""),
-    ("POST", "/api/v1/status", NO_TYPE, ""),
-    ("PATCH", "/api/v1/datasets", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?limit=0", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?limit=101", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?limit=många", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?limit=1&limit=2", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?sort=best", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?kind=map", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?after=kattskott", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?agency=kattskott", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?query=luft", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets?iri=urn:x&q=luft", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/kattskott", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/00000000", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/00000000000000000000000000000000", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/urn:x:none", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/%ff", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/kattskott/proof", NO_TYPE, ""),
-    ("GET", "/api/v1/datasets/00000000/record", NO_TYPE, ""),
-    ("POST", "/api/v1/datasets", JSON, ""),
-    ("POST", "/api/v1/datasets", JSON, "{"),
-    ("POST", "/api/v1/datasets", JSON, FORM),
-    ("POST", "/api/v1/datasets", JSON, UNKNOWN_FIELD),
-    ("POST", "/api/v1/datasets", TURTLE, "<urn:x:a> a ."),
-    ("POST", "/api/v1/datasets", TURTLE, TWO),
-    ("POST", "/api/v1/datasets", TURTLE, TOO_MANY),
-    ("POST", "/api/v1/datasets", "image/png", "x"),
-    ("DELETE", "/api/v1/datasets/kattskott", NO_TYPE, ""),
-    ("DELETE", "/api/v1/datasets/00000000", NO_TYPE, ""),
-    ("GET", "/api/v1/agencies?limit=x", NO_TYPE, ""),
-    ("GET", "/api/v1/agencies?after=x", NO_TYPE, ""),
-    ("GET", "/api/v1/agencies/kattskott", NO_TYPE, ""),
-    ("GET", "/api/v1/agencies/kattskott/catalogue", NO_TYPE, ""),
-    ("GET", "/api/v1/agencies/kattskott/catalogue?format=csv", NO_TYPE, ""),
-    ("GET", "/datasets/dcat?format=csv", NO_TYPE, ""),
-    ("GET", "/datasets/dcat?modified_since=2024", NO_TYPE, ""),
-    ("GET", "/api/v1/peers?x=1", NO_TYPE, ""),
-    ("GET", "/api/v1/nodes?x=1", NO_TYPE, ""),
-    ("POST", "/api/v1/imports", TURTLE, ""),
-    ("POST", "/api/v1/imports", TURTLE, "@prefix dcat: <x> .\n<urn:x:a> a ."),
-    ("POST", "/api/v1/imports", TURTLE, "<urn:x:a> <urn:x:b> <urn:x:c> ."),
-    ("POST", "/api/v1/imports", "application/rdf+xml", "<rdf:RDF>"),
-    ("POST", "/api/v1/imports", "application/ld+json", "[1"),
-    ("POST", "/api/v1/imports?format=pdf", NO_TYPE, "a;b"),
-    ("POST", "/api/v1/imports?base=hit", TURTLE, TWO),
-    ("POST", "/api/v1/imports?dry_run=maybe", TURTLE, TWO),
-    ("POST", "/api/v1/imports", "image/png", "a;b"),
-    ("POST", "/api/v1/check", TURTLE, "<urn:x:a> a ."),
-    ("POST", "/api/v1/check?rules=all", TURTLE, TWO),
-    ("GET", "/api/v1/events?after=igår", NO_TYPE, ""),
-    ("GET", "/api/v1/token-file", NO_TYPE, ""),
-    ("GET", "/api/v1/kattskott", NO_TYPE, ""),
-    ("GET", "/dataset/kattskott.ttl", NO_TYPE, ""),
-    ("GET", "/dataset/00000000.png", NO_TYPE, ""),
-    ("DELETE", "/", NO_TYPE, ""),
-];
 
 /// Every endpoint with every kind of input it must refuse.
 #[tokio::test]
