@@ -1,12 +1,15 @@
 //! Tests of the HTTP server without a network: every endpoint, and every kind of invalid input.
 
+use std::fmt::Write as _;
+
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use dela_protocol::api::{
-    DatasetQuality, ImportReport, IndicatorOutcome, Problem, PublishReport, QualityReport,
-    SearchPage,
+    AgencyList, AgencySummary, ChangeKind, DatasetQuality, ImportReport, IndicatorOutcome,
+    NodeState, Problem, PublishReport, QualityReport, SearchPage, Status,
 };
+use dela_protocol::record::Record;
 use serde::de::DeserializeOwned;
 use tower::ServiceExt as _;
 
@@ -103,6 +106,7 @@ mod without_sql;
 
 use fixture::{Node, OWN, TOKEN, empty_node, node_with_catalogues};
 use invalid_requests::{NO_TYPE, REFUSED};
+use requests::{get_with_headers, request_as_operator, request_with_headers};
 
 /// A response with its whole body.
 struct Answer {
@@ -174,6 +178,60 @@ async fn find_dataset_id(node: &Node, words: &str) -> String {
     page.datasets[0].id.to_string()
 }
 
+/// Searches the datasets with this query string.
+async fn search_datasets(node: &Node, query: &str) -> SearchPage {
+    get(node, &format!("/api/v1/datasets?{query}")).await.json()
+}
+
+/// Imports a catalogue as the operator, with this query string.
+async fn import_with(node: &Node, query: &str, turtle: &str) -> Answer {
+    send_as_operator(node, "POST", &format!("/api/v1/imports?{query}"), "text/turtle", turtle).await
+}
+
+async fn import_turtle(node: &Node, turtle: &str) -> Answer {
+    send_as_operator(node, "POST", "/api/v1/imports", "text/turtle", turtle).await
+}
+
+async fn post_dataset(node: &Node, media_type: &str, description: &str) -> Answer {
+    send_as_operator(node, "POST", "/api/v1/datasets", media_type, description).await
+}
+
+/// Withdraws one of the node's own datasets. The status must be 200.
+async fn withdraw_dataset(node: &Node, id: &str) {
+    let answer = request_as_operator(node, "DELETE", &format!("/api/v1/datasets/{id}")).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+}
+
+/// Removes a file from a dataset. The status must be 204.
+async fn remove_file(node: &Node, dataset: &str, name: &str) {
+    let path = format!("/api/v1/datasets/{dataset}/files?name={name}");
+    let answer = request_as_operator(node, "DELETE", &path).await;
+    assert_eq!(answer.status, StatusCode::NO_CONTENT, "{}", answer.text());
+}
+
+/// Saves the schema that the node has inferred for a dataset's table, which confirms it.
+async fn confirm_inferred_schema(node: &Node, dataset: &str) {
+    let path = format!("/api/v1/datasets/{dataset}/schema");
+    let schema = get(node, &path).await.text();
+    let answer = send_as_operator(node, "PUT", &path, "application/json", &schema).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+}
+
+/// Returns the number of publications that have reached the driver.
+fn publication_count(node: &Node) -> u64 {
+    node.world().commands
+}
+
+#[track_caller]
+fn assert_contains(text: &str, part: &str) {
+    assert!(text.contains(part), "{part} is missing from {text}");
+}
+
+#[track_caller]
+fn assert_lacks(text: &str, part: &str) {
+    assert!(!text.contains(part), "{part} is unexpected in {text}");
+}
+
 macro_rules! snapshot {
     ($name:literal, $answer:expr) => {
         let shown = $answer.shown();
@@ -184,339 +242,393 @@ macro_rules! snapshot {
 }
 
 #[tokio::test]
-async fn the_status_describes_the_node() {
+async fn the_monitoring_endpoints_describe_a_node_with_two_agencies() {
     let node = node_with_catalogues();
+
     snapshot!("status", get(&node, "/api/v1/status").await);
     snapshot!("peers", get(&node, "/api/v1/peers").await);
     snapshot!("nodes", get(&node, "/api/v1/nodes").await);
     assert_eq!(get(&node, "/healthz").await.text(), "ok\n");
     assert_eq!(get(&node, "/readyz").await.text(), "ready\n");
+
     let metrics = get(&node, "/metrics").await.text();
-    assert!(metrics.contains("dela_agencies 2\n"), "{metrics}");
-    assert!(metrics.contains("path=\"/api/v1/status\""), "{metrics}");
+    assert_contains(&metrics, "dela_agencies 2\n");
+    assert_contains(&metrics, "path=\"/api/v1/status\"");
 }
 
 #[tokio::test]
-async fn a_search_has_facets_filters_and_pages() {
+async fn a_search_can_be_narrowed_and_paged() {
     let node = node_with_catalogues();
+
     snapshot!("search", get(&node, "/api/v1/datasets?q=luftkvalitet").await);
+    assert_search_filters_by_kind(&node).await;
+    assert_search_filters_by_agency(&node).await;
+    assert_search_continues_on_a_page_without_facets(&node).await;
+}
 
-    // The fixture has four datasets, one data service and one catalogue.
-    let all: SearchPage = get(&node, "/api/v1/datasets").await.json();
-    assert_eq!(all.total, 5, "a catalogue is found where it is asked for");
+/// The fixture has four datasets, one data service and one catalogue.
+async fn assert_search_filters_by_kind(node: &Node) {
+    let unfiltered = search_datasets(node, "").await;
+    assert_eq!(unfiltered.total, 5, "a catalogue is found where it is asked for");
 
-    // The other agency has two datasets, and is late in confirming its catalogue.
-    let path = format!("/api/v1/datasets?agency={}&kind=dataset", node.other);
-    let filtered: SearchPage = get(&node, &path).await.json();
-    assert_eq!(filtered.total, 2);
-    assert!(filtered.datasets.iter().all(|hit| hit.provenance.stale && hit.verified));
-    let path = format!("/api/v1/datasets?agency={}", node.own.short());
-    assert_eq!(get(&node, &path).await.json::<SearchPage>().total, 2);
-    assert_eq!(
-        get(&node, "/api/v1/datasets?kind=dataset&kind=data_service")
-            .await
-            .json::<SearchPage>()
-            .total,
-        5
-    );
+    let filtered = search_datasets(node, "kind=dataset&kind=data_service").await;
+    assert_eq!(filtered.total, 5);
+}
 
-    // The five hits fill one page of four, and only the first page has facets.
-    let first: SearchPage = get(&node, "/api/v1/datasets?limit=4").await.json();
-    let next = first.next.unwrap();
-    let second: SearchPage =
-        get(&node, &format!("/api/v1/datasets?limit=4&after={next}")).await.json();
-    assert_eq!((first.datasets.len(), second.datasets.len(), second.next), (4, 1, None));
+/// Each agency has two datasets, and the other agency is late in confirming its catalogue.
+async fn assert_search_filters_by_agency(node: &Node) {
+    let others = search_datasets(node, &format!("agency={}&kind=dataset", node.other)).await;
+    assert_eq!(others.total, 2);
+    assert!(others.datasets.iter().all(|hit| hit.provenance.stale));
+    assert!(others.datasets.iter().all(|hit| hit.verified));
+
+    let own = search_datasets(node, &format!("agency={}", node.own.short())).await;
+    assert_eq!(own.total, 2);
+}
+
+/// The fixture gives five hits.
+async fn assert_search_continues_on_a_page_without_facets(node: &Node) {
+    let first = search_datasets(node, "limit=4").await;
+    assert_eq!(first.datasets.len(), 4);
+
+    let second = search_datasets(node, &format!("limit=4&after={}", first.next.unwrap())).await;
+    assert_eq!(second.datasets.len(), 1);
+    assert_eq!(second.next, None);
     assert!(second.facets.is_empty());
 }
 
 #[tokio::test]
-async fn a_dataset_is_found_by_id_by_id_prefix_and_by_iri() {
+async fn a_dataset_is_found_by_any_unambiguous_reference() {
     let node = node_with_catalogues();
     let id = find_dataset_id(&node, "luftkvalitet").await;
-    let whole = get(&node, &format!("/api/v1/datasets/{id}")).await;
-    snapshot!("dataset", whole);
+    let id_prefix = &id[..9];
+    let unique_iri = "https%3A%2F%2Fdata.sjovik.example%2Fbad";
+    let iri_used_by_two_agencies = "https%3A%2F%2Fdata.sjovik.example%2Fluft";
+    let look_up = async |reference| get(&node, &format!("/api/v1/datasets/{reference}")).await;
 
-    let short = get(&node, &format!("/api/v1/datasets/{}", &id[..9])).await;
-    assert_eq!(short.text(), whole.text());
-    let iri = "https%3A%2F%2Fdata.sjovik.example%2Fbad";
-    let by_iri = get(&node, &format!("/api/v1/datasets/{iri}")).await;
-    assert_eq!(by_iri.status, StatusCode::OK);
+    let by_id = look_up(id.as_str()).await;
+    snapshot!("dataset", by_id);
+    assert_eq!(look_up(id_prefix).await.text(), by_id.text());
+    assert_eq!(look_up(unique_iri).await.status, StatusCode::OK);
 
-    // Two agencies describe a dataset with the same IRI.
-    let both: SearchPage =
-        get(&node, "/api/v1/datasets?iri=https://data.sjovik.example/luft").await.json();
-    assert_eq!(both.total, 2);
-    let ambiguous = get(&node, "/api/v1/datasets/https%3A%2F%2Fdata.sjovik.example%2Fluft").await;
-    assert_eq!(ambiguous.status, StatusCode::CONFLICT);
+    assert_eq!(look_up(iri_used_by_two_agencies).await.status, StatusCode::CONFLICT);
+    let candidates = search_datasets(&node, "iri=https://data.sjovik.example/luft").await;
+    assert_eq!(candidates.total, 2);
 }
 
 #[tokio::test]
-async fn quality_scores_are_reported_for_a_dataset_an_agency_and_the_federation() {
+async fn quality_is_reported_at_every_level() {
     let node = node_with_catalogues();
-    let id = find_dataset_id(&node, "luftkvalitet&kind=dataset").await;
-    let one: DatasetQuality = get(&node, &format!("/api/v1/datasets/{id}/quality")).await.json();
-    let met = one.indicators.iter().filter(|one| one.outcome == IndicatorOutcome::Met);
-    assert_eq!(one.points, met.map(|one| one.points).sum::<u32>());
-    // This is the highest score in the EU's Metadata Quality Assessment.
-    assert_eq!(one.points_max, 405);
+
+    assert_a_dataset_scores_the_indicators_that_it_meets(&node).await;
     snapshot!("quality", get(&node, "/api/v1/quality?language=sv").await);
+    assert_quality_of_the_agencies_adds_up_to_the_federation(&node).await;
 
-    // The figures of the two agencies add up to those of the federation.
-    let own: QualityReport =
-        get(&node, &format!("/api/v1/quality?agency={}", node.own)).await.json();
-    let other: QualityReport =
-        get(&node, &format!("/api/v1/quality?agency={}", node.other)).await.json();
-    let all: QualityReport = get(&node, "/api/v1/quality").await.json();
-    assert_eq!(own.datasets + other.datasets, all.datasets);
-    assert_eq!(own.distributions + other.distributions, all.distributions);
-    for (name, score) in all.indicators.iter().map(|one| (&one.name, one)) {
-        let of = |report: &QualityReport| {
-            report.indicators.iter().find(|one| one.name == *name).unwrap().met
+    let agency_page = get(&node, &format!("/quality?agency={}&lang=sv", node.own)).await;
+    assert_contains(&agency_page.text(), "Det här ger mest");
+
+    let unknown_agency = get(&node, "/api/v1/quality?agency=00000000").await;
+    assert_eq!(unknown_agency.status, 404);
+}
+
+async fn assert_a_dataset_scores_the_indicators_that_it_meets(node: &Node) {
+    let id = find_dataset_id(node, "luftkvalitet&kind=dataset").await;
+
+    let quality: DatasetQuality = get(node, &format!("/api/v1/datasets/{id}/quality")).await.json();
+
+    let met = quality.indicators.iter().filter(|it| it.outcome == IndicatorOutcome::Met);
+    let points_of_met: u32 = met.map(|indicator| indicator.points).sum();
+    assert_eq!(quality.points, points_of_met);
+    // This is the highest score in the EU's Metadata Quality Assessment.
+    assert_eq!(quality.points_max, 405);
+}
+
+async fn assert_quality_of_the_agencies_adds_up_to_the_federation(node: &Node) {
+    let report_of = async |agency| -> QualityReport {
+        get(node, &format!("/api/v1/quality?agency={agency}")).await.json()
+    };
+    let own = report_of(node.own).await;
+    let other = report_of(node.other).await;
+    let federation: QualityReport = get(node, "/api/v1/quality").await.json();
+
+    assert_eq!(own.datasets + other.datasets, federation.datasets);
+    assert_eq!(own.distributions + other.distributions, federation.distributions);
+    for indicator in &federation.indicators {
+        let met_in = |report: &QualityReport| {
+            report.indicators.iter().find(|it| it.name == indicator.name).unwrap().met
         };
-        assert_eq!(of(&own) + of(&other), score.met, "{name}");
+        assert_eq!(met_in(&own) + met_in(&other), indicator.met, "{}", indicator.name);
     }
-
-    let page = get(&node, &format!("/quality?agency={}&lang=sv", node.own)).await.text();
-    assert!(page.contains("Det här ger mest"), "{page}");
-    assert_eq!(get(&node, "/api/v1/quality?agency=00000000").await.status, 404);
 }
 
 #[tokio::test]
 async fn the_proof_and_the_signed_bytes_are_those_of_the_record() {
     let node = node_with_catalogues();
     let id = find_dataset_id(&node, "luftkvalitet").await;
-    snapshot!("proof", get(&node, &format!("/api/v1/datasets/{id}/proof")).await);
-    let record = get(&node, &format!("/api/v1/datasets/{id}/record")).await;
-    assert_eq!(record.header("content-type"), "application/cose; cose-type=\"cose-sign1\"");
-    let record = dela_protocol::record::Record::decode(record.body).unwrap();
+
+    let proof = get(&node, &format!("/api/v1/datasets/{id}/proof")).await;
+    let signed = get(&node, &format!("/api/v1/datasets/{id}/record")).await;
+
+    snapshot!("proof", proof);
+    assert_eq!(signed.header("content-type"), "application/cose; cose-type=\"cose-sign1\"");
+    let record = Record::decode(signed.body).unwrap();
     assert_eq!(record.entity().to_string(), id);
 }
 
 #[tokio::test]
-async fn agencies_are_listed_and_their_catalogues_exported() {
+async fn agencies_are_served_with_their_catalogues() {
     let node = node_with_catalogues();
-    snapshot!("agencies", get(&node, "/api/v1/agencies").await);
+    let own_agency = format!("/api/v1/agencies/{}", node.own);
+    let other_catalogue =
+        format!("/api/v1/agencies/{}/catalogue?format=turtle", node.other.short());
 
-    let first: dela_protocol::api::AgencyList = get(&node, "/api/v1/agencies?limit=1").await.json();
-    let next = first.next.unwrap();
-    let second: dela_protocol::api::AgencyList =
-        get(&node, &format!("/api/v1/agencies?limit=1&after={next}")).await.json();
+    snapshot!("agencies", get(&node, "/api/v1/agencies").await);
+    assert_two_agencies_fill_two_pages_of_one(&node).await;
+    snapshot!("agency", get(&node, &own_agency).await);
+    snapshot!("agency_catalogue", get(&node, &other_catalogue).await);
+
+    let own_catalogue = get(&node, "/datasets/dcat").await;
+    assert_eq!(own_catalogue.header("content-type"), "application/rdf+xml");
+    assert_contains(&own_catalogue.text(), "sjovik.example/luft.csv");
+}
+
+async fn assert_two_agencies_fill_two_pages_of_one(node: &Node) {
+    let first: AgencyList = get(node, "/api/v1/agencies?limit=1").await.json();
+    let next = format!("/api/v1/agencies?limit=1&after={}", first.next.unwrap());
+
+    let second: AgencyList = get(node, &next).await.json();
+
     assert_eq!(second.agencies.len(), 1);
     assert_eq!(second.next, None);
-
-    snapshot!("agency", get(&node, &format!("/api/v1/agencies/{}", node.own)).await);
-    let path = format!("/api/v1/agencies/{}/catalogue?format=turtle", node.other.short());
-    snapshot!("agency_catalogue", get(&node, &path).await);
-    let own = get(&node, "/datasets/dcat").await;
-    assert_eq!(own.header("content-type"), "application/rdf+xml");
-    assert!(
-        own.text().contains("https://data.sjovik.example/luft.csv")
-            || own.text().contains("sjovik.example/luft.csv")
-    );
 }
 
 #[tokio::test]
 async fn the_same_import_twice_changes_nothing() {
     let node = empty_node();
-    let first = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+    let catalogue_and_two_datasets = OWN;
+    let first = import_turtle(&node, catalogue_and_two_datasets).await;
     snapshot!("import", first);
 
-    // The file has three records: the catalogue and two datasets.
-    let again: ImportReport =
-        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await.json();
-    assert_eq!((again.created, again.changed, again.withdrawn, again.unchanged), (0, 0, 0, 3));
+    let again: ImportReport = import_turtle(&node, catalogue_and_two_datasets).await.json();
+
+    assert_eq!(again.unchanged, 3);
+    assert_eq!(again.created, 0);
+    assert_eq!(again.changed, 0);
+    assert_eq!(again.withdrawn, 0);
     assert_eq!(again.position, first.json::<ImportReport>().position);
-    assert_eq!(node.world().commands, 1);
+    assert_eq!(publication_count(&node), 1);
 }
 
 #[tokio::test]
 async fn an_import_withdraws_missing_datasets_and_a_dry_run_only_reports_them() {
     let node = node_with_catalogues();
-    // One dataset gets a new IRI, so it counts as one created and one withdrawn.
-    let smaller = OWN.replace("bad>", "badet>");
-    let dry: ImportReport =
-        send_as_operator(&node, "POST", "/api/v1/imports?dry_run=true", "text/turtle", &smaller)
-            .await
-            .json();
-    assert_eq!((dry.created, dry.changed, dry.withdrawn, dry.unchanged), (1, 0, 1, 2));
-    assert_eq!(node.world().commands, 0);
+    // Of the three published records, the dataset "Badplatser" gets a new IRI.
+    let catalogue = OWN.replace("bad>", "badet>");
 
-    let id = find_dataset_id(&node, "badplatser").await;
-    let done: ImportReport =
-        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &smaller).await.json();
-    assert_eq!(done.changes, dry.changes);
-    let gone = get(&node, &format!("/api/v1/datasets/{id}")).await;
-    assert_eq!(gone.status, StatusCode::GONE);
+    let dry_run: ImportReport = import_with(&node, "dry_run=true", &catalogue).await.json();
+    assert_eq!(dry_run.created, 1);
+    assert_eq!(dry_run.withdrawn, 1);
+    assert_eq!(dry_run.changed, 0);
+    assert_eq!(dry_run.unchanged, 2);
+    assert_eq!(publication_count(&node), 0);
 
-    // The profile is not part of the file, so it is not withdrawn.
-    let agency: dela_protocol::api::AgencySummary =
-        get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
+    let old_id = find_dataset_id(&node, "badplatser").await;
+    let real_run: ImportReport = import_turtle(&node, &catalogue).await.json();
+    assert_eq!(real_run.changes, dry_run.changes);
+    assert_eq!(get(&node, &format!("/api/v1/datasets/{old_id}")).await.status, StatusCode::GONE);
+
+    // The agency's profile is never part of a catalogue file, so it is not withdrawn.
+    let agency: AgencySummary = get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
     assert_eq!(agency.name, "Sjöviks kommun");
 }
 
 #[tokio::test]
 async fn import_warnings_are_in_the_requested_language() {
     let node = empty_node();
-    let bad = OWN.replace("sjovik.example/luft.csv", "sjovik.example/luft data.csv");
-    let noticed = async |query: &str| {
-        let path = format!("/api/v1/imports?dry_run=true{query}");
-        let report: ImportReport =
-            send_as_operator(&node, "POST", &path, "text/turtle", &bad).await.json();
-        let found = report.warnings.into_iter().find(|found| found.rule == "iri-characters");
-        found.expect("an IRI has a space in it")
+    let space_in_url = OWN.replace("sjovik.example/luft.csv", "sjovik.example/luft data.csv");
+    let line_of_url = 27;
+
+    for (query, message) in [
+        ("dry_run=true", "is not a valid IRI"),
+        ("dry_run=true&language=sv", "är ingen giltig IRI"),
+    ] {
+        let report: ImportReport = import_with(&node, query, &space_in_url).await.json();
+
+        let warning = report.warnings.iter().find(|it| it.rule == "iri-characters").unwrap();
+        assert_contains(&warning.message, message);
+        assert!(!warning.why.is_empty(), "{query}");
+        assert_eq!(warning.line, Some(line_of_url), "{query}");
+    }
+}
+
+/// Returns a catalogue in Turtle with this many datasets.
+fn catalogue_of_size(datasets: usize) -> String {
+    let dataset = |n| {
+        format!(
+            "<https://data.sjovik.example/{n}> a <http://www.w3.org/ns/dcat#Dataset> ; \
+             <http://purl.org/dc/terms/title> \"{n}\"@sv .\n"
+        )
     };
-    let english = noticed("").await;
-    let swedish = noticed("&language=sv").await;
-    assert!(english.message.contains("is not a valid IRI"), "{english:?}");
-    assert!(swedish.message.contains("är ingen giltig IRI"), "{swedish:?}");
-    assert!(!english.why.is_empty() && !swedish.why.is_empty());
-    // The download URL is on line 27 of `own.ttl`.
-    assert_eq!((english.line, swedish.line), (Some(27), Some(27)));
+    (0..datasets).map(dataset).collect()
 }
 
 #[tokio::test]
 async fn a_catalogue_that_shrinks_suspiciously_is_refused_unless_allowed() {
     let node = empty_node();
-    let many = |count: usize| {
-        let each = |n| {
-            format!(
-                "<https://data.sjovik.example/{n}> a <http://www.w3.org/ns/dcat#Dataset> ; \
-                 <http://purl.org/dc/terms/title> \"{n}\"@sv .\n"
-            )
-        };
-        (0..count).map(each).collect::<String>()
-    };
-    let status = async |count, query: &str| {
-        let path = format!("/api/v1/imports{query}");
-        send_as_operator(&node, "POST", &path, "text/turtle", &many(count)).await
-    };
+    let original = import_turtle(&node, &catalogue_of_size(30)).await;
+    assert_eq!(original.status, StatusCode::OK);
 
     // An import is refused if it loses at least 5 datasets and keeps less than 80 %.
-    assert_eq!(status(30, "").await.status, StatusCode::OK);
-    assert_eq!(status(24, "").await.status, StatusCode::OK);
-    let refused = status(10, "").await;
-    snapshot!("shrink", refused);
-    assert_eq!(node.world().commands, 2);
+    let slightly_smaller = import_turtle(&node, &catalogue_of_size(24)).await;
+    assert_eq!(slightly_smaller.status, StatusCode::OK);
 
-    let dry: ImportReport = status(10, "?dry_run").await.json();
-    assert_eq!((dry.withdrawn, dry.warnings[0].rule.as_str()), (14, "shrink"));
-    assert_eq!(status(10, "?allow_shrink=true").await.status, StatusCode::OK);
+    let much_smaller = catalogue_of_size(10);
+    let refused = import_turtle(&node, &much_smaller).await;
+    snapshot!("shrink", refused);
+    assert_eq!(publication_count(&node), 2);
+
+    let dry_run: ImportReport = import_with(&node, "dry_run", &much_smaller).await.json();
+    assert_eq!(dry_run.withdrawn, 24 - 10);
+    assert_eq!(dry_run.warnings[0].rule, "shrink");
+
+    let allowed = import_with(&node, "allow_shrink=true", &much_smaller).await;
+    assert_eq!(allowed.status, StatusCode::OK);
 }
 
 #[tokio::test]
 async fn a_catalogue_that_loses_its_last_dataset_is_refused_however_small() {
     let node = empty_node();
-    let catalogue = "<https://data.sjovik.example/> a <http://www.w3.org/ns/dcat#Catalog> .\n";
+    let empty = "<https://data.sjovik.example/> a <http://www.w3.org/ns/dcat#Catalog> .\n";
     let dataset = "<https://data.sjovik.example/1> a <http://www.w3.org/ns/dcat#Dataset> .\n";
-    let import = async |file: &str, query: &str| {
-        let path = format!("/api/v1/imports{query}");
-        send_as_operator(&node, "POST", &path, "text/turtle", file).await.status
-    };
-    assert_eq!(import(&[catalogue, dataset].concat(), "").await, StatusCode::OK);
-    assert_eq!(import(catalogue, "").await, StatusCode::CONFLICT);
-    assert_eq!(import(catalogue, "?allow_shrink").await, StatusCode::OK);
-    assert_eq!(import(catalogue, "").await, StatusCode::OK, "nothing is left to lose");
+    let with_dataset = import_turtle(&node, &format!("{empty}{dataset}")).await;
+    assert_eq!(with_dataset.status, StatusCode::OK);
+
+    let refused = import_turtle(&node, empty).await;
+    assert_eq!(refused.status, StatusCode::CONFLICT);
+
+    let allowed = import_with(&node, "allow_shrink", empty).await;
+    assert_eq!(allowed.status, StatusCode::OK);
+
+    let repeated = import_turtle(&node, empty).await;
+    assert_eq!(repeated.status, StatusCode::OK, "nothing is left to lose");
 }
 
 #[tokio::test]
-async fn one_dataset_is_published_changed_and_withdrawn() {
+async fn a_single_dataset_goes_from_publication_to_withdrawal() {
     let node = node_with_catalogues();
     let form = r#"{ "title": [{ "text": "Cykelräkning", "language": "sv" }],
         "description": [{ "text": "Passager per dygn", "language": "sv" }],
         "licence": "CC0-1.0", "theme": ["TRAN"],
         "contact_name": "Trafik", "contact_email": "trafik@sjovik.example",
         "distribution": [{ "access_url": "https://sjovik.example/cykel", "format": "CSV" }] }"#;
-    let created =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", form).await;
-    snapshot!("publish", created);
-    let created: PublishReport = created.json();
 
-    // The same form again changes nothing.
-    let again: PublishReport =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", form).await.json();
-    assert_eq!((again.change, again.position), (None, created.position));
+    let answer = post_dataset(&node, "application/json", form).await;
+    snapshot!("publish", answer);
+    let created: PublishReport = answer.json();
 
-    // The fixture already has a dataset with this IRI.
+    let repeated: PublishReport = post_dataset(&node, "application/json", form).await.json();
+    assert_eq!(repeated.change, None);
+    assert_eq!(repeated.position, created.position);
+
+    assert_posting_a_known_iri_changes_its_dataset(&node).await;
+
+    let dataset = format!("/api/v1/datasets/{}", created.id);
+    let withdrawal =
+        request_as_operator(&node, "DELETE", &format!("{dataset}?reason=Ersatt")).await;
+    assert_eq!(withdrawal.status, StatusCode::OK);
+    let gone: Problem = get(&node, &dataset).await.json();
+    assert!(gone.detail.ends_with(": Ersatt"), "{}", gone.detail);
+}
+
+async fn assert_posting_a_known_iri_changes_its_dataset(node: &Node) {
     let turtle = "<https://data.sjovik.example/bad> a <http://www.w3.org/ns/dcat#Dataset> ; \
                   <http://purl.org/dc/terms/title> \"Bad\"@sv .";
-    let changed: PublishReport =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", turtle).await.json();
-    assert_eq!(changed.change, Some(dela_protocol::api::ChangeKind::Changed));
 
-    let path = format!("/api/v1/datasets/{}?reason=Ersatt", created.id);
-    let withdrawn = send_as_operator(&node, "DELETE", &path, "text/plain", "").await;
-    assert_eq!(withdrawn.status, StatusCode::OK);
-    let path = format!("/api/v1/datasets/{}", created.id);
-    let problem: Problem = get(&node, &path).await.json();
-    assert!(problem.detail.ends_with(": Ersatt"), "{}", problem.detail);
+    let report: PublishReport = post_dataset(node, "text/turtle", turtle).await.json();
+
+    assert_eq!(report.change, Some(ChangeKind::Changed));
 }
 
 #[tokio::test]
 async fn a_file_is_checked_without_token_and_without_change() {
     let node = node_with_catalogues();
     let request = Request::post("/api/v1/check").body(Body::from(OWN)).unwrap();
+
     snapshot!("check", send(&node.router, request).await);
-    assert_eq!(node.world().commands, 0);
+    assert_eq!(publication_count(&node), 0);
 }
 
 #[tokio::test]
 async fn nothing_is_published_or_exported_during_recovery() {
     let node = node_with_catalogues();
     node.world().recover();
-    let import = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
+
+    let import = import_turtle(&node, OWN).await;
     snapshot!("recovering", import);
     assert!(!import.header("retry-after").is_empty());
-    assert_eq!(get(&node, "/datasets/dcat").await.status, StatusCode::SERVICE_UNAVAILABLE);
-    let status: dela_protocol::api::Status = get(&node, "/api/v1/status").await.json();
-    assert_eq!(status.state, dela_protocol::api::NodeState::Recovering);
+
+    let export = get(&node, "/datasets/dcat").await;
+    assert_eq!(export.status, StatusCode::SERVICE_UNAVAILABLE);
+
+    let status: Status = get(&node, "/api/v1/status").await.json();
+    assert_eq!(status.state, NodeState::Recovering);
 }
 
 /// Every endpoint with every kind of input it must refuse.
 #[tokio::test]
 async fn wrong_input_gives_a_problem_with_a_hint() {
     let node = node_with_catalogues();
-    let own = find_dataset_id(&node, "luftkvalitet").await;
-    // This finds a dataset of the other agency, which this node may not withdraw.
-    let other = find_dataset_id(&node, "vattenfl").await;
-    let foreign = format!("/api/v1/datasets/{other}");
-    // A reason may have at most 1,000 characters.
-    let long_reason = format!("/api/v1/datasets/{own}?reason={}", "x".repeat(1_001));
-    let of_this_node =
-        [("DELETE", foreign.as_str(), NO_TYPE, ""), ("DELETE", long_reason.as_str(), NO_TYPE, "")];
+    let own_id = find_dataset_id(&node, "luftkvalitet").await;
+    let other_agencys_id = find_dataset_id(&node, "vattenfl").await;
+    let too_long_reason = "x".repeat(1_001);
+    let invalid_withdrawals = [
+        format!("/api/v1/datasets/{other_agencys_id}"),
+        format!("/api/v1/datasets/{own_id}?reason={too_long_reason}"),
+    ];
 
-    let mut responses: Vec<String> = Vec::new();
-    for (method, path, media_type, body) in REFUSED.iter().chain(&of_this_node) {
-        let path = path.replace('å', "%C3%A5").replace('ä', "%C3%A4");
-        let answer = send_as_operator(&node, method, &path, media_type, body).await;
-        let what = format!("{method} {path}");
-        assert!(answer.status.is_client_error(), "{what}: {}", answer.status);
-        assert_eq!(answer.header("content-type"), "application/problem+json", "{what}");
-
-        let problem: Problem = answer.json();
-        assert_eq!(problem.status, answer.status.as_u16());
-        if answer.status == StatusCode::METHOD_NOT_ALLOWED {
-            assert!(!answer.header("allow").is_empty(), "{what}");
-        }
-
-        let line = problem.line.map_or(String::new(), |line| format!(" (line {line})"));
-        let hint = problem.hint.unwrap_or_else(|| panic!("{what}: no hint"));
-        let shown: String = what.chars().take(70).collect();
-        let Problem { status, problem_type, detail, .. } = problem;
-        responses.push(format!(
-            "{shown}\n  {status} {problem_type}{line}\n  {detail}\n  hint: {hint}\n"
-        ));
+    let mut refusals = String::new();
+    for (method, path, media_type, body) in REFUSED {
+        refusals += &expect_refusal(&node, method, path, media_type, body).await;
+    }
+    for path in invalid_withdrawals {
+        refusals += &expect_refusal(&node, "DELETE", &path, NO_TYPE, "").await;
     }
 
     insta::with_settings!({ omit_expression => true }, {
-        insta::assert_snapshot!("wrong_input", responses.concat());
+        insta::assert_snapshot!("wrong_input", refusals);
     });
-    assert_eq!(node.world().commands, 1, "only the one the driver refuses");
+    assert_eq!(publication_count(&node), 1, "only the dataset over quota reaches the driver");
+}
+
+/// Sends a request that must give a problem with a hint, and formats both for a snapshot.
+async fn expect_refusal(
+    node: &Node,
+    method: &str,
+    path: &str,
+    media_type: &str,
+    body: &str,
+) -> String {
+    let path = path.replace('å', "%C3%A5").replace('ä', "%C3%A4");
+    let answer = send_as_operator(node, method, &path, media_type, body).await;
+    let request = format!("{method} {path}");
+    assert!(answer.status.is_client_error(), "{request}: {}", answer.status);
+    assert_eq!(answer.header("content-type"), "application/problem+json", "{request}");
+    if answer.status == StatusCode::METHOD_NOT_ALLOWED {
+        assert!(!answer.header("allow").is_empty(), "{request}");
+    }
+
+    let Problem { status, problem_type, detail, line, hint, .. } = answer.json();
+    assert_eq!(status, answer.status.as_u16());
+    let line = line.map_or(String::new(), |line| format!(" (line {line})"));
+    let hint = hint.unwrap_or_else(|| panic!("{request}: no hint"));
+    format!("{request:.70}\n  {status} {problem_type}{line}\n  {detail}\n  hint: {hint}\n")
 }
 
 #[tokio::test]
 async fn wrong_headers_give_a_problem_with_a_hint() {
     let node = node_with_catalogues();
-    let mut responses: Vec<String> = Vec::new();
+
+    let mut refusals = String::new();
     for (method, path, name, value) in [
         ("POST", "/api/v1/imports", "x-nothing", ""),
         ("DELETE", "/api/v1/datasets/00000000", "authorization", "Bearer fel"),
@@ -526,42 +638,47 @@ async fn wrong_headers_give_a_problem_with_a_hint() {
         ("GET", "/dataset/00000000", "accept", "image/png"),
         ("GET", "/api/v1/events", "last-event-id", "x"),
     ] {
-        let request = Request::builder().method(method).uri(path).header(name, value);
-        let answer = send(&node.router, request.body(Body::empty()).unwrap()).await;
-        let problem: Problem = answer.json();
-        let Problem { status, problem_type, detail, hint, .. } = problem;
-        let hint = hint.unwrap();
-        responses.push(format!(
-            "{method} {path} {name}: {value}\n  {status} {problem_type}\n  {detail}\n  hint: {hint}\n"
-        ));
+        let answer = request_with_headers(&node, method, path, &[(name, value)]).await;
+        writeln!(refusals, "{method} {path} {name}: {value}").unwrap();
+        refusals += &format_problem_with_hint(&answer);
     }
-
     insta::with_settings!({ omit_expression => true }, {
-        insta::assert_snapshot!("wrong_headers", responses.concat());
+        insta::assert_snapshot!("wrong_headers", refusals);
     });
 
-    // The fixture allows this host name.
-    let named = Request::get("/api/v1/status").header("host", "data.example.org:80");
-    let answer = send(&node.router, named.body(Body::empty()).unwrap()).await;
-    assert_eq!(answer.status, StatusCode::OK);
+    assert_the_configured_host_is_accepted(&node).await;
+    assert_a_huge_content_length_is_refused(&node).await;
+}
 
-    let long = Request::post("/api/v1/imports")
-        .header(header::AUTHORIZATION, format!("Bearer {TOKEN}"))
-        .header(header::CONTENT_LENGTH, "99999999999");
-    let answer = send(&node.router, long.body(Body::empty()).unwrap()).await;
+fn format_problem_with_hint(answer: &Answer) -> String {
+    let Problem { status, problem_type, detail, hint, .. } = answer.json();
+    format!("  {status} {problem_type}\n  {detail}\n  hint: {}\n", hint.unwrap())
+}
+
+async fn assert_the_configured_host_is_accepted(node: &Node) {
+    let answer = get_with_headers(node, "/api/v1/status", &[("host", "data.example.org:80")]).await;
+    assert_eq!(answer.status, StatusCode::OK);
+}
+
+async fn assert_a_huge_content_length_is_refused(node: &Node) {
+    let bearer = format!("Bearer {TOKEN}");
+    let headers = [("authorization", bearer.as_str()), ("content-length", "99999999999")];
+    let answer = request_with_headers(node, "POST", "/api/v1/imports", &headers).await;
     assert_eq!(answer.status, StatusCode::PAYLOAD_TOO_LARGE);
 }
 
 #[test]
 fn the_description_of_the_api_is_current() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/openapi.json");
-    let current = dela_node::http::api_description().to_pretty_json().unwrap() + "\n";
+    let generated = dela_node::http::api_description().to_pretty_json().unwrap() + "\n";
     if std::env::var_os("DELA_UPDATE").is_some() {
-        std::fs::write(path, &current).unwrap();
+        std::fs::write(path, &generated).unwrap();
     }
-    let written = std::fs::read_to_string(path).unwrap_or_default();
+
+    let committed = std::fs::read_to_string(path).unwrap_or_default();
+
     assert!(
-        written == current,
+        committed == generated,
         "docs/reference/openapi.json is not current: run DELA_UPDATE=1 scripts/test -p \
          dela-node description_of_the_api"
     );

@@ -6,8 +6,9 @@ use axum::http::{Request, StatusCode};
 use dela_node::belonging::{Founding, card_from_text, card_to_text};
 use dela_node::live::Arrival;
 use dela_protocol::api::{
-    CardText, CouncilReport, DomainCheck, DomainOutcome, DomainProof, InvitationText, MotionKind,
-    MotionProgress, Moving, NodePolicy, NodeState, Problem, StandingView, Status, Voted,
+    CardText, CouncilReport, DomainCheck, DomainOutcome, DomainProof, InvitationText, MemberView,
+    MotionKind, MotionProgress, MotionView, Moving, NodePolicy, NodeState, Problem, StandingView,
+    Status, Voted,
 };
 use dela_protocol::federation::card::{Card, CardStatement};
 use dela_protocol::federation::charter::{Charter, CharterStatement, Guests, Thresholds};
@@ -16,12 +17,12 @@ use dela_protocol::federation::{Act, Federation};
 use dela_protocol::id::{FederationId, MotionId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::time::Timestamp;
+use serde_json::{Value, json};
 
+use super::ckan::post_json;
 use super::fixture::{Node, agency_from_seed, council_key, node_with_catalogues};
-use super::{get, send, send_as_operator};
+use super::{Answer, assert_contains, assert_lacks, get, send, send_as_operator};
 
-const VOTES: &str = "/api/v1/federation/votes";
-const MOTIONS: &str = "/api/v1/federation/motions";
 const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
 /// Returns the card of the agency whose keys come from `seed`. Seed 1 is the fixture's own agency,
@@ -52,116 +53,155 @@ pub(super) fn node_with_only_seat() -> (Node, FederationId) {
 
 /// Founds a federation in which a node's agency has the only seat.
 pub(super) fn found_federation(node: Node, name: &str) -> (Node, FederationId) {
+    let id = found_with_only_seat(&node, name, (1, "Älvars kommun"), &council_key());
+    (node, id)
+}
+
+/// Puts the node in a new federation. Its only seat is the agency with this seed and name.
+fn found_with_only_seat(
+    node: &Node,
+    name: &str,
+    (seed, founder): (u8, &str),
+    key: &SecretKey,
+) -> FederationId {
     let founding = Founding {
         name: name.to_owned(),
         purpose: String::new(),
-        cards: vec![agency_card(1, "Älvars kommun", FederationId::ANY, &council_key())],
+        cards: vec![agency_card(seed, founder, FederationId::ANY, key)],
         thresholds: Thresholds::usual(1),
         guests: Guests::Read,
     };
-    let (id, acts) = founding.acts(&council_key(), NOW).unwrap();
+    let (id, acts) = founding.acts(key, NOW).unwrap();
     let mut federation = Federation::chartered(id);
     federation.take(&acts).unwrap();
     node.govern(federation);
-    (node, id)
+    id
+}
+
+/// Returns the card of Ekby, which is the fixture's other agency.
+pub(super) fn card_of_ekby(federation: FederationId) -> Card {
+    agency_card(3, "Ekby", federation, &council_key())
+}
+
+pub(super) fn motion_to_admit(card: &Card) -> Value {
+    json!({ "kind": "admit", "card": card_to_text(card) })
 }
 
 pub(super) async fn council_report(node: &Node) -> CouncilReport {
     get(node, "/api/v1/federation/council").await.json()
 }
 
-pub(super) async fn post_to_council(
-    node: &Node,
-    path: &str,
-    body: &str,
-) -> (StatusCode, super::Answer) {
+pub(super) async fn post_to_council(node: &Node, path: &str, body: &str) -> (StatusCode, Answer) {
     let answer = send_as_operator(node, "POST", path, "application/json", body).await;
     (answer.status, answer)
 }
 
-#[tokio::test]
-async fn an_open_federation_is_reported_as_open_and_has_no_votes() {
-    let node = node_with_catalogues();
-    let report = council_report(&node).await;
-    assert!(report.is_open && report.charter.is_none() && report.members.is_empty());
-    let vote = r#"{"motion": "charter", "for": true}"#;
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/votes", vote).await;
-    let problem: Problem = answer.json();
-    assert_eq!((status, &*problem.problem_type), (StatusCode::CONFLICT, "/problems/no-say"));
-    assert!(problem.detail.contains("open"), "{}", problem.detail);
+/// Posts JSON to an endpoint below `/api/v1/federation/`, as the operator.
+pub(super) async fn post_to_federation(node: &Node, endpoint: &str, body: &Value) -> Answer {
+    post_to_council(node, &format!("/api/v1/federation/{endpoint}"), &body.to_string()).await.1
+}
+
+pub(super) async fn try_propose(node: &Node, motion: &Value) -> Answer {
+    post_to_federation(node, "motions", motion).await
+}
+
+/// Makes a motion, which must be accepted for voting.
+pub(super) async fn propose(node: &Node, motion: &Value) -> MotionView {
+    let answer = try_propose(node, motion).await;
+    assert_eq!(answer.status, StatusCode::CREATED, "{motion}: {}", answer.text());
+    answer.json::<Voted>().motion.unwrap()
+}
+
+async fn try_vote(node: &Node, vote: &Value) -> Answer {
+    post_to_federation(node, "votes", vote).await
+}
+
+/// Asserts that a response is a problem with this status, whose detail contains `reason`.
+#[track_caller]
+pub(super) fn assert_refused(answer: &Answer, status: StatusCode, reason: &str) {
+    assert_eq!(answer.status, status, "{}", answer.text());
+    assert_contains(&answer.json::<Problem>().detail, reason);
+}
+
+pub(super) fn member_named<'a>(report: &'a CouncilReport, name: &str) -> &'a MemberView {
+    report.members.iter().find(|member| member.name == name).unwrap()
 }
 
 #[tokio::test]
-async fn moving_and_voting_need_the_token_and_a_seat() {
-    let (node, id) = node_with_only_seat();
-    let motion = r#"{"kind": "suspend", "agency": "00", "reason": ""}"#;
-    for path in ["motions", "votes", "key", "join", "found", "domains", "resignation"] {
-        let uri = format!("/api/v1/federation/{path}");
-        let without = Request::post(uri).body(Body::from(motion)).unwrap();
-        assert_eq!(send(&node.router, without).await.status, StatusCode::UNAUTHORIZED, "{path}");
+async fn an_open_federation_has_no_council_to_vote_in() {
+    let node = node_with_catalogues();
+
+    let report = council_report(&node).await;
+    assert!(report.is_open);
+    assert!(report.charter.is_none());
+    assert!(report.members.is_empty());
+
+    let vote = try_vote(&node, &json!({ "motion": "charter", "for": true })).await;
+    assert_refused(&vote, StatusCode::CONFLICT, "open");
+    assert_eq!(vote.json::<Problem>().problem_type, "/problems/no-say");
+}
+
+#[tokio::test]
+async fn governing_needs_the_token_and_a_seat() {
+    let (node, federation) = node_with_only_seat();
+    let motion = json!({ "kind": "suspend", "agency": "00", "reason": "" });
+
+    for endpoint in ["motions", "votes", "key", "join", "found", "domains", "resignation"] {
+        let without_token =
+            post_json(&node, &format!("/api/v1/federation/{endpoint}"), &motion).await;
+        assert_eq!(without_token.status, StatusCode::UNAUTHORIZED, "{endpoint}");
     }
 
-    node.govern(Federation::chartered(id));
-    let (status, _) = post_to_council(&node, "/api/v1/federation/motions", motion).await;
-    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "its charter is not known");
+    let charter_not_yet_received = Federation::chartered(federation);
+    node.govern(charter_not_yet_received);
+    let without_charter = try_propose(&node, &motion).await;
+    assert_eq!(without_charter.status, StatusCode::SERVICE_UNAVAILABLE);
 
-    // In this federation, another agency has the only seat.
-    let stranger = SecretKey::from_bytes(&[44; 32]);
-    let founding = Founding {
-        name: "Andras".to_owned(),
-        purpose: String::new(),
-        cards: vec![agency_card(3, "Ekby", FederationId::ANY, &stranger)],
-        thresholds: Thresholds::usual(1),
-        guests: Guests::Read,
-    };
-    let (id, acts) = founding.acts(&stranger, NOW).unwrap();
-    let mut federation = Federation::chartered(id);
-    federation.take(&acts).unwrap();
-    node.govern(federation);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/motions", motion).await;
-    assert_eq!(status, StatusCode::CONFLICT);
-    assert!(answer.json::<Problem>().detail.contains("no seat"));
+    give_the_only_seat_to_another_agency(&node);
+    let without_seat = try_propose(&node, &motion).await;
+    assert_refused(&without_seat, StatusCode::CONFLICT, "no seat");
+}
+
+fn give_the_only_seat_to_another_agency(node: &Node) {
+    found_with_only_seat(node, "Andras", (3, "Ekby"), &SecretKey::from_bytes(&[44; 32]));
 }
 
 #[tokio::test]
-async fn motions_are_counted_and_reported() {
-    let (node, id) = node_with_only_seat();
-    let own = format!(r#"{{"kind": "admit", "agency": "{}"}}"#, node.own);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/motions", &own).await;
-    assert_eq!(status, StatusCode::CONFLICT);
-    assert!(answer.json::<Problem>().detail.contains("was a founder"), "{}", answer.text());
+async fn the_decisions_of_the_only_seat_pass_at_once_and_outlast_an_amendment() {
+    let (node, federation) = node_with_only_seat();
+    let admit_itself = try_propose(&node, &json!({ "kind": "admit", "agency": node.own })).await;
+    assert_refused(&admit_itself, StatusCode::CONFLICT, "was a founder");
 
-    // The only seat's motion passes at once.
-    let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
-    let admit = format!(r#"{{"kind": "admit", "card": "{ekby}", "reason": "De har ansökt"}}"#);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/motions", &admit).await;
-    assert_eq!(status, StatusCode::CREATED);
-    let moved = answer.json::<Voted>().motion.unwrap();
-    assert_eq!((moved.kind, moved.progress), (MotionKind::Admit, MotionProgress::Passed));
-    let report = council_report(&node).await;
-    let member = report.members.iter().find(|member| member.name == "Ekby").unwrap();
-    assert_eq!((member.standing, member.generation), (StandingView::Member, 1));
-    assert!(member.organisation_number_is_sound);
-    assert_eq!((report.federation.id, &*report.federation.name), (id, "Provet"));
+    assert_admission_of_ekby_passes_at_once(&node, federation).await;
 
-    // A motion may name an agency by a prefix of its id.
-    let begins = &member.agency.to_string()[..8];
-    let quota = format!(r#"{{"kind": "quota", "agency": "{begins}", "records_max": 7}}"#);
-    assert_eq!(
-        post_to_council(&node, "/api/v1/federation/motions", &quota).await.0,
-        StatusCode::CREATED
-    );
-    let amend =
-        format!(r#"{{"kind": "amend", "seats": ["{}"], "name": "Provet två"}}"#, report.own.agency);
-    assert_eq!(
-        post_to_council(&node, "/api/v1/federation/motions", &amend).await.0,
-        StatusCode::CREATED
-    );
+    let prefix_of_ekbys_id = &node.other.to_string()[..8];
+    propose(&node, &json!({ "kind": "quota", "agency": prefix_of_ekbys_id, "records_max": 7 }))
+        .await;
+    propose(&node, &json!({ "kind": "amend", "seats": [node.own], "name": "Provet två" })).await;
+
     let report = council_report(&node).await;
+    assert_eq!(report.federation.name, "Provet två");
+    assert_eq!(report.federation.id, federation);
+    assert_eq!(member_named(&report, "Ekby").records_max, 7);
     assert_eq!(report.charter.unwrap().number, 2);
-    assert_eq!((&*report.federation.name, report.federation.id), ("Provet två", id));
-    let member = report.members.iter().find(|member| member.name == "Ekby").unwrap();
-    assert_eq!(member.records_max, 7, "what was decided is carried on");
+}
+
+async fn assert_admission_of_ekby_passes_at_once(node: &Node, federation: FederationId) {
+    let card = card_to_text(&card_of_ekby(federation));
+    let motion = json!({ "kind": "admit", "card": card, "reason": "De har ansökt" });
+
+    let admission = propose(node, &motion).await;
+    assert_eq!(admission.kind, MotionKind::Admit);
+    assert_eq!(admission.progress, MotionProgress::Passed);
+
+    let report = council_report(node).await;
+    let ekby = member_named(&report, "Ekby");
+    assert_eq!(ekby.standing, StandingView::Member);
+    assert_eq!(ekby.generation, 1);
+    assert!(ekby.organisation_number_is_sound);
+    assert_eq!(report.own.agency, node.own);
+    assert_eq!(report.federation.id, federation);
+    assert_eq!(report.federation.name, "Provet");
 }
 
 /// Returns a node whose agency has one of two council seats, and the key of the other seat.
@@ -194,276 +234,300 @@ pub(super) fn deliver_act(node: &Node, act: &Act) {
     node.govern(federation);
 }
 
-#[tokio::test]
-async fn a_doubtful_vote_needs_confirmation() {
-    // An amendment ends decisions only under a charter that an earlier release wrote.
-    let (node, _, other) = node_with_one_of_two_seats();
+/// Puts the node under a copy of its charter as an earlier release wrote it. Only under such a
+/// charter does an amendment end earlier decisions.
+fn adopt_charter_whose_amendments_end_decisions(node: &Node, other_seat: &SecretKey) -> Charter {
     let terms = node.index.live().borrow().council.charter().unwrap().statement().clone();
     // Setting `review_by` drops the mark by which a charter adopts the lasting rules.
-    let first = Charter::write(&CharterStatement { review_by: NOW, ..terms }).unwrap();
-    let id = first.federation();
-    let founding = MotionId::founding(&first.id());
-    node.govern(Federation::chartered(id));
-    deliver_act(&node, &Act::Charter(first.clone()));
-    for key in [&council_key(), &other] {
-        deliver_act(&node, &Act::Vote(Vote::sign(key, &id, founding, true, NOW)));
+    let charter = Charter::write(&CharterStatement { review_by: NOW, ..terms }).unwrap();
+    node.govern(Federation::chartered(charter.federation()));
+    deliver_act(node, &Act::Charter(charter.clone()));
+    for seat in [&council_key(), other_seat] {
+        deliver_vote_for(node, seat, &charter, MotionId::founding(&charter.id()));
     }
+    charter
+}
 
-    // The other seat proposes an amendment.
-    let said = CharterStatement {
+fn deliver_vote_for(node: &Node, seat: &SecretKey, charter: &Charter, motion: MotionId) {
+    deliver_act(node, &Act::Vote(Vote::sign(seat, &charter.federation(), motion, true, NOW)));
+}
+
+fn deliver_amendment(node: &Node, seat: &SecretKey, charter: &Charter) -> MotionId {
+    let terms = CharterStatement {
         name: "Provet två".to_owned(),
         number: 2,
-        previous: Some(first.id()),
+        previous: Some(charter.id()),
         founders: Vec::new(),
-        ..first.statement().clone()
+        ..charter.statement().clone()
     };
-    let decision = Decision::Amend(Charter::write(&said).unwrap());
-    let charter = first.id();
-    let reason = String::new();
-    let statement = MotionStatement { charter, decision, reason, issued_at: NOW };
-    let amendment = Motion::sign(&other, &id, &statement).unwrap();
-    let amended = amendment.id();
-    deliver_act(&node, &Act::Motion(amendment));
-
-    // While the amendment is pending, both seats vote to admit an agency.
-    let ekby = card_to_text(&agency_card(3, "Ekby", id, &council_key()));
-    let admit = format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#);
-    let admitted = post_to_council(&node, "/api/v1/federation/motions", &admit).await.1;
-    let admitted = admitted.json::<Voted>().motion.unwrap().id;
-    deliver_act(&node, &Act::Vote(Vote::sign(&other, &id, admitted, true, NOW)));
-    let report = council_report(&node).await;
-    assert_eq!(report.charters.len(), 1);
-    let shown = report.motions.iter().find(|motion| motion.id == amended).unwrap();
-    assert_eq!(shown.ends.len(), 1);
-    assert_eq!((shown.ends[0].id, &*shown.ends[0].name), (admitted, "Ekby"));
-
-    let refused = async |path: &str, body: String, why: &str| {
-        let (status, answer) = post_to_council(&node, path, &body).await;
-        let problem: Problem = answer.json();
-        assert_eq!(status, StatusCode::CONFLICT, "{body}: {}", problem.detail);
-        assert!(problem.detail.contains(why), "{body}: {}", problem.detail);
+    let statement = MotionStatement {
+        charter: charter.id(),
+        decision: Decision::Amend(Charter::write(&terms).unwrap()),
+        reason: String::new(),
+        issued_at: NOW,
     };
-    let vote = |motion: MotionId, rest: &str| format!(r#"{{"motion": "{motion}", {rest}}}"#);
-    refused(VOTES, vote(amended, r#""for": true"#), "admit Ekby").await;
-    let against = r#"{"motion": "charter", "for": false}"#.to_owned();
-    refused(VOTES, against, "cannot be voted against").await;
-    refused(VOTES, vote(admitted, r#""for": false"#), "cannot be retracted").await;
-
-    // A new amendment is accepted, but a concurrent one is refused.
-    let amend = |rest: &str| format!(r#"{{"kind": "amend", "name": "Provet igen"{rest}}}"#);
-    assert_eq!(post_to_council(&node, MOTIONS, &amend("")).await.0, StatusCode::CREATED);
-    refused(MOTIONS, amend(r#", "purpose": "Annat""#), "already voted for the amendment").await;
-    let anyway = amend(r#", "purpose": "Annat", "anyway": true"#);
-    assert_eq!(post_to_council(&node, MOTIONS, &anyway).await.0, StatusCode::CREATED);
-    let body = vote(amended, r#""for": true, "anyway": true"#);
-    let (status, answer) = post_to_council(&node, VOTES, &body).await;
-    assert_eq!(status, StatusCode::CREATED, "{}", answer.text());
-    let report = council_report(&node).await;
-    assert_eq!(report.charters.len(), 2);
-    assert!(report.members.iter().all(|member| member.name != "Ekby"), "it was told so");
+    let amendment = Motion::sign(seat, &charter.federation(), &statement).unwrap();
+    let id = amendment.id();
+    deliver_act(node, &Act::Motion(amendment));
+    id
 }
 
 #[tokio::test]
-async fn custom_thresholds_are_kept_and_a_seat_has_the_newest_key() {
-    let (node, id) = node_with_only_seat();
-    let post = async |body: &str| {
-        let (status, answer) = post_to_council(&node, "/api/v1/federation/motions", body).await;
-        assert_eq!(status, StatusCode::CREATED, "{body}: {}", answer.text());
-    };
-    let newest = SecretKey::from_bytes(&[77; 32]);
-    // Ekby is admitted twice, the second time with a new council key.
-    for key in [&council_key(), &newest] {
-        let ekby = card_to_text(&agency_card(3, "Ekby", id, key));
-        post(&format!(r#"{{"kind": "admit", "card": "{ekby}"}}"#)).await;
-    }
+async fn a_vote_for_an_amendment_that_ends_an_admission_needs_confirmation() {
+    let (node, _, other_seat) = node_with_one_of_two_seats();
+    let charter = adopt_charter_whose_amendments_end_decisions(&node, &other_seat);
+    let amendment = deliver_amendment(&node, &other_seat, &charter);
+    let admission = propose(&node, &motion_to_admit(&card_of_ekby(charter.federation()))).await.id;
+    deliver_vote_for(&node, &other_seat, &charter, admission);
+    assert_pending_amendment_would_end_ekbys_admission(&node, amendment, admission).await;
+
+    let unconfirmed = try_vote(&node, &json!({ "motion": amendment, "for": true })).await;
+    assert_refused(&unconfirmed, StatusCode::CONFLICT, "admit Ekby");
+    assert_settled_motions_cannot_be_opposed(&node, admission).await;
+    assert_a_concurrent_amendment_needs_confirmation(&node).await;
+
+    let confirmed =
+        try_vote(&node, &json!({ "motion": amendment, "for": true, "anyway": true })).await;
+    assert_eq!(confirmed.status, StatusCode::CREATED, "{}", confirmed.text());
     let report = council_report(&node).await;
-    let ids: Vec<String> = report.members.iter().map(|one| format!("\"{}\"", one.agency)).collect();
-    post(&format!(r#"{{"kind": "amend", "seats": [{}], "admit": 1}}"#, ids.join(", "))).await;
-    // The motion is waiting for the other seat of the proposed council.
-    let charter =
-        council_report(&node).await.motions.into_iter().find_map(|motion| motion.charter).unwrap();
-    assert_eq!((charter.seats.len(), charter.admit, charter.amend), (2, 1, 2));
-    let seat = charter.seats.iter().find(|seat| seat.name == "Ekby").unwrap();
-    assert_eq!(seat.key, newest.public().to_string());
+    assert_eq!(report.charters.len(), 2);
+    assert!(report.members.iter().all(|member| member.name != "Ekby"));
+}
+
+async fn assert_pending_amendment_would_end_ekbys_admission(
+    node: &Node,
+    amendment: MotionId,
+    admission: MotionId,
+) {
+    let report = council_report(node).await;
+    assert_eq!(report.charters.len(), 1);
+    let ends = &report.motions.iter().find(|motion| motion.id == amendment).unwrap().ends;
+    assert_eq!(ends.len(), 1);
+    assert_eq!(ends[0].id, admission);
+    assert_eq!(ends[0].name, "Ekby");
+}
+
+async fn assert_settled_motions_cannot_be_opposed(node: &Node, passed: MotionId) {
+    let against_charter = try_vote(node, &json!({ "motion": "charter", "for": false })).await;
+    assert_refused(&against_charter, StatusCode::CONFLICT, "cannot be voted against");
+
+    let retraction = try_vote(node, &json!({ "motion": passed, "for": false })).await;
+    assert_refused(&retraction, StatusCode::CONFLICT, "cannot be retracted");
+}
+
+async fn assert_a_concurrent_amendment_needs_confirmation(node: &Node) {
+    propose(node, &json!({ "kind": "amend", "name": "Provet igen" })).await;
+
+    let mut concurrent = json!({ "kind": "amend", "name": "Provet igen", "purpose": "Annat" });
+    let unconfirmed = try_propose(node, &concurrent).await;
+    assert_refused(&unconfirmed, StatusCode::CONFLICT, "already voted for the amendment");
+
+    concurrent["anyway"] = json!(true);
+    propose(node, &concurrent).await;
+}
+
+#[tokio::test]
+async fn a_proposed_council_has_the_given_threshold_and_each_seats_newest_key() {
+    let (node, federation) = node_with_only_seat();
+    let new_key = SecretKey::from_bytes(&[77; 32]);
+    let card_with_new_key = agency_card(3, "Ekby", federation, &new_key);
+    propose(&node, &motion_to_admit(&card_of_ekby(federation))).await;
+    propose(&node, &motion_to_admit(&card_with_new_key)).await;
+
+    let members: Vec<_> = council_report(&node).await.members.iter().map(|it| it.agency).collect();
+    propose(&node, &json!({ "kind": "amend", "seats": members, "admit": 1 })).await;
+
+    let motions = council_report(&node).await.motions;
+    let proposed = motions.into_iter().find_map(|motion| motion.charter).unwrap();
+    assert_eq!(proposed.seats.len(), 2);
+    assert_eq!(proposed.admit, 1);
+    assert_eq!(proposed.amend, 2, "the usual threshold for two seats");
+    let ekby = proposed.seats.iter().find(|seat| seat.name == "Ekby").unwrap();
+    assert_eq!(ekby.key, new_key.public().to_string());
 }
 
 #[tokio::test]
 async fn an_invalid_motion_is_refused_with_its_reason() {
-    let (node, id) = node_with_only_seat();
-    let elsewhere = card_to_text(&agency_card(3, "Ekby", FederationId::ANY, &council_key()));
-    let ours = council_report(&node).await.own.agency;
-    for (body, status, said) in [
-        (format!(r#"{{"kind": "admit", "card": "{elsewhere}"}}"#), 422, "another federation"),
-        (r#"{"kind": "admit", "card": "ett kort"}"#.to_owned(), 422, "is not an agency card"),
-        (r#"{"kind": "suspend", "agency": "ab"}"#.to_owned(), 404, "no member has an id"),
-        (r#"{"kind": "suspend", "agency": ""}"#.to_owned(), 404, "no member has an id"),
-        (
-            format!(r#"{{"kind": "quota", "agency": "{ours}", "records_max": 99999999}}"#),
-            422,
-            "quota",
-        ),
-        (r#"{"kind": "amend", "amend": 9}"#.to_owned(), 422, "cannot reach"),
-        (r#"{"kind": "abolish"}"#.to_owned(), 422, "abolish"),
+    let (node, federation) = node_with_only_seat();
+
+    for (motion, status, reason) in [
+        (motion_to_admit(&card_of_ekby(FederationId::ANY)), 422, "another federation"),
+        (json!({ "kind": "admit", "card": "ett kort" }), 422, "is not an agency card"),
+        (json!({ "kind": "suspend", "agency": "ab" }), 404, "no member has an id"),
+        (json!({ "kind": "suspend", "agency": "" }), 404, "no member has an id"),
+        (json!({ "kind": "quota", "agency": node.own, "records_max": 99_999_999 }), 422, "quota"),
+        (json!({ "kind": "amend", "amend": 9 }), 422, "cannot reach"),
+        (json!({ "kind": "abolish" }), 422, "abolish"),
     ] {
-        let (found, answer) = post_to_council(&node, "/api/v1/federation/motions", &body).await;
+        let answer = try_propose(&node, &motion).await;
+
         let problem: Problem = answer.json();
-        assert_eq!(found.as_u16(), status, "{body}: {}", problem.detail);
-        assert!(problem.detail.contains(said), "{body}: {}", problem.detail);
-        assert!(problem.hint.is_some_and(|hint| !hint.is_empty()), "{body}");
+        assert_eq!(answer.status, status, "{motion}: {}", problem.detail);
+        assert_contains(&problem.detail, reason);
+        assert!(!problem.hint.unwrap().is_empty(), "{motion}");
     }
-    let unknown = r#"{"motion": "abcdef", "for": true}"#;
-    assert_eq!(
-        post_to_council(&node, "/api/v1/federation/votes", unknown).await.0,
-        StatusCode::NOT_FOUND
-    );
-    assert!(council_report(&node).await.motions.is_empty(), "nothing was half done");
-    let card: CardText = get(&node, "/api/v1/federation/card").await.json();
-    assert_eq!(card_from_text(&card.card).unwrap().statement().federation, id);
+    let vote_on_unknown_motion = try_vote(&node, &json!({ "motion": "abcdef", "for": true })).await;
+    assert_eq!(vote_on_unknown_motion.status, StatusCode::NOT_FOUND);
+
+    // Nothing was half done.
+    assert!(council_report(&node).await.motions.is_empty());
+    let own: CardText = get(&node, "/api/v1/federation/card").await.json();
+    assert_eq!(card_from_text(&own.card).unwrap().statement().federation, federation);
+}
+
+const POLICY: &str = "/api/v1/federation/policy";
+
+async fn put_policy(node: &Node, policy: &Value) -> Answer {
+    send_as_operator(node, "PUT", POLICY, "application/json", &policy.to_string()).await
 }
 
 #[tokio::test]
-async fn a_blocked_agency_is_shown_nowhere_and_the_policy_is_saved() {
+async fn the_policy_decides_which_agencies_are_shown() {
     let node = node_with_catalogues();
-    let uri = "/api/v1/federation/policy";
-    let put =
-        async |body: String| send_as_operator(&node, "PUT", uri, "application/json", &body).await;
-    let open: NodePolicy = get(&node, uri).await.json();
-    assert_eq!(open, NodePolicy::default());
-    let agency = format!("/api/v1/agencies/{}", node.other);
-    assert_eq!(get(&node, &agency).await.status, StatusCode::OK);
+    let other_agency = format!("/api/v1/agencies/{}", node.other);
+    assert_eq!(get(&node, POLICY).await.json::<NodePolicy>(), NodePolicy::default());
+    assert_eq!(get(&node, &other_agency).await.status, StatusCode::OK);
 
-    let blocked = put(format!(r#"{{"blocked": ["{}"]}}"#, node.other)).await;
-    assert_eq!(blocked.status, StatusCode::OK, "{}", blocked.text());
-    let policy: NodePolicy = get(&node, uri).await.json();
-    assert_eq!((policy.blocked, policy.allowed), (vec![node.other], None));
-    assert_eq!(get(&node, &agency).await.status, StatusCode::NOT_FOUND);
-    let all = get(&node, "/api/v1/agencies").await.text();
-    assert!(!all.contains(&node.other.to_string()), "{all}");
+    let blocking = put_policy(&node, &json!({ "blocked": [node.other] })).await;
+    assert_eq!(blocking.status, StatusCode::OK, "{}", blocking.text());
+    let saved: NodePolicy = get(&node, POLICY).await.json();
+    assert_eq!(saved.blocked, [node.other]);
+    assert_eq!(saved.allowed, None);
+    assert_eq!(get(&node, &other_agency).await.status, StatusCode::NOT_FOUND);
+    assert_lacks(&get(&node, "/api/v1/agencies").await.text(), &node.other.to_string());
 
-    let own = put(format!(r#"{{"blocked": ["{}"]}}"#, node.own)).await;
-    assert_eq!(own.status, StatusCode::UNPROCESSABLE_ENTITY);
-    assert!(own.json::<Problem>().detail.contains("its own agency"));
-    for wrong in [r#"{"blocked": ["x"]}"#, r#"{"barred": []}"#] {
-        assert_eq!(put(wrong.to_owned()).await.status, StatusCode::UNPROCESSABLE_ENTITY);
+    let allowing_nobody = put_policy(&node, &json!({ "allowed": [] })).await;
+    assert_eq!(allowing_nobody.status, StatusCode::OK);
+    assert_eq!(get(&node, &other_agency).await.status, StatusCode::NOT_FOUND);
+
+    assert_invalid_changes_of_policy_are_refused(&node).await;
+}
+
+async fn assert_invalid_changes_of_policy_are_refused(node: &Node) {
+    let blocking_itself = put_policy(node, &json!({ "blocked": [node.own] })).await;
+    assert_refused(&blocking_itself, StatusCode::UNPROCESSABLE_ENTITY, "its own agency");
+
+    for malformed in [json!({ "blocked": ["x"] }), json!({ "barred": [] })] {
+        let answer = put_policy(node, &malformed).await;
+        assert_eq!(answer.status, StatusCode::UNPROCESSABLE_ENTITY, "{malformed}");
     }
 
-    // An empty list of allowed agencies hides all others.
-    let allowed = put(r#"{"allowed": []}"#.to_owned()).await;
-    assert_eq!(allowed.status, StatusCode::OK);
-    assert_eq!(get(&node, &agency).await.status, StatusCode::NOT_FOUND, "nobody is allowed");
-    let without = Request::put(uri).body(Body::from("{}")).unwrap();
-    assert_eq!(send(&node.router, without).await.status, StatusCode::UNAUTHORIZED);
+    let without_token = Request::put(POLICY).body(Body::from("{}")).unwrap();
+    assert_eq!(send(&node.router, without_token).await.status, StatusCode::UNAUTHORIZED);
 }
 
 #[tokio::test]
 async fn a_domain_check_is_run_and_its_result_reported() {
     let (node, _) = node_with_only_seat();
-    let own: DomainProof = get(&node, "/.well-known/dela.json").await.json();
-    assert_eq!(own.agencies, [node.own.to_string()]);
-    assert_eq!(own.text, format!("dela-agency={}", node.own));
-    // The domain resolves to a private address, which the node refuses to fetch. The failure is
-    // recorded and shown.
-    let whose = format!(r#"{{"agency": "{}"}}"#, node.own);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/domains", &whose).await;
-    assert_eq!(status, StatusCode::OK, "{}", answer.text());
+    let proof: DomainProof = get(&node, "/.well-known/dela.json").await.json();
+    assert_eq!(proof.agencies, [node.own.to_string()]);
+    assert_eq!(proof.text, format!("dela-agency={}", node.own));
+
+    // The agency's domain resolves to a private address, which the node refuses to fetch.
+    let answer = post_to_federation(&node, "domains", &json!({ "agency": node.own })).await;
+    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
     let check: DomainCheck = answer.json();
-    assert!(!check.holds() && check.web.outcome == DomainOutcome::Failed);
-    let report = council_report(&node).await;
-    assert_eq!(report.members[0].domain_check.as_ref(), Some(&check));
-    let (status, _) =
-        post_to_council(&node, "/api/v1/federation/domains", r#"{"agency": "x"}"#).await;
-    assert_eq!(status, StatusCode::NOT_FOUND);
+    assert!(!check.holds());
+    assert_eq!(check.web.outcome, DomainOutcome::Failed);
+    assert_eq!(council_report(&node).await.members[0].domain_check, Some(check));
+
+    let unknown_agency = post_to_federation(&node, "domains", &json!({ "agency": "x" })).await;
+    assert_eq!(unknown_agency.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
-async fn an_invitation_names_its_peers_and_a_move_is_requested_once() {
+async fn a_node_moves_only_on_a_valid_invitation_to_another_federation() {
     let node = node_with_catalogues();
-    let invited: InvitationText = get(&node, "/api/v1/federation/invitation").await.json();
-    assert_eq!(invited.federation, "test");
-    assert!(invited.invitation.starts_with("dela:test?name=test"), "{}", invited.invitation);
-    let refused = [
-        (invited.invitation.as_str(), StatusCode::CONFLICT, "already"),
+    let own: InvitationText = get(&node, "/api/v1/federation/invitation").await.json();
+    assert_eq!(own.federation, "test");
+    assert!(own.invitation.starts_with("dela:test?name=test"), "{}", own.invitation);
+
+    for (invitation, status, reason) in [
+        (own.invitation.as_str(), StatusCode::CONFLICT, "already"),
         // The node already has a peer, so it needs no more.
         ("dela:test?peer=/ip4/192.0.2.99/tcp/4801", StatusCode::CONFLICT, "already"),
         ("nothing", StatusCode::UNPROCESSABLE_ENTITY, "is not an invitation"),
         ("dela:x?peer=nowhere", StatusCode::UNPROCESSABLE_ENTITY, "nowhere is not a valid peer"),
-    ];
-    for (invitation, wanted, word) in refused {
-        let join = format!(r#"{{"invitation": "{invitation}"}}"#);
-        let (status, answer) = post_to_council(&node, "/api/v1/federation/join", &join).await;
-        assert_eq!(status, wanted, "{invitation}");
-        let problem: Problem = answer.json();
-        assert!(problem.detail.contains(word) && problem.hint.is_some(), "{}", problem.detail);
+    ] {
+        let answer = post_to_federation(&node, "join", &json!({ "invitation": invitation })).await;
+        assert_refused(&answer, status, reason);
+        assert!(answer.json::<Problem>().hint.is_some(), "{invitation}");
     }
-    let join = r#"{"invitation": "dela:annan"}"#;
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/join", join).await;
-    assert_eq!(status, StatusCode::ACCEPTED);
-    let moving: Moving = answer.json();
-    assert_eq!((&*moving.from, &*moving.to), ("test", "annan"));
+
+    let accepted = post_to_federation(&node, "join", &json!({ "invitation": "dela:annan" })).await;
+    assert_eq!(accepted.status, StatusCode::ACCEPTED);
+    let moving: Moving = accepted.json();
+    assert_eq!(moving.from, "test");
+    assert_eq!(moving.to, "annan");
 }
 
 #[tokio::test]
 async fn a_node_that_waits_for_its_own_catalogue_does_not_move() {
     let node = node_with_catalogues();
     node.world().recover();
-    for (path, body) in
-        [("join", r#"{"invitation": "dela:annan"}"#), ("found", r#"{"name": "Alla tillsammans"}"#)]
-    {
-        let (status, answer) =
-            post_to_council(&node, &format!("/api/v1/federation/{path}"), body).await;
-        assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{path}");
-        assert!(answer.json::<Problem>().detail.contains("cannot leave"));
-    }
+
+    let joining = post_to_federation(&node, "join", &json!({ "invitation": "dela:annan" })).await;
+    let founding = post_to_federation(&node, "found", &json!({ "name": "Alla tillsammans" })).await;
+
+    assert_refused(&joining, StatusCode::SERVICE_UNAVAILABLE, "cannot leave");
+    assert_refused(&founding, StatusCode::SERVICE_UNAVAILABLE, "cannot leave");
 }
 
 #[tokio::test]
 async fn a_node_that_has_moved_responds_once_its_catalogue_is_complete() {
     let node = node_with_catalogues();
-    let refused = "60000 records, where the agency may have at most 50000";
-    let arrivals = [
-        (Arrival::Waiting, "moved from another federation"),
-        (Arrival::Refused(refused.to_owned()), refused),
-    ];
-    for (arrival, why) in arrivals {
-        node.world().arrive(arrival);
-        for path in ["/readyz", "/api/v1/datasets", "/datasets/dcat", "/catalog.ttl", "/"] {
-            let answer = get(&node, path).await;
-            assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{path}");
-            assert!(answer.text().contains(why), "{path}: {}", answer.text());
-        }
-        let status: Status = get(&node, "/api/v1/status").await.json();
-        assert_eq!(status.state, NodeState::Recovering);
-        assert!(status.reason.unwrap().contains(why));
-    }
+
+    node.world().arrive(Arrival::Waiting);
+    assert_is_unavailable_because(&node, "moved from another federation").await;
+
+    let over_quota = "60000 records, where the agency may have at most 50000";
+    node.world().arrive(Arrival::Refused(over_quota.to_owned()));
+    assert_is_unavailable_because(&node, over_quota).await;
+
     node.world().arrive(Arrival::Complete);
     assert_eq!(get(&node, "/readyz").await.status, StatusCode::OK);
 }
 
-#[tokio::test]
-async fn a_premature_key_change_is_refused_and_keeps_the_key() {
-    let node = node_with_catalogues();
-    let before = node.make_keys();
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/key", "{}").await;
-    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
-    assert!(answer.headers.contains_key(RETRY_AFTER));
-    let problem: Problem = answer.json();
-    assert!(problem.detail.starts_with("not possible yet: "), "{}", problem.detail);
-    assert!(problem.hint.unwrap().contains("/api/v1/status"));
-    assert_eq!(node.files(), before, "nothing of the new key is left");
+async fn assert_is_unavailable_because(node: &Node, reason: &str) {
+    for path in ["/readyz", "/api/v1/datasets", "/datasets/dcat", "/catalog.ttl", "/"] {
+        let answer = get(node, path).await;
+        assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{path}");
+        assert_contains(&answer.text(), reason);
+    }
+    let status: Status = get(node, "/api/v1/status").await.json();
+    assert_eq!(status.state, NodeState::Recovering);
+    assert_contains(&status.reason.unwrap(), reason);
 }
 
 #[tokio::test]
-async fn a_federation_is_founded_with_founding_cards() {
+async fn a_key_change_before_any_peer_has_confirmed_the_node_is_refused() {
     let node = node_with_catalogues();
-    // A founder's card cannot name a federation, because the new one has no id yet.
-    let wrong = card_to_text(&agency_card(3, "Ekby", FederationId::open("test"), &council_key()));
-    let found = format!(r#"{{"name": "Alla tillsammans", "cards": ["{wrong}"]}}"#);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/found", &found).await;
-    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{}", answer.text());
-    let right =
-        card_to_text(&agency_card(3, "Ekby", FederationId::ANY, &SecretKey::from_bytes(&[9; 32])));
-    let found = format!(r#"{{"name": "Alla tillsammans", "cards": ["{right}"]}}"#);
-    let (status, answer) = post_to_council(&node, "/api/v1/federation/found", &found).await;
-    assert_eq!(status, StatusCode::ACCEPTED);
-    assert_eq!(answer.json::<Moving>().to.len(), 64, "the hash of its charter");
+    let files_before = node.make_keys();
+
+    let answer = post_to_federation(&node, "key", &json!({})).await;
+
+    assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
+    assert!(answer.headers.contains_key(RETRY_AFTER));
+    let problem: Problem = answer.json();
+    assert!(problem.detail.starts_with("not possible yet: "), "{}", problem.detail);
+    assert_contains(&problem.hint.unwrap(), "/api/v1/status");
+    assert_eq!(node.files(), files_before, "nothing of the new key is left");
+}
+
+#[tokio::test]
+async fn a_federation_is_founded_only_with_cards_that_name_no_federation() {
+    let node = node_with_catalogues();
+    let found_with = async |card: &Card| {
+        let founding = json!({ "name": "Alla tillsammans", "cards": [card_to_text(card)] });
+        post_to_federation(&node, "found", &founding).await
+    };
+    let member_card = card_of_ekby(FederationId::open("test"));
+    let founder_card = agency_card(3, "Ekby", FederationId::ANY, &SecretKey::from_bytes(&[9; 32]));
+
+    let refused = found_with(&member_card).await;
+    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", refused.text());
+
+    let accepted = found_with(&founder_card).await;
+    assert_eq!(accepted.status, StatusCode::ACCEPTED);
+    assert_eq!(accepted.json::<Moving>().to.len(), 64, "the hash of its charter, in hexadecimal");
 }

@@ -15,6 +15,7 @@ use tower::ServiceExt as _;
 
 use super::combined::attach_peer;
 use super::fixture::{Node, empty_node};
+use super::requests::file_id;
 use super::{get, send_as_operator};
 
 const IRI: &str = "https://data.example/grants";
@@ -54,7 +55,7 @@ pub(super) async fn sharing(name: &str, file: &str) -> (Node, String) {
     (node, dataset)
 }
 
-fn stored(node: &Node, folder: &str, extension: &str) -> PathBuf {
+fn stored_file(node: &Node, folder: &str, extension: &str) -> PathBuf {
     let paths = fs::read_dir(node.dir.path().join(folder)).unwrap().map(|it| it.unwrap().path());
     let mut paths = paths.filter(|path| path.extension().is_some_and(|it| it == extension));
     paths.next().unwrap()
@@ -73,7 +74,7 @@ async fn assert_recovers(node: &Node, dataset: &str, tables: &Path) {
 /// Damages the stored tables in `folder` in three ways: a changed digit, truncation and deletion.
 async fn assert_survives_damage(node: &Node, dataset: &str, folder: &str) {
     assert_eq!(get(node, &format!("{dataset}/rows?belopp__sum&_format=csv")).await.text(), SUM);
-    let tables = stored(node, folder, "tables");
+    let tables = stored_file(node, folder, "tables");
     assert!(replace_silently(&tables, "1357913", "9357913"));
     assert_recovers(node, dataset, &tables).await;
     File::options().write(true).open(&tables).unwrap().set_len(100).unwrap();
@@ -90,57 +91,83 @@ async fn the_agencys_own_table_is_rebuilt_after_damage() {
 
 #[tokio::test]
 async fn a_cached_table_is_rebuilt_after_damage() {
-    let (elsewhere, path) = sharing("stod.csv", GRANTS).await;
-    let files = get(&elsewhere, &path).await.json::<DatasetView>().files;
+    let (origin, dataset_at_origin) = sharing("stod.csv", GRANTS).await;
+    let files = get(&origin, &dataset_at_origin).await.json::<DatasetView>().files;
+
+    // A second node knows the file as another agency's, and can fetch it from a peer.
     let mut node = empty_node();
-    let has_file = attach_peer(&mut node, GRANTS);
-    has_file.send_replace(true);
+    let peer_has_file = attach_peer(&mut node, GRANTS);
+    peer_has_file.send_replace(true);
     let dataset = EntityId::of(&node.other, IRI);
-    {
-        let mut world = node.world();
-        world.other_publishes(&turtle());
-        world.publish(false, &[Editions { dataset, files }.statement()]);
-    }
+    node.world().other_publishes(&turtle());
+    node.world().publish_as_other(&[Editions { dataset, files }.statement()]);
+
     assert_survives_damage(&node, &format!("/api/v1/datasets/{dataset}"), "copies").await;
 }
 
 #[tokio::test]
-async fn tables_without_checksums_are_no_fault_and_are_never_queried() {
-    let (node, dataset) = sharing("stod.csv", GRANTS).await;
-    let tables = stored(&node, "files", "tables");
-    let content_bytes = CheckedFile::open(&tables).unwrap().content_bytes();
-    // The checksums follow the content, so this cuts them off.
-    File::options().write(true).open(&tables).unwrap().set_len(content_bytes).unwrap();
-    assert!(replace_silently(&tables, "1357913", "9357913"));
+async fn stored_tables_without_checksums_are_no_fault_but_are_never_queried() {
+    let three_rows = "forening;belopp\nEken;1357913\nAsken;200\nLinden;30\n";
+    let (node, dataset) = sharing("stod.csv", three_rows).await;
+    let stored_tables = stored_file(&node, "files", "tables");
+    cut_off_checksums(&stored_tables);
+    let is_corrupted = replace_silently(&stored_tables, "1357913", "9357913");
+    assert!(is_corrupted);
+
     let files = Files::own(node.dir.path()).unwrap();
-    let file = files.all().unwrap().pop_first().unwrap();
+    let file = file_id(three_rows);
     assert_eq!(files.condition(&file), Condition::Intact);
     assert_eq!(files.contents(&file).unwrap().tables[0].rows, 3);
-    assert_eq!(get(&node, &format!("{dataset}/rows?belopp__sum&_format=csv")).await.text(), SUM);
+
+    let sum = get(&node, &format!("{dataset}/rows?belopp__sum&_format=csv")).await;
+    assert_eq!(sum.text(), "belopp__sum\r\n1358143\r\n");
 }
 
-#[tokio::test]
-async fn a_damaged_parquet_export_is_never_sent_whole() {
-    // Random letters keep the export large in spite of compression.
-    let mut large = String::from("a;b\n");
+fn cut_off_checksums(path: &Path) {
+    let content_bytes = CheckedFile::open(path).unwrap().content_bytes();
+    File::options().write(true).open(path).unwrap().set_len(content_bytes).unwrap();
+}
+
+/// Returns a table of random letters, which keep its export large in spite of compression.
+fn incompressible_table() -> String {
+    let mut table = String::from("a;b\n");
     for row in 0..300 {
         let mut noise = [0; 4_000];
         blake3::Hasher::new().update(row.to_string().as_bytes()).finalize_xof().fill(&mut noise);
         let letters = noise.iter().flat_map(|byte| [b'a' + byte / 16, b'a' + byte % 16]);
-        writeln!(large, "{row};{}", letters.map(char::from).collect::<String>()).unwrap();
+        writeln!(table, "{row};{}", letters.map(char::from).collect::<String>()).unwrap();
     }
+    table
+}
 
-    // Damage in a small export is found before the response starts. A large one is aborted.
-    for (file, is_aborted) in [(GRANTS, false), (large.as_str(), true)] {
-        let (node, dataset) = sharing("stod.csv", file).await;
-        let path = format!("{dataset}/rows.parquet");
-        let sound = get(&node, &path).await.body;
-        assert!(replace_silently(&stored(&node, "exports", "export"), "stod.csv", "stad.csv"));
-        let response =
-            node.router.clone().oneshot(Request::get(&path).body(Body::empty()).unwrap());
-        let body = axum::body::to_bytes(response.await.unwrap().into_body(), usize::MAX).await;
-        assert_eq!(body.is_err(), is_aborted);
-        assert!(body.iter().all(|body| *body == sound));
-        assert!(get(&node, &path).await.body == sound, "it is written again");
-    }
+fn corrupt_stored_export(node: &Node) {
+    assert!(replace_silently(&stored_file(node, "exports", "export"), "stod.csv", "stad.csv"));
+}
+
+#[tokio::test]
+async fn a_small_damaged_export_is_rewritten_before_it_is_sent() {
+    let (node, dataset) = sharing("stod.csv", GRANTS).await;
+    let export = format!("{dataset}/rows.parquet");
+    let original = get(&node, &export).await.body;
+
+    corrupt_stored_export(&node);
+
+    assert_eq!(get(&node, &export).await.body, original);
+    assert_eq!(get(&node, &export).await.body, original, "the stored export is intact again");
+}
+
+#[tokio::test]
+async fn a_large_damaged_export_is_aborted_and_then_rewritten() {
+    let (node, dataset) = sharing("stod.csv", &incompressible_table()).await;
+    let export = format!("{dataset}/rows.parquet");
+    let original = get(&node, &export).await.body;
+    corrupt_stored_export(&node);
+
+    let request = Request::get(&export).body(Body::empty()).unwrap();
+    let response = node.router.clone().oneshot(request).await.unwrap();
+    let download = axum::body::to_bytes(response.into_body(), usize::MAX).await;
+    assert!(download.is_err());
+
+    let retried = get(&node, &export).await.body;
+    assert!(retried == original, "the export is written again");
 }

@@ -1,10 +1,12 @@
 //! The dataset page: related resources, the responsible agency, and earlier versions.
 
-use dela_protocol::api::{DatasetView, Relation, SearchPage};
+use dela_protocol::api::DatasetView;
+use dela_protocol::api::Relation::{self, Member, Series, Served, Service};
 use dela_protocol::id::EntityId;
 
 use super::fixture::{Node, node_with_catalogues};
-use super::{get, send_as_operator};
+use super::requests::assert_contains_all;
+use super::{assert_contains, assert_lacks, get, post_dataset, search_datasets};
 
 const SERIES: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
@@ -21,149 +23,162 @@ const SERIES: &str = r#"
   dcat:servesDataset <https://data.alvar.example/2024>, <https://data.alvar.example/borta> .
 "#;
 
-/// Returns an entry by its IRI, and its page.
-async fn entry_and_page(node: &Node, iri: &str) -> (DatasetView, String) {
-    let id = EntityId::of(&node.other, iri);
-    let view: DatasetView = get(node, &format!("/api/v1/datasets/{id}")).await.json();
-    let page = get(node, &format!("/dataset/{id}")).await.text();
-    (view, page)
+/// Returns an entry of the other agency, as the API gives it.
+async fn view_of(node: &Node, iri: &str) -> DatasetView {
+    get(node, &format!("/api/v1/datasets/{}", EntityId::of(&node.other, iri))).await.json()
+}
+
+/// Returns the page of an entry of the other agency.
+async fn page_of(node: &Node, iri: &str) -> String {
+    get(node, &format!("/dataset/{}", EntityId::of(&node.other, iri))).await.text()
+}
+
+fn related_titles(view: &DatasetView) -> Vec<(Relation, &str)> {
+    view.related.iter().map(|related| (related.relation, &*related.title[0].text)).collect()
 }
 
 #[tokio::test]
-async fn related_resources_are_listed_and_linked() {
+async fn an_entry_shows_its_related_entries_and_its_area() {
+    // The series "Årsserien" has two years. "Års-API" serves 2024, and a dataset that does not exist.
     let node = node_with_catalogues();
     node.world().other_publishes(SERIES);
-    let related = |view: &DatasetView| -> Vec<(Relation, String)> {
-        let titles = view.related.iter().map(|one| (one.relation, one.title[0].text.clone()));
-        titles.collect()
-    };
-    let (series, page) = entry_and_page(&node, "https://data.alvar.example/serie").await;
-    let members = ["Året 2024", "Året 2025"].map(|title| (Relation::Member, title.to_owned()));
-    assert_eq!(related(&series), members);
-    assert!(page.contains("I serien") && page.contains("Året 2025"), "{page}");
 
-    let (year, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
-    assert_eq!(
-        related(&year),
-        [(Relation::Series, "Årsserien".to_owned()), (Relation::Service, "Års-API".to_owned())]
-    );
-    assert!(page.contains("<svg class=\"map\"") && page.contains("59,00–60,00 °N"), "{page}");
+    let series = view_of(&node, "https://data.alvar.example/serie").await;
+    let year = view_of(&node, "https://data.alvar.example/2024").await;
+    let service = view_of(&node, "https://data.alvar.example/tjanst").await;
+    assert_eq!(related_titles(&series), [(Member, "Året 2024"), (Member, "Året 2025")]);
+    assert_eq!(related_titles(&year), [(Series, "Årsserien"), (Service, "Års-API")]);
+    assert_eq!(related_titles(&service), [(Served, "Året 2024")]);
 
-    // The service also names a dataset that does not exist, which is left out.
-    let (service, _) = entry_and_page(&node, "https://data.alvar.example/tjanst").await;
-    assert_eq!(related(&service), [(Relation::Served, "Året 2024".to_owned())]);
-    let (_, page) = entry_and_page(&node, "https://data.alvar.example/2025").await;
-    assert!(page.contains("<svg class=\"map\"") && page.contains("40,00–40,00 °N"), "{page}");
+    let series_page = page_of(&node, "https://data.alvar.example/serie").await;
+    assert_contains_all(&series_page, &["I serien", "Året 2025"]);
+
+    // The area of 2024 spans 59 to 60 °N, and that of 2025 is a point at 40 °N.
+    let page_with_box = page_of(&node, "https://data.alvar.example/2024").await;
+    let page_with_point = page_of(&node, "https://data.alvar.example/2025").await;
+    assert_contains_all(&page_with_box, &["<svg class=\"map\"", "59,00–60,00 °N"]);
+    assert_contains_all(&page_with_point, &["<svg class=\"map\"", "40,00–40,00 °N"]);
 }
 
-/// A statistical table that one agency produces and another publishes, described like real ones.
-const TABLE: &str = r#"
-@prefix dcat: <http://www.w3.org/ns/dcat#> .
-@prefix dcterms: <http://purl.org/dc/terms/> .
-@prefix foaf: <http://xmlns.com/foaf/0.1/> .
-<https://data.alvar.example/tabell> a dcat:Dataset ; dcterms:title "Får och lamm"@sv ;
-  dcterms:description "<p style='color:red'>Antal&nbsp;får.</p><ul><li>Per län</li></ul>"@sv ;
-  dcterms:modified "1970-01-01T00:00:00Z" ;
-  dcterms:publisher [ a foaf:Organization ; foaf:name "Fårverket"@sv ] ;
-  dcat:landingPage <www.tabeller.example/far> ;
-  dcat:distribution [ a dcat:Distribution ; dcterms:title "Metadata (sv)"@sv ;
-    dcat:accessURL <https://api.tabeller.example/v1/doris/sv/ssd/far> ;
-    dcterms:format <application/x.yaml> ; dcterms:license <https://tabeller.example/villkor> ] .
-"#;
-
 #[tokio::test]
-async fn a_page_shows_the_publisher_and_the_links_and_invents_nothing() {
+async fn an_untidy_description_gets_a_tidy_page() {
+    // One agency produces this statistical table, and another publishes it.
+    let untidy = r#"
+        @prefix dcat: <http://www.w3.org/ns/dcat#> .
+        @prefix dcterms: <http://purl.org/dc/terms/> .
+        @prefix foaf: <http://xmlns.com/foaf/0.1/> .
+        <https://data.alvar.example/tabell> a dcat:Dataset ; dcterms:title "Får och lamm"@sv ;
+          dcterms:description "<p style='color:red'>Antal&nbsp;får.</p><ul><li>Per län</li></ul>"@sv ;
+          dcterms:modified "1970-01-01T00:00:00Z" ;
+          dcterms:publisher [ a foaf:Organization ; foaf:name "Fårverket"@sv ] ;
+          dcat:landingPage <www.tabeller.example/far> ;
+          dcat:distribution [ a dcat:Distribution ; dcterms:title "Metadata (sv)"@sv ;
+            dcat:accessURL <https://api.tabeller.example/v1/doris/sv/ssd/far> ;
+            dcterms:format <application/x.yaml> ; dcterms:license <https://tabeller.example/villkor> ] .
+    "#;
     let node = node_with_catalogues();
-    node.world().other_publishes(TABLE);
-    let (_, page) = entry_and_page(&node, "https://data.alvar.example/tabell").await;
-    for shown in [
-        "<span>Fårverket</span>, genom <a",
-        "<p>Antal får.</p><ul><li>Per län</li></ul>",
-        "Datum saknas",
-        "Öppna tabellen hos tabeller.example",
-        "href=\"https://www.tabeller.example/far\"",
-        "Egna villkor",
-        ">YAML<",
-        "requests.post(",
-    ] {
-        assert!(page.contains(shown), "{shown}: {page}");
-    }
-    assert!(!page.contains("relative.invalid") && !page.contains("1970-01"), "{page}");
+    node.world().other_publishes(untidy);
+
+    let page = page_of(&node, "https://data.alvar.example/tabell").await;
+
+    assert_contains(&page, "<p>Antal får.</p><ul><li>Per län</li></ul>");
+    assert_contains(&page, "Datum saknas");
+    assert_lacks(&page, "1970-01");
+    assert_contains(&page, "<span>Fårverket</span>, genom <a");
+    assert_contains(&page, "href=\"https://www.tabeller.example/far\"");
+    assert_lacks(&page, "relative.invalid");
+    assert_contains_all(&page, &["Öppna tabellen hos tabeller.example", "requests.post("]);
+    assert_contains_all(&page, &[">YAML<", "Egna villkor"]);
 }
 
 #[tokio::test]
 async fn earlier_versions_of_an_entry_are_listed() {
     let node = node_with_catalogues();
+    let iri = "https://data.alvar.example/2024";
     node.world().other_publishes(SERIES);
-    let (first, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
+    let first = view_of(&node, iri).await;
     assert_eq!(first.earlier, []);
-    assert!(!page.contains("Tidigare versioner"));
+    assert_lacks(&page_of(&node, iri).await, "Tidigare versioner");
 
-    let changed = SERIES.replace("Året 2024", "Hela året 2024");
-    node.world().other_publishes(&changed);
-    let (second, page) = entry_and_page(&node, "https://data.alvar.example/2024").await;
+    node.world().other_publishes(&SERIES.replace("Året 2024", "Hela året 2024"));
+
+    let second = view_of(&node, iri).await;
     assert_eq!(second.earlier.len(), 1);
     assert_eq!(second.earlier[0].record, first.summary.provenance.record);
-    assert!(page.contains("Tidigare versioner"), "{page}");
+    let page = page_of(&node, iri).await;
+    assert_contains(&page, "Tidigare versioner");
+    assert_ids_appear_only_in_the_technical_section(&page, &first, &second);
+}
 
-    // Ids, keys and epochs appear only in the folded technical section.
+fn assert_ids_appear_only_in_the_technical_section(
+    page: &str,
+    old: &DatasetView,
+    new: &DatasetView,
+) {
     let (before, rest) = page.split_once(" id=\"technical\">").unwrap();
-    let (folded, after) = rest.split_once("</article>").unwrap();
-    assert!(folded.contains("Myndigheten för älvar") && !page.contains("erifierad"), "{folded}");
-    let old = &first.summary.provenance;
-    let new = &second.summary.provenance;
+    let (section, after) = rest.split_once("</article>").unwrap();
+    assert_contains(section, "Myndigheten för älvar");
+    assert_lacks(page, "erifierad");
+
+    let old = &old.summary.provenance;
+    let new = &new.summary.provenance;
     for technical in [old.record.short(), new.record.short(), new.key.clone(), "epok".to_owned()] {
-        assert!(folded.contains(&technical), "{technical}: {folded}");
-        assert!(!before.contains(&technical) && !after.contains(&technical), "{technical}: {page}");
+        assert_contains(section, &technical);
+        assert_lacks(before, &technical);
+        assert_lacks(after, &technical);
     }
 }
 
-#[tokio::test]
-async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
-    let node = node_with_catalogues();
-    let forms: Vec<String> = (0..1_000)
-        .map(|n| {
-            format!(
-                "[ a dcat:Distribution ; dcat:accessURL <https://alvar.example/{n}> ; \
-                 dcterms:description \"{}\"@sv ]",
-                "lång ".repeat(20)
-            )
-        })
-        .collect();
-    let turtle = format!(
+fn dataset_with_distributions(iri: &str, count: usize) -> String {
+    let description = "lång ".repeat(20);
+    let distribution = |n| {
+        format!(
+            "[ a dcat:Distribution ; dcat:accessURL <https://alvar.example/{n}> ; \
+             dcterms:description \"{description}\"@sv ]"
+        )
+    };
+    let distributions: Vec<String> = (0..count).map(distribution).collect();
+    format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dcterms: \
-         <http://purl.org/dc/terms/> . <urn:x:many> a dcat:Dataset ; dcat:distribution {}  .",
-        forms.join(", ")
-    );
-    node.world().other_publishes(&turtle);
-    let (view, page) = entry_and_page(&node, "urn:x:many").await;
+         <http://purl.org/dc/terms/> . <{iri}> a dcat:Dataset ; dcat:distribution {} .",
+        distributions.join(", ")
+    )
+}
+
+#[tokio::test]
+async fn a_dataset_with_a_thousand_distributions_still_has_a_short_page() {
+    let node = node_with_catalogues();
+    node.world().other_publishes(&dataset_with_distributions("urn:x:many", 1_000));
+
+    let view = view_of(&node, "urn:x:many").await;
+    let page = page_of(&node, "urn:x:many").await;
+
     assert_eq!(view.resource.distribution.len(), 1_000);
     assert!(page.len() < 100_000, "{}", page.len());
-    assert!(page.contains("till finns i den fullständiga"), "{page}");
+    assert_contains(&page, "till finns i den fullständiga");
+}
+
+fn titled_dataset(name: &str, title: &str) -> String {
+    format!(
+        "<https://data.example/{name}> a <http://www.w3.org/ns/dcat#Dataset> ;
+           <http://purl.org/dc/terms/title> \"{title}\"@sv ."
+    )
 }
 
 #[tokio::test]
 async fn the_own_agency_comes_first_among_equally_good_hits_only() {
     let node = node_with_catalogues();
-    let dataset = |name: &str, title: &str| {
-        format!(
-            "<https://data.example/{name}> a <http://www.w3.org/ns/dcat#Dataset> ;
-               <http://purl.org/dc/terms/title> \"{title}\"@sv ."
-        )
-    };
-    let others: Vec<String> = (0..5).map(|it| dataset(&format!("n{it}"), "Grillplatser")).collect();
-    let others = others.concat() + &dataset("vindskydd", "Grillplatser vindskydd");
-    node.world().other_publishes(&others);
-    send_as_operator(
-        &node,
-        "POST",
-        "/api/v1/datasets",
-        "text/turtle",
-        &dataset("egen", "Grillplatser"),
-    )
-    .await;
-    for (words, first) in [("grillplatser", node.own), ("grillplatser+vindskydd", node.other)] {
-        let found: SearchPage = get(&node, &format!("/api/v1/datasets?q={words}")).await.json();
-        assert_eq!((found.total, found.datasets[0].agency), (7, first), "{words}");
-    }
+    let five_alike: String =
+        (0..5).map(|n| titled_dataset(&format!("n{n}"), "Grillplatser")).collect();
+    let with_shelter = titled_dataset("vindskydd", "Grillplatser vindskydd");
+    node.world().other_publishes(&(five_alike + &with_shelter));
+    post_dataset(&node, "text/turtle", &titled_dataset("egen", "Grillplatser")).await;
+
+    let tied = search_datasets(&node, "q=grillplatser").await;
+    assert_eq!(tied.total, 7);
+    assert_eq!(tied.datasets[0].agency, node.own);
+
+    let with_best_hit = search_datasets(&node, "q=grillplatser+vindskydd").await;
+    assert_eq!(with_best_hit.total, 7);
+    assert_eq!(with_best_hit.datasets[0].agency, node.other);
 }

@@ -3,11 +3,16 @@
 use axum::http::StatusCode;
 use dela_node::site::{Site, SiteSettings};
 
-use super::fixture::{empty_node, node_with_branding, node_with_catalogues, node_with_config};
-use super::{find_dataset_id, get, send_as_operator};
+use super::fixture::{
+    Node, empty_node, node_with_branding, node_with_catalogues, node_with_config,
+};
+use super::requests::{assert_contains_all, put_csv, text_between};
+use super::{
+    assert_contains, assert_lacks, confirm_inferred_schema, find_dataset_id, get, withdraw_dataset,
+};
 
 /// Writes a logo to a folder, and returns settings that refer to it.
-fn settings(folder: &std::path::Path) -> SiteSettings {
+fn write_branding_of_exempelby(folder: &std::path::Path) -> SiteSettings {
     let svg = "<svg xmlns=\"http://www.w3.org/2000/svg\"><script>alert(1)</script></svg>";
     std::fs::write(folder.join("logo.svg"), svg).unwrap();
     std::fs::create_dir(folder.join("texts")).unwrap();
@@ -27,66 +32,68 @@ fn settings(folder: &std::path::Path) -> SiteSettings {
 }
 
 #[tokio::test]
-async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
+async fn the_start_page_summarises_the_catalogue_instead_of_listing_hits() {
+    // Sjöviks kommun and one other agency have published.
     let node = node_with_catalogues();
+
     let page = get(&node, "/?lang=sv").await.text();
-    let heading = "<h1>Öppna data från Sjöviks kommun och en annan organisation</h1>";
-    assert!(page.contains(heading), "{page}");
-    assert!(page.contains("<strong>2</strong> <span>organisationer publicerar data"), "{page}");
-    assert!(page.contains("från 2 organisationer, direkt från källan."), "{page}");
-    assert!(page.contains("action=\"/search\"") && !page.contains("class=\"hit"), "{page}");
 
-    // The count beside a theme equals the number of hits behind its link.
-    let (before, _) = page.split_once("theme=ENVI").unwrap();
-    let count = page[before.len()..].split("<span class=\"number\">").nth(1).unwrap();
-    let count = count.split('<').next().unwrap();
-    let hits = get(&node, "/search?lang=sv&theme=ENVI").await.text();
-    let hit_count = hits.split("<h2 class=\"count\">").nth(1).unwrap();
-    assert!(hit_count.starts_with(&format!("{count} träff")), "{count}: {hit_count}");
+    assert_contains(&page, "<h1>Öppna data från Sjöviks kommun och en annan organisation</h1>");
+    assert_contains(&page, "<strong>2</strong> <span>organisationer publicerar data");
+    assert_contains(&page, "från 2 organisationer, direkt från källan.");
+    assert_contains(&page, "action=\"/search\"");
+    assert_lacks(&page, "class=\"hit");
+    assert_count_beside_a_theme_equals_its_hits(&node, &page).await;
 
-    // Old search URLs on the start page still work.
-    for old in ["/?q=luft", "/?theme=ENVI", "/?sort=title"] {
-        assert!(get(&node, old).await.text().contains("class=\"hit\""), "{old}");
+    for old_search_url in ["/?q=luft", "/?theme=ENVI", "/?sort=title"] {
+        assert_contains(&get(&node, old_search_url).await.text(), "class=\"hit\"");
     }
+}
 
-    let empty = get(&empty_node(), "/").await.text();
-    assert!(empty.contains("Här finns inga datamängder än") && !empty.contains("<code"), "{empty}");
-    assert!(empty.contains("<a class=\"button\" href=\"/share?lang=sv\">Logga in"), "{empty}");
-    assert_eq!(empty.matches("type=\"search\"").count(), 1, "{empty}");
+async fn assert_count_beside_a_theme_equals_its_hits(node: &Node, start_page: &str) {
+    let (_, from_link) = start_page.split_once("theme=ENVI").unwrap();
+    let count = text_between(from_link, "<span class=\"number\">", "<");
+
+    let hits = get(node, "/search?lang=sv&theme=ENVI").await.text();
+    let heading = text_between(&hits, "<h2 class=\"count\">", "</h2>");
+    assert!(heading.starts_with(&format!("{count} träff")), "{count}: {heading}");
 }
 
 #[tokio::test]
-async fn the_start_page_previews_tables_and_draws_only_confirmed_charts() {
+async fn the_start_page_of_an_empty_node_invites_staff_to_sign_in() {
+    let page = get(&empty_node(), "/").await.text();
+
+    assert_contains(&page, "Här finns inga datamängder än");
+    assert_contains(&page, "<a class=\"button\" href=\"/share?lang=sv\">Logga in");
+    assert_lacks(&page, "<code");
+    assert_eq!(page.matches("type=\"search\"").count(), 1, "{page}");
+}
+
+/// Returns the start page in Swedish, once the search index, which finds its tables, is current.
+async fn start_page(node: &Node) -> String {
+    assert!(node.index.wait_for_search(core::time::Duration::from_secs(60)).unwrap());
+    get(node, "/?lang=sv").await.text()
+}
+
+#[tokio::test]
+async fn the_start_page_previews_a_table_until_a_confirmed_schema_allows_a_chart() {
     let node = node_with_catalogues();
-    let dataset = format!("/api/v1/datasets/{}", find_dataset_id(&node, "realtid").await);
-    // The search index, which finds the tables, follows the store.
-    let start = async || {
-        assert!(node.index.wait_for_search(core::time::Duration::from_secs(60)).unwrap());
-        get(&node, "/?lang=sv").await.text()
-    };
-    assert!(!start().await.contains("Nyligen delade tabeller"));
+    let id = find_dataset_id(&node, "realtid").await;
+    assert_lacks(&start_page(&node).await, "Nyligen delade tabeller");
 
-    let file = "År;Antal\n2022;137\n2023;414\n2024;520\n";
-    let shared =
-        send_as_operator(&node, "POST", &format!("{dataset}/files?name=a.csv"), "text/csv", file)
-            .await;
-    assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
-    let page = start().await;
-    assert!(page.contains("<strong>1</strong> <span>datamängd med tabell<"), "{page}");
-    assert!(page.contains("De första raderna") && page.contains(">414<"), "{page}");
-    assert!(page.contains("(3 rader)") && !page.contains("<figure"), "{page}");
+    put_csv(&node, &id, "a.csv", "År;Antal\n2022;137\n2023;414\n2024;520\n").await;
+    let with_preview = start_page(&node).await;
+    assert_contains(&with_preview, "<strong>1</strong> <span>datamängd med tabell<");
+    assert_contains_all(&with_preview, &["De första raderna", ">414<", "(3 rader)"]);
+    assert_lacks(&with_preview, "<figure");
 
-    // Saving the inferred schema confirms it.
-    let schema = get(&node, &format!("{dataset}/schema")).await.text();
-    let confirmed =
-        send_as_operator(&node, "PUT", &format!("{dataset}/schema"), "application/json", &schema)
-            .await;
-    assert_eq!(confirmed.status, StatusCode::OK, "{}", confirmed.text());
-    let page = start().await;
-    assert!(page.contains("<figure") && !page.contains("De första raderna"), "{page}");
+    confirm_inferred_schema(&node, &id).await;
+    let with_chart = start_page(&node).await;
+    assert_contains(&with_chart, "<figure");
+    assert_lacks(&with_chart, "De första raderna");
 
-    send_as_operator(&node, "DELETE", &dataset, "", "").await;
-    assert!(!start().await.contains("Nyligen delade tabeller"));
+    withdraw_dataset(&node, &id).await;
+    assert_lacks(&start_page(&node).await, "Nyligen delade tabeller");
 }
 
 #[tokio::test]
@@ -97,73 +104,89 @@ async fn the_statement_names_the_configured_authority_and_no_review_that_is_yet_
         config.accessibility.complaints = Some("https://tillsyn.example/klaga".to_owned());
         config.base.site.reviewed = Some("2999-01-01".to_owned());
     });
-    for (language, name) in [("sv", "Provverket har tillsyn"), ("en", "The Test Agency is")] {
-        let page = get(&node, &format!("/accessibility?lang={language}")).await.text();
-        assert!(page.contains(name) && page.contains("https://tillsyn.example/klaga"), "{page}");
-        assert!(!page.to_lowercase().contains("digg") && !page.contains("2999"), "{page}");
+    let default_authority = "digg";
+
+    for (language, authority) in [("sv", "Provverket har tillsyn"), ("en", "The Test Agency is")] {
+        let statement = get(&node, &format!("/accessibility?lang={language}")).await.text();
+
+        assert_contains_all(&statement, &[authority, "https://tillsyn.example/klaga"]);
+        assert_lacks(&statement.to_lowercase(), default_authority);
+        assert_lacks(&statement, "2999");
     }
-    assert!(!get(&node, "/privacy").await.text().contains("organisationens konto"));
+
+    // Single sign-on is not configured, so the privacy page does not mention its accounts.
+    assert_lacks(&get(&node, "/privacy").await.text(), "organisationens konto");
 }
 
 #[tokio::test]
 async fn recent_updates_use_the_dates_that_agencies_state() {
     let node = empty_node();
-    let dataset = |name: &str, snippet: &str| {
-        format!(
-            "<urn:x:{name}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \
-             \"{name}\"@sv {snippet} .\n"
-        )
-    };
-    let modified = "; <http://purl.org/dc/terms/modified> \"2019-05-02\"";
-    let issued = "; <http://purl.org/dc/terms/issued> \"2019-04-30\"";
-    let turtle = [
-        dataset("Odaterad", ""),
-        dataset("Cykelstråk", modified),
-        dataset("Badplatser", issued),
-        dataset("Framtid", "; <http://purl.org/dc/terms/modified> \"2099-01-01\""),
-    ];
-    node.world().other_publishes(&turtle.concat());
+    node.world().other_publishes(
+        r#"@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
+        <urn:x:Odaterad> a dcat:Dataset ; dct:title "Odaterad"@sv .
+        <urn:x:Cykelstråk> a dcat:Dataset ; dct:title "Cykelstråk"@sv ; dct:modified "2019-05-02" .
+        <urn:x:Badplatser> a dcat:Dataset ; dct:title "Badplatser"@sv ; dct:issued "2019-04-30" .
+        <urn:x:Framtid> a dcat:Dataset ; dct:title "Framtid"@sv ; dct:modified "2099-01-01" ."#,
+    );
+
     let page = get(&node, "/?lang=sv").await.text();
+
+    // The newest dataset is named, and the other one with a past date is "1 more".
+    assert_contains_all(&page, &["Senast uppdaterat", "Cykelstråk", "2 maj 2019", ">1 till<"]);
+    assert_lacks(&page, "Odaterad");
+    assert_lacks(&page, "Framtid");
     // The datasets were imported just now, but that does not make them new.
-    assert!(page.contains("Senast uppdaterat") && !page.contains("Nytt senaste veckan"), "{page}");
-    assert!(page.contains("2 maj 2019") && page.contains("Cykelstråk"), "{page}");
-    assert!(page.contains(">1 till<"), "{page}");
-    assert!(!page.contains("Odaterad") && !page.contains("Framtid"), "{page}");
+    assert_lacks(&page, "Nytt senaste veckan");
 }
 
 #[tokio::test]
 async fn an_agency_can_brand_the_site() {
     let folder = tempfile::tempdir().unwrap();
-    let site = Site::read(&settings(folder.path()), None, folder.path()).unwrap();
-    let node = node_with_branding(site);
+    let settings = write_branding_of_exempelby(folder.path());
+    let node = node_with_branding(Site::read(&settings, None, folder.path()).unwrap());
+
     for path in ["/", "/agencies", "/dataset/0badc0de"] {
         let page = get(&node, path).await.text();
-        assert!(page.contains("Exempelby i siffror") && page.contains("src=\"/logo\""), "{page}");
+        assert_contains_all(&page, &["Exempelby i siffror", "src=\"/logo\""]);
     }
+    assert_a_script_in_the_logo_cannot_run(&node).await;
+    assert_style_and_icon_have_the_accent_colour(&node).await;
+    assert_about_page_falls_back_to_the_swedish_text(&node).await;
+    assert_statement_names_the_review(&node).await;
+}
 
-    // The logo contains a script, which must not run.
-    let logo = get(&node, "/logo").await;
+async fn assert_a_script_in_the_logo_cannot_run(node: &Node) {
+    let logo = get(node, "/logo").await;
     assert_eq!(logo.header("content-type"), "image/svg+xml");
     assert_eq!(logo.header("x-content-type-options"), "nosniff");
-    assert!(logo.header("content-security-policy").contains("sandbox"));
-    assert!(get(&node, "/style.css").await.text().contains("--accent: #8a1538"));
-    assert!(get(&node, "/icon.svg").await.text().contains("#8a1538"));
+    assert_contains(logo.header("content-security-policy"), "sandbox");
+}
 
-    // The agency's own text exists only in Swedish, so the English page shows that.
-    let about = get(&node, "/about?lang=en").await.text();
-    assert!(about.contains("<div lang=\"sv\"><h2>Öppettider</h2>"), "{about}");
-    assert!(about.contains("href=\"https://exempelby.example/hitta\""), "{about}");
-    assert!(
-        about.contains("&lt;b&gt;Välkommen") && about.contains("mailto:data@exempelby.example")
-    );
+async fn assert_style_and_icon_have_the_accent_colour(node: &Node) {
+    assert_contains(&get(node, "/style.css").await.text(), "--accent: #8a1538");
+    assert_contains(&get(node, "/icon.svg").await.text(), "#8a1538");
+}
 
-    let statement = get(&node, "/accessibility?lang=sv").await.text();
-    assert!(statement.contains("30 november 2026") && statement.contains("Granskarna AB"));
+async fn assert_about_page_falls_back_to_the_swedish_text(node: &Node) {
+    let about = get(node, "/about?lang=en").await.text();
+    assert_contains(&about, "<div lang=\"sv\"><h2>Öppettider</h2>");
+    assert_contains(&about, "href=\"https://exempelby.example/hitta\"");
+    assert_contains(&about, "&lt;b&gt;Välkommen");
+    assert_contains(&about, "mailto:data@exempelby.example");
+}
+
+async fn assert_statement_names_the_review(node: &Node) {
+    let statement = get(node, "/accessibility?lang=sv").await.text();
+    assert_contains_all(&statement, &["30 november 2026", "Granskarna AB"]);
+}
+
+#[tokio::test]
+async fn a_site_without_branding_has_no_logo() {
     assert_eq!(get(&empty_node(), "/logo").await.status, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
-async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statement() {
+async fn every_page_is_small_with_one_search_field_and_a_link_to_the_accessibility_statement() {
     let node = node_with_catalogues();
     let dataset = format!("/dataset/{}", find_dataset_id(&node, "realtid").await);
     let agency = format!("/agency/{}", node.own);
@@ -193,8 +216,11 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
         assert!(page.len() < 100_000, "{path}: {}", page.len());
         assert_eq!(page.matches("type=\"search\"").count(), 1, "{path}");
     }
+    assert_default_accessibility_statement_is_complete(&node).await;
+}
 
-    let statement = get(&node, "/accessibility?lang=sv").await.text();
+async fn assert_default_accessibility_statement_is_complete(node: &Node) {
+    let statement = get(node, "/accessibility?lang=sv").await.text();
     for snippet in [
         "2018:1937",
         "delvis förenlig",
@@ -214,14 +240,17 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
 async fn a_shared_link_describes_its_page() {
     let node = node_with_catalogues();
     let id = find_dataset_id(&node, "realtid").await;
-    let page = get(&node, &format!("/dataset/{}?lang=sv&utm_source=x", &id[..12])).await.text();
-    for snippet in [
-        "<meta name=\"description\" content=\"".to_owned(),
-        "<meta property=\"og:site_name\" content=\"Öppna data från Sjöviks kommun\">".to_owned(),
-        "<meta property=\"og:title\" content=\"Luftkvalitet i realtid\">".to_owned(),
-        format!("<link rel=\"canonical\" href=\"http://localhost/dataset/{id}?lang=sv\">"),
-        format!("hreflang=\"en\" href=\"http://localhost/dataset/{id}?lang=en\">"),
-    ] {
-        assert!(page.contains(&snippet), "{snippet}: {page}");
-    }
+    let shortened_link = format!("/dataset/{}?lang=sv&utm_source=x", &id[..12]);
+
+    let page = get(&node, &shortened_link).await.text();
+
+    assert_contains(&page, r#"<meta name="description" content=""#);
+    assert_contains(
+        &page,
+        r#"<meta property="og:site_name" content="Öppna data från Sjöviks kommun">"#,
+    );
+    assert_contains(&page, r#"<meta property="og:title" content="Luftkvalitet i realtid">"#);
+    let url = format!("http://localhost/dataset/{id}");
+    assert_contains(&page, &format!(r#"<link rel="canonical" href="{url}?lang=sv">"#));
+    assert_contains(&page, &format!(r#"hreflang="en" href="{url}?lang=en">"#));
 }

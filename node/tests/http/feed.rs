@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use dela_catalogue::rdf::{self, Format};
+use dela_protocol::id::EntityId;
 
-use super::fixture::node_with_short_log;
-use super::harvest::{dataset, path_of};
-use super::requests::request_with_headers;
-use super::*;
+use super::fixture::{Node, OWN, empty_node, node_with_catalogues, node_with_short_log};
+use super::harvest::{dataset, numbered_datasets, path_of};
+use super::requests::{assert_contains_all, expect_json, get_with_headers, request_as_operator};
+use super::{assert_contains, assert_lacks, find_dataset_id, get, import_turtle, withdraw_dataset};
 
 const AS: &str = "https://www.w3.org/ns/activitystreams#";
 const NODE: &str = "<https://w3id.org/tree#node> <";
@@ -22,7 +23,7 @@ fn values<'a>(text: &'a str, property: &str) -> Vec<(&'a str, &'a str)> {
 }
 
 /// Copies the whole feed by following its links from the root.
-async fn copy(node: &Node) -> Copied {
+async fn copy_feed(node: &Node) -> Copied {
     let mut to_do = vec!["/feed".to_owned()];
     let mut seen = Vec::new();
     let mut copied: BTreeMap<String, (String, String, Vec<String>)> = BTreeMap::new();
@@ -31,8 +32,7 @@ async fn copy(node: &Node) -> Copied {
             continue;
         }
 
-        let page =
-            request_with_headers(node, "GET", &path, &[("accept", "application/n-quads")]).await;
+        let page = get_with_headers(node, &path, &[("accept", "application/n-quads")]).await;
         assert_eq!(page.status, 200, "{path}: {}", page.text());
         let page = page.text();
         let links = page.split(NODE).skip(1).filter_map(|rest| rest.split('>').next());
@@ -64,59 +64,64 @@ async fn copy(node: &Node) -> Copied {
 }
 
 /// Returns the type of an entity's last activity, such as `<Create>`.
-fn done<'a>(copied: &'a Copied, iri: &str) -> Option<&'a str> {
-    copied.get(&format!("<{iri}>")).map(|(done, _)| done.as_str())
+fn last_activity<'a>(copied: &'a Copied, iri: &str) -> Option<&'a str> {
+    copied.get(&format!("<{iri}>")).map(|(activity, _)| activity.as_str())
+}
+
+/// Returns the statements of an entity's last activity, one on each line.
+fn statements_about(copied: &Copied, iri: &str) -> String {
+    copied[&format!("<{iri}>")].1.join("\n")
 }
 
 #[tokio::test]
-async fn a_copy_of_the_feed_matches_the_index_and_has_the_withdrawals() {
+async fn a_copy_of_the_feed_follows_a_dataset_from_creation_to_withdrawal() {
     let node = empty_node();
-    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", OWN).await;
-    assert_eq!(answer.status, 200, "{}", answer.text());
-    let copied = copy(&node).await;
-    assert_eq!(copied.len(), 3, "two datasets and the catalogue");
-    assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Create>"));
-    let (_, said) = &copied["<https://data.sjovik.example/luft>"];
-    assert!(said.iter().any(|line| line.contains("file-type/CSV")), "{said:#?}");
-    assert!(said.iter().any(|line| line.contains("hasEmail")), "the contact is inside: {said:#?}");
+    let baths = "https://data.sjovik.example/bad";
 
-    let other = OWN.replace("Var man kan bada", "Var man får bada");
-    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &other).await;
-    assert_eq!(answer.status, 200, "{}", answer.text());
-    let bad = find_dataset_id(&node, "badplatser").await;
-    let copied = copy(&node).await;
-    assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Update>"));
+    expect_json(&import_turtle(&node, OWN).await);
+    let created = copy_feed(&node).await;
+    assert_eq!(created.len(), 3, "two datasets and the catalogue");
+    assert_eq!(last_activity(&created, baths), Some("<Create>"));
+    // An entry includes its distributions and its contact point.
+    let air = statements_about(&created, "https://data.sjovik.example/luft");
+    assert_contains_all(&air, &["file-type/CSV", "hasEmail"]);
 
-    let path = format!("/api/v1/datasets/{bad}?reason=stängt");
-    let answer = send_as_operator(&node, "DELETE", &path, "text/plain", "").await;
-    assert!(answer.status.is_success(), "{}", answer.text());
-    let copied = copy(&node).await;
-    assert_eq!(done(&copied, "https://data.sjovik.example/bad"), Some("<Delete>"));
-    assert_eq!(copied["<https://data.sjovik.example/bad>"].1, [] as [String; 0]);
+    let baths_reworded = OWN.replace("Var man kan bada", "Var man får bada");
+    expect_json(&import_turtle(&node, &baths_reworded).await);
+    assert_eq!(last_activity(&copy_feed(&node).await, baths), Some("<Update>"));
+
+    let id = find_dataset_id(&node, "badplatser").await;
+    let with_reason = format!("/api/v1/datasets/{id}?reason=stängt");
+    expect_json(&request_as_operator(&node, "DELETE", &with_reason).await);
+    let withdrawn = copy_feed(&node).await;
+    assert_eq!(last_activity(&withdrawn, baths), Some("<Delete>"));
+    assert_eq!(statements_about(&withdrawn, baths), "");
 }
 
 #[tokio::test]
-async fn even_a_full_page_is_revalidated_because_a_withdrawal_changes_it() {
+async fn a_long_feed_is_split_into_pages_that_are_always_revalidated() {
     let node = empty_node();
-    let many: String = (0..250).map(dataset).collect();
-    node.world().other_publishes(&many);
+    node.world().other_publishes(&numbered_datasets(0..250));
+
     // The root links to stretches, and those to pages of 100 changes each.
-    let stretch = follow(&get(&node, "/feed").await.text()).remove(0);
-    let pages = follow(&get(&node, &stretch).await.text());
+    let stretches = linked_paths(&get(&node, "/feed").await.text());
+    let pages = linked_paths(&get(&node, &stretches[0]).await.text());
     assert_eq!(pages.len(), 3, "{pages:?}");
+    assert_eq!(copy_feed(&node).await.len(), 250);
+
+    // A withdrawal can change even a full page.
     for page in &pages {
         assert_eq!(get(&node, page).await.header("cache-control"), "no-cache");
     }
-    assert_eq!(copy(&node).await.len(), 250);
 
-    // A page that does not exist yet, and a page of another log.
-    let next = pages[2].replace(".p2", ".p3");
-    assert_eq!(get(&node, &next).await.status, 404);
-    assert_eq!(get(&node, "/feed/0123456789abcdef.p0").await.status, 410);
+    let future_page = pages[2].replace(".p2", ".p3");
+    assert_eq!(get(&node, &future_page).await.status, 404);
+    let page_of_another_log = "/feed/0123456789abcdef.p0";
+    assert_eq!(get(&node, page_of_another_log).await.status, 410);
 }
 
 /// Returns the sorted, distinct paths that a `TriG` page's relations link to.
-fn follow(page: &str) -> Vec<String> {
+fn linked_paths(page: &str) -> Vec<String> {
     let links = page.split("tree:node <").skip(1).filter_map(|rest| rest.split('>').next());
     let mut paths: Vec<String> = links.map(|link| path_of(link).to_owned()).collect();
     paths.sort();
@@ -126,40 +131,42 @@ fn follow(page: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn the_feed_includes_changes_from_before_the_log() {
-    let node = node_with_short_log(50);
-    for turn in 0..5 {
-        let new: String = (turn * 60..(turn + 1) * 60).map(dataset).collect();
-        // Change an older dataset, so that it is still in the log.
-        let again = if turn > 0 { dataset(turn) } else { String::new() };
-        let turtle = format!("{new}{}", again.replace("Nummer", "Ny"));
-        node.world().other_publishes(&turtle);
+    let changes_in_log = 50;
+    let node = node_with_short_log(changes_in_log);
+    node.world().other_publishes(&numbered_datasets(0..60));
+    for round in 1..5 {
+        let sixty_new = numbered_datasets(round * 60..(round + 1) * 60);
+        let one_retitled = dataset(round).replace("Nummer", "Ny");
+        node.world().other_publishes(&(sixty_new + &one_retitled));
     }
 
-    // The log keeps only the last 50 changes. The page `b` has the entries from before them.
+    assert_eq!(copy_feed(&node).await.len(), 5 * 60);
+
+    // The page `{log}.b` has the entries from before the log.
     let root = get(&node, "/feed").await.text();
     assert_eq!(root.matches("LessThanRelation").count(), 1, "{root}");
-    assert_eq!(copy(&node).await.len(), 300);
-    assert!(
-        follow(&root).iter().any(|path| path.split_once('.').is_some_and(|(_, part)| part == "b")),
-        "{root}"
-    );
+    let is_page_b = |path: &String| path.split_once('.').is_some_and(|(_, page)| page == "b");
+    assert!(linked_paths(&root).iter().any(is_page_b), "{root}");
 }
 
 #[tokio::test]
 async fn the_feed_is_offered_only_in_formats_with_named_graphs() {
     let node = node_with_catalogues();
+
     for (accept, format) in [
         ("*/*", Format::TriG),
         ("application/ld+json", Format::JsonLd),
         ("text/turtle, application/ld+json;q=0.5", Format::JsonLd),
     ] {
-        let answer = request_with_headers(&node, "GET", "/feed", &[("accept", accept)]).await;
+        let answer = get_with_headers(&node, "/feed", &[("accept", accept)]).await;
         assert_eq!(answer.header("content-type"), format.media_type(), "{accept}");
-        assert!(rdf::parse(&answer.body, format, None).unwrap().len() > 5);
+        let statements = rdf::parse(&answer.body, format, None).unwrap();
+        assert!(statements.len() > 5);
     }
-    let refused = request_with_headers(&node, "GET", "/feed", &[("accept", "text/turtle")]).await;
-    assert_eq!(refused.status, 406);
-    assert!(refused.text().contains("application/trig, application/ld+json"), "{}", refused.text());
+
+    let turtle = get_with_headers(&node, "/feed", &[("accept", "text/turtle")]).await;
+    assert_eq!(turtle.status, 406);
+    assert_contains(&turtle.text(), "application/trig, application/ld+json");
 }
 
 #[tokio::test]
@@ -168,23 +175,22 @@ async fn a_dataset_that_another_agency_still_publishes_is_not_listed_as_deleted(
     let dataset = "<urn:x:1> a <http://www.w3.org/ns/dcat#Dataset> ;
         <http://purl.org/dc/terms/title> \"Samma\"@sv .";
     node.world().other_publishes(dataset);
-    let answer = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", dataset).await;
-    assert_eq!(answer.status, 200, "{}", answer.text());
-    let page: SearchPage = get(&node, "/api/v1/datasets?q=samma").await.json();
-    let own = page.datasets.iter().find(|found| found.agency == node.own).unwrap().id;
-    let answer =
-        send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{own}"), "text/plain", "")
-            .await;
-    assert!(answer.status.is_success(), "{}", answer.text());
-    assert_eq!(done(&copy(&node).await, "urn:x:1"), Some("<Update>"));
+    expect_json(&import_turtle(&node, dataset).await);
+
+    let own_copy = EntityId::of(&node.own, "urn:x:1");
+    withdraw_dataset(&node, &own_copy.to_string()).await;
+
+    assert_eq!(last_activity(&copy_feed(&node).await, "urn:x:1"), Some("<Update>"));
 }
 
 #[tokio::test]
-async fn an_empty_node_has_an_empty_feed() {
+async fn an_empty_node_has_an_empty_feed_unless_it_is_recovering() {
     let node = empty_node();
-    let answer = get(&node, "/feed").await;
-    assert_eq!(answer.status, 200);
-    assert!(!answer.text().contains("relation"), "{}", answer.text());
+
+    let feed = get(&node, "/feed").await;
+    assert_eq!(feed.status, 200);
+    assert_lacks(&feed.text(), "relation");
+
     node.world().recover();
     assert_eq!(get(&node, "/feed").await.status, 503);
 }

@@ -1,91 +1,87 @@
 //! Figures are reused only while their data is the same, and public text is compressed.
 
-use axum::body::Body;
-use axum::http::Request;
+use serde_json::json;
 
-use super::file_distributions::{publish_empty_dataset, upload_file};
-use super::fixture::{Node, empty_node};
-use super::{Answer, TOKEN, get, send, send_as_operator};
+use super::file_distributions::publish_empty_dataset;
+use super::fixture::{Node, TOKEN, empty_node};
+use super::hiding::{hide_dataset, unhide_dataset};
+use super::requests::{get_with_headers, put_csv};
+use super::{assert_contains, get, remove_file};
 
 const VISITS: &str = "Bad;Besök\nViken;120\nUdden;45\nNäset;8\n";
 
-pub(super) async fn get_with(node: &Node, path: &str, headers: &[(&str, &str)]) -> Answer {
-    let request = headers
-        .iter()
-        .fold(Request::get(path), |request, (name, value)| request.header(*name, *value));
-    send(&node.router, request.body(Body::empty()).unwrap()).await
+/// Starts a node that shares [`VISITS`] as `bad.csv`, and returns it with the id of the dataset.
+async fn node_with_visits() -> (Node, String) {
+    let node = empty_node();
+    let id = publish_empty_dataset(&node, "bad").await;
+    put_csv(&node, &id, "bad.csv", VISITS).await;
+    (node, id)
 }
 
 #[tokio::test]
-async fn a_figure_keeps_its_tag_until_its_edition_changes_or_is_removed() {
-    for form in ["embed", "chart.svg", "chart.csv", "table"] {
-        let node = empty_node();
-        let id = publish_empty_dataset(&node, "bad").await;
-        upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
-        let path = format!("/dataset/{id}/{form}");
-        let first = get(&node, &path).await;
-        let known = [("if-none-match", first.header("etag"))];
-        assert_eq!(get_with(&node, &path, &known).await.status, 304, "{form}");
+async fn a_cached_figure_is_reused_only_while_its_edition_is_public() {
+    for view in ["embed", "chart.svg", "chart.csv", "table"] {
+        let (node, id) = node_with_visits().await;
+        let figure = format!("/dataset/{id}/{view}");
+        let first = get(&node, &figure).await;
+        let first_tag = [("if-none-match", first.header("etag"))];
+        assert_eq!(get_with_headers(&node, &figure, &first_tag).await.status, 304, "{view}");
 
-        upload_file(&node, &id, "bad.csv", "text/csv", &VISITS.replace("Viken", "Holmen")).await;
-        assert!(get_with(&node, &path, &known).await.text().contains("Holmen"), "{form}");
+        put_csv(&node, &id, "bad.csv", &VISITS.replace("Viken", "Holmen")).await;
+        assert_contains(&get_with_headers(&node, &figure, &first_tag).await.text(), "Holmen");
 
-        // The cached figure goes while the dataset is hidden, and when its file is removed.
-        let hidden = format!("/api/v1/hidden/{id}");
-        send_as_operator(&node, "PUT", &hidden, "application/json", r#"{"reason": "Test"}"#).await;
-        assert!(get(&node, &path).await.status.is_client_error(), "{form}");
-        send_as_operator(&node, "DELETE", &hidden, "text/plain", "").await;
-        assert_eq!(get(&node, &path).await.status, 200);
-        send_as_operator(
-            &node,
-            "DELETE",
-            &format!("/api/v1/datasets/{id}/files?name=bad.csv"),
-            "text/plain",
-            "",
-        )
-        .await;
-        assert!(get_with(&node, &path, &[("if-none-match", "*")]).await.status.is_client_error());
+        hide_dataset(&node, &id, &json!({ "reason": "Test" })).await;
+        assert!(get(&node, &figure).await.status.is_client_error(), "{view}");
+        unhide_dataset(&node, &id).await;
+        assert_eq!(get(&node, &figure).await.status, 200);
+
+        remove_file(&node, &id, "bad.csv").await;
+        let removed = get_with_headers(&node, &figure, &[("if-none-match", "*")]).await;
+        assert!(removed.status.is_client_error(), "{view}");
     }
 }
 
 #[tokio::test]
-async fn a_repeated_figure_does_not_read_the_table_and_has_its_own_language() {
-    let node = empty_node();
-    let id = publish_empty_dataset(&node, "bad").await;
-    upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
-    let path = format!("/dataset/{id}/embed");
-    let embed =
-        async |language| get_with(&node, &path, &[("accept-language", language)]).await.text();
-    let before = [embed("sv").await, embed("en").await];
-    assert!(before[0].contains("Källa") && before[1].contains("Source"));
+async fn a_figure_is_cached_for_each_language() {
+    let (node, id) = node_with_visits().await;
+    let embed = format!("/dataset/{id}/embed");
+    let embed_in = async |language| {
+        get_with_headers(&node, &embed, &[("accept-language", language)]).await.text()
+    };
+    let swedish = embed_in("sv").await;
+    let english = embed_in("en").await;
+    assert_contains(&swedish, "Källa");
+    assert_contains(&english, "Source");
 
     // Without the stored files, only the cache can answer.
     std::fs::remove_dir_all(node.dir.path().join("files")).unwrap();
-    assert_eq!([embed("sv").await, embed("en").await], before);
+
+    assert_eq!(embed_in("sv").await, swedish);
+    assert_eq!(embed_in("en").await, english);
 }
 
 #[tokio::test]
 async fn only_public_text_without_ranges_is_compressed() {
-    let node = empty_node();
-    let id = publish_empty_dataset(&node, "bad").await;
-    upload_file(&node, &id, "bad.csv", "text/csv", VISITS).await;
+    let (node, id) = node_with_visits().await;
     let gzip = ("accept-encoding", "gzip");
-    let is_compressed = async |path: &str, headers: &[(&str, &str)]| {
-        let answer = get_with(&node, path, headers).await;
-        assert_eq!(answer.status, 200, "{path}");
-        answer.headers.contains_key("content-encoding")
-    };
-    for path in
-        ["/", "/style.css", "/api/v1/datasets", "/catalog.rdf", &format!("/dataset/{id}/embed")]
-    {
-        assert!(is_compressed(path, &[gzip]).await && !is_compressed(path, &[]).await, "{path}");
+
+    let embed = format!("/dataset/{id}/embed");
+    for public_text in ["/", "/style.css", "/api/v1/datasets", "/catalog.rdf", &embed] {
+        assert!(is_compressed(&node, public_text, &[gzip]).await, "{public_text}");
+        assert!(!is_compressed(&node, public_text, &[]).await, "{public_text}");
     }
 
-    // A file is served in ranges, and the other two responses are not public.
-    assert!(!is_compressed(&format!("/dataset/{id}/file/bad.csv"), &[gzip]).await);
-    assert!(!is_compressed("/share", &[gzip]).await);
-    assert!(
-        !is_compressed("/api/v1/datasets", &[gzip, ("authorization", &format!("Bearer {TOKEN}"))])
-            .await
-    );
+    let served_in_ranges = format!("/dataset/{id}/file/bad.csv");
+    assert!(!is_compressed(&node, &served_in_ranges, &[gzip]).await);
+
+    let staff_page = "/share";
+    let bearer = format!("Bearer {TOKEN}");
+    assert!(!is_compressed(&node, staff_page, &[gzip]).await);
+    assert!(!is_compressed(&node, "/api/v1/datasets", &[gzip, ("authorization", &bearer)]).await);
+}
+
+async fn is_compressed(node: &Node, path: &str, headers: &[(&str, &str)]) -> bool {
+    let answer = get_with_headers(node, path, headers).await;
+    assert_eq!(answer.status, 200, "{path}");
+    answer.headers.contains_key("content-encoding")
 }

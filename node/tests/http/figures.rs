@@ -1,60 +1,91 @@
 //! People choose charts, and the table page has the figures that they would compute in a spreadsheet.
 
-use super::file_distributions::{publish_empty_dataset, upload_file};
+use std::fmt::Write as _;
+
+use serde_json::{Value, json};
+
+use super::file_distributions::publish_empty_dataset;
 use super::fixture::{Node, empty_node};
-use super::get;
-use super::grouped_page::link;
-use super::requests::{assert_contains_all, expect_json, get_page, text_between};
+use super::grouped_page::follow_link;
+use super::requests::{assert_contains_all, expect_json, get_page, put_csv, text_between};
+use super::{assert_contains, assert_lacks, get};
 
 const SCHOOLS: &str = "Län;Skola;Kostnad;Elever;Andel\nNorr;Aby;1000;10;81,5\nNorr;Beby;5000;30;~100\n\
     Syd;Ceby;900;4;77,2\nSyd;Deby;700;7;90,1\nSyd;Eby;300;12;68,4\n";
 
-/// Shares a file at a new node, and returns the path of its dataset.
-async fn sharing(file: &str) -> (Node, String) {
-    let node = empty_node();
-    let id = publish_empty_dataset(&node, "prov").await;
-    upload_file(&node, &id, "prov.csv", "text/csv", file).await;
-    (node, format!("/dataset/{id}"))
+/// A node with one dataset, which has one CSV file.
+struct SharedCsv {
+    node: Node,
+    id: String,
+}
+
+impl SharedCsv {
+    async fn new(content: &str) -> Self {
+        let node = empty_node();
+        let id = publish_empty_dataset(&node, "prov").await;
+        put_csv(&node, &id, "prov.csv", content).await;
+        Self { node, id }
+    }
+
+    /// Returns a page below the dataset's own page.
+    async fn page(&self, subpath: &str) -> String {
+        get_page(&self.node, &format!("/dataset/{}{subpath}", self.id)).await
+    }
+
+    async fn follow_link(&self, markup: &str, text: &str) -> String {
+        follow_link(&self.node, markup, text).await
+    }
+
+    async fn query_api(&self, query: &str) -> Value {
+        expect_json(&get(&self.node, &format!("/api/v1/datasets/{}/rows?{query}", self.id)).await)
+    }
+}
+
+fn offered_charts(page: &str) -> &str {
+    text_between(page, "class=\"offers\"", "</nav>")
+}
+
+fn chart_on(page: &str) -> &str {
+    text_between(page, "<figure", "</figure>")
 }
 
 #[tokio::test]
-async fn a_table_with_several_measures_offers_charts_and_one_click_picks_one() {
-    let (node, base) = sharing(SCHOOLS).await;
-    for unasked in ["?lang=en", "/table?lang=en"] {
-        assert!(
-            !get_page(&node, &format!("{base}{unasked}")).await.contains("<figure"),
-            "{unasked}"
-        );
-    }
-    let table = get_page(&node, &format!("{base}/table?lang=en")).await;
-    let offers = text_between(&table, "class=\"offers\"", "</nav>");
-    assert_eq!(offers.matches("<svg").count(), 3);
+async fn a_table_with_several_measures_is_charted_only_once_one_is_picked() {
+    // The measures are Kostnad, Elever and Andel. The largest school has 30 pupils (Elever).
+    let schools = SharedCsv::new(SCHOOLS).await;
 
-    let picked = get_page(&node, &link(offers, "Elever by Skola")).await;
-    assert_contains_all(
-        text_between(&picked, "<figure", "</figure>"),
-        &["Elever by Skola", ">30<"],
-    );
-    assert!(!picked.contains("Automatic chart") && !picked.contains("class=\"offers\""));
+    let table = schools.page("/table?lang=en").await;
+    assert_lacks(&table, "<figure");
+    assert_lacks(&schools.page("?lang=en").await, "<figure");
+    assert_eq!(offered_charts(&table).matches("<svg").count(), 3);
 
-    let sorted =
-        get_page(&node, &link(text_between(&picked, "<thead>", "</thead>"), "Kostnad")).await;
-    assert_contains_all(text_between(&sorted, "<figure", "</figure>"), &["Kostnad by Skola"]);
-    let of_text = get_page(&node, &format!("{base}/table?lang=en&_measure=Skola&_how=mean")).await;
-    assert!(!of_text.contains("<figure"), "{of_text}");
+    let picked = schools.follow_link(offered_charts(&table), "Elever by Skola").await;
+    assert_contains_all(chart_on(&picked), &["Elever by Skola", ">30<"]);
+    assert_lacks(&picked, "Automatic chart");
+    assert_lacks(&picked, "class=\"offers\"");
+
+    let headings = text_between(&picked, "<thead>", "</thead>");
+    let sorted_by_cost = schools.follow_link(headings, "Kostnad").await;
+    assert_contains(chart_on(&sorted_by_cost), "Kostnad by Skola");
+
+    let mean_of_text = schools.page("/table?lang=en&_measure=Skola&_how=mean").await;
+    assert_lacks(&mean_of_text, "<figure");
 }
 
 #[tokio::test]
 async fn an_offer_with_a_selection_leads_to_the_same_selection() {
-    let years = (2021..2025).flat_map(|year| {
-        ["Riket;k", "Riket;m", "Aby;k", "Aby;m"]
-            .map(|row| format!("{year};{row};{},5\n", row.len() + year % 7))
-    });
-    let (node, base) = sharing(&format!("År;Ort;Kön;Andel\n{}", years.collect::<String>())).await;
-    let table = get_page(&node, &format!("{base}/table?lang=en")).await;
-    let picked =
-        get_page(&node, &link(text_between(&table, "class=\"offers\"", "</nav>"), "Ort = Riket"))
-            .await;
+    let mut csv = "År;Ort;Kön;Andel\n".to_owned();
+    for year in 2021..=2024 {
+        for place_and_sex in ["Riket;k", "Riket;m", "Aby;k", "Aby;m"] {
+            let arbitrary_share = place_and_sex.len() + year % 7;
+            writeln!(csv, "{year};{place_and_sex};{arbitrary_share},5").unwrap();
+        }
+    }
+    let shares = SharedCsv::new(&csv).await;
+    let table = shares.page("/table?lang=en").await;
+
+    let picked = shares.follow_link(offered_charts(&table), "Ort = Riket").await;
+
     assert_contains_all(
         &picked,
         &["Andel by År and Kön", "Selection: Ort = Riket.", ">8 rows</h2>"],
@@ -63,111 +94,118 @@ async fn an_offer_with_a_selection_leads_to_the_same_selection() {
 
 #[tokio::test]
 async fn an_embed_draws_the_first_offer_as_automatic_with_only_its_own_warnings() {
-    let (node, base) = sharing(SCHOOLS).await;
-    for form in ["embed", "chart.svg"] {
-        let figure = get_page(&node, &format!("{base}/{form}?lang=en")).await;
+    // The first measure is Kostnad. Another one has the doubtful cell "~100".
+    let schools = SharedCsv::new(SCHOOLS).await;
+
+    for view in ["/embed?lang=en", "/chart.svg?lang=en"] {
+        let figure = schools.page(view).await;
+
         assert_contains_all(&figure, &["Kostnad by Skola", "Automatic chart."]);
-        // The cell "~100" is in a column that this chart does not use.
-        assert!(!figure.contains("~100"), "{figure}");
+        assert_lacks(&figure, "~100");
     }
 }
 
 #[tokio::test]
-async fn an_axis_has_the_heading_and_the_values_of_the_file() {
+async fn weeks_that_look_like_months_keep_their_labels_on_an_axis() {
     let weeks = (1..=10).map(|week| format!("2025-{week:02};{}\n", 17 + 3 * week));
-    let (node, base) = sharing(&format!("Vecka;Antal\n{}", weeks.collect::<String>())).await;
-    let embed = get_page(&node, &format!("{base}/embed?lang=en")).await;
+    let counts = SharedCsv::new(&format!("Vecka;Antal\n{}", weeks.collect::<String>())).await;
+
+    let embed = counts.page("/embed?lang=en").await;
+
     assert_contains_all(&embed, &["Antal by Vecka", "2025-10"]);
-    assert!(!embed.contains("Oct"), "{embed}");
+    assert_lacks(&embed, "Oct");
 }
 
 #[tokio::test]
 async fn the_chart_follows_the_sorted_column() {
-    let (node, base) = sharing(SCHOOLS).await;
-    for (query, expected) in [
+    // Ceby has the fewest pupils (Elever) and Beby the most. The county Syd has 23, and Norr 40.
+    let schools = SharedCsv::new(SCHOOLS).await;
+    let by_county = "L%C3%A4n__groupby&Kostnad__sum&Elever__sum&_sort=Elever__sum";
+
+    for (query, first_lines) in [
         ("_sort=Elever", "Skola,Elever\r\nCeby,4\r\n"),
         ("_sort_desc=Elever", "Skola,Elever\r\nBeby,30\r\n"),
-        (
-            "L%C3%A4n__groupby&Kostnad__sum&Elever__sum&_sort=Elever__sum",
-            "Län,Sum of Elever\r\nSyd,23\r\n",
-        ),
+        (by_county, "Län,Sum of Elever\r\nSyd,23\r\n"),
     ] {
-        let numbers = get_page(&node, &format!("{base}/chart.csv?lang=en&{query}")).await;
-        assert!(numbers.starts_with(expected), "{query}: {numbers}");
+        let numbers = schools.page(&format!("/chart.csv?lang=en&{query}")).await;
+        assert!(numbers.starts_with(first_lines), "{query}: {numbers}");
     }
 }
 
 #[tokio::test]
-async fn a_total_stands_under_groups_and_above_filtered_rows() {
-    let (node, base) = sharing(SCHOOLS).await;
-    for (query, expected) in [
-        ("L%C3%A4n__groupby&Kostnad__sum", "Total of 5 rows. Sum of Kostnad: <strong>7,900<"),
-        ("L%C3%A4n=Syd", "Kostnad: <strong>1,900</strong></span> in total for 3 rows"),
-    ] {
-        assert_contains_all(
-            &get_page(&node, &format!("{base}/table?lang=en&{query}")).await,
-            &[expected],
-        );
-    }
-    assert!(!get_page(&node, &format!("{base}/table?lang=en")).await.contains("id=\"total\""));
+async fn a_total_is_shown_only_for_grouped_or_filtered_rows() {
+    // Two schools in Norr cost 6,000 together, and three in Syd cost 1,900.
+    let schools = SharedCsv::new(SCHOOLS).await;
+
+    let grouped = schools.page("/table?lang=en&L%C3%A4n__groupby&Kostnad__sum").await;
+    let filtered = schools.page("/table?lang=en&L%C3%A4n=Syd").await;
+    let plain = schools.page("/table?lang=en").await;
+
+    assert_contains(&grouped, "Total of 5 rows. Sum of Kostnad: <strong>7,900<");
+    assert_contains(&filtered, "Kostnad: <strong>1,900</strong></span> in total for 3 rows");
+    assert_lacks(&plain, "id=\"total\"");
 }
 
 #[tokio::test]
 async fn the_form_divides_one_sum_by_another() {
-    let (node, base) = sharing(SCHOOLS).await;
+    // Cost per pupil is 6,000 / 40 in Norr, 1,900 / 23 in Syd, and 7,900 / 63 in all.
+    let schools = SharedCsv::new(SCHOOLS).await;
     let form = "_group=:L%C3%A4n&_calculate=sum&_of=Kostnad&_per=Elever";
-    let submitted = get(&node, &format!("{base}/table?lang=en&{form}")).await;
-    let location = submitted.header("location").trim_end_matches("#result").to_owned();
-    let result = get_page(&node, &location).await;
-    // Norr has 6,000 / 40, Syd has 1,900 / 23, and both together have 7,900 / 63.
-    assert_contains_all(
-        &result,
-        &["Kostnad per Elever by Län", ">150.00<", ">82.61<", "<strong>125.40<"],
-    );
 
-    let id = base.trim_start_matches("/dataset/");
-    let rows = expect_json(
-        &get(&node, &format!("/api/v1/datasets/{id}/rows?L%C3%A4n=Norr&Kostnad__per=Elever")).await,
-    );
-    assert_eq!(rows["rows"][0]["Kostnad__per"], 150.0);
+    let submitted =
+        get(&schools.node, &format!("/dataset/{}/table?lang=en&{form}", schools.id)).await;
+    let result = get_page(&schools.node, submitted.header("location")).await;
+
+    assert_contains(&result, "Kostnad per Elever by Län");
+    assert_contains_all(&result, &[">150.00<", ">82.61<", "<strong>125.40<"]);
+
+    let norr_in_api = schools.query_api("L%C3%A4n=Norr&Kostnad__per=Elever").await;
+    assert_eq!(norr_in_api["rows"][0]["Kostnad__per"], 150.0);
 }
 
 #[tokio::test]
 async fn a_second_column_orders_the_rows_that_are_tied() {
-    let (node, base) = sharing(SCHOOLS).await;
-    let sorted = format!("{base}/table?lang=en&_view=table&_sort_desc=L%C3%A4n");
-    assert_contains_all(&get_page(&node, &sorted).await, &["name=\"_then_sort\""]);
-    let result = get_page(&node, &format!("{sorted}&_then_sort=Elever&_then_order=desc")).await;
-    let rows = text_between(&result, "<tbody>", "</tbody>");
-    assert!(
-        ["Eby", "Deby", "Ceby", "Beby", "Aby"].map(|name| rows.find(name).unwrap()).is_sorted(),
-        "{rows}"
-    );
-    assert!(!result.contains("class=\"chosen\""), "a sort order is no filter");
+    // Syd has Ceby, Deby and Eby with 4, 7 and 12 pupils. Norr has Aby and Beby with 10 and 30.
+    let schools = SharedCsv::new(SCHOOLS).await;
+    let by_county = "/table?lang=en&_view=table&_sort_desc=L%C3%A4n";
+    assert_contains(&schools.page(by_county).await, "name=\"_then_sort\"");
+
+    let page = schools.page(&format!("{by_county}&_then_sort=Elever&_then_order=desc")).await;
+
+    let rows = text_between(&page, "<tbody>", "</tbody>");
+    let positions = ["Eby", "Deby", "Ceby", "Beby", "Aby"].map(|name| rows.find(name).unwrap());
+    assert!(positions.is_sorted(), "{rows}");
+    assert!(!page.contains("class=\"chosen\""), "a sort order is no filter");
 }
 
 #[tokio::test]
 async fn rows_that_are_alike_only_where_they_are_masked_are_no_repeats() {
-    let rows = "2025-01-07;***;Skola;500\n".repeat(3) + &"2025-01-09;Alfa AB;Vård;700\n".repeat(2);
-    let (node, base) = sharing(&format!("Datum;Leverantör;Enhet;Belopp\n{rows}")).await;
-    let id = base.trim_start_matches("/dataset/");
-    let sum = expect_json(&get(&node, &format!("/api/v1/datasets/{id}/rows?Belopp__sum")).await);
+    let three_masked = "2025-01-07;***;Skola;500\n".repeat(3);
+    let two_identical = "2025-01-09;Alfa AB;Vård;700\n".repeat(2);
+    let csv = format!("Datum;Leverantör;Enhet;Belopp\n{three_masked}{two_identical}");
+    let ledger = SharedCsv::new(&csv).await;
+
+    let sum = ledger.query_api("Belopp__sum").await;
+
     // Only the second row of Alfa AB counts. The masked rows may have had different suppliers.
     assert_eq!(sum["basis"][0]["repeated"], 1);
 }
 
 #[tokio::test]
 async fn a_yearly_average_warns_of_a_year_that_is_not_complete() {
-    // The fifteen months are all of 2024 and the first quarter of 2025.
-    let months = (0..15).flat_map(|month| {
-        (1..29).map(move |day| {
-            format!("{}-{:02}-{day:02};{day},5\n", 2024 + month / 12, month % 12 + 1)
-        })
-    });
-    let (node, base) = sharing(&format!("Datum;Grader\n{}", months.collect::<String>())).await;
-    let id = base.trim_start_matches("/dataset/");
-    let path = format!("/api/v1/datasets/{id}/rows?Grader__avg&Datum__groupby=year");
-    assert_eq!(expect_json(&get(&node, &path).await)["warnings"][0]["code"], "partial-period");
-    let whole = expect_json(&get(&node, &format!("{path}&Datum=2024")).await);
-    assert_eq!(whole["warnings"], serde_json::json!([]));
+    let mut csv = "Datum;Grader\n".to_owned();
+    for (year, months) in [(2024, 1..=12), (2025, 1..=3)] {
+        for month in months {
+            for day in 1..=28 {
+                writeln!(csv, "{year}-{month:02}-{day:02};{day},5").unwrap();
+            }
+        }
+    }
+    let temperatures = SharedCsv::new(&csv).await;
+
+    let both_years = temperatures.query_api("Grader__avg&Datum__groupby=year").await;
+    let only_2024 = temperatures.query_api("Grader__avg&Datum__groupby=year&Datum=2024").await;
+
+    assert_eq!(both_years["warnings"][0]["code"], "partial-period");
+    assert_eq!(only_2024["warnings"], json!([]));
 }

@@ -4,284 +4,315 @@ use std::fmt::Write as _;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use dela_protocol::api::{DatasetView, EditionReport, Problem, SearchPage};
+use dela_protocol::api::{DatasetView, EditionReport, Problem};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::AgencyId;
 
+use super::datastore::px_file_that_expands_to_80_mb;
+use super::downloads::form_without_link;
 use super::fixture::{Node, node_with_catalogues};
-use super::requests::try_put_csv;
-use super::share::{Browser, bicycle_dataset_form, hidden_field};
-use super::{get, send, send_as_operator};
+use super::requests::{
+    assert_contains_all, expect_json, get_page, get_with_headers, put_csv, try_put_csv,
+};
+use super::share::{Browser, hidden_field};
+use super::{
+    assert_contains, assert_lacks, find_dataset_id, get, remove_file, search_datasets, send,
+    withdraw_dataset,
+};
 
 const SAMPLES: &str = "Badplats;Datum;E. coli\nÅviken;2026-06-01;1 200\nAlsjön;2026-06-01;15\n";
 
+/// Returns the id of an agency's first dataset.
 async fn dataset_of(node: &Node, agency: AgencyId) -> String {
-    let page = get(node, &format!("/api/v1/datasets?agency={agency}&kind=dataset")).await;
-    page.json::<dela_protocol::api::SearchPage>().datasets[0].id.to_string()
+    search_datasets(node, &format!("agency={agency}&kind=dataset")).await.datasets[0].id.to_string()
+}
+
+async fn files_of(node: &Node, id: &str) -> Vec<DataFile> {
+    get(node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().files
+}
+
+/// Submits a form, and returns the page that it redirects to.
+pub(super) async fn submit(browser: &Browser<'_>, path: &str, form: &[(&str, &str)]) -> String {
+    browser.follow(&browser.post(path, form).await).await.text()
 }
 
 #[tokio::test]
-async fn a_file_is_listed_queried_downloaded_and_withdrawn_with_its_dataset() {
+async fn a_shared_file_is_served_until_its_dataset_is_withdrawn() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    let answer = try_put_csv(&node, &id, "name=prover.csv", SAMPLES).await;
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-    let report: EditionReport = answer.json();
-    assert!(report.is_new && report.no_table.is_none());
-    assert!(
-        !try_put_csv(&node, &id, "name=prover.csv", SAMPLES).await.json::<EditionReport>().is_new
-    );
+    let download = format!("/dataset/{id}/file/prover.csv");
 
-    let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
-    let table = &view.files[0].editions[0].tables[0];
-    assert_eq!((table.rows, table.first_rows[0][0].as_str()), (2, "Åviken"));
+    let first: EditionReport = put_csv(&node, &id, "prover.csv", SAMPLES).await.json();
+    assert!(first.is_new);
+    assert!(first.no_table.is_none());
+    let repeated: EditionReport = put_csv(&node, &id, "prover.csv", SAMPLES).await.json();
+    assert!(!repeated.is_new);
 
-    let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
-    assert!(page.contains("Åviken</td>") && page.contains("Visa och filtrera"), "{page}");
-    let path = format!("/dataset/{id}/table?lang=sv&_file=prover.csv&E.+coli__greater=100");
-    let page = get(&node, &path).await.text();
-    assert!(page.contains("1 rad<") && page.contains("Åviken</td>"), "{page}");
-    assert!(!page.contains("Alsjön</td>"), "{page}");
+    assert_samples_are_previewed_and_filtered_on_pages(&node, &id).await;
+    assert_samples_are_queried_in_the_api(&node, &id).await;
+    assert_samples_are_downloaded_whole_or_in_part(&node, &download).await;
 
-    let rows = format!("/api/v1/datasets/{id}/rows?_sort=E.+coli&_limit=1");
-    let rows = get(&node, &rows).await;
-    let asked: serde_json::Value = rows.json();
-    assert_eq!((&asked["total"], &asked["rows"][0]["Badplats"]), (&2.into(), &"Alsjön".into()));
-    assert!(asked["next"].as_str().unwrap().ends_with("&_after=1"), "{asked}");
-    let csv = get(&node, &format!("/api/v1/datasets/{id}/rows?_format=csv")).await;
-    assert_eq!(
-        csv.text(),
-        "Badplats,Datum,E. coli\r\nÅviken,2026-06-01,1200\r\nAlsjön,2026-06-01,15\r\n"
-    );
-
-    let file = format!("/dataset/{id}/file/prover.csv");
-    let fetched = get(&node, &file).await;
-    assert_eq!((fetched.status, fetched.text()), (StatusCode::OK, SAMPLES.to_owned()));
-    assert!(fetched.header("content-disposition").starts_with("attachment"));
-    let part = Request::get(&file).header("range", "bytes=0-7").body(Body::empty()).unwrap();
-    let part = send(&node.router, part).await;
-    assert_eq!((part.status, part.text().as_str()), (StatusCode::PARTIAL_CONTENT, "Badplats"));
-
-    // A client with the current tag gets nothing, and one that resumes another edition gets it all.
-    let held = fetched.header("etag").to_owned();
-    let again = Request::get(&file).header("if-none-match", &held).body(Body::empty()).unwrap();
-    assert_eq!(send(&node.router, again).await.status, StatusCode::NOT_MODIFIED);
-    let rest = Request::get(&file).header("range", "bytes=8-").header("if-range", "\"other\"");
-    let rest = send(&node.router, rest.body(Body::empty()).unwrap()).await;
-    assert_eq!(rest.text(), SAMPLES, "the rest of another edition would be no file");
-
-    let gone = send_as_operator(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await;
-    assert_eq!(gone.status, StatusCode::OK, "{}", gone.text());
-    assert_eq!(get(&node, &file).await.status, StatusCode::GONE);
-    assert_eq!(node.files_in("files"), 0, "a dataset takes its files with it");
+    withdraw_dataset(&node, &id).await;
+    assert_eq!(get(&node, &download).await.status, StatusCode::GONE);
+    assert_eq!(node.files_in("files"), 0);
     assert_eq!(node.files_in("trash"), 1);
+}
+
+async fn assert_samples_are_previewed_and_filtered_on_pages(node: &Node, id: &str) {
+    let preview = &files_of(node, id).await[0].editions[0].tables[0];
+    assert_eq!(preview.rows, 2);
+    assert_eq!(preview.first_rows[0][0], "Åviken");
+
+    let dataset_page = get(node, &format!("/dataset/{id}?lang=sv")).await.text();
+    assert_contains_all(&dataset_page, &["Åviken</td>", "Visa och filtrera"]);
+
+    let path = format!("/dataset/{id}/table?lang=sv&_file=prover.csv&E.+coli__greater=100");
+    let filtered = get(node, &path).await.text();
+    assert_contains_all(&filtered, &["1 rad<", "Åviken</td>"]);
+    assert_lacks(&filtered, "Alsjön</td>");
+}
+
+async fn assert_samples_are_queried_in_the_api(node: &Node, id: &str) {
+    let rows = format!("/api/v1/datasets/{id}/rows");
+    let lowest = expect_json(&get(node, &format!("{rows}?_sort=E.+coli&_limit=1")).await);
+    assert_eq!(lowest["total"], 2);
+    assert_eq!(lowest["rows"][0]["Badplats"], "Alsjön");
+    assert!(lowest["next"].as_str().unwrap().ends_with("&_after=1"), "{lowest}");
+
+    let csv = get(node, &format!("{rows}?_format=csv")).await.text();
+    assert_eq!(csv, "Badplats,Datum,E. coli\r\nÅviken,2026-06-01,1200\r\nAlsjön,2026-06-01,15\r\n");
+}
+
+async fn assert_samples_are_downloaded_whole_or_in_part(node: &Node, download: &str) {
+    let whole = get(node, download).await;
+    assert_eq!(whole.status, StatusCode::OK);
+    assert_eq!(whole.text(), SAMPLES);
+    assert!(whole.header("content-disposition").starts_with("attachment"));
+
+    let part = get_with_headers(node, download, &[("range", "bytes=0-7")]).await;
+    assert_eq!(part.status, StatusCode::PARTIAL_CONTENT);
+    assert_eq!(part.text(), "Badplats");
+
+    let cached = get_with_headers(node, download, &[("if-none-match", whole.header("etag"))]).await;
+    assert_eq!(cached.status, StatusCode::NOT_MODIFIED);
+
+    let resuming_other_edition = [("range", "bytes=8-"), ("if-range", "\"other\"")];
+    let resumed = get_with_headers(node, download, &resuming_other_edition).await;
+    assert_eq!(resumed.text(), SAMPLES, "the rest of another edition would be no file");
 }
 
 #[tokio::test]
 async fn a_chart_covers_all_rows_or_the_filtered_ones() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    let mut file = "Punkt;Månad;Antal;lat;lon\n".to_owned();
+    // These are more rows than the signed preview has.
+    let mut csv = "Punkt;Månad;Antal;lat;lon\n".to_owned();
     for month in 1..=12 {
-        writeln!(file, "Torget;2025-{month:02};{};57,5;12,1", 1_000 * month).unwrap();
-        writeln!(file, "Hamnen;2025-{month:02};500;57,6;12,2").unwrap();
+        writeln!(csv, "Torget;2025-{month:02};{};57,5;12,1", 1_000 * month).unwrap();
+        writeln!(csv, "Hamnen;2025-{month:02};500;57,6;12,2").unwrap();
     }
-    try_put_csv(&node, &id, "name=antal.csv", &file).await;
-    // The table has more rows than the signed preview, and all are on the map and in the chart.
-    let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
-    assert!(page.contains("<figcaption>2 platser</figcaption>"), "{page}");
+    put_csv(&node, &id, "antal.csv", &csv).await;
     let table = format!("/dataset/{id}/table?lang=sv");
-    let page = get(&node, &table).await.text();
-    let said = "Torget. 2025-01: 1\u{a0}000. 2025-12: 12\u{a0}000. Hamnen. 2025-01: 500.";
-    assert!(page.contains("Antal efter Månad och Punkt") && page.contains(said), "{page}");
-    assert!(page.contains("Räknat på 24 rader."), "{page}");
 
-    let page = get(&node, &format!("{table}&Punkt=Hamnen&_by=-&_how=mean")).await.text();
-    assert!(page.contains("Antal efter Månad<") && page.contains("Räknat på 12 rader."), "{page}");
+    let with_map = get_page(&node, &format!("/dataset/{id}?lang=sv")).await;
+    assert_contains(&with_map, "<figcaption>2 platser</figcaption>");
+
+    let all = get_page(&node, &table).await;
+    assert_contains_all(&all, &["Antal efter Månad och Punkt", "Räknat på 24 rader."]);
+    assert_contains(
+        &all,
+        "Torget. 2025-01: 1\u{a0}000. 2025-12: 12\u{a0}000. Hamnen. 2025-01: 500.",
+    );
+
+    let filtered = get_page(&node, &format!("{table}&Punkt=Hamnen&_by=-&_how=mean")).await;
+    assert_contains_all(&filtered, &["Antal efter Månad<", "Räknat på 12 rader."]);
     // The chart options survive a change of filters, and vice versa.
-    assert!(page.contains(r#"<input type="hidden" name="_how" value="mean">"#), "{page}");
-    assert!(page.contains(r#"<input type="hidden" name="Punkt" value="Hamnen">"#), "{page}");
-    let page = get(&node, &format!("{table}&_along=Punkt&_measure=lat")).await.text();
-    assert!(page.contains("Antal rader efter Punkt"), "no coordinate is measured: {page}");
+    assert_contains(&filtered, r#"<input type="hidden" name="_how" value="mean">"#);
+    assert_contains(&filtered, r#"<input type="hidden" name="Punkt" value="Hamnen">"#);
+
+    // A coordinate is no measure, so the chart counts rows instead.
+    let of_latitude = get_page(&node, &format!("{table}&_along=Punkt&_measure=lat")).await;
+    assert_contains(&of_latitude, "Antal rader efter Punkt");
 }
 
 #[tokio::test]
 async fn a_dataset_is_found_by_the_columns_of_its_tables_as_long_as_it_has_them() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    let found = async |words: &str| {
-        let answer = get(&node, &format!("/api/v1/datasets?match=all&q={words}")).await;
-        let page: SearchPage = answer.json();
-        page.datasets.into_iter().map(|hit| (hit.id.to_string(), hit.columns)).collect::<Vec<_>>()
-    };
-    assert!(found("syrehalt").await.is_empty());
+    let hits_for =
+        async |word| search_datasets(&node, &format!("match=all&q={word}")).await.datasets;
+    assert!(hits_for("syrehalt").await.is_empty());
 
-    try_put_csv(&node, &id, "name=sjo.csv", "Sjö;syrehalt_mg\nAlsjön;8,1\n").await;
-    let columns = vec!["Sjö".to_owned(), "syrehalt_mg".to_owned()];
-    assert_eq!(found("syrehalt").await, [(id.clone(), columns)]);
+    put_csv(&node, &id, "sjo.csv", "Sjö;syrehalt_mg\nAlsjön;8,1\n").await;
+    let hits = hits_for("syrehalt").await;
+    assert_eq!(hits.len(), 1);
+    assert_eq!(hits[0].id.to_string(), id);
+    assert_eq!(hits[0].columns, ["Sjö", "syrehalt_mg"]);
     let page = get(&node, "/search?lang=sv&q=syrehalt").await.text();
-    assert!(page.contains("kolumn <mark>syrehalt_mg</mark>"), "{page}");
+    assert_contains(&page, "kolumn <mark>syrehalt_mg</mark>");
 
-    try_put_csv(&node, &id, "name=sjo.csv", "Sjö;Djup\nAlsjön;8,1\n").await;
-    assert!(found("syrehalt").await.is_empty(), "another edition has other columns");
-    let path = format!("/api/v1/datasets/{id}/files?name=sjo.csv");
-    assert_eq!(
-        send_as_operator(&node, "DELETE", &path, "", "").await.status,
-        StatusCode::NO_CONTENT
-    );
-    assert!(found("djup").await.is_empty(), "it was taken back");
+    put_csv(&node, &id, "sjo.csv", "Sjö;Djup\nAlsjön;8,1\n").await;
+    assert!(hits_for("syrehalt").await.is_empty());
+
+    remove_file(&node, &id, "sjo.csv").await;
+    assert!(hits_for("djup").await.is_empty());
 }
 
 #[tokio::test]
 async fn a_file_with_privacy_findings_needs_confirmation() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
-    let refused = try_put_csv(&node, &id, "name=a.csv&language=sv", file).await;
+    let with_identity_number = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
+
+    let refused = try_put_csv(&node, &id, "name=a.csv&language=sv", with_identity_number).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", refused.text());
-    let problem: Problem = refused.json();
-    assert_eq!(problem.findings.len(), 1);
-    assert!(!refused.text().contains("1212-1212"), "the number is not repeated");
-    let shared = try_put_csv(&node, &id, "name=a.csv&anyway=true", file).await;
-    assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
+    assert_eq!(refused.json::<Problem>().findings.len(), 1);
+    assert_lacks(&refused.text(), "1212-1212");
+
+    let confirmed = try_put_csv(&node, &id, "name=a.csv&anyway=true", with_identity_number).await;
+    assert_eq!(confirmed.status, StatusCode::OK, "{}", confirmed.text());
 }
 
 #[tokio::test]
-async fn an_invalid_upload_is_refused_with_a_hint() {
+async fn an_upload_needs_a_valid_request_but_no_table() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    for (query, status) in [
-        ("", StatusCode::BAD_REQUEST),
-        ("name=../key", StatusCode::BAD_REQUEST),
-        ("name=a.csv&nme=b", StatusCode::BAD_REQUEST),
-    ] {
-        let refused = try_put_csv(&node, &id, query, SAMPLES).await;
-        assert_eq!(refused.status, status, "{query}: {}", refused.text());
+
+    for invalid_query in ["", "name=../key", "name=a.csv&nme=b"] {
+        let refused = try_put_csv(&node, &id, invalid_query, SAMPLES).await;
+        assert_eq!(refused.status, StatusCode::BAD_REQUEST, "{invalid_query}: {}", refused.text());
         assert!(refused.json::<Problem>().hint.is_some());
     }
-    let others = dataset_of(&node, node.other).await;
-    assert_eq!(
-        try_put_csv(&node, &others, "name=a.csv", SAMPLES).await.status,
-        StatusCode::FORBIDDEN
-    );
-    let path = format!("/api/v1/datasets/{id}/files?name=a.csv");
-    let anonymous = Request::post(&path).body(Body::from(SAMPLES)).unwrap();
-    assert_eq!(send(&node.router, anonymous).await.status, StatusCode::UNAUTHORIZED);
-    let report: EditionReport = try_put_csv(&node, &id, "name=tom.csv", "").await.json();
-    assert_eq!((report.edition.bytes, report.no_table.is_some()), (0, true));
-    let report: EditionReport =
-        try_put_csv(&node, &id, "name=a.pdf", "%PDF-1.7 \u{1}").await.json();
-    assert!(report.no_table.is_some(), "any file is shared, and not every one has a table");
-    let asked = get(&node, &format!("/api/v1/datasets/{id}/rows")).await;
-    assert_eq!(asked.status, StatusCode::NOT_FOUND, "{}", asked.text());
+
+    let foreign_dataset = dataset_of(&node, node.other).await;
+    let to_foreign = try_put_csv(&node, &foreign_dataset, "name=a.csv", SAMPLES).await;
+    assert_eq!(to_foreign.status, StatusCode::FORBIDDEN);
+
+    let without_token = Request::post(format!("/api/v1/datasets/{id}/files?name=a.csv"));
+    let anonymous = send(&node.router, without_token.body(Body::from(SAMPLES)).unwrap()).await;
+    assert_eq!(anonymous.status, StatusCode::UNAUTHORIZED);
+
+    assert_files_without_a_table_are_shared(&node, &id).await;
+}
+
+async fn assert_files_without_a_table_are_shared(node: &Node, id: &str) {
+    let empty: EditionReport = put_csv(node, &id, "tom.csv", "").await.json();
+    assert_eq!(empty.edition.bytes, 0);
+    assert!(empty.no_table.is_some());
+
+    let document: EditionReport = put_csv(node, &id, "a.pdf", "%PDF-1.7 \u{1}").await.json();
+    assert!(document.no_table.is_some());
+
+    let rows = get(node, &format!("/api/v1/datasets/{id}/rows")).await;
+    assert_eq!(rows.status, StatusCode::NOT_FOUND, "{}", rows.text());
 }
 
 #[tokio::test]
 async fn harvesters_find_a_shared_file_as_a_distribution() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    try_put_csv(&node, &id, "name=prover%202026.csv", SAMPLES).await;
-    for path in ["/datasets/dcat?format=turtle", "/catalog.ttl"] {
-        let text = get(&node, path).await.text();
-        let address = format!("/dataset/{id}/file/prover%202026.csv>");
-        assert!(text.contains(&address) && text.contains("media-types/text/csv"), "{path}: {text}");
+    put_csv(&node, &id, "prover%202026.csv", SAMPLES).await;
+
+    for export in ["/datasets/dcat?format=turtle", "/catalog.ttl"] {
+        let turtle = get(&node, export).await.text();
+        assert_contains(&turtle, &format!("/dataset/{id}/file/prover%202026.csv>"));
+        assert_contains(&turtle, "media-types/text/csv");
     }
 }
 
 #[tokio::test]
-async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discarded() {
+async fn a_clerk_decides_whether_an_uploaded_file_becomes_and_stays_public() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
     let browser = Browser::sign_in(&node).await;
-    let view = format!("/api/v1/datasets/{id}");
-    let sent = browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
-    let page = browser.follow(&sent).await.text();
-    assert!(
-        page.contains("Nothing has been published yet") && page.contains("Check this before"),
-        "{page}"
-    );
+    let with_identity_number = "Personnummer;Namn\n19121212-1212;Eva\n";
+    let share = "/share/files/share?lang=en";
+    let dataset = ("dataset", id.as_str());
 
-    let give_up = [("dataset", id.as_str()), ("do", "give-up")];
-    let done = browser.post("/share/files/share?lang=en", &give_up).await;
-    assert!(browser.follow(&done).await.text().contains("Nobody else has seen it"));
+    let upload = browser.send_file(&id, "a.csv", with_identity_number).await;
+    let preview = browser.follow(&upload).await.text();
+    assert_contains_all(&preview, &["Nothing has been published yet", "Check this before"]);
+
+    let discarded = submit(&browser, share, &[dataset, ("do", "give-up")]).await;
+    assert_contains(&discarded, "Nobody else has seen it");
     assert_eq!(node.files_in("files"), 0);
 
-    // The identity number must be confirmed with `anyway`, which the first attempt leaves out.
-    browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
-    let fields = [("dataset", id.as_str()), ("anyway", "yes")];
-    let unsaid = browser.post("/share/files/share?lang=en", &fields[..1]).await;
-    assert!(browser.follow(&unsaid).await.text().contains("or tick the box"));
-    assert!(get(&node, &view).await.json::<DatasetView>().files.is_empty());
-    let done = browser.post("/share/files/share?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file has been published."));
-    assert_eq!(get(&node, &view).await.json::<DatasetView>().files.len(), 1);
+    browser.send_file(&id, "a.csv", with_identity_number).await;
+    let unconfirmed = submit(&browser, share, &[dataset]).await;
+    assert_contains(&unconfirmed, "or tick the box");
+    assert!(files_of(&node, &id).await.is_empty());
 
-    // The dataset's own page also offers the upload form, but only to signed-in users.
-    let path = format!("/dataset/{id}?lang=en");
-    let own = browser.get(&path).await;
-    assert!(own.text().contains("/share/files/send") && own.header("cache-control") == "no-store");
-    assert_eq!(own.header("referrer-policy"), "same-origin");
-    assert!(!get(&node, &path).await.text().contains("/share/files/send"));
+    let confirmed = submit(&browser, share, &[dataset, ("anyway", "yes")]).await;
+    assert_contains(&confirmed, "The file has been published.");
+    assert_eq!(files_of(&node, &id).await.len(), 1);
+    assert_only_staff_get_the_upload_form(&node, &browser, &id).await;
 
-    let fields = [("dataset", id.as_str()), ("name", "a.csv")];
-    let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("is in the trash"));
+    let removed =
+        submit(&browser, "/share/files/take-back?lang=en", &[dataset, ("name", "a.csv")]).await;
+    assert_contains(&removed, "is in the trash");
     assert_eq!(node.files_in("files"), 0);
+}
+
+async fn assert_only_staff_get_the_upload_form(node: &Node, browser: &Browser<'_>, id: &str) {
+    let page = format!("/dataset/{id}?lang=en");
+    let for_staff = browser.get(&page).await;
+    assert_contains(&for_staff.text(), "/share/files/send");
+    assert_eq!(for_staff.header("cache-control"), "no-store");
+    assert_eq!(for_staff.header("referrer-policy"), "same-origin");
+
+    assert_lacks(&get(node, &page).await.text(), "/share/files/send");
 }
 
 #[tokio::test]
 async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    assert!(browser.get("/share?lang=sv").await.text().contains("Publicera eller uppdatera data"));
-    let sent = browser.begin_with_file("", "badvatten_2024.csv", SAMPLES).await;
-    let page = browser.follow(&sent).await.text();
-    assert!(page.contains("value=\"Badvatten 2024\"") && page.contains("Åviken</td>"), "{page}");
-    assert!(page.contains("value=\"2026-06-01\""), "the period is known: {page}");
-    let draft = hidden_field(&page, "draft");
-    // The title was not typed, so it follows the other file.
-    let found = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
-    let sent = browser.begin_with_file(&draft, "prover.csv", found).await;
-    assert!(browser.follow(&sent).await.text().contains("value=\"Prover\""));
+    let draft = start_draft_that_is_filled_in_from_its_file(&browser).await;
 
-    let mut fields = bicycle_dataset_form();
-    // The file takes the place of the link that the `d0.` fields describe.
-    fields.retain(|(name, _)| !name.starts_with("d0."));
-    fields.push(("draft", &draft));
-    let sent = browser.post("/share/dataset?lang=sv", &fields).await;
-    let preview = browser.follow(&sent).await.text();
-    assert!(preview.contains("har personnummer i 1 rad"), "{preview}");
+    // The title was not typed, so it follows the name of a replacing file.
+    let with_identity_number = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
+    let replaced = browser.begin_with_file(&draft, "prover.csv", with_identity_number).await;
+    assert_contains(&browser.follow(&replaced).await.text(), "value=\"Prover\"");
 
-    // The identity number must be confirmed with `anyway`, which the first attempt leaves out.
-    let publish = [("draft", draft.as_str()), ("anyway", "yes")];
-    let unsaid = browser.post("/share/dataset/publish?lang=sv", &publish[..1]).await;
-    assert!(browser.follow(&unsaid).await.text().contains("eller kryssa i rutan"));
-    let found = get(&node, "/api/v1/datasets?q=cyklar").await;
-    assert_eq!(found.json::<dela_protocol::api::SearchPage>().total, 0, "nothing is there yet");
-    let done = browser.post("/share/dataset/publish?lang=sv", &publish).await;
-    assert!(browser.follow(&done).await.text().contains("Publicerad."));
-    let id = super::find_dataset_id(&node, "cyklar").await;
-    let view: DatasetView = get(&node, &format!("/api/v1/datasets/{id}")).await.json();
-    assert_eq!((view.files.len(), view.files[0].name.as_str()), (1, "prover.csv"));
+    let mut form_about_bicycles = form_without_link();
+    form_about_bicycles.push(("draft", &draft));
+    let preview = submit(&browser, "/share/dataset?lang=sv", &form_about_bicycles).await;
+    assert_contains(&preview, "har personnummer i 1 rad");
+
+    let publish = "/share/dataset/publish?lang=sv";
+    let unconfirmed = submit(&browser, publish, &[("draft", &draft)]).await;
+    assert_contains(&unconfirmed, "eller kryssa i rutan");
+    assert_eq!(search_datasets(&node, "q=cyklar").await.total, 0);
+
+    let confirmed = submit(&browser, publish, &[("draft", &draft), ("anyway", "yes")]).await;
+    assert_contains(&confirmed, "Publicerad.");
+    let files = files_of(&node, &find_dataset_id(&node, "cyklar").await).await;
+    assert_eq!(files.len(), 1);
+    assert_eq!(files[0].name, "prover.csv");
+}
+
+/// Starts a dataset from [`SAMPLES`], checks that the form has a title and a period, and returns
+/// the id of the draft.
+async fn start_draft_that_is_filled_in_from_its_file(browser: &Browser<'_>) -> String {
+    assert_contains(&browser.get("/share?lang=sv").await.text(), "Publicera eller uppdatera data");
+    let upload = browser.begin_with_file("", "badvatten_2024.csv", SAMPLES).await;
+    let form = browser.follow(&upload).await.text();
+    assert_contains_all(
+        &form,
+        &["value=\"Badvatten 2024\"", "value=\"2026-06-01\"", "Åviken</td>"],
+    );
+    hidden_field(&form, "draft")
 }
 
 #[tokio::test]
 async fn a_short_file_with_a_huge_response_does_not_exhaust_memory() {
     let node = node_with_catalogues();
     let id = dataset_of(&node, node.own).await;
-    // Every one of the 40,000 rows repeats two labels of 1,000 letters, which makes 80 MB of CSV.
-    let values = |mark: char| -> Vec<String> {
-        (0..200).map(|number| format!("\"{number}{}\"", mark.to_string().repeat(1_000))).collect()
-    };
-    let file = format!(
-        "MATRIX=\"X\";\nTITLE=\"Prov\";\nCONTENTS=\"Antal\";\nSTUB=\"A\",\"B\";\n\
-         VALUES(\"A\")={};\nVALUES(\"B\")={};\nDATA=\n{};\n",
-        values('a').join(","),
-        values('b').join(","),
-        "1 ".repeat(40_000)
-    );
-    let report: EditionReport = try_put_csv(&node, &id, "name=prov.px", &file).await.json();
-    assert_eq!(report.edition.tables[0].rows, 40_000, "{:?}", report.no_table);
-    let refused = get(&node, &format!("/api/v1/datasets/{id}/rows?_format=csv")).await;
-    assert_eq!(refused.status, StatusCode::BAD_REQUEST);
-    assert!(refused.json::<Problem>().hint.unwrap().contains("_limit"));
+    let upload = put_csv(&node, &id, "prov.px", &px_file_that_expands_to_80_mb()).await;
+    assert_eq!(upload.json::<EditionReport>().edition.tables[0].rows, 40_000);
+
+    let all_rows = get(&node, &format!("/api/v1/datasets/{id}/rows?_format=csv")).await;
+
+    assert_eq!(all_rows.status, StatusCode::BAD_REQUEST);
+    assert_contains(&all_rows.json::<Problem>().hint.unwrap(), "_limit");
 }

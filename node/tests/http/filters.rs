@@ -1,12 +1,13 @@
 //! Filters on licences and formats that have no key of their own, and the kinds of events.
 
-use dela_protocol::api::{DatasetKind, Event, EventDetails, EventList, Extended, SearchPage};
+use dela_protocol::api::{DatasetKind, Event, EventDetails, EventList, Extended};
 use serde_json::Value;
 
+use super::file_distributions::facet_counts;
 use super::fixture::{Node, empty_node};
-use super::{get, send_as_operator};
+use super::{get, import_turtle, search_datasets};
 
-const TERMS: &str = "https://data.sjovik.example/villkor";
+const OWN_TERMS: &str = "https://data.sjovik.example/villkor";
 
 const CATALOGUE: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
@@ -23,16 +24,15 @@ const CATALOGUE: &str = r#"
     dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ] .
 "#;
 
-async fn node() -> Node {
+async fn node_with_alfa_beta_and_gamma() -> Node {
     let node = empty_node();
-    let imported =
-        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
+    let imported = import_turtle(&node, CATALOGUE).await;
     assert!(imported.status.is_success(), "{}", imported.text());
     node
 }
 
 /// Returns the titles that occur in a response.
-async fn titles(node: &Node, path: &str, pairs: &[(&str, &str)]) -> String {
+async fn titles_in(node: &Node, path: &str, pairs: &[(&str, &str)]) -> String {
     let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
     let answer = get(node, &format!("{path}?{query}")).await;
     assert!(answer.status.is_success(), "{path}?{query}: {}", answer.text());
@@ -42,9 +42,11 @@ async fn titles(node: &Node, path: &str, pairs: &[(&str, &str)]) -> String {
 
 #[tokio::test]
 async fn an_own_licence_and_an_unknown_format_can_be_filtered_by() {
-    let node = node().await;
-    for (name, field, value, expected) in [
-        ("licence", "license_id", TERMS, "Alfa"),
+    // Alfa and Beta each have their own licence and format. Gamma is a CSV file under CC0.
+    let node = node_with_alfa_beta_and_gamma().await;
+
+    for (parameter, ckan_field, value, expected) in [
+        ("licence", "license_id", OWN_TERMS, "Alfa"),
         ("licence", "license_id", "Fri användning", "Beta"),
         ("licence", "license_id", "other", "Alfa Beta"),
         ("licence", "license_id", "CC0-1.0", "Gamma"),
@@ -56,40 +58,42 @@ async fn an_own_licence_and_an_unknown_format_can_be_filtered_by() {
         ("format", "res_format", "Inget alls", ""),
     ] {
         for path in ["/api/v1/datasets", "/api/v1/datasets.csv", "/catalog.ttl"] {
-            assert_eq!(titles(&node, path, &[(name, value)]).await, expected, "{path} {value}");
+            let found = titles_in(&node, path, &[(parameter, value)]).await;
+            assert_eq!(found, expected, "{path} {value}");
         }
-        let filter = format!("{field}:\"{value}\"");
-        let found = titles(&node, "/api/3/action/package_search", &[("fq", &filter)]).await;
+
+        let filter = format!("{ckan_field}:\"{value}\"");
+        let found = titles_in(&node, "/api/3/action/package_search", &[("fq", &filter)]).await;
         assert_eq!(found, expected, "{filter}");
     }
-    let either = [("licence", TERMS), ("licence", "CC0-1.0")];
-    assert_eq!(titles(&node, "/api/v1/datasets", &either).await, "Alfa Gamma");
+
+    let either = [("licence", OWN_TERMS), ("licence", "CC0-1.0")];
+    assert_eq!(titles_in(&node, "/api/v1/datasets", &either).await, "Alfa Gamma");
 }
 
 #[tokio::test]
-async fn facets_count_the_hits_of_a_filter_on_an_own_licence() {
-    let node = node().await;
-    let page: SearchPage = get(&node, &format!("/api/v1/datasets?licence={TERMS}")).await.json();
-    assert_eq!(page.total, 1);
-    for name in ["format", "licence"] {
-        let facet = page.facets.iter().find(|facet| facet.name == name).unwrap();
-        let counts: Vec<_> = facet.values.iter().map(|one| (&*one.value, one.count)).collect();
-        assert_eq!(counts, [("other", 1)], "{name}");
-    }
+async fn facets_count_an_own_licence_and_format_as_other() {
+    let node = node_with_alfa_beta_and_gamma().await;
+
+    let alfa = search_datasets(&node, &format!("licence={OWN_TERMS}")).await;
+
+    assert_eq!(alfa.total, 1);
+    assert_eq!(facet_counts(&alfa, "format"), [("other", 1)]);
+    assert_eq!(facet_counts(&alfa, "licence"), [("other", 1)]);
 }
 
 #[tokio::test]
 async fn events_state_the_kind_of_record() {
-    let node = node().await;
+    let node = node_with_alfa_beta_and_gamma().await;
+
     let answer = get(&node, "/api/v1/events/latest").await;
+
     let events: Vec<Extended<Event, EventDetails>> =
         serde_json::from_value(answer.json::<Value>()["events"].take()).unwrap();
-    let kind = |title: &str| events.iter().find(|event| event.title == title).unwrap().more.kind;
-    assert_eq!(kind("Alfa"), Some(DatasetKind::Dataset));
-    assert_eq!(kind("Katalog"), Some(DatasetKind::Catalogue));
-    assert_eq!(
-        answer.json::<EventList>().events.len(),
-        events.len(),
-        "as released clients read it"
-    );
+    let kind_of = |title| events.iter().find(|event| event.title == title).unwrap().more.kind;
+    assert_eq!(kind_of("Alfa"), Some(DatasetKind::Dataset));
+    assert_eq!(kind_of("Katalog"), Some(DatasetKind::Catalogue));
+
+    let as_released_clients_read_it: EventList = answer.json();
+    assert_eq!(as_released_clients_read_it.events.len(), events.len());
 }

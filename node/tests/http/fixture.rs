@@ -261,6 +261,16 @@ impl World {
         position
     }
 
+    /// Signs and stores statements of the node's own agency.
+    pub(crate) fn publish_as_own(&mut self, statements: &[Statement]) {
+        self.publish(true, statements);
+    }
+
+    /// Signs and stores statements of the other agency.
+    pub(crate) fn publish_as_other(&mut self, statements: &[Statement]) {
+        self.publish(false, statements);
+    }
+
     /// Notifies the indexer of the changes, and waits until they are searchable.
     fn notify_indexer(&self) {
         let last = self.store.reader().last_change().unwrap();

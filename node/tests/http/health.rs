@@ -3,39 +3,45 @@
 use dela_protocol::api::{HealthPart, HealthReport, HealthState};
 
 use super::fixture::node_with_catalogues;
-use super::{get, send_as_operator};
+use super::requests::request_as_operator;
+use super::{assert_contains, get};
 
 mod problems;
 mod settings;
 
 #[tokio::test]
-async fn each_health_check_has_a_hint_and_a_metric() {
+async fn the_operator_sees_each_health_check_in_the_report_and_the_metrics() {
+    // This node has never been backed up, and its only peer has confirmed no records.
     let node = node_with_catalogues();
     assert_eq!(get(&node, "/api/v1/health").await.status, 401);
-    let path = "/api/v1/health?language=sv";
-    let report: HealthReport = send_as_operator(&node, "GET", path, "text/plain", "").await.json();
-    let parts: Vec<HealthPart> = report.parts.iter().map(|one| one.part).collect();
+
+    let report: HealthReport =
+        request_as_operator(&node, "GET", "/api/v1/health?language=sv").await.json();
+
+    let parts: Vec<HealthPart> = report.parts.iter().map(|check| check.part).collect();
     assert_eq!(parts, HealthPart::ALL);
-    let part = |part| report.parts.iter().find(|one| one.part == part).unwrap();
-    assert_eq!(part(HealthPart::Service).state, HealthState::Good, "{report:#?}");
-    // The only peer has never confirmed that it has the published records.
-    assert_eq!(part(HealthPart::Copies).state, HealthState::Warning, "{report:#?}");
-    let backup = part(HealthPart::Backup);
+    let check_of = |part| report.parts.iter().find(|check| check.part == part).unwrap();
+    assert_eq!(check_of(HealthPart::Service).state, HealthState::Good, "{report:#?}");
+    assert_eq!(check_of(HealthPart::Copies).state, HealthState::Warning, "{report:#?}");
+    let backup = check_of(HealthPart::Backup);
     assert_eq!(backup.state, HealthState::Warning);
-    assert!(backup.message.contains("aldrig"), "{backup:?}");
-    assert!(backup.hint.as_ref().unwrap().contains("delad backup"), "{backup:?}");
+    assert_contains(&backup.message, "aldrig");
+    assert_contains(backup.hint.as_ref().unwrap(), "delad backup");
 
     let metrics = get(&node, "/metrics").await.text();
-    assert!(metrics.contains("dela_health{part=\"backup\"} 2"), "{metrics}");
-    // The alert rules and the dashboard use only metrics that exist.
-    let watched = [
+    assert_contains(&metrics, "dela_health{part=\"backup\"} 2");
+    for name in metrics_used_by_the_alerts_and_the_dashboard() {
+        assert_contains(&metrics, name);
+    }
+}
+
+/// Leaves out the metrics of sources, which exist only on a node that has one.
+fn metrics_used_by_the_alerts_and_the_dashboard() -> impl Iterator<Item = &'static str> {
+    let files = [
         include_str!("../../../packaging/monitoring/alerts.yml"),
         include_str!("../../../packaging/monitoring/dashboard.json"),
     ];
-    let is_of_name = |c: char| c.is_ascii_lowercase() || c == '_';
-    let names = watched.iter().flat_map(|text| text.split(|c| !is_of_name(c)));
-    let names = names.filter(|name| name.starts_with("dela_") && !name.starts_with("dela_source_"));
-    for name in names {
-        assert!(metrics.contains(name), "{name} is not in {metrics}");
-    }
+    let is_separator = |c: char| !c.is_ascii_lowercase() && c != '_';
+    let words = files.into_iter().flat_map(move |text| text.split(is_separator));
+    words.filter(|word| word.starts_with("dela_") && !word.starts_with("dela_source_"))
 }

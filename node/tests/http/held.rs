@@ -6,11 +6,19 @@ use std::fmt::Write as _;
 use dela_protocol::api::{DatasetView, Problem, PublishReport};
 use serde_json::Value;
 
+use super::files::submit;
 use super::fixture::{Node, empty_node};
+use super::requests::{
+    assert_contains_all, expect_json, request_as_operator, try_put_csv, try_put_file,
+};
 use super::share::{Browser, hidden_field};
-use super::{Answer, get, send_as_operator};
+use super::{
+    Answer, assert_contains, confirm_inferred_schema, get, post_dataset, publication_count,
+    send_as_operator,
+};
 
 const JSON: &str = "application/json";
+const DESCRIPTION: &str = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
 
 /// Returns a table with this many rows. Another seed gives other values.
 pub(super) fn sample_table(rows: u64, seed: u64) -> String {
@@ -18,6 +26,11 @@ pub(super) fn sample_table(rows: u64, seed: u64) -> String {
         writeln!(text, "{row};Strand {row};{}", 100 + row + seed).unwrap();
         text
     })
+}
+
+/// Returns a table with this many rows. A longer one begins with the rows of a shorter one.
+pub(super) fn table_of_rows(rows: u64) -> String {
+    sample_table(rows, 0)
 }
 
 /// Returns the editions that wait for review.
@@ -43,30 +56,52 @@ struct Nightly {
 }
 
 impl Nightly {
-    async fn new() -> Self {
+    async fn with_fifty_rows() -> Self {
         let node = empty_node();
-        let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
-        let report: PublishReport =
-            send_as_operator(&node, "POST", "/api/v1/datasets", JSON, new).await.json();
-        let path = format!("/api/v1/datasets/{}", report.id);
-        let id = report.id.to_string();
-        let this = Self { node, path, id };
-        assert_eq!(this.put(&sample_table(50, 0), "").await.status, 200);
-        let schema = get(&this.node, &format!("{}/schema", this.path)).await.text();
-        assert_eq!(this.send("PUT", "/schema", &schema).await.status, 200);
-        this
+        let id =
+            post_dataset(&node, JSON, DESCRIPTION).await.json::<PublishReport>().id.to_string();
+        let path = format!("/api/v1/datasets/{id}");
+        let nightly = Self { node, path, id };
+        assert_eq!(nightly.upload(&table_of_rows(50)).await.status, 200);
+        confirm_inferred_schema(&nightly.node, &nightly.id).await;
+        nightly
     }
 
     async fn send(&self, method: &str, path: &str, body: &str) -> Answer {
         send_as_operator(&self.node, method, &format!("{}{path}", self.path), JSON, body).await
     }
 
-    async fn put(&self, content: &str, query: &str) -> Answer {
-        let path = format!("{}/files?name=natt.csv&language=en{query}", self.path);
-        send_as_operator(&self.node, "POST", &path, "application/octet-stream", content).await
+    async fn upload(&self, content: &str) -> Answer {
+        self.upload_with("", content).await
     }
 
-    async fn rows(&self) -> Option<u64> {
+    /// Uploads an edition of `natt.csv`, with these further parameters.
+    async fn upload_with(&self, options: &str, content: &str) -> Answer {
+        let query = format!("name=natt.csv&language=en&{options}");
+        let query = query.trim_end_matches('&');
+        try_put_file(&self.node, &self.id, query, "application/octet-stream", content).await
+    }
+
+    async fn held_count(&self) -> usize {
+        held_editions(&self.node).await.len()
+    }
+
+    /// Accepts the only edition that waits for review.
+    async fn accept_held(&self) {
+        let (path, _) = only_held_edition(&self.node).await;
+        assert_eq!(
+            request_as_operator(&self.node, "POST", &format!("{path}/accept")).await.status,
+            200
+        );
+    }
+
+    /// Rejects the only edition that waits for review.
+    async fn reject_held(&self) {
+        let (path, _) = only_held_edition(&self.node).await;
+        assert_eq!(request_as_operator(&self.node, "DELETE", &path).await.status, 200);
+    }
+
+    async fn public_rows(&self) -> Option<u64> {
         get(&self.node, &format!("{}/rows", self.path)).await.json::<Value>()["total"].as_u64()
     }
 
@@ -78,199 +113,219 @@ impl Nightly {
 
 #[tokio::test]
 async fn a_failed_export_is_refused_unless_it_is_forced() {
-    let nightly = Nightly::new().await;
-    for failed in [
-        "",
+    let nightly = Nightly::with_fifty_rows().await;
+    let empty_file = "";
+
+    for failed_export in [
+        empty_file,
         "FEL: anslutningen till databasen bröts\n",
         "Kunde inte ansluta\n",
         "<!DOCTYPE html><form><input name=\"user\"></form>",
         r#"{"error":{"code":500,"message":"Databasen svarar inte"}}"#,
         "<ows:ExceptionReport><ows:Exception>timeout</ows:Exception></ows:ExceptionReport>",
     ] {
-        let problem: Problem = nightly.put(failed, "").await.json();
-        assert_eq!(
-            (problem.status, &*problem.findings[0].rule),
-            (422, "failed-export"),
-            "{failed}"
-        );
+        let problem: Problem = nightly.upload(failed_export).await.json();
+        assert_eq!(problem.status, 422, "{failed_export}");
+        assert_eq!(problem.findings[0].rule, "failed-export", "{failed_export}");
     }
-    assert_eq!((nightly.rows().await, nightly.editions().await.len()), (Some(50), 1));
-    assert!(held_editions(&nightly.node).await.is_empty());
-    assert_eq!(nightly.put("", "&anyway=true").await.status, 200);
+    assert_eq!(nightly.public_rows().await, Some(50));
+    assert_eq!(nightly.editions().await.len(), 1);
+    assert_eq!(nightly.held_count().await, 0);
+
+    let forced = nightly.upload_with("anyway=true", empty_file).await;
+    assert_eq!(forced.status, 200);
     assert_eq!(nightly.editions().await.len(), 2);
 }
 
 #[tokio::test]
-async fn publishing_the_dataset_again_does_not_evade_the_check() {
-    let nightly = Nightly::new().await;
-    let draft = nightly.node.publisher.files().draft();
-    std::fs::write(draft.path(), "<html>Logga in</html>").unwrap();
+async fn publishing_the_dataset_again_with_a_failed_export_does_not_evade_the_check() {
+    let nightly = Nightly::with_fifty_rows().await;
+    let login_page = stage_upload(&nightly.node, "<html>Logga in</html>");
+
+    let with_file = format!("/api/v1/datasets?upload={login_page}&name=natt.csv");
+    let answer = send_as_operator(&nightly.node, "POST", &with_file, JSON, DESCRIPTION).await;
+
+    assert_eq!(answer.json::<Problem>().findings[0].rule, "failed-export");
+    assert_eq!(nightly.public_rows().await, Some(50));
+}
+
+/// Stores a finished upload, and returns the id by which a later request can share it.
+fn stage_upload(node: &Node, content: &str) -> String {
+    let draft = node.publisher.files().draft();
+    std::fs::write(draft.path(), content).unwrap();
     let received = dela_node::files::Files::received(draft).unwrap();
-    let upload = nightly.node.publisher.uploads().hold(&received).unwrap();
-    let path = format!("/api/v1/datasets?upload={upload}&name=natt.csv");
-    let same = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
-    let problem: Problem = send_as_operator(&nightly.node, "POST", &path, JSON, same).await.json();
-    assert_eq!((&*problem.findings[0].rule, nightly.rows().await), ("failed-export", Some(50)));
+    node.publisher.uploads().hold(&received).unwrap().to_string()
 }
 
 #[tokio::test]
-async fn a_released_script_may_empty_a_table_or_change_its_columns() {
-    for (content, rows) in
-        [(&*sample_table(0, 0), Some(0)), ("ort;antal\nA;1\nB;2\n", Some(2)), ("[]", None)]
+async fn an_unguarded_sharp_change_is_published_with_a_warning_and_can_be_rejected() {
+    let only_headings = table_of_rows(0);
+    let other_columns = "ort;antal\nA;1\nB;2\n";
+    let no_table = "[]";
+
+    for (content, rows) in [(&*only_headings, Some(0)), (other_columns, Some(2)), (no_table, None)]
     {
-        let nightly = Nightly::new().await;
-        let answer = nightly.put(content, "").await;
+        let nightly = Nightly::with_fifty_rows().await;
+
+        let answer = nightly.upload(content).await;
         assert_eq!(answer.status, 200, "{}", answer.text());
-        assert!(answer.text().contains(r#""rule":"sharp-change""#), "{}", answer.text());
-        let public_rows = nightly.rows().await;
+        assert_contains(&answer.text(), r#""rule":"sharp-change""#);
         if rows.is_some() {
-            assert_eq!(public_rows, rows);
+            assert_eq!(nightly.public_rows().await, rows);
         }
 
-        // Rejecting the published change brings back the last good edition.
-        let (path, _) = only_held_edition(&nightly.node).await;
-        assert_eq!(send_as_operator(&nightly.node, "DELETE", &path, JSON, "").await.status, 200);
-        assert_eq!((nightly.rows().await, held_editions(&nightly.node).await.len()), (Some(50), 0));
+        nightly.reject_held().await;
+        assert_eq!(nightly.public_rows().await, Some(50));
+        assert_eq!(nightly.held_count().await, 0);
     }
 }
 
 #[tokio::test]
 async fn the_last_good_edition_outlasts_the_limit_on_editions() {
-    let nightly = Nightly::new().await;
-    let good = nightly.editions().await.remove(0);
-    // A file keeps 12 editions, so 14 nights would normally push the good one out.
-    for night in 1..=14 {
-        assert_eq!(nightly.put(&sample_table(3, night), "").await.status, 200);
-    }
-    let editions = nightly.editions().await;
-    assert_eq!((editions.len(), editions.last()), (12, Some(&good)));
-    let (path, rule) = only_held_edition(&nightly.node).await;
-    assert_eq!(rule, "sharp-change");
+    let nightly = Nightly::with_fifty_rows().await;
+    let good_edition = nightly.editions().await.remove(0);
+    let editions_max = 12;
 
-    assert_eq!(
-        send_as_operator(&nightly.node, "POST", &format!("{path}/accept"), JSON, "").await.status,
-        200
-    );
-    assert_eq!((nightly.rows().await, held_editions(&nightly.node).await.len()), (Some(3), 0));
-    let back =
-        nightly.send("POST", &format!("/files/current?name=natt.csv&edition={good}"), "").await;
-    assert_eq!((back.status.as_u16(), nightly.rows().await), (200, Some(50)), "{}", back.text());
+    for night in 1..=14 {
+        let three_new_rows = sample_table(3, night);
+        let answer = nightly.upload(&three_new_rows).await;
+        assert_eq!(answer.status, 200);
+    }
+
+    let editions = nightly.editions().await;
+    assert_eq!(editions.len(), editions_max);
+    assert_eq!(editions.last(), Some(&good_edition));
+    let (_, finding) = only_held_edition(&nightly.node).await;
+    assert_eq!(finding, "sharp-change");
+
+    nightly.accept_held().await;
+    assert_eq!(nightly.public_rows().await, Some(3));
+    assert_eq!(nightly.held_count().await, 0);
+
+    let revert = format!("/files/current?name=natt.csv&edition={good_edition}");
+    expect_json(&nightly.send("POST", &revert, "").await);
+    assert_eq!(nightly.public_rows().await, Some(50));
     let files: Value = get(&nightly.node, &format!("{}/files", nightly.path)).await.json();
     assert_eq!(files["files"][0]["schema_status"], "confirmed");
 }
 
 #[tokio::test]
 async fn a_guarded_upload_is_held_until_it_is_accepted_discarded_or_superseded() {
-    let nightly = Nightly::new().await;
-    let node = &nightly.node;
-    let fewer_columns =
-        sample_table(50, 0).replace(";Strand", " Strand").replace("id;badplats", "id");
-    for (content, reason) in [
-        (sample_table(25, 0), "from 50 to 25"),
-        (sample_table(40, 0) + "ORA-01555: snapshot too old\n", "ends with an error"),
-        (fewer_columns, "missing: badplats"),
-    ] {
-        let problem: Problem = nightly.put(&content, "&guard=true&anyway=true").await.json();
-        assert_eq!((problem.status, &*problem.problem_type), (409, "/problems/held"));
-        assert!(problem.findings[0].message.contains(reason), "{problem:?}");
-        let (path, _) = only_held_edition(node).await;
-        assert_eq!(
-            send_as_operator(node, "GET", &format!("{path}/file"), JSON, "").await.text(),
-            content
-        );
-        assert_eq!(get(node, &format!("{path}/file")).await.status, 401);
-        assert_eq!(nightly.rows().await, Some(50));
-    }
+    let nightly = Nightly::with_fifty_rows().await;
+    let ends_with_error = table_of_rows(40) + "ORA-01555: snapshot too old\n";
+    let lacks_a_column =
+        table_of_rows(50).replace(";Strand", " Strand").replace("id;badplats", "id");
 
-    // A sound upload supersedes the held one.
-    let (superseded, _) = only_held_edition(node).await;
-    assert_eq!(nightly.put(&sample_table(46, 0), "&guard=true").await.status, 200);
-    assert_eq!((held_editions(node).await.len(), node.files_in("held")), (0, 0));
-    assert_eq!(
-        send_as_operator(node, "POST", &format!("{superseded}/accept"), JSON, "").await.status,
-        404
-    );
+    assert_is_held_because(&nightly, &table_of_rows(25), "from 50 to 25").await;
+    assert_is_held_because(&nightly, &ends_with_error, "ends with an error").await;
+    assert_is_held_because(&nightly, &lacks_a_column, "missing: badplats").await;
 
-    // The next one is discarded.
-    nightly.put(&sample_table(1, 0), "&guard=true").await;
-    assert_eq!(
-        send_as_operator(node, "DELETE", &only_held_edition(node).await.0, JSON, "").await.status,
-        200
-    );
-    assert_eq!((nightly.rows().await, node.files_in("held")), (Some(46), 0));
+    assert_a_sound_upload_supersedes_the_hold(&nightly, &table_of_rows(46)).await;
 
-    // The last one is accepted, with 2 of the 46 rows left.
-    nightly.put(&sample_table(2, 0), "&guard=true").await;
-    let (path, _) = only_held_edition(node).await;
-    let compared: Value = send_as_operator(node, "GET", &path, JSON, "").await.json();
-    assert_eq!(compared["difference"]["counts"]["removed"], 44, "{compared}");
-    assert_eq!(
-        send_as_operator(node, "POST", &format!("{path}/accept"), JSON, "").await.status,
-        200
-    );
-    assert_eq!((nightly.rows().await, held_editions(node).await.len()), (Some(2), 0));
+    nightly.upload_with("guard=true", &table_of_rows(1)).await;
+    nightly.reject_held().await;
+    assert_eq!(nightly.public_rows().await, Some(46));
+    assert_eq!(nightly.node.files_in("held"), 0);
+
+    nightly.upload_with("guard=true", &table_of_rows(2)).await;
+    let (hold, _) = only_held_edition(&nightly.node).await;
+    let review: Value = request_as_operator(&nightly.node, "GET", &hold).await.json();
+    assert_eq!(review["difference"]["counts"]["removed"], 46 - 2, "{review}");
+    nightly.accept_held().await;
+    assert_eq!(nightly.public_rows().await, Some(2));
+    assert_eq!(nightly.held_count().await, 0);
+}
+
+/// Uploads a file with the guard, and checks that only staff can see it.
+async fn assert_is_held_because(nightly: &Nightly, content: &str, reason: &str) {
+    let problem: Problem = nightly.upload_with("guard=true&anyway=true", content).await.json();
+    assert_eq!(problem.status, 409);
+    assert_eq!(problem.problem_type, "/problems/held");
+    assert_contains(&problem.findings[0].message, reason);
+
+    let (hold, _) = only_held_edition(&nightly.node).await;
+    let held_file = format!("{hold}/file");
+    assert_eq!(request_as_operator(&nightly.node, "GET", &held_file).await.text(), content);
+    assert_eq!(get(&nightly.node, &held_file).await.status, 401);
+    assert_eq!(nightly.public_rows().await, Some(50));
+}
+
+async fn assert_a_sound_upload_supersedes_the_hold(nightly: &Nightly, content: &str) {
+    let (hold, _) = only_held_edition(&nightly.node).await;
+
+    let upload = nightly.upload_with("guard=true", content).await;
+
+    assert_eq!(upload.status, 200);
+    assert_eq!(nightly.held_count().await, 0);
+    assert_eq!(nightly.node.files_in("held"), 0);
+    let acceptance = request_as_operator(&nightly.node, "POST", &format!("{hold}/accept")).await;
+    assert_eq!(acceptance.status, 404);
 }
 
 #[tokio::test]
 async fn the_guard_of_a_dataset_holds_uploads_and_can_allow_fewer_rows() {
-    let nightly = Nightly::new().await;
-    // With `ask`, a sharp change is refused (422). With the guard, it is held (409).
-    assert_eq!(nightly.put(&sample_table(1, 0), "&ask=true").await.status, 422);
+    let nightly = Nightly::with_fifty_rows().await;
+    let refused = nightly.upload_with("ask=true", &table_of_rows(1)).await;
+    assert_eq!(refused.status, 422, "without the guard, nothing is held");
+
     nightly.send("PATCH", "/guard", r#"{"hold_uploads":true}"#).await;
-    assert_eq!(nightly.put(&sample_table(0, 0), "").await.status, 409);
+    let held = nightly.upload(&table_of_rows(0)).await;
+    assert_eq!(held.status, 409);
 
     let guard = nightly.send("PATCH", "/guard", r#"{"allow_shrink":true}"#).await;
     assert_eq!(guard.text(), r#"{"hold_uploads":true,"allow_shrink":true,"closed_periods":"ask"}"#);
-    assert_eq!(nightly.put(&sample_table(0, 0), "").await.status, 200);
-    assert!(held_editions(&nightly.node).await.is_empty());
-    // Other columns are still held.
-    assert_eq!(nightly.put("ort;antal\nA;1\n", "").await.status, 409);
+    let allowed = nightly.upload(&table_of_rows(0)).await;
+    assert_eq!(allowed.status, 200);
+    assert_eq!(nightly.held_count().await, 0);
+
+    let other_columns = nightly.upload("ort;antal\nA;1\n").await;
+    assert_eq!(other_columns.status, 409);
 }
 
 #[tokio::test]
 async fn a_file_that_no_longer_fits_its_specification_is_held() {
-    let nightly = Nightly::new().await;
+    let Nightly { node, id, .. } = Nightly::with_fifty_rows().await;
     let specification = r#"{"title":"Bad","iris":["https://spec.example/bad"],"schema":{"fields":
         [{"name":"strand","constraints":{"required":true}},{"name":"grader"}]}}"#;
-    send_as_operator(&nightly.node, "POST", "/api/v1/specifications", JSON, specification).await;
-    let path = format!("{}/files?name=b.csv&guard=true&language=en", nightly.path);
-    let joining = format!("{path}&conforms_to=https://spec.example/bad");
-    let fits = "id;strand;grader\n1;Åviken;17\n";
-    let commands = nightly.node.world().commands;
-    assert_eq!(
-        send_as_operator(&nightly.node, "POST", &joining, "text/csv", fits).await.status,
-        200
-    );
-    assert_eq!(nightly.node.world().commands, commands + 1, "one publication");
-    let answer =
-        send_as_operator(&nightly.node, "POST", &path, "text/csv", "id;x;y\n1;Åviken;17\n").await;
-    assert!(answer.json::<Problem>().findings[0].message.contains("specification \"Bad\""));
+    send_as_operator(&node, "POST", "/api/v1/specifications", JSON, specification).await;
+    let guarded = "name=b.csv&guard=true&language=en";
+
+    let publications_before = publication_count(&node);
+    let conforming = format!("{guarded}&conforms_to=https://spec.example/bad");
+    let first = try_put_csv(&node, &id, &conforming, "id;strand;grader\n1;Åviken;17\n").await;
+    assert_eq!(first.status, 200);
+    assert_eq!(publication_count(&node), publications_before + 1);
+
+    let without_required_column = try_put_csv(&node, &id, guarded, "id;x;y\n1;Åviken;17\n").await;
+    let problem: Problem = without_required_column.json();
+    assert_contains(&problem.findings[0].message, "specification \"Bad\"");
 }
 
 #[tokio::test]
 async fn a_clerk_reviews_a_held_edition_and_goes_back_to_an_earlier_one() {
-    let nightly = Nightly::new().await;
+    let nightly = Nightly::with_fifty_rows().await;
+    nightly.upload_with("guard=true", &table_of_rows(5)).await;
     let browser = Browser::sign_in(&nightly.node).await;
-    let dataset = ("dataset", &*nightly.id);
-    nightly.put(&sample_table(5, 0), "&guard=true").await;
+    let dataset = ("dataset", nightly.id.as_str());
+
     let list = browser.get("/share/held?lang=en").await.text();
-    assert!(list.contains("dropped from 50 to 5") && list.contains("natt.csv"), "{list}");
-    let id = hidden_field(&list, "id");
-    let review =
-        browser.follow(&browser.post("/share/held/review?lang=en", &[("id", &id)]).await).await;
-    assert!(review.text().contains("45 rows removed"), "{}", review.text());
-    assert!(review.text().contains("The file replaces natt.csv"), "{}", review.text());
+    assert_contains_all(&list, &["dropped from 50 to 5", "natt.csv"]);
+    let hold = hidden_field(&list, "id");
+    let review = submit(&browser, "/share/held/review?lang=en", &[("id", &hold)]).await;
+    assert_contains_all(&review, &["45 rows removed", "The file replaces natt.csv"]);
 
-    // Without `anyway`, the form returns with a request for confirmation.
-    let unanswered = browser.post("/share/files/share?lang=en", &[dataset]).await;
-    assert!(unanswered.header("location").contains("unsaid"));
-    assert_eq!(nightly.rows().await, Some(50));
-    let shared = browser.post("/share/files/share?lang=en", &[dataset, ("anyway", "yes")]).await;
-    assert_eq!((nightly.rows().await, held_editions(&nightly.node).await.len()), (Some(5), 0));
+    let unconfirmed = browser.post("/share/files/share?lang=en", &[dataset]).await;
+    assert_contains(unconfirmed.header("location"), "unsaid");
+    assert_eq!(nightly.public_rows().await, Some(50));
 
-    let edition = hidden_field(&browser.follow(&shared).await.text(), "edition");
-    let fields = [dataset, ("name", "natt.csv"), ("edition", &edition)];
-    let page = browser.follow(&browser.post("/share/files/current?lang=en", &fields).await).await;
-    assert!(page.text().contains("The earlier edition is current again."));
-    assert_eq!(nightly.rows().await, Some(50));
+    let confirmed =
+        submit(&browser, "/share/files/share?lang=en", &[dataset, ("anyway", "yes")]).await;
+    assert_eq!(nightly.public_rows().await, Some(5));
+    assert_eq!(nightly.held_count().await, 0);
+
+    let earlier_edition = hidden_field(&confirmed, "edition");
+    let revert = [dataset, ("name", "natt.csv"), ("edition", &earlier_edition)];
+    let reverted = submit(&browser, "/share/files/current?lang=en", &revert).await;
+    assert_contains(&reverted, "The earlier edition is current again.");
+    assert_eq!(nightly.public_rows().await, Some(50));
 }

@@ -8,82 +8,93 @@ use dela_protocol::api::{
 };
 use serde_json::json;
 
-use super::fixture::{OWN, node_with_catalogues};
+use super::files::submit;
+use super::fixture::{Node, OWN, node_with_catalogues};
+use super::requests::{assert_contains_all, try_put_file};
 use super::share::{Browser, bicycle_dataset_form};
-use super::{find_dataset_id, get, send_as_operator};
+use super::{
+    assert_contains, assert_lacks, find_dataset_id, get, import_turtle, post_dataset,
+    send_as_operator,
+};
 
-const TEXT: &str = "Gäller Tolvan, 19121212-1212.";
+const TEXT_WITH_NUMBER: &str = "Gäller Tolvan, 19121212-1212.";
 
-fn assert_warned(warnings: &[Finding]) {
+fn assert_warns_without_repeating_the_number(warnings: &[Finding]) {
     assert_eq!(warnings[0].rule, "personal-identity-number");
     assert_eq!(warnings[0].severity, Severity::Warning);
     assert!(!format!("{warnings:?}").contains("1212"), "{warnings:?}");
 }
 
 #[tokio::test]
-async fn a_file_without_a_table_is_held_if_it_has_a_number_or_is_damaged() {
+async fn a_file_without_a_table_is_refused_if_it_has_a_number_or_is_damaged() {
     let node = node_with_catalogues();
     let id = find_dataset_id(&node, "badplatser").await;
-    for (name, content, status) in [
-        ("case.xml", "<case>19121212-1212</case>", StatusCode::UNPROCESSABLE_ENTITY),
-        ("cut.zip", "PK\x03\x04", StatusCode::UNPROCESSABLE_ENTITY),
-        ("report.pdf", "%PDF-1.7", StatusCode::OK),
-    ] {
-        let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        let response =
-            send_as_operator(&node, "POST", &path, "application/octet-stream", content).await;
-        assert_eq!(response.status, status, "{name}: {}", response.text());
-        if status != StatusCode::OK {
-            assert_eq!(response.json::<Problem>().findings.len(), 1);
-        }
+    let upload = async |query, content| {
+        try_put_file(&node, &id, query, "application/octet-stream", content).await
+    };
+
+    let with_number = upload("name=case.xml", "<case>19121212-1212</case>").await;
+    let damaged = upload("name=cut.zip", "PK\x03\x04").await;
+    let harmless = upload("name=report.pdf", "%PDF-1.7").await;
+
+    for refused in [with_number, damaged] {
+        assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", refused.text());
+        assert_eq!(refused.json::<Problem>().findings.len(), 1);
     }
+    assert_eq!(harmless.status, StatusCode::OK, "{}", harmless.text());
 }
 
 #[tokio::test]
-async fn the_api_publishes_descriptions_and_notes_with_a_warning() {
+async fn the_api_publishes_a_text_with_an_identity_number_but_warns() {
     let node = node_with_catalogues();
-    let catalogue = OWN.replace("Badplatser </script><b>norr</b>", TEXT);
-    let response =
-        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &catalogue).await;
-    let report: ImportReport = response.json();
-    assert_eq!(report.changed, 1);
-    assert_warned(&report.warnings);
 
-    let dataset = json!({ "title": [{ "text": "Beslut" }], "description": [{ "text": TEXT }] });
-    let body = dataset.to_string();
-    let report: PublishReport =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &body).await.json();
-    assert_eq!(report.change, Some(ChangeKind::Created));
-    assert_warned(&report.warnings);
+    let one_title_changed = OWN.replace("Badplatser </script><b>norr</b>", TEXT_WITH_NUMBER);
+    let imported: ImportReport = import_turtle(&node, &one_title_changed).await.json();
+    assert_eq!(imported.changed, 1);
+    assert_warns_without_repeating_the_number(&imported.warnings);
 
-    let body =
-        json!({ "kind": "lesson", "title": [{ "text": "Råd" }], "text": [{ "text": TEXT }] });
-    let report: Extended<NoteReport, NoteWarnings> =
-        send_as_operator(&node, "POST", "/api/v1/notes", "application/json", &body.to_string())
-            .await
-            .json();
-    assert_eq!(report.change, Some(ChangeKind::Created));
-    assert_warned(&report.more.warnings);
+    let text = json!([{ "text": TEXT_WITH_NUMBER }]);
+    let dataset = json!({ "title": [{ "text": "Beslut" }], "description": text }).to_string();
+    let published: PublishReport = post_dataset(&node, "application/json", &dataset).await.json();
+    assert_eq!(published.change, Some(ChangeKind::Created));
+    assert_warns_without_repeating_the_number(&published.warnings);
+
+    let note = json!({ "kind": "lesson", "title": [{ "text": "Råd" }], "text": text }).to_string();
+    let answer = send_as_operator(&node, "POST", "/api/v1/notes", "application/json", &note).await;
+    let posted: Extended<NoteReport, NoteWarnings> = answer.json();
+    assert_eq!(posted.change, Some(ChangeKind::Created));
+    assert_warns_without_repeating_the_number(&posted.more.warnings);
 }
 
 #[tokio::test]
 async fn the_page_warns_before_a_description_or_a_note_is_signed() {
-    const WARNING: &str = "Texten innehåller ett personnummer";
     let node = node_with_catalogues();
     let browser = Browser::sign_in(&node).await;
-    for (text, is_warned) in [("Antal cyklar.", false), (TEXT, true)] {
-        let mut fields = bicycle_dataset_form();
-        // The second field is the description.
-        fields[1] = ("description_sv", text);
-        let sent = browser.post("/share/dataset?lang=sv", &fields).await;
-        assert_eq!(browser.follow(&sent).await.text().contains(WARNING), is_warned);
-    }
+    let warning = "Texten innehåller ett personnummer";
 
-    let mut note = vec![("kind", "lesson"), ("title", "Råd"), ("text", TEXT), ("anyway", "yes")];
-    let page = browser.post("/share/note?lang=sv", &note).await.text();
-    assert!(page.contains(WARNING) && page.contains("name=\"warned\""), "{page}");
-    assert_eq!(get(&node, "/api/v1/notes").await.json::<NoteList>().total, Some(0));
+    assert_lacks(&preview_description(&browser, "Antal cyklar.").await, warning);
+    assert_contains(&preview_description(&browser, TEXT_WITH_NUMBER).await, warning);
+
+    let mut note =
+        vec![("kind", "lesson"), ("title", "Råd"), ("text", TEXT_WITH_NUMBER), ("anyway", "yes")];
+    let unconfirmed = browser.post("/share/note?lang=sv", &note).await;
+    assert_contains_all(&unconfirmed.text(), &[warning, "name=\"warned\""]);
+    assert_eq!(note_count(&node).await, 0);
+
     note.push(("warned", "yes"));
-    assert_eq!(browser.post("/share/note?lang=sv", &note).await.status, StatusCode::SEE_OTHER);
-    assert_eq!(get(&node, "/api/v1/notes").await.json::<NoteList>().total, Some(1));
+    let confirmed = browser.post("/share/note?lang=sv", &note).await;
+    assert_eq!(confirmed.status, StatusCode::SEE_OTHER);
+    assert_eq!(note_count(&node).await, 1);
+}
+
+/// Submits a dataset form with this description, and returns its preview.
+async fn preview_description(browser: &Browser<'_>, description: &str) -> String {
+    let mut form = bicycle_dataset_form();
+    // The second field is the description.
+    form[1] = ("description_sv", description);
+    submit(browser, "/share/dataset?lang=sv", &form).await
+}
+
+async fn note_count(node: &Node) -> u64 {
+    get(node, "/api/v1/notes").await.json::<NoteList>().total.unwrap()
 }

@@ -3,23 +3,57 @@
 use axum::http::StatusCode;
 
 use super::fixture::{Node, node_with_catalogues};
-use super::get;
 use super::notes::submit_question;
 use super::requests::{assert_contains_all, text_between};
 use super::share::{Browser, hidden_field};
+use super::{Answer, assert_contains, assert_lacks, get};
 
 const INBOX: &str = "/share/notes?lang=en";
-const NUMBER: &str = "121212-1212";
+const IDENTITY_NUMBER: &str = "121212-1212";
 
-/// Sends a request with an identity number, and returns its id.
-async fn send(node: &Node) -> String {
-    let sent =
-        submit_question(node, &[("kind", "request"), ("title", "Depths"), ("text", NUMBER)]).await;
-    text_between(sent.header("location"), "/ask/", "?").to_owned()
+/// A message from the public in a node's inbox, and a clerk who handles it.
+struct Message<'a> {
+    node: &'a Node,
+    clerk: Browser<'a>,
+    id: String,
 }
 
-async fn receipt(node: &Node, id: &str) -> String {
-    get(node, &format!("/ask/{id}?lang=en")).await.text()
+impl<'a> Message<'a> {
+    /// Sends a request with the title "Depths", whose text is an identity number.
+    async fn with_identity_number(node: &'a Node) -> Self {
+        let fields = [("kind", "request"), ("title", "Depths"), ("text", IDENTITY_NUMBER)];
+        let sent = submit_question(node, &fields).await;
+        let id = text_between(sent.header("location"), "/ask/", "?").to_owned();
+        Self { node, clerk: Browser::sign_in(node).await, id }
+    }
+
+    /// Submits the message's form in the inbox.
+    async fn submit(&self, fields: &[(&str, &str)]) -> Answer {
+        self.clerk.post(INBOX, &[fields, &[("id", &self.id)]].concat()).await
+    }
+
+    async fn answer_privately(&self, text: &str) -> Answer {
+        self.submit(&[("answer", text)]).await
+    }
+
+    /// Publishes the message as the agency's own note. Its text is erased, unless `edits` has one.
+    async fn publish_without_text(&self, edits: &[(&str, &str)]) -> Answer {
+        self.submit(&[edits, &[("deed", "own"), ("text", "")]].concat()).await
+    }
+
+    /// Returns the page on which the sender follows the message.
+    async fn receipt(&self) -> String {
+        get(self.node, &format!("/ask/{}?lang=en", self.id)).await.text()
+    }
+
+    async fn assert_is_in_the_inbox(&self) {
+        assert_contains(&self.clerk.get(INBOX).await.text(), &self.id);
+    }
+}
+
+/// Returns the id of the note that a publication redirects to.
+fn note_id(publication: &Answer) -> &str {
+    text_between(publication.header("location"), "/note/", "?")
 }
 
 async fn public_notes(node: &Node) -> String {
@@ -27,110 +61,112 @@ async fn public_notes(node: &Node) -> String {
 }
 
 #[tokio::test]
-async fn an_answer_reaches_only_the_sender_and_does_not_replace_a_colleagues_unseen() {
+async fn a_private_answer_reaches_only_the_sender_and_is_not_overwritten_unseen() {
     let node = node_with_catalogues();
-    let id = send(&node).await;
-    let desk = Browser::sign_in(&node).await;
-    let position = node.index.own_position().unwrap();
-    let empty = desk.post(INBOX, &[("id", &id), ("answer", " ")]).await;
-    assert_contains_all(&empty.text(), &["Enter an answer", NUMBER]);
-    desk.post(INBOX, &[("id", &id), ("answer", "<b>In May")]).await;
-    assert_contains_all(
-        &receipt(&node, &id).await,
-        &["&lt;b&gt;In May", "not been published", NUMBER],
-    );
+    let message = Message::with_identity_number(&node).await;
+    let position_before = node.index.own_position().unwrap();
 
-    // A colleague answers from a form that did not show the current answer.
-    let late =
-        desk.post(INBOX, &[("id", &id), ("shown", "earlier"), ("answer", "In June")]).await.text();
-    assert_contains_all(&late, &["answered meanwhile", "In May", "In June"]);
-    let shown = hidden_field(&late, "shown");
-    desk.post(INBOX, &[("id", &id), ("shown", &shown), ("answer", "In June")]).await;
-    assert_contains_all(&receipt(&node, &id).await, &["In June"]);
-    // Nothing was signed.
-    assert_eq!(node.index.own_position().unwrap(), position);
+    let blank = message.answer_privately(" ").await;
+    assert_contains_all(&blank.text(), &["Enter an answer", IDENTITY_NUMBER]);
+
+    message.answer_privately("<b>In May").await;
+    let receipt = message.receipt().await;
+    assert_contains_all(&receipt, &["&lt;b&gt;In May", "not been published", IDENTITY_NUMBER]);
+
+    // The field `shown` identifies the answer that a colleague's form showed.
+    let from_old_form = message.submit(&[("shown", "earlier"), ("answer", "In June")]).await.text();
+    assert_contains_all(&from_old_form, &["answered meanwhile", "In May", "In June"]);
+    let current = hidden_field(&from_old_form, "shown");
+    message.submit(&[("shown", &current), ("answer", "In June")]).await;
+    assert_contains(&message.receipt().await, "In June");
+
+    assert_eq!(node.index.own_position().unwrap(), position_before, "nothing was signed");
 }
 
 #[tokio::test]
-async fn every_field_is_checked_before_a_message_is_published() {
+async fn every_field_is_checked_for_personal_data_before_a_message_is_published() {
     let node = node_with_catalogues();
-    let id = send(&node).await;
-    let desk = Browser::sign_in(&node).await;
-    let position = node.index.own_position().unwrap();
-    let link = format!("https://provby.example/{NUMBER}");
-    for field in [
-        ("title", NUMBER),
-        ("text", NUMBER),
+    let message = Message::with_identity_number(&node).await;
+    let position_before = node.index.own_position().unwrap();
+
+    for (field, personal_data) in [
+        ("title", IDENTITY_NUMBER),
+        ("text", IDENTITY_NUMBER),
         ("creator", "prov@provby.example"),
-        ("page", &link),
+        ("page", &format!("https://provby.example/{IDENTITY_NUMBER}")),
         ("answer", "Call 070-174 06 05"),
     ] {
-        // The deed `own` publishes the message as the agency's own note. The empty text replaces
-        // the one with the number.
-        let page = desk.post(INBOX, &[field, ("id", &id), ("deed", "own"), ("text", "")]).await;
-        assert_contains_all(&page.text(), &["confirm that it may be public", field.1]);
+        let stopped = message.publish_without_text(&[(field, personal_data)]).await;
+        assert_contains_all(&stopped.text(), &["confirm that it may be public", personal_data]);
     }
-    let refused = [("id", &*id), ("deed", "own"), ("text", ""), ("state", "declined")];
-    assert_contains_all(&desk.post(INBOX, &refused).await.text(), &["cannot be published"]);
-    assert_eq!(node.index.own_position().unwrap(), position);
+    let declined = message.publish_without_text(&[("state", "declined")]).await;
+    assert_contains(&declined.text(), "cannot be published");
+    assert_eq!(node.index.own_position().unwrap(), position_before, "nothing was signed");
 
-    desk.post(INBOX, &[("id", &id), ("deed", "own"), ("anyway", "yes")]).await;
-    assert_contains_all(&public_notes(&node).await, &[NUMBER]);
+    let publish_with_confirmation = [("deed", "own"), ("anyway", "yes")];
+    message.submit(&publish_with_confirmation).await;
+    assert_contains(&public_notes(&node).await, IDENTITY_NUMBER);
 }
 
 #[tokio::test]
 async fn a_published_message_is_corrected_and_taken_down_with_its_answer() {
     let node = node_with_catalogues();
-    let id = send(&node).await;
-    let desk = Browser::sign_in(&node).await;
-    desk.post(INBOX, &[("id", &id), ("answer", "For you")]).await;
-    let edited = [("id", &*id), ("deed", "own"), ("text", ""), ("answer", "For all")];
-    let published = desk.post(INBOX, &edited).await;
-    let note = text_between(published.header("location"), "/note/", "?");
-    // The message and its answer each have the link.
-    assert_eq!(desk.follow(&published).await.text().matches("Edit or take down").count(), 2);
-    assert!(!get(&node, published.header("location")).await.text().contains("take down"));
+    let message = Message::with_identity_number(&node).await;
+    let clerk = &message.clerk;
+    message.answer_privately("For you").await;
 
-    desk.post("/share/note/edit", &[("id", note), ("title0", "Lakes")]).await;
-    // This edit has an identity number, so it must not be published.
-    desk.post("/share/note/edit", &[("id", note), ("title0", NUMBER)]).await;
+    let published = message.publish_without_text(&[("answer", "For all")]).await;
+    let note_page = published.header("location");
+    let staff_view = clerk.follow(&published).await.text();
+    assert_eq!(staff_view.matches("Edit or take down").count(), 2, "the message and its answer");
+    assert_lacks(&get(&node, note_page).await.text(), "take down");
+
+    // The title "Depths" is corrected, but a second edit is stopped by its identity number.
+    let note = ("id", note_id(&published));
+    clerk.post("/share/note/edit", &[note, ("title0", "Lakes")]).await;
+    clerk.post("/share/note/edit", &[note, ("title0", IDENTITY_NUMBER)]).await;
     let notes = public_notes(&node).await;
     assert_contains_all(&notes, &["Lakes", "For all"]);
-    assert!(["Depths", "For you", NUMBER].iter().all(|text| !notes.contains(text)), "{notes}");
+    for not_public in ["Depths", "For you", IDENTITY_NUMBER] {
+        assert_lacks(&notes, not_public);
+    }
 
-    desk.post("/share/note/withdraw", &[("id", note)]).await;
-    assert_eq!(get(&node, published.header("location")).await.status, StatusCode::GONE);
-    assert_contains_all(&public_notes(&node).await, &["\"notes\":[]"]);
-    assert_contains_all(&receipt(&node, &id).await, &["no longer published", "For you"]);
-    assert_contains_all(&desk.get(INBOX).await.text(), &[&id]);
-    desk.post(INBOX, &[("id", &id), ("answer", "Corrected")]).await;
-    assert_contains_all(&receipt(&node, &id).await, &["no longer published", "Corrected"]);
+    clerk.post("/share/note/withdraw", &[note]).await;
+    assert_eq!(get(&node, note_page).await.status, StatusCode::GONE);
+    assert_contains(&public_notes(&node).await, "\"notes\":[]");
+    assert_contains_all(&message.receipt().await, &["no longer published", "For you"]);
+    message.assert_is_in_the_inbox().await;
+
+    message.answer_privately("Corrected").await;
+    assert_contains_all(&message.receipt().await, &["no longer published", "Corrected"]);
 }
 
 #[tokio::test]
 async fn a_message_that_was_taken_down_can_be_answered_and_published_again() {
     let node = node_with_catalogues();
-    let id = send(&node).await;
-    let desk = Browser::sign_in(&node).await;
-    let form = [("id", &*id), ("deed", "own"), ("text", "")];
-    let published = desk.post(INBOX, &form).await;
-    let note = text_between(published.header("location"), "/note/", "?");
-    desk.post("/share/note/withdraw", &[("id", note)]).await;
-    assert_contains_all(&desk.get(INBOX).await.text(), &[&id]);
-    desk.post(INBOX, &[("id", &id), ("answer", "In May")]).await;
-    assert_contains_all(&receipt(&node, &id).await, &["In May"]);
-    assert_contains_all(&desk.follow(&desk.post(INBOX, &form).await).await.text(), &["Depths"]);
+    let message = Message::with_identity_number(&node).await;
+    let title = "Depths";
+    let published = message.publish_without_text(&[]).await;
+
+    message.clerk.post("/share/note/withdraw", &[("id", note_id(&published))]).await;
+    message.assert_is_in_the_inbox().await;
+
+    message.answer_privately("In May").await;
+    assert_contains(&message.receipt().await, "In May");
+
+    let republished = message.publish_without_text(&[]).await;
+    assert_contains(&message.clerk.follow(&republished).await.text(), title);
 }
 
 #[tokio::test]
-async fn a_public_answer_stops_at_contact_details() {
+async fn a_public_answer_with_a_phone_number_needs_confirmation() {
     let node = node_with_catalogues();
-    let id = send(&node).await;
-    let desk = Browser::sign_in(&node).await;
-    let published = desk.post(INBOX, &[("id", &id), ("deed", "own"), ("text", "")]).await;
-    let note = text_between(published.header("location"), "/note/", "?");
-    let answer = [("answers", note), ("text", "We will call 070-174 06 05")];
-    let page = desk.post("/share/note?lang=en", &answer).await.text();
-    assert_contains_all(&page, &["confirm that it may be public"]);
-    assert!(!public_notes(&node).await.contains("070-174"));
+    let message = Message::with_identity_number(&node).await;
+    let published = message.publish_without_text(&[]).await;
+
+    let answer = [("answers", note_id(&published)), ("text", "We will call 070-174 06 05")];
+    let page = message.clerk.post("/share/note?lang=en", &answer).await.text();
+
+    assert_contains(&page, "confirm that it may be public");
+    assert_lacks(&public_notes(&node).await, "070-174");
 }

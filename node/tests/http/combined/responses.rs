@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use regex::Regex;
 use serde_json::json;
 
-use super::{Ledgers, expect_json};
+use super::{Ledgers, SYDBY, expect_json};
 use crate::http::{Answer, get, send_as_operator};
 
 /// The values that differ between runs, and their placeholders. The files have dates of 2025.
@@ -32,16 +32,22 @@ struct Transcript {
 
 impl Transcript {
     /// Starts with the sample ledgers. Sydby's January file has a second edition.
-    async fn new() -> Self {
-        let ledgers = Ledgers::with_files().await;
-        let corrected = format!("{}A4;2025-01-31;Taxi AB;0,10\n", super::JANUARY);
-        ledgers.put("south", "2025-01.csv", corrected).await;
+    async fn of_sample_ledgers() -> Self {
+        let ledgers = Ledgers::with_sydby_and_norrby().await;
+        let corrected = format!("{}A4;2025-01-31;Taxi AB;0,10\n", super::JANUARY_A1_A2);
+        ledgers.upload(SYDBY, "2025-01.csv", corrected).await;
         Self { ledgers, text: String::new() }
     }
 
     fn expand(&self, text: &str) -> String {
-        let dataset = self.ledgers.dataset("south").to_string();
+        let dataset = self.ledgers.dataset_id(SYDBY).to_string();
         text.replace("DATASET", &dataset).replace("SPECIFICATION", &self.ledgers.id)
+    }
+
+    async fn ckan_resource_id(&self) -> String {
+        let path = self.expand("/api/3/action/package_show?id=DATASET");
+        let package = expect_json(&get(&self.ledgers.node, &path).await);
+        package["result"]["resources"][0]["id"].as_str().unwrap().to_owned()
     }
 
     fn add(&mut self, request: &str, answer: &Answer) {
@@ -54,14 +60,14 @@ impl Transcript {
         writeln!(self.text, "{}\n", answer.shown().replace("\r\n", "\n")).unwrap();
     }
 
-    async fn get(&mut self, paths: &[&str]) {
+    async fn record_responses(&mut self, paths: &[&str]) {
         for path in paths {
             let answer = get(&self.ledgers.node, &self.expand(path)).await;
             self.add(path, &answer);
         }
     }
 
-    async fn call(&mut self, tool: &str, arguments: serde_json::Value) {
+    async fn record_tool_call(&mut self, tool: &str, arguments: serde_json::Value) {
         let params = json!({ "name": tool, "arguments": arguments });
         let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });
         let body = self.expand(&call.to_string());
@@ -71,8 +77,8 @@ impl Transcript {
         writeln!(self.text, "> {tool} {arguments}\n{result:#}\n").unwrap();
     }
 
-    fn finish(self) -> String {
-        let dataset = self.ledgers.dataset("south").to_string();
+    fn into_snapshot_text(self) -> String {
+        let dataset = self.ledgers.dataset_id(SYDBY).to_string();
         let text =
             self.text.replace(&dataset, "DATASET").replace(&self.ledgers.id, "SPECIFICATION");
         let text = VARIABLE.iter().fold(text, |text, (pattern, placeholder)| {
@@ -88,7 +94,7 @@ impl Transcript {
 
 #[tokio::test]
 async fn the_api_serves_a_table() {
-    let mut transcript = Transcript::new().await;
+    let mut transcript = Transcript::of_sample_ledgers().await;
     let paths = [
         "/api/v1/datasets/DATASET/rows?_limit=1&_sort_desc=belopp",
         "/api/v1/datasets/DATASET/rows?leverant%C3%B6r__groupby&belopp__sum",
@@ -106,13 +112,15 @@ async fn the_api_serves_a_table() {
         "/api/v1/datasets/DATASET/rows?_format=pdf",
         "/dataset/DATASET/file/2025-02.csv",
     ];
-    transcript.get(&paths).await;
-    insta::assert_snapshot!(transcript.finish());
+
+    transcript.record_responses(&paths).await;
+
+    insta::assert_snapshot!(transcript.into_snapshot_text());
 }
 
 #[tokio::test]
 async fn the_api_serves_a_combined_table() {
-    let mut transcript = Transcript::new().await;
+    let mut transcript = Transcript::of_sample_ledgers().await;
     let paths = [
         "/api/v1/specifications/SPECIFICATION/rows?_limit=1&_complete=true",
         "/api/v1/specifications/SPECIFICATION/rows?source_publisher__groupby&belopp__sum&_format=csv",
@@ -121,16 +129,16 @@ async fn the_api_serves_a_combined_table() {
         "/api/v1/specifications/SPECIFICATION/rows?_file=a.csv",
         "/api/v1/specifications/00000000/rows",
     ];
-    transcript.get(&paths).await;
-    insta::assert_snapshot!(transcript.finish());
+
+    transcript.record_responses(&paths).await;
+
+    insta::assert_snapshot!(transcript.into_snapshot_text());
 }
 
 #[tokio::test]
 async fn the_compatibility_apis_and_feeds_serve_a_table() {
-    let mut transcript = Transcript::new().await;
-    let path = transcript.expand("/api/3/action/package_show?id=DATASET");
-    let package = expect_json(&get(&transcript.ledgers.node, &path).await);
-    let resource = package["result"]["resources"][0]["id"].as_str().unwrap();
+    let mut transcript = Transcript::of_sample_ledgers().await;
+    let resource = transcript.ckan_resource_id().await;
     let paths = [
         &format!("/api/3/action/datastore_search?resource_id={resource}&limit=2&sort=belopp"),
         &format!("/api/3/action/datastore_search?resource_id={resource}&fields=amount"),
@@ -140,13 +148,15 @@ async fn the_compatibility_apis_and_feeds_serve_a_table() {
         "/feeds/custom.atom?q=title:(",
         "/feeds/custom.atom?q=title:south",
     ];
-    transcript.get(&paths).await;
-    insta::assert_snapshot!(transcript.finish());
+
+    transcript.record_responses(&paths).await;
+
+    insta::assert_snapshot!(transcript.into_snapshot_text());
 }
 
 #[tokio::test]
 async fn assistants_get_a_table() {
-    let mut transcript = Transcript::new().await;
+    let mut transcript = Transcript::of_sample_ledgers().await;
     let sum = json!([{ "function": "sum", "column": "belopp" }]);
     let calls = [
         ("search_datasets", json!({ "query": "south" })),
@@ -156,15 +166,17 @@ async fn assistants_get_a_table() {
         ("query_combined_table", json!({ "specification": "SPECIFICATION", "aggregates": sum })),
         ("query_combined_table", json!({ "specification": "SPECIFICATION", "version": "0" })),
     ];
+
     for (tool, arguments) in calls {
-        transcript.call(tool, arguments).await;
+        transcript.record_tool_call(tool, arguments).await;
     }
-    insta::assert_snapshot!(transcript.finish());
+
+    insta::assert_snapshot!(transcript.into_snapshot_text());
 }
 
 #[tokio::test]
 async fn the_web_ui_shows_a_table() {
-    let mut transcript = Transcript::new().await;
+    let mut transcript = Transcript::of_sample_ledgers().await;
     let paths = [
         "/dataset/DATASET/table?lang=en",
         "/dataset/DATASET/table?lang=en&leverant%C3%B6r__groupby&belopp__sum",
@@ -172,6 +184,8 @@ async fn the_web_ui_shows_a_table() {
         "/dataset/DATASET/changes?lang=en&_file=2025-02.csv",
         "/specification/SPECIFICATION/compare?lang=en",
     ];
-    transcript.get(&paths).await;
-    insta::assert_snapshot!(transcript.finish());
+
+    transcript.record_responses(&paths).await;
+
+    insta::assert_snapshot!(transcript.into_snapshot_text());
 }

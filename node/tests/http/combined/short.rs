@@ -1,68 +1,72 @@
 //! The short form of a combined table's sources.
 
-use std::fmt::Write as _;
-
 use serde_json::json;
 
-use super::{JOINS, Ledgers, expect_json, field_of_each, until, zip_archive};
-use crate::http::send_as_operator;
+use super::{
+    CONFORMS_TO_SPECIFICATION, Ledgers, NORRBY, dataset_turtle, expect_json, field_of_each,
+    missing_reasons, wait_until, zip_archive,
+};
+use crate::http::import_turtle;
 
-/// Adds a dataset with more tables than the short form lists.
-async fn many_tables() -> Ledgers {
-    let ledgers = Ledgers::with_files().await;
-    ledgers.describe("west", "Västby", JOINS).await;
+/// Adds the publisher Västby, whose only file is an archive with this many tables of one row.
+async fn add_archive_of_tables(ledgers: &Ledgers, tables: usize) {
+    ledgers.publish_dataset("west", "Västby", CONFORMS_TO_SPECIFICATION).await;
     let member = |number| {
         let rows =
             format!("id;datum;leverantör;belopp\nV{number};2025-03-01;Taxi AB;{number},00\n");
         (format!("{number:02}.csv"), rows)
     };
-    let members: Vec<_> = (0..99).map(member).collect();
+    let members: Vec<_> = (0..tables).map(member).collect();
     let members: Vec<_> = members.iter().map(|(name, rows)| (&**name, rows.as_bytes())).collect();
-    ledgers.put("west", "march.zip", zip_archive(&members)).await;
-    ledgers
+    ledgers.upload("west", "march.zip", zip_archive(&members)).await;
+}
+
+async fn add_members_without_files(ledgers: &Ledgers, count: usize) {
+    let member = |n| dataset_turtle(&format!("empty-{n}"), "Östby", CONFORMS_TO_SPECIFICATION);
+    let members: Vec<String> = (0..count).map(member).collect();
+    expect_json(&import_turtle(&ledgers.node, &members.join("\n")).await);
+}
+
+async fn wait_until_every_file_is_read(ledgers: &Ledgers) {
+    ledgers.get("rows").await;
+    wait_until(|| ledgers.node.app.combiner().figures().files_waiting == 0).await;
 }
 
 #[tokio::test]
-async fn the_short_form_cuts_the_lists_and_counts_them() {
-    let ledgers = many_tables().await;
-    let mut empty = String::new();
-    for number in 0..101 {
-        writeln!(empty, "{}", super::turtle(&format!("empty-{number}"), "Östby", JOINS)).unwrap();
-    }
-    expect_json(
-        &send_as_operator(&ledgers.node, "POST", "/api/v1/imports", "text/turtle", &empty).await,
-    );
-    // This file has other columns, and is missing along with the 101 datasets without a file.
-    ledgers.put("north", "ledger-2.csv", "a;b\n1;2\n").await;
+async fn the_short_form_cuts_the_lists_at_a_hundred_and_counts_them() {
+    // There are 3 + 99 tables to read, and 101 + 1 missing sources.
+    let ledgers = Ledgers::with_sydby_and_norrby().await;
+    add_archive_of_tables(&ledgers, 99).await;
+    add_members_without_files(&ledgers, 101).await;
+    ledgers.upload(NORRBY, "ledger-2.csv", "a;b\n1;2\n").await;
+    wait_until_every_file_is_read(&ledgers).await;
 
-    ledgers.get("rows").await;
-    until(|| ledgers.node.app.combiner().figures().files_waiting == 0).await;
+    let long = ledgers.get_json("rows?belopp__sum").await;
+    let all_files = field_of_each(&long["editions"], "file");
+    assert_eq!(all_files.len(), 102);
+    assert_eq!(missing_reasons(&long).len(), 102);
+    assert_eq!(long.get("counts"), None);
 
-    let whole = expect_json(&ledgers.get("rows?belopp__sum").await);
-    // The archive has 99 tables, and the fixture has 3 other files.
-    assert_eq!(field_of_each(&whole["editions"], "file").len(), 102);
-    assert_eq!(field_of_each(&whole["missing"], "reason").len(), 102);
-    assert_eq!(whole.get("counts"), None);
-
-    // The short form lists at most 100 of each.
+    let short = ledgers.get_json("rows?belopp__sum&_short=true").await;
     let counts = json!({"editions": 102, "files": 4, "publishers": 3, "missing": 102});
-    let short = expect_json(&ledgers.get("rows?belopp__sum&_short=true").await);
     assert_eq!(short["counts"], counts);
-    assert_eq!(
-        field_of_each(&short["editions"], "file"),
-        field_of_each(&whole["editions"], "file")[..100]
-    );
-    assert_eq!(field_of_each(&short["missing"], "reason").len(), 100);
+    assert_eq!(field_of_each(&short["editions"], "file"), all_files[..100]);
+    assert_eq!(missing_reasons(&short).len(), 100);
     assert_eq!(short["missing"][0]["file"], "ledger-2.csv", "it makes the table partial");
     for field in ["rows", "partial", "version", "licences", "warnings", "basis"] {
-        assert_eq!(short[field], whole[field], "{field}");
+        assert_eq!(short[field], long[field], "{field}");
     }
 
-    let coverage = expect_json(&ledgers.get("coverage?_short=true").await);
-    assert_eq!(field_of_each(&coverage["editions"], "file").len(), 100);
-    assert_eq!(field_of_each(&coverage["missing"], "reason").len(), 102);
-    assert_eq!(field_of_each(&coverage["datasets"], "publisher"), ["Norrby", "Sydby", "Västby"]);
-    let west = &coverage["datasets"][2];
-    assert_eq!([&west["editions"], &west["rows"]], [99, 99]);
-    assert_eq!(expect_json(&ledgers.get("coverage").await).get("datasets"), None);
+    assert_short_coverage_summarises_each_dataset(&ledgers).await;
+}
+
+async fn assert_short_coverage_summarises_each_dataset(ledgers: &Ledgers) {
+    let short = ledgers.get_json("coverage?_short=true").await;
+    assert_eq!(field_of_each(&short["editions"], "file").len(), 100);
+    assert_eq!(missing_reasons(&short).len(), 102);
+    assert_eq!(field_of_each(&short["datasets"], "publisher"), ["Norrby", "Sydby", "Västby"]);
+    assert_eq!(short["datasets"][2]["editions"], 99);
+    assert_eq!(short["datasets"][2]["rows"], 99);
+
+    assert_eq!(ledgers.get_json("coverage").await.get("datasets"), None);
 }

@@ -21,28 +21,35 @@ async fn health(node: &Node) -> HealthChecks {
     send_as_operator(node, "GET", "/api/v1/health", "application/json", "").await.json()
 }
 
-#[tokio::test]
-async fn a_path_in_the_public_url_and_an_unknown_log_level_are_problems() {
-    let ids = async |text| {
-        let problems = health(&node_with_settings(text)).await.problems.into_iter();
-        problems.filter(|it| it.kind == "settings").map(|it| it.id).collect::<Vec<_>>()
-    };
-    let wrong = ids("public_url = \"https://provby.example/data\"\nlog = \"warning\"").await;
-    assert_eq!(wrong, ["settings-log", "settings-public-url"]);
-    assert!(ids("public_url = \"https://provby.example/\"\nlog = \"warn\"").await.is_empty());
+/// Returns the ids of the problems that a node finds in this settings file.
+async fn problems_with_settings(text: &str) -> Vec<String> {
+    let problems = health(&node_with_settings(text)).await.problems.into_iter();
+    problems.filter(|problem| problem.kind == "settings").map(|problem| problem.id).collect()
 }
 
 #[tokio::test]
-async fn the_report_the_page_and_the_metrics_show_what_takes_the_room() {
+async fn a_path_in_the_public_url_and_an_unknown_log_level_are_problems() {
+    let settings = "public_url = \"https://provby.example/data\"\nlog = \"warning\"";
+    assert_eq!(problems_with_settings(settings).await, ["settings-log", "settings-public-url"]);
+}
+
+#[tokio::test]
+async fn valid_settings_are_no_problem() {
+    let settings = "public_url = \"https://provby.example/\"\nlog = \"warn\"";
+    assert!(problems_with_settings(settings).await.is_empty());
+}
+
+#[tokio::test]
+async fn the_report_the_page_and_the_metrics_show_the_use_of_the_disk_budget() {
+    // Replicas get 10 % of the budget, and the cache gets 15 %.
     let node = node_with_settings("disk_budget = \"200 GB\"");
     let replica = node.dir.path().join("replicas/file");
-    dela_os::atomic_file::replace(&replica, &vec![7; 1 << 20]).unwrap();
+    dela_os::atomic_file::replace(&replica, &vec![7; 1_048_576]).unwrap();
 
     let checks = health(&node).await.checks;
     let space = checks.iter().find(|check| check.part == "space").unwrap();
     assert_eq!(space.state, HealthState::Good);
     assert!(space.message.contains("of its budget of 200 GB."), "{space:?}");
-    // Replicas get 10 % of the budget, and the cache gets 15 %.
     assert!(space.message.contains("Replicas: 1048 kB of 20 GB."), "{space:?}");
 
     let page = Browser::sign_in(&node).await.get("/share/health?lang=sv").await.text();

@@ -2,45 +2,53 @@
 
 use super::*;
 
-/// The media type that `curl -d` sends.
-const CURL: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+/// Sends a body with the media type that `curl -d` uses.
+async fn send_like_curl(node: &Node, method: &str, path: &str, body: impl ToString) -> Answer {
+    let form = ("content-type", "application/x-www-form-urlencoded");
+    send_with_headers(node, method, path, &[form], body).await
+}
 
 #[tokio::test]
 async fn a_plain_string_is_a_text_and_json_needs_no_media_type() {
     let node = node_with_catalogues();
-    let new = json!({
-        "title": "Bilagor", "description": {"text": "Alla bilagor.", "language": "sv"},
-        "keyword": ["bilaga", {"text": "appendix", "language": "en"}], "theme": "GOVE",
-        "license": "CC0-1.0", "accrual_periodicity": "daily",
+    let fields = json!({
+        "title": "Bilagor",
+        "description": {"text": "Alla bilagor.", "language": "sv"},
+        "keyword": ["bilaga", {"text": "appendix", "language": "en"}],
+        "theme": "GOVE",
+        "license": "CC0-1.0",
+        "accrual_periodicity": "daily",
     });
-    let report = expect_json(&change(&node, "POST", DATASETS, &[CURL], new).await);
-    let dataset = format!("{DATASETS}/{}", report["id"].as_str().unwrap());
-    expect_json(
-        &change(&node, "PATCH", &dataset, &[CURL], json!({"description": "Några bilagor."})).await,
-    );
 
-    let view = read(&node, &dataset).await;
+    let dataset = path_in(&expect_json(&send_like_curl(&node, "POST", DATASETS, fields).await));
+    let edit = json!({"description": "Några bilagor."});
+    expect_json(&send_like_curl(&node, "PATCH", &dataset, edit).await);
+
+    let view = get_json(&node, &dataset).await;
     assert_eq!(view["resource"]["title"], json!([{"text": "Bilagor"}]));
     assert_eq!(view["resource"]["description"], swedish("Några bilagor."));
-    assert_eq!(each(&view["resource"]["keyword"], "text").len(), 2);
-    assert!(view.to_string().contains("DAILY"), "{view}");
+    assert_eq!(field_of_each(&view["resource"]["keyword"], "text").len(), 2);
+    assert_contains(&view.to_string(), "DAILY");
 }
 
 #[tokio::test]
 async fn json_ld_without_a_media_type_is_still_rdf() {
-    let document = json!({
-        "@id": IRI, "@type": "http://www.w3.org/ns/dcat#Dataset", "http://purl.org/dc/terms/title": "Fakturor",
+    let json_ld = json!({
+        "@id": IRI,
+        "@type": "http://www.w3.org/ns/dcat#Dataset",
+        "http://purl.org/dc/terms/title": "Fakturor",
     });
-    assert_eq!(
-        expect_json(&change(&node_with_catalogues(), "POST", DATASETS, &[CURL], document).await)["iri"],
-        IRI
-    );
+
+    let answer = send_like_curl(&node_with_catalogues(), "POST", DATASETS, json_ld).await;
+
+    assert_eq!(expect_json(&answer)["iri"], IRI);
 }
 
 #[tokio::test]
 async fn an_error_names_the_field_and_shows_a_right_value() {
     let node = node_with_catalogues();
-    for (body, field, value) in [
+
+    for (body, in_detail, in_hint) in [
         (r#"{"title": 5, "description": "b"}"#, "`title`", r#""Badplatser""#),
         (r#"{"title": "a"}"#, "`description`", r#""Badplatser""#),
         (r#"{"title": "a", "description": "b", "licence": ["x"]}"#, "`licence`", "CC0-1.0"),
@@ -53,37 +61,40 @@ async fn an_error_names_the_field_and_shows_a_right_value() {
         ),
         ("{'title': 'a'}", "key must be a string", "double quotes"),
     ] {
-        let problem: Value = change(&node, "POST", DATASETS, &[CURL], body).await.json();
-        assert!(problem["detail"].as_str().unwrap().contains(field), "{problem}");
-        assert!(problem["hint"].as_str().unwrap().contains(value), "{problem}");
+        let problem: Value = send_like_curl(&node, "POST", DATASETS, body).await.json();
+        assert!(problem["detail"].as_str().unwrap().contains(in_detail), "{problem}");
+        assert!(problem["hint"].as_str().unwrap().contains(in_hint), "{problem}");
     }
 }
 
 /// Returns a node with booleans, dates and numbers as people type them, and the path of their rows.
 async fn node_with_typed_cells() -> (Node, String) {
     let node = node_with_catalogues();
-    let dataset = publish(&node, &fields()).await;
+    let dataset = publish(&node, &invoice_dataset_fields()).await;
     let table = format!(
         "kod;pdf;dag;halt\n0180;False;13/03/2024;<0,5\n{}",
         "0181;True;14/03/2024;1 200,5\n".repeat(30)
     );
-    expect_json(&share(&node, &dataset, &table, &[]).await);
+    upload(&node, &dataset, &table).await;
     (node, format!("{dataset}/rows"))
 }
 
 #[tokio::test]
 async fn typed_rows_agree_with_their_columns_in_every_text_format() {
+    // The file has "0180;False;13/03/2024;<0,5", and then "0181;True;14/03/2024;1 200,5" repeated.
     let (node, rows) = node_with_typed_cells().await;
-    let expected = json!([
+    let typed = json!([
         {"kod": "0180", "pdf": false, "dag": "2024-03-13", "halt": null, "halt__text": "<0,5"},
         {"kod": "0181", "pdf": true, "dag": "2024-03-14", "halt": 1200.5},
     ]);
-    assert_eq!(read(&node, &format!("{rows}.json?_typed=true&_limit=2")).await["rows"], expected);
-    let lines = get(&node, &format!("{rows}?_typed&_limit=2&_format=jsonl")).await.text();
-    assert_eq!(
-        lines.lines().map(|line| line.parse::<Value>().unwrap()).collect::<Value>(),
-        expected
-    );
+
+    let json = get_json(&node, &format!("{rows}.json?_typed=true&_limit=2")).await;
+    assert_eq!(json["rows"], typed);
+
+    let json_lines = get(&node, &format!("{rows}?_typed&_limit=2&_format=jsonl")).await.text();
+    let parsed: Value = json_lines.lines().map(|line| line.parse::<Value>().unwrap()).collect();
+    assert_eq!(parsed, typed);
+
     let csv = get(&node, &format!("{rows}.csv?_typed&_limit=2")).await.text();
     assert_eq!(
         csv,
@@ -91,16 +102,20 @@ async fn typed_rows_agree_with_their_columns_in_every_text_format() {
     );
 
     let groups =
-        read(&node, &format!("{rows}?_typed&pdf__groupby&__count&_sort=pdf&_limit=1")).await;
+        get_json(&node, &format!("{rows}?_typed&pdf__groupby&__count&_sort=pdf&_limit=1")).await;
     assert_eq!(groups["rows"], json!([{"pdf": false, "__count": 1}]));
-    assert!(groups["next"].as_str().unwrap().contains("_typed"));
-    assert_eq!(read(&node, &rows).await["rows"][0]["pdf"], "False", "the released default");
-    assert!(get(&node, &format!("{rows}.xlsx")).await.body.starts_with(b"PK"));
+    assert_contains(groups["next"].as_str().unwrap(), "_typed");
+
+    let untyped = get_json(&node, &rows).await;
+    assert_eq!(untyped["rows"][0]["pdf"], "False");
+    let workbook = get(&node, &format!("{rows}.xlsx")).await;
+    assert!(workbook.body.starts_with(b"PK"));
 }
 
 #[tokio::test]
 async fn a_parameter_from_another_api_suggests_the_right_one() {
     let (node, rows) = node_with_typed_cells().await;
+
     for (query, hint) in [
         ("limit=5", "use _limit=5"),
         ("_offset=5", "use _after=5"),

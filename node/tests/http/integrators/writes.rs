@@ -1,319 +1,384 @@
 //! A write loses nothing silently, and can be repeated.
 
 use super::*;
+use crate::http::import_with;
+use crate::http::requests::put_csv;
 
 const TURTLE: [(&str, &str); 1] = [("content-type", "text/turtle")];
 
-fn turtle(more: &str) -> String {
+fn invoice_dataset_turtle(more: &str) -> String {
     format!(
         "@prefix dct: <http://purl.org/dc/terms/> . @prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
          <{IRI}> a dcat:Dataset ; {more} dct:title \"Fakturor\"@sv ; dct:description \"Varje natt.\"@sv ."
     )
 }
 
-async fn patch(node: &Node, dataset: &str, body: Value) -> Answer {
-    change(node, "PATCH", dataset, &[], body).await
+async fn try_patch(node: &Node, dataset: &str, body: Value) -> Answer {
+    send_with_headers(node, "PATCH", dataset, &[], body).await
+}
+
+/// Edits a dataset, and returns the report. The status must be 200.
+async fn patch(node: &Node, dataset: &str, body: Value) -> Value {
+    expect_json(&try_patch(node, dataset, body).await)
+}
+
+fn removed_values(report: &Value) -> Vec<&str> {
+    field_of_each(&report["removed"], "value")
 }
 
 /// Uploads a file without naming its hash, and returns the parameters that share it.
-async fn upload(node: &Node, table: &str) -> String {
+async fn stage_upload(node: &Node, table: &str) -> String {
     let length = table.len().to_string();
-    let begun = change(node, "POST", "/api/v1/uploads", &[("upload-length", &length)], "").await;
-    let place = begun.header("location");
+    let created =
+        send_with_headers(node, "POST", "/api/v1/uploads", &[("upload-length", &length)], "").await;
+    let location = created.header("location");
     let headers = [("upload-offset", "0"), ("content-type", "application/offset+octet-stream")];
-    assert_eq!(change(node, "PATCH", place, &headers, table).await.status, 204);
-    format!("name=f.csv&upload={}", place.rsplit('/').next().unwrap())
+    assert_eq!(send_with_headers(node, "PATCH", location, &headers, table).await.status, 204);
+    format!("name=f.csv&upload={}", location.rsplit('/').next().unwrap())
 }
 
 #[tokio::test]
 async fn only_an_explicit_value_lifts_a_restriction() {
-    let (node, dataset) = node_with_table().await;
-    expect_json(&patch(&node, &dataset, json!({"access_rights": "non-public"})).await);
-    for rights in [Value::Null, json!("")] {
-        let mut nightly = fields();
-        nightly["access_rights"] = rights.clone();
-        publish(&node, &nightly).await;
-        assert_eq!(patch(&node, &dataset, json!({"access_rights": rights})).await.status, 422);
-        // The upload is refused as long as the dataset is not public.
-        assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
+    let (node, dataset) = node_with_twenty_invoices().await;
+    patch(&node, &dataset, json!({"access_rights": "non-public"})).await;
+
+    for no_value in [Value::Null, json!("")] {
+        let mut fields = invoice_dataset_fields();
+        fields["access_rights"] = no_value.clone();
+        publish(&node, &fields).await;
+        let edit = try_patch(&node, &dataset, json!({"access_rights": no_value})).await;
+        assert_eq!(edit.status, 422);
+        assert_refuses_uploads_as_restricted(&node, &dataset).await;
     }
 
-    // Nor does a withdrawal and a new publication lift it.
-    expect_json(&request_as_operator(&node, "DELETE", &dataset).await);
-    publish(&node, &fields()).await;
-    assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
+    withdraw(&node, &dataset).await;
+    publish(&node, &invoice_dataset_fields()).await;
+    assert_refuses_uploads_as_restricted(&node, &dataset).await;
 
-    let report = expect_json(&patch(&node, &dataset, json!({"access_rights": "public"})).await);
-    assert_eq!(report["warnings"][0]["rule"], "restriction-lifted");
-    expect_json(&share(&node, &dataset, &invoices(0..21), &[]).await);
+    let lifted = patch(&node, &dataset, json!({"access_rights": "public"})).await;
+    assert_eq!(lifted["warnings"][0]["rule"], "restriction-lifted");
+    upload(&node, &dataset, &invoices_csv(0..21)).await;
+}
+
+async fn assert_refuses_uploads_as_restricted(node: &Node, dataset: &str) {
+    assert_eq!(try_upload(node, dataset, &invoices_csv(0..21)).await.status, 422);
 }
 
 #[tokio::test]
 async fn json_keeps_what_it_cannot_express_and_lists_what_it_removes() {
     let node = node_with_catalogues();
     let link = "https://provby.example/f.csv";
-    let described = turtle(&format!(
+    let properties = format!(
         "dcat:keyword \"inköp\"@sv ; dct:temporal [ dcat:startDate \"2020\" ] ; \
          dcat:distribution [ dcat:accessURL <{link}> ; dct:accessRights \"sekretess\" ] ;"
-    ));
-    expect_json(&change(&node, "POST", DATASETS, &TURTLE, described).await);
-    let mut nightly = fields();
-    nightly["distribution"] = json!([{"access_url": link}]);
-
-    let preview =
-        expect_json(&change(&node, "POST", "/api/v1/datasets?dry_run", &[], &nightly).await);
-    let report = expect_json(&change(&node, "POST", DATASETS, &[], &nightly).await);
-    let keyword = json!([{"property": "keyword", "language": "sv", "value": "inköp"}]);
-    assert_eq!((&preview["removed"], &report["removed"]), (&keyword, &keyword));
-    assert_eq!(report["warnings"][0]["rule"], "values-removed");
-    let rdf = get(&node, &format!("/dataset/{}.ttl", report["id"].as_str().unwrap())).await;
-    assert!(rdf.text().contains("sekretess") && rdf.text().contains("startDate"));
-    assert_eq!(
-        expect_json(&change(&node, "POST", DATASETS, &[], &nightly).await)["change"],
-        Value::Null
     );
+    publish_turtle(&node, invoice_dataset_turtle(&properties)).await;
+    let mut only_the_link = invoice_dataset_fields();
+    only_the_link["distribution"] = json!([{"access_url": link}]);
+
+    let preview = expect_json(&post(&node, "/api/v1/datasets?dry_run", &only_the_link).await);
+    let report = expect_json(&post(&node, DATASETS, &only_the_link).await);
+
+    let keyword = json!([{"property": "keyword", "language": "sv", "value": "inköp"}]);
+    assert_eq!(preview["removed"], keyword);
+    assert_eq!(report["removed"], keyword);
+    assert_eq!(report["warnings"][0]["rule"], "values-removed");
+    let rdf = get(&node, &format!("/dataset/{}.ttl", report["id"].as_str().unwrap())).await.text();
+    assert_contains(&rdf, "sekretess");
+    assert_contains(&rdf, "startDate");
+
+    let repeated = expect_json(&post(&node, DATASETS, &only_the_link).await);
+    assert_eq!(repeated["change"], Value::Null);
 }
 
 #[tokio::test]
 async fn rdf_and_imports_replace_a_description_and_report_the_loss() {
     let node = node_with_catalogues();
-    for path in [DATASETS, "/api/v1/imports?add_only"] {
-        let dataset = publish(&node, &fields()).await;
-        expect_json(&patch(&node, &dataset, json!({"frequency": "daily"})).await);
-        let report = expect_json(&change(&node, "POST", path, &TURTLE, turtle("")).await);
-        assert_eq!(report["warnings"][0]["rule"], "values-removed");
-        assert!(each(&report["warnings"], "message")[0].contains("frequency"), "{report}");
+    let without_frequency = invoice_dataset_turtle("");
+
+    for endpoint in [DATASETS, "/api/v1/imports?add_only"] {
+        let dataset = publish(&node, &invoice_dataset_fields()).await;
+        patch(&node, &dataset, json!({"frequency": "daily"})).await;
+
+        let replaced =
+            send_with_headers(&node, "POST", endpoint, &TURTLE, &without_frequency).await;
+
+        let warning = &expect_json(&replaced)["warnings"][0];
+        assert_eq!(warning["rule"], "values-removed");
+        assert_contains(warning["message"].as_str().unwrap(), "frequency");
     }
 }
 
 #[tokio::test]
 async fn a_patch_changes_only_its_fields() {
     let node = node_with_catalogues();
-    let mut new = fields();
-    new["title"].as_array_mut().unwrap().push(json!({"text": "Invoices", "language": "en"}));
-    new["keyword"] = swedish("inköp");
-    new["licence"] = json!("CC0-1.0");
-    new["distribution"] = json!([{"access_url": "https://provby.example/a"}]);
-    let dataset = publish(&node, &new).await;
-    for (body, removed) in [
+    let link = "https://provby.example/a";
+    let mut fields = invoice_dataset_fields();
+    fields["title"] =
+        json!([{"text": "Fakturor", "language": "sv"}, {"text": "Invoices", "language": "en"}]);
+    fields["keyword"] = swedish("inköp");
+    fields["licence"] = json!("CC0-1.0");
+    fields["distribution"] = json!([{"access_url": link}]);
+    let dataset = publish(&node, &fields).await;
+
+    for (edit, removed) in [
         (json!({"title": [{"text": "Reskontra"}]}), vec!["Fakturor"]),
         (json!({"add_keyword": swedish("avtal")}), vec![]),
         (json!({"keyword": null}), vec!["avtal", "inköp"]),
     ] {
-        assert_eq!(
-            each(&expect_json(&patch(&node, &dataset, body.clone()).await)["removed"], "value"),
-            removed
-        );
-        assert_eq!(expect_json(&patch(&node, &dataset, body).await)["change"], Value::Null);
+        let first = patch(&node, &dataset, edit.clone()).await;
+        assert_eq!(removed_values(&first), removed);
+        let repeated = patch(&node, &dataset, edit).await;
+        assert_eq!(repeated["change"], Value::Null);
     }
-    expect_json(
-        &patch(&node, &dataset, json!({"remove_distribution": ["https://provby.example/a"]})).await,
-    );
-    assert_eq!(read(&node, &dataset).await["licences"], json!(["CC0-1.0"]));
-    for body in [json!({"title": null}), json!({"colour": "red"}), json!({"frequency": "x"})] {
-        assert_eq!(patch(&node, &dataset, body).await.status, 422);
+
+    patch(&node, &dataset, json!({"remove_distribution": [link]})).await;
+    assert_eq!(get_json(&node, &dataset).await["licences"], json!(["CC0-1.0"]));
+
+    for invalid in [json!({"title": null}), json!({"colour": "red"}), json!({"frequency": "x"})] {
+        let refused = try_patch(&node, &dataset, invalid).await;
+        assert_eq!(refused.status, 422);
     }
 }
 
 #[tokio::test]
 async fn a_write_with_an_outdated_tag_changes_nothing() {
-    let (node, dataset) = node_with_table().await;
-    let first = get(&node, &dataset).await;
-    let matching = [("if-match", first.header("etag"))];
-    // A change to another dataset does not outdate the tag, but the edit does.
+    let (node, dataset) = node_with_twenty_invoices().await;
+    let original = get(&node, &dataset).await;
+    let if_original = ("if-match", original.header("etag"));
+
+    // A change to another dataset does not outdate the tag, but an edit of this one does.
     publish(&node, &json!({"title": swedish("Annat"), "description": swedish("Annat.")})).await;
-    let edited = change(&node, "PATCH", &dataset, &matching, json!({"frequency": "daily"})).await;
+    let edit = json!({"frequency": "daily"});
+    let edited = send_with_headers(&node, "PATCH", &dataset, &[if_original], edit).await;
     expect_json(&edited);
 
-    for (method, path, body) in [
-        ("PATCH", dataset.clone(), json!({"frequency": "annual"}).to_string()),
-        ("POST", DATASETS.to_owned(), fields().to_string()),
-        ("POST", format!("{dataset}/files?name=f.csv"), invoices(0..21)),
-        ("DELETE", format!("{dataset}/files?name=f.csv"), String::new()),
-        ("DELETE", dataset.clone(), String::new()),
-        ("POST", "/api/v1/withdrawals".to_owned(), String::new()),
-    ] {
-        for headers in [matching, [("if-none-match", "*")], [("if-match", "")]] {
-            let answer = change(&node, method, &path, &headers, &body).await;
-            assert_eq!(answer.status, 412, "{method} {path} {headers:?}: {}", answer.text());
-        }
+    for failing_condition in [if_original, ("if-none-match", "*"), ("if-match", "")] {
+        assert_every_write_is_refused(&node, &dataset, failing_condition).await;
     }
+    let if_changed = [("if-none-match", edited.header("etag"))];
+    assert_eq!(get_with_headers(&node, &dataset, &if_changed).await.status, 304);
 
-    // The refused writes changed nothing, and each write returns the tag for the next one.
-    let current = [("if-none-match", edited.header("etag"))];
-    assert_eq!(get_with_headers(&node, &dataset, &current).await.status, 304);
-    let shared =
-        share(&node, &dataset, &invoices(0..21), &[("if-match", edited.header("etag"))]).await;
-    expect_json(
-        &share(&node, &dataset, &invoices(0..22), &[("if-match", shared.header("etag"))]).await,
-    );
-    assert_eq!(get_with_headers(&node, &dataset, &current).await.status, 200);
+    // Each write returns the tag for the next one.
+    let first = upload_if_match(&node, &dataset, edited.header("etag"), &invoices_csv(0..21)).await;
+    let second = upload_if_match(&node, &dataset, first.header("etag"), &invoices_csv(0..22)).await;
+    expect_json(&second);
+    assert_eq!(get_with_headers(&node, &dataset, &if_changed).await.status, 200);
+}
+
+async fn assert_every_write_is_refused(node: &Node, dataset: &str, condition: (&str, &str)) {
+    let file = format!("{dataset}/files?name=f.csv");
+    for (method, path, body) in [
+        ("PATCH", dataset, json!({"frequency": "annual"}).to_string()),
+        ("POST", DATASETS, invoice_dataset_fields().to_string()),
+        ("POST", &file, invoices_csv(0..21)),
+        ("DELETE", &file, String::new()),
+        ("DELETE", dataset, String::new()),
+        ("POST", "/api/v1/withdrawals", String::new()),
+    ] {
+        let answer = send_with_headers(node, method, path, &[condition], body).await;
+        assert_eq!(answer.status, 412, "{method} {path} {condition:?}: {}", answer.text());
+    }
+}
+
+async fn upload_if_match(node: &Node, dataset: &str, tag: &str, table: &str) -> Answer {
+    let headers = [("if-match", tag), ("content-type", "text/csv")];
+    send_with_headers(node, "POST", &format!("{dataset}/files?name=f.csv"), &headers, table).await
+}
+
+/// Creates the dataset "Statistik" with a file of invoices, and checks that a retry of the request
+/// has the same status.
+async fn create_statistics(node: &Node, description: &str, rows: u32) -> Answer {
+    let path = format!("{DATASETS}?{}", stage_upload(node, &invoices_csv(0..rows)).await);
+    let fields = json!({"title": swedish("Statistik"), "description": swedish(description)});
+    let first = post(node, &path, &fields).await;
+    let retry = post(node, &path, &fields).await;
+    assert_eq!(retry.status, first.status);
+    first
 }
 
 #[tokio::test]
-async fn a_new_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
+async fn creating_a_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
     let node = node_with_catalogues();
-    let create = async |description: &str, rows| {
-        let path = format!("{DATASETS}?{}", upload(&node, &invoices(0..rows)).await);
-        let new = json!({"title": swedish("Statistik"), "description": swedish(description)});
-        let first = change(&node, "POST", &path, &[], &new).await;
-        assert_eq!(change(&node, "POST", &path, &[], &new).await.status, first.status);
-        first
-    };
+    let dataset = path_in(&expect_json(&create_statistics(&node, "Skolan", 20).await));
 
     // The same title and description update the dataset, and keep a keyword that was added.
-    let dataset =
-        format!("{DATASETS}/{}", expect_json(&create("Skolan", 20).await)["id"].as_str().unwrap());
-    expect_json(&patch(&node, &dataset, json!({"keyword": swedish("elever")})).await);
-    let repeated = expect_json(&create("Skolan", 21).await);
-    assert_eq!((&repeated["change"], &repeated["removed"]), (&json!("changed"), &Value::Null));
+    patch(&node, &dataset, json!({"keyword": swedish("elever")})).await;
+    let updated = expect_json(&create_statistics(&node, "Skolan", 21).await);
+    assert_eq!(updated["change"], "changed");
+    assert_eq!(updated["removed"], Value::Null);
 
-    // Another description under the same title is another dataset.
-    assert_eq!(create("Biblioteket", 22).await.status, 409);
-    assert_eq!(create("Biblioteket", 20).await.status, 409, "an earlier edition is no correction");
-
-    // A description that was edited meanwhile is kept.
-    expect_json(&patch(&node, &dataset, json!({"description": swedish("Grundskolan")})).await);
-    for rows in [21, 22] {
-        let report = expect_json(&create("Skolan", rows).await);
-        assert_eq!(report["removed"], Value::Null);
-        assert!(each(&report["warnings"], "rule").contains(&"edit-kept"), "{report}");
+    // Another description means another dataset, even with the rows of an earlier edition.
+    for rows in [22, 20] {
+        let other = create_statistics(&node, "Biblioteket", rows).await;
+        assert_eq!(other.status, 409, "{rows} rows");
     }
 
-    // After a change of the title, the request is refused.
-    expect_json(&patch(&node, &dataset, json!({"title": swedish("Statistik 2025")})).await);
-    assert_eq!(create("Skolan", 23).await.status, 409);
-    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 22);
+    patch(&node, &dataset, json!({"description": swedish("Grundskolan")})).await;
+    for rows in [21, 22] {
+        let after_edit = expect_json(&create_statistics(&node, "Skolan", rows).await);
+        assert_eq!(after_edit["removed"], Value::Null);
+        assert!(
+            field_of_each(&after_edit["warnings"], "rule").contains(&"edit-kept"),
+            "{after_edit}"
+        );
+    }
+
+    patch(&node, &dataset, json!({"title": swedish("Statistik 2025")})).await;
+    let after_renaming = create_statistics(&node, "Skolan", 23).await;
+    assert_eq!(after_renaming.status, 409);
+    assert_eq!(row_count(&node, &dataset).await, 22);
 }
 
 #[tokio::test]
 async fn sharing_an_upload_can_be_repeated_but_undoes_no_later_edition() {
-    let (node, dataset) = node_with_table().await;
-    let path = format!("{dataset}/files?{}", upload(&node, &invoices(0..21)).await);
-    let first = expect_json(&request_as_operator(&node, "POST", &path).await);
-    let second = expect_json(&request_as_operator(&node, "POST", &path).await);
-    assert_eq!((&second["is_new"], &second["edition"]), (&json!(false), &first["edition"]));
-    expect_json(&share(&node, &dataset, &invoices(0..22), &[]).await);
-    assert_eq!(request_as_operator(&node, "POST", &path).await.status, 404);
-    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 22);
+    let (node, dataset) = node_with_twenty_invoices().await;
+    let share = format!("{dataset}/files?{}", stage_upload(&node, &invoices_csv(0..21)).await);
+
+    let first = expect_json(&request_as_operator(&node, "POST", &share).await);
+    let retry = expect_json(&request_as_operator(&node, "POST", &share).await);
+    assert_eq!(retry["is_new"], false);
+    assert_eq!(retry["edition"], first["edition"]);
+
+    upload(&node, &dataset, &invoices_csv(0..22)).await;
+    let late_retry = request_as_operator(&node, "POST", &share).await;
+    assert_eq!(late_retry.status, 404);
+    assert_eq!(row_count(&node, &dataset).await, 22);
 }
 
 #[tokio::test]
 async fn empty_parameters_and_wrapped_bodies_are_refused() {
-    let (node, dataset) = node_with_table().await;
-    let files = format!("{dataset}/files?name=f.csv");
-    for more in ["edition=", "edition", "personal_data=", "dry_run", "hash="] {
-        assert_eq!(
-            request_as_operator(&node, "DELETE", &format!("{files}&{more}")).await.status,
-            400,
-            "{more}"
-        );
+    let (node, dataset) = node_with_twenty_invoices().await;
+    let file = format!("{dataset}/files?name=f.csv");
+
+    for empty in ["edition=", "edition", "personal_data=", "dry_run", "hash="] {
+        let removal = request_as_operator(&node, "DELETE", &format!("{file}&{empty}")).await;
+        assert_eq!(removal.status, 400, "{empty}");
     }
-    let import = change(&node, "POST", "/api/v1/imports?allow_shrink=", &TURTLE, turtle("")).await;
+    let import = import_with(&node, "allow_shrink=", &invoice_dataset_turtle("")).await;
     assert_eq!(import.status, 400);
-    for header in [
+
+    for wrapping in [
         ("content-type", "multipart/form-data; boundary=x"),
         ("content-type", "text/csv; boundary=x"),
         ("content-encoding", "gzip"),
         ("content-range", "bytes 0-99/500"),
     ] {
-        assert_eq!(change(&node, "POST", &files, &[header], invoices(0..21)).await.status, 415);
+        let refused =
+            send_with_headers(&node, "POST", &file, &[wrapping], invoices_csv(0..21)).await;
+        assert_eq!(refused.status, 415, "{wrapping:?}");
     }
-    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 20);
+
+    assert_eq!(row_count(&node, &dataset).await, 20);
 }
 
 #[tokio::test]
-async fn a_removal_by_a_former_name_does_not_look_done() {
-    let (node, dataset) = node_with_table().await;
-    let renamed = format!("{dataset}/files?name=g.csv&replaces=f.csv");
-    expect_json(
-        &change(&node, "POST", &renamed, &[("content-type", "text/csv")], invoices(0..21)).await,
-    );
-    let answer = request_as_operator(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
-    assert_eq!(answer.status, 422);
-    assert!(answer.text().contains("g.csv"), "{}", answer.text());
+async fn a_removal_by_a_former_name_is_refused_with_the_current_one() {
+    let (node, dataset) = node_with_twenty_invoices().await;
+    put_csv(&node, &id_of(&dataset), "g.csv&replaces=f.csv", &invoices_csv(0..21)).await;
+
+    let removal =
+        request_as_operator(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
+
+    assert_eq!(removal.status, 422);
+    assert_contains(&removal.text(), "g.csv");
 }
 
 /// Publishes a dataset as Turtle, and returns its path.
 async fn publish_turtle(node: &Node, turtle: String) -> String {
-    let report = expect_json(&change(node, "POST", DATASETS, &TURTLE, turtle).await);
-    format!("{DATASETS}/{}", report["id"].as_str().unwrap())
+    path_in(&expect_json(&send_with_headers(node, "POST", DATASETS, &TURTLE, turtle).await))
+}
+
+fn contact_point(name: &str, email: &str) -> String {
+    let vcard = "http://www.w3.org/2006/vcard/ns#";
+    format!("dcat:contactPoint [ <{vcard}fn> '{name}' ; <{vcard}hasEmail> <mailto:{email}> ] ;")
 }
 
 #[tokio::test]
 async fn a_field_never_picks_one_of_several_contact_points() {
     let node = node_with_catalogues();
-    let contact = |name| {
-        let vcard = "http://www.w3.org/2006/vcard/ns#";
-        format!(
-            "dcat:contactPoint [ <{vcard}fn> '{name}' ; <{vcard}hasEmail> <mailto:a@provby.example> ] ;"
-        )
-    };
-    let dataset = publish_turtle(&node, turtle(&(contact("Arkiv") + &contact("Inköp")))).await;
-    for body in [json!({"contact_email": null}), json!({"contact_name": "Kansli"})] {
-        assert_eq!(patch(&node, &dataset, body).await.status, 422);
+    let email = "a@provby.example";
+    let two_contacts = contact_point("Arkiv", email) + &contact_point("Inköp", email);
+    let dataset = publish_turtle(&node, invoice_dataset_turtle(&two_contacts)).await;
+
+    for ambiguous in [json!({"contact_email": null}), json!({"contact_name": "Kansli"})] {
+        let refused = try_patch(&node, &dataset, ambiguous).await;
+        assert_eq!(refused.status, 422);
     }
-    let mut nightly = fields();
-    assert_eq!(
-        expect_json(&change(&node, "POST", DATASETS, &[], &nightly).await)["removed"],
-        Value::Null
-    );
 
-    nightly["contact_name"] = json!("Arkiv");
-    nightly["contact_email"] = json!("a@provby.example");
-    let report = expect_json(&change(&node, "POST", DATASETS, &[], &nightly).await);
-    assert_eq!(each(&report["removed"], "value"), ["mailto:a@provby.example", "Inköp"]);
+    let mut fields = invoice_dataset_fields();
+    let without_contact = expect_json(&post(&node, DATASETS, &fields).await);
+    assert_eq!(without_contact["removed"], Value::Null);
+
+    fields["contact_name"] = json!("Arkiv");
+    fields["contact_email"] = json!(email);
+    let with_one_contact = expect_json(&post(&node, DATASETS, &fields).await);
+    assert_eq!(removed_values(&with_one_contact), ["mailto:a@provby.example", "Inköp"]);
 }
 
 #[tokio::test]
-async fn a_title_replaces_its_regional_variant_or_must_name_its_language() {
+async fn a_title_without_a_language_replaces_only_a_swedish_one() {
     let node = node_with_catalogues();
-    let title = json!({"title": [{"text": "Reskontra"}]});
-    let translated = turtle("dct:title 'Invoices'@en ;");
-    let dataset = publish_turtle(&node, translated.replace("@sv", "@sv-SE")).await;
-    let report = expect_json(&patch(&node, &dataset, title.clone()).await);
-    assert_eq!(each(&report["removed"], "value"), ["Fakturor"]);
+    let new_title = json!({"title": [{"text": "Reskontra"}]});
+    // The dataset has the titles "Fakturor"@sv and "Invoices"@en.
+    let bilingual = invoice_dataset_turtle("dct:title 'Invoices'@en ;");
 
-    publish_turtle(&node, translated.replace("@sv", "@fi")).await;
-    assert_eq!(patch(&node, &dataset, title).await.status, 422);
+    let dataset = publish_turtle(&node, bilingual.replace("@sv", "@sv-SE")).await;
+    let over_regional_swedish = patch(&node, &dataset, new_title.clone()).await;
+    assert_eq!(removed_values(&over_regional_swedish), ["Fakturor"]);
+
+    publish_turtle(&node, bilingual.replace("@sv", "@fi")).await;
+    let over_finnish_and_english = try_patch(&node, &dataset, new_title).await;
+    assert_eq!(over_finnish_and_english.status, 422);
 }
 
 #[tokio::test]
-async fn a_known_link_is_not_added_twice_and_a_link_to_the_dataset_counts_as_a_value() {
+async fn a_link_to_the_datasets_own_iri_is_a_value_like_any_other() {
     let node = node_with_catalogues();
     let links = format!(
         "dcat:landingPage <{IRI}> ; dcat:distribution [ dcat:accessURL <{IRI}> ; dct:format 'CSV' ] ;"
     );
-    let dataset = publish_turtle(&node, turtle(&links)).await;
-    let known = json!({"add_distribution": [{"access_url": IRI, "format": "csv"}]});
-    assert_eq!(expect_json(&patch(&node, &dataset, known).await)["change"], Value::Null);
-    let report = expect_json(&patch(&node, &dataset, json!({"landing_page": null})).await);
-    assert_eq!(each(&report["removed"], "property"), ["landing_page"]);
+    let dataset = publish_turtle(&node, invoice_dataset_turtle(&links)).await;
+
+    let same_distribution = json!({"add_distribution": [{"access_url": IRI, "format": "csv"}]});
+    let added_again = patch(&node, &dataset, same_distribution).await;
+    assert_eq!(added_again["change"], Value::Null);
+
+    let cleared = patch(&node, &dataset, json!({"landing_page": null})).await;
+    assert_eq!(field_of_each(&cleared["removed"], "property"), ["landing_page"]);
 }
 
 #[tokio::test]
 async fn a_dataset_without_files_keeps_its_access_rights_through_a_withdrawal() {
     let node = node_with_catalogues();
-    let dataset = publish(&node, &fields()).await;
-    for (rights, status) in [("restricted", 422), ("non-public", 422), ("public", 200)] {
-        expect_json(&patch(&node, &dataset, json!({"access_rights": rights})).await);
-        expect_json(&request_as_operator(&node, "DELETE", &dataset).await);
-        publish(&node, &fields()).await;
-        assert_eq!(share(&node, &dataset, &invoices(0..20), &[]).await.status, status);
-        let again = expect_json(&patch(&node, &dataset, json!({"access_rights": rights})).await);
-        assert_eq!(again["removed"], Value::Null);
+    let dataset = publish(&node, &invoice_dataset_fields()).await;
+
+    for (rights, upload_status) in [("restricted", 422), ("non-public", 422), ("public", 200)] {
+        patch(&node, &dataset, json!({"access_rights": rights})).await;
+
+        withdraw(&node, &dataset).await;
+        publish(&node, &invoice_dataset_fields()).await;
+
+        let attempt = try_upload(&node, &dataset, &invoices_csv(0..20)).await;
+        assert_eq!(attempt.status, upload_status);
+        let same_rights_again = patch(&node, &dataset, json!({"access_rights": rights})).await;
+        assert_eq!(same_rights_again["removed"], Value::Null);
     }
 }
 
 #[tokio::test]
 async fn the_same_title_and_description_do_not_replace_an_unrelated_table() {
     let node = node_with_catalogues();
-    let new = json!({"title": swedish("Export"), "description": swedish("Öppna data")});
-    // The second table shares no column with the first, and the third shares one.
-    for (table, status) in
-        [("namn,belopp\nA,1\n", 200), ("plats,djup\nB,2\n", 409), ("namn,summa\nA,3\n", 200)]
-    {
-        let path = format!("{DATASETS}?{}", upload(&node, table).await);
-        assert_eq!(change(&node, "POST", &path, &[], &new).await.status, status, "{table}");
-    }
+    let fields = json!({"title": swedish("Export"), "description": swedish("Öppna data")});
+    let publish_with_table = async |table| {
+        post(&node, &format!("{DATASETS}?{}", stage_upload(&node, table).await), &fields).await
+    };
+
+    let original = publish_with_table("namn,belopp\nA,1\n").await;
+    let no_common_column = publish_with_table("plats,djup\nB,2\n").await;
+    let one_common_column = publish_with_table("namn,summa\nA,3\n").await;
+
+    assert_eq!(original.status, 200);
+    assert_eq!(no_common_column.status, 409);
+    assert_eq!(one_common_column.status, 200);
 }

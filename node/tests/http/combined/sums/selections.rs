@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use futures::StreamExt as _;
 use oorandom::Rand32;
 use serde_json::Value;
 
-use super::{HEADER, Invoice, Ledgers, csv, expect_json, field_of_each, total, year};
+use super::{HEADER, Invoice, Ledgers, expect_json, ledger_csv, random_year, total, warning_codes};
 
 const PUBLISHERS: [&str; 3] = ["Aby", "Beby", "Ceby"];
 
@@ -30,12 +29,12 @@ enum Fault {
 type Books = BTreeMap<(&'static str, u32), Vec<Invoice>>;
 
 fn text(invoices: &[Invoice], fault: Fault, year: u32) -> String {
-    let sound = csv(HEADER, invoices, 1);
+    let sound = ledger_csv(invoices);
     let text = match fault {
         Fault::OppositeSigns => {
             let negated: Vec<Invoice> =
                 invoices.iter().map(|(number, amount)| (*number, -amount)).collect();
-            csv(HEADER, &negated, 1)
+            ledger_csv(&negated)
         }
         _ if year == 2024 => sound,
         Fault::NoDates => sound.replace("datum", "bokförd"),
@@ -43,7 +42,7 @@ fn text(invoices: &[Invoice], fault: Fault, year: u32) -> String {
         Fault::UnreadCells => (41..44).fold(sound, |text, next| {
             text.replace(&format!("\nF{next};"), &format!(" cirka\nF{next};"))
         }),
-        Fault::RepeatedRows => csv(HEADER, &[invoices, &invoices[40..50]].concat(), 1),
+        Fault::RepeatedRows => ledger_csv(&[invoices, &invoices[40..50]].concat()),
         _ => sound,
     };
     text.replace(";2025-", &format!(";{year}-"))
@@ -52,11 +51,11 @@ fn text(invoices: &[Invoice], fault: Fault, year: u32) -> String {
 async fn share(ledgers: &Ledgers, fault: Fault, random: &mut Rand32) -> Books {
     let mut books = Books::new();
     for name in PUBLISHERS {
-        ledgers.join(name, "").await;
+        ledgers.add_publisher(name).await;
         let fault = if name == "Beby" { fault } else { Fault::None };
         for number in if fault == Fault::LateJoiner { 2025 } else { 2024 }..=2025 {
-            let invoices = year(random);
-            ledgers.put(name, &format!("{number}.csv"), text(&invoices, fault, number)).await;
+            let invoices = random_year(random);
+            ledgers.upload(name, &format!("{number}.csv"), text(&invoices, fault, number)).await;
             books.insert((name, number), invoices);
         }
     }
@@ -67,7 +66,7 @@ async fn share(ledgers: &Ledgers, fault: Fault, random: &mut Rand32) -> Books {
             format!("S{supplier};2025-12-10;Firma {supplier};{}\n", total(&own))
         };
         ledgers
-            .put(
+            .upload(
                 "Beby",
                 "per-firma.csv",
                 format!("{HEADER}\n{}", (0..7).map(line).collect::<String>()),
@@ -189,7 +188,7 @@ async fn ask(ledgers: &Ledgers, books: &Books, selection: Selection, form: u32) 
 
 #[tokio::test]
 async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() {
-    let faults = [
+    let faults_and_warnings = [
         (Fault::None, None),
         (Fault::NoDates, Some("rows-unjudged")),
         (Fault::UnreadCells, Some("cells-left-out")),
@@ -199,45 +198,53 @@ async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() 
         (Fault::LateJoiner, None),
     ];
 
-    let check = async |(seed, (fault, cause)): (u64, (Fault, Option<&str>))| {
-        let ledgers = Ledgers::in_kronor().await;
-        let mut random = Rand32::new(seed);
-        let books = share(&ledgers, fault, &mut random).await;
+    let checks = (0..)
+        .zip(faults_and_warnings)
+        .map(|(seed, (fault, warning))| find_failures_of_random_selections(seed, fault, warning));
+    let failures = futures::future::join_all(checks).await.concat();
 
-        let mut wrong = 0;
-        let mut failures = Vec::new();
-        for round in 0..80 {
-            let selection = Selection::random(&mut random);
-            let (is_right, response) = ask(&ledgers, &books, selection, round % 4).await;
-            let codes = field_of_each(&response["warnings"], "code");
-            let holds = if selection.is_sound(fault) {
-                is_right && codes.is_empty()
-            } else {
-                // A few repeated rows are stated in the basis.
-                let is_noted = fault == Fault::RepeatedRows
-                    && response["notes"].to_string().contains("repeated-rows");
-                is_right || is_noted || codes.iter().any(|code| Some(&**code) == cause)
-            };
-            failures.extend((!holds).then(|| {
-                format!(
-                    "{fault:?}, form {}, {}: {is_right} {codes:?}",
-                    round % 4,
-                    selection.filters()
-                )
-            }));
-            wrong += usize::from(!is_right);
-        }
-
-        // A fault that never gave a wrong figure would have tested nothing.
-        failures.extend(
-            ((wrong > 0) != cause.is_some()).then(|| format!("{fault:?}: {wrong} wrong figures")),
-        );
-        if fault == Fault::LateJoiner {
-            assert_eq!(ledgers.codes("datum__groupby=year").await, ["unequal-periods"]);
-        }
-        failures
-    };
-
-    let failures = futures::stream::iter((0..).zip(faults)).map(check).buffered(7).concat().await;
     assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// Shares ledgers with a fault, and describes each selection that is wrong without `warning`, or
+/// that has a warning although its rows are sound.
+async fn find_failures_of_random_selections(
+    seed: u64,
+    fault: Fault,
+    warning: Option<&str>,
+) -> Vec<String> {
+    let ledgers = Ledgers::in_kronor().await;
+    let mut random = Rand32::new(seed);
+    let books = share(&ledgers, fault, &mut random).await;
+
+    let mut wrong_figures = 0;
+    let mut failures = Vec::new();
+    for round in 0..80 {
+        let selection = Selection::random(&mut random);
+        let form = round % 4;
+        let (is_right, response) = ask(&ledgers, &books, selection, form).await;
+        let codes = warning_codes(&response);
+        let is_acceptable = if selection.is_sound(fault) {
+            is_right && codes.is_empty()
+        } else {
+            // A few repeated rows are stated in the basis.
+            let is_noted = fault == Fault::RepeatedRows
+                && response["notes"].to_string().contains("repeated-rows");
+            is_right || is_noted || codes.iter().any(|code| Some(&**code) == warning)
+        };
+        if !is_acceptable {
+            let filters = selection.filters();
+            failures.push(format!("{fault:?}, form {form}, {filters}: {is_right} {codes:?}"));
+        }
+        wrong_figures += usize::from(!is_right);
+    }
+
+    // A fault that never gave a wrong figure would have tested nothing.
+    if (wrong_figures > 0) != warning.is_some() {
+        failures.push(format!("{fault:?}: {wrong_figures} wrong figures"));
+    }
+    if fault == Fault::LateJoiner {
+        assert_eq!(ledgers.warnings_of_sum("datum__groupby=year").await, ["unequal-periods"]);
+    }
+    failures
 }
