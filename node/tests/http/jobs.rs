@@ -1,35 +1,62 @@
 //! Whole runs of a job: which files it publishes, holds and leaves alone.
 
+use std::fs;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
-use dela_core::jobs::Jobs;
+use dela_core::jobs::{Jobs, without_parameters};
 use dela_core::tasks::Tasks;
 use dela_node::FullConfig;
-use dela_protocol::api::{Job, PublishReport};
+use dela_protocol::api::{Job, JobRun, NodeProblem, PublishReport};
 use dela_protocol::id::EntityId;
 use serde_json::{Value, from_value, json};
 
 use super::fixture::{Node, empty_node};
 use super::held::{held_editions, only_held_edition, sample_table};
-use super::notices::Program;
-use super::requests::request_as_operator;
+use super::requests::{
+    assert_contains_all, expect_json, file_id, put_csv, request_as_operator, try_put_csv,
+};
+use super::share::Browser;
 use super::site::Site;
-use super::{get, send_as_operator};
+use super::{Answer, get, send_as_operator};
 
 mod apis;
 mod contracts;
 mod freshness;
+mod notifications;
 mod redaction;
 mod renaming;
 mod replacing;
+mod restores;
 mod series;
 
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// A yearly job that has published `table(20, 0)`.
-struct Steward {
+/// The name under which a [`FileJob`] publishes its source.
+const JOB_FILE: &str = "natt.csv";
+
+/// The path on the mock site from which a [`FileJob`] fetches.
+const SOURCE_PATH: &str = "/export";
+
+/// Returns a table with the columns `id`, `badplats` and `besok`.
+fn table_with_rows(rows: u64) -> String {
+    sample_table(rows, 0)
+}
+
+/// Like [`table_with_rows`], with other values in the column `besok`.
+fn corrected_table_with_rows(rows: u64) -> String {
+    sample_table(rows, 1)
+}
+
+/// Like [`corrected_table_with_rows`], with a third set of values.
+fn twice_corrected_table_with_rows(rows: u64) -> String {
+    sample_table(rows, 2)
+}
+
+/// A yearly job that fetches one file from a mock site, with its node.
+struct FileJob {
     node: Node,
     site: Site,
     tasks: Tasks,
@@ -38,108 +65,91 @@ struct Steward {
     id: String,
 }
 
-fn start_jobs(node: &Node, tasks: &Tasks) -> Jobs {
+/// The result of one run of a [`FileJob`].
+#[derive(Debug)]
+struct Run {
+    state: String,
+    log_entry: JobRun,
+}
+
+impl Run {
+    #[track_caller]
+    fn assert_published(&self) {
+        assert_eq!(self.state, "published", "{self:?}");
+    }
+
+    #[track_caller]
+    fn assert_unchanged(&self) {
+        assert_eq!(self.state, "unchanged", "{self:?}");
+    }
+
+    #[track_caller]
+    fn assert_held(&self) {
+        assert_eq!(self.state, "held", "{self:?}");
+    }
+
+    /// Asserts that the run failed for this reason, and that the log has a message and a hint.
+    #[track_caller]
+    fn assert_failed_with_reason(&self, reason: &str) {
+        assert_eq!(self.log_entry.outcome, "failed", "{self:?}");
+        assert_eq!(self.log_entry.reason.as_deref(), Some(reason), "{self:?}");
+        assert!(self.log_entry.message.is_some(), "{self:?}");
+        assert!(self.log_entry.hint.is_some(), "{self:?}");
+    }
+}
+
+/// Returns the settings of a node whose jobs may fetch from loopback.
+fn config_of(node: &Node) -> FullConfig {
     let mut config = FullConfig::default();
     config.base.data = node.dir.path().into();
     config.base.link_networks = vec!["127.0.0.1".to_owned()];
-    Jobs::start(config.job_access().unwrap(), node.index.clone(), node.publisher.clone(), tasks)
-        .unwrap()
+    config
 }
 
-impl Steward {
-    async fn new() -> Self {
-        let node = empty_node();
-        let site = Site::start();
-        let tasks = Tasks::default();
-        let jobs = start_jobs(&node, &tasks);
-        let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
-        let PublishReport { id: dataset, .. } =
-            send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", new)
-                .await
-                .json();
-        let job = json!({ "dataset": "", "file": "natt.csv", "from": site.address("/export"), "every_minutes": 365 * 24 * 60 });
-        let job = jobs.add(from_value(job).unwrap(), dataset, true).await.unwrap();
-        assert_eq!(job.state, "new");
-        let steward = Self { node, site, tasks, jobs, dataset, id: job.id };
-        assert_eq!(steward.export(&sample_table(20, 0)).await, "published");
-        steward
-    }
+fn start_jobs(node: &Node, config: &FullConfig, tasks: &Tasks) -> Jobs {
+    let access = config.job_access().unwrap();
+    Jobs::start(access, node.index.clone(), node.publisher.clone(), tasks).unwrap()
+}
 
-    async fn run(&self) -> Job {
-        self.jobs.run_now(&self.id, TIMEOUT).await.unwrap()
-    }
+async fn send_json(node: &Node, method: &str, path: &str, body: &Value) -> Answer {
+    send_as_operator(node, method, path, "application/json", &body.to_string()).await
+}
 
-    /// Changes the source, runs the job and returns its state.
-    async fn export(&self, content: &str) -> String {
-        self.site.serve("/export", "text/csv", content);
-        self.run().await.state
-    }
+async fn create_dataset(node: &Node) -> EntityId {
+    let form = json!({"title": [{"text": "Bad"}], "description": [{"text": "Besök."}]});
+    send_json(node, "POST", "/api/v1/datasets", &form).await.json::<PublishReport>().id
+}
 
-    /// Accepts the held edition, and returns the reasons why it was held.
-    async fn accept(&self) -> String {
-        let reasons = held_editions(&self.node).await[0]["findings"].to_string();
-        let (held, _) = only_held_edition(&self.node).await;
-        assert_eq!(
-            request_as_operator(&self.node, "POST", &format!("{held}/accept?anyway=true"))
-                .await
-                .status,
-            200
-        );
-        reasons
-    }
+/// Sends a decision about the only held edition. `action` follows the edition's path.
+async fn decide_on_held_edition(node: &Node, method: &str, action: &str) -> Answer {
+    let (path, _) = only_held_edition(node).await;
+    request_as_operator(node, method, &format!("{path}{action}")).await
+}
 
-    /// Runs the job, which must fail, and returns the reason.
-    async fn failure(&self) -> String {
-        let run = self.run().await.last_run.unwrap();
-        assert!(run.outcome == "failed" && run.hint.is_some() && run.message.is_some(), "{run:?}");
-        run.reason.unwrap()
-    }
+/// Accepts the only held edition in spite of its findings, and returns them.
+async fn force_accept_held_edition(node: &Node) -> String {
+    let findings = held_editions(node).await[0]["findings"].to_string();
+    expect_json(&decide_on_held_edition(node, "POST", "/accept?anyway=true").await);
+    findings
+}
 
-    /// Returns the text of the public file.
-    async fn public(&self) -> String {
-        get(&self.node, &format!("/dataset/{}/file/natt.csv", self.dataset)).await.text()
-    }
+async fn discard_held_edition(node: &Node) {
+    assert_eq!(decide_on_held_edition(node, "DELETE", "").await.status, 200);
+}
 
-    /// Sends a request that must succeed, as a person would. `path` follows that of the dataset.
-    async fn send(&self, method: &str, path: &str, body: &str) {
-        let path = format!("/api/v1/datasets/{}{path}", self.dataset);
-        let response = send_as_operator(&self.node, method, &path, "text/csv", body).await;
-        assert!(response.status.is_success(), "{}", response.text());
-    }
+/// Returns the rule of the first finding of the only held edition.
+async fn rule_of_held_edition(node: &Node) -> String {
+    only_held_edition(node).await.1
+}
 
-    fn change(&self, change: Value) -> Job {
-        self.jobs.change(&self.id, from_value(change).unwrap()).unwrap()
-    }
+fn mark_as_restored_from_backup(node: &Node) {
+    dela_os::data_folder::went_back::set(node.dir.path(), None).unwrap();
+}
 
-    /// Returns the remedies of the problems with jobs.
-    fn problems(&self) -> Vec<String> {
-        let app = self.node.app.clone().with_jobs(self.jobs.clone());
-        let problems = app.reporter().problems(Language::English).unwrap().list.into_iter();
-        problems.filter(|problem| problem.kind == "job").map(|problem| problem.remedy).collect()
-    }
-
-    fn only_problem(&self) -> String {
-        let [remedy] = self.problems().try_into().unwrap();
-        remedy
-    }
-
-    /// Restarts the service with the job overdue, as after a long stop.
-    async fn restart_overdue(&mut self) {
-        self.tasks.shut_down().await;
-        let path = self.node.dir.path().join("jobs").join(&self.id);
-        let mut stored: Value = dela_os::state_file::read(&path, "dela job 1").unwrap();
-        stored["next_at"] = stored["runs"][0]["started_at"].clone();
-        dela_os::state_file::write(&path, "dela job 1", &stored).unwrap();
-        self.tasks = Tasks::default();
-        self.jobs = start_jobs(&self.node, &self.tasks);
-    }
-
-    /// Waits for a run that the schedule starts, and returns its outcome.
-    async fn scheduled_run(&self) -> String {
-        let runs = || self.jobs.log(&self.id).unwrap().runs;
-        let before = runs().len();
-        poll_until(|| runs().len() > before).await;
-        runs().remove(0).outcome
+#[track_caller]
+fn assert_contains_none(text: &str, unwanted: &[&str]) {
+    for part in unwanted {
+        assert!(!text.contains(part), "{part} is in {text}");
     }
 }
 
@@ -153,452 +163,581 @@ async fn poll_until(is_done: impl Fn() -> bool) {
     tokio::time::timeout(TIMEOUT, polling).await.unwrap();
 }
 
+impl FileJob {
+    /// Returns a job whose first run has published `table_with_rows(rows)`.
+    async fn with_published_rows(rows: u64) -> Self {
+        let node = empty_node();
+        let site = Site::start();
+        let tasks = Tasks::default();
+        let jobs = start_jobs(&node, &config_of(&node), &tasks);
+        let dataset = create_dataset(&node).await;
+
+        let definition = json!({
+            "dataset": "",
+            "file": JOB_FILE,
+            "from": site.address(SOURCE_PATH),
+            "every_minutes": 365 * 24 * 60,
+        });
+        let added = jobs.add(from_value(definition).unwrap(), dataset, true).await.unwrap();
+        assert_eq!(added.state, "new");
+
+        let job = Self { node, site, tasks, jobs, dataset, id: added.id };
+        job.run_with_source(&table_with_rows(rows)).await.assert_published();
+        job
+    }
+
+    fn serve_source(&self, content: &str) {
+        self.site.serve(SOURCE_PATH, "text/csv", content);
+    }
+
+    /// Makes the source respond with this status, these header lines and this body.
+    fn serve_response(&self, status: u16, headers: &[&str], body: &str) {
+        let length = format!("Content-Length: {}", body.len());
+        let headers = [&["Connection: close", &length], headers].concat().join("\r\n");
+        self.site.raw(
+            SOURCE_PATH,
+            format!("HTTP/1.1 {status} X\r\n{headers}\r\n\r\n{body}"),
+            false,
+        );
+    }
+
+    /// Makes the source close the connection before the body has its stated length.
+    fn serve_truncated_response(&self, status: u16) {
+        let body = corrected_table_with_rows(20);
+        let response = format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{body}");
+        self.site.raw(SOURCE_PATH, response, false);
+    }
+
+    fn serve_response_that_never_ends(&self) {
+        self.site.raw(SOURCE_PATH, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
+    }
+
+    /// Returns the number of requests for the source, without that of the first run.
+    fn fetches_since_first_run(&self) -> usize {
+        self.site.asked(SOURCE_PATH) - 1
+    }
+
+    /// Runs the job at a person's request.
+    async fn run_on_request(&self) -> Run {
+        let job = self.jobs.run_now(&self.id, TIMEOUT).await.unwrap();
+        Run { state: job.state, log_entry: job.last_run.unwrap() }
+    }
+
+    /// Changes the source, and runs the job at a person's request.
+    async fn run_with_source(&self, content: &str) -> Run {
+        self.serve_source(content);
+        self.run_on_request().await
+    }
+
+    async fn wait_for_scheduled_run(&self) -> Run {
+        let runs_before = self.logged_runs().len();
+        poll_until(|| self.logged_runs().len() > runs_before).await;
+
+        let log_entry = self.logged_runs().remove(0);
+        Run { state: log_entry.outcome.clone(), log_entry }
+    }
+
+    /// Returns the runs in the log, newest first.
+    fn logged_runs(&self) -> Vec<JobRun> {
+        self.jobs.log(&self.id).unwrap().runs
+    }
+
+    fn status(&self) -> Job {
+        self.jobs.get(&self.id).unwrap()
+    }
+
+    fn time_until_next_run(&self) -> Duration {
+        let status = self.status();
+        status.next_at.unwrap().since(status.last_run.unwrap().ended_at)
+    }
+
+    fn change(&self, change: Value) {
+        self.jobs.change(&self.id, from_value(change).unwrap()).unwrap();
+    }
+
+    fn pause(&self) {
+        self.change(json!({ "is_paused": true }));
+    }
+
+    fn resume(&self) {
+        self.change(json!({ "is_paused": false }));
+    }
+
+    /// Points the job at another path of the mock site, which schedules a run.
+    fn change_source_path(&self, path: &str) {
+        self.change(json!({ "from": self.site.address(path) }));
+    }
+
+    fn state_file(&self) -> PathBuf {
+        self.node.dir.path().join("jobs").join(&self.id)
+    }
+
+    fn dataset_state_file(&self) -> PathBuf {
+        self.node.dir.path().join(format!("datasets/{}", self.dataset))
+    }
+
+    async fn restart_with(&mut self, config: &FullConfig) {
+        self.tasks.shut_down().await;
+        self.tasks = Tasks::default();
+        self.jobs = start_jobs(&self.node, config, &self.tasks);
+    }
+
+    /// Restarts the service with the job overdue, as after a long stop.
+    async fn restart_overdue(&mut self) {
+        self.tasks.shut_down().await;
+        let mut stored: Value =
+            dela_os::state_file::read(&self.state_file(), "dela job 1").unwrap();
+        stored["next_at"] = stored["runs"][0]["started_at"].clone();
+        dela_os::state_file::write(&self.state_file(), "dela job 1", &stored).unwrap();
+
+        self.tasks = Tasks::default();
+        self.jobs = start_jobs(&self.node, &config_of(&self.node), &self.tasks);
+    }
+
+    fn show_in_web_ui(&mut self) {
+        self.node.use_jobs(self.jobs.clone());
+    }
+
+    /// Returns the API path of the dataset, followed by `rest`.
+    fn api_path(&self, rest: &str) -> String {
+        format!("/api/v1/datasets/{}{rest}", self.dataset)
+    }
+
+    /// Sends a request about the dataset that must succeed.
+    async fn send(&self, method: &str, rest: &str, body: &str) {
+        let answer =
+            send_as_operator(&self.node, method, &self.api_path(rest), "text/csv", body).await;
+        assert!(answer.status.is_success(), "{}", answer.text());
+    }
+
+    /// Uploads an edition of the job's file through the API, which must publish it.
+    async fn upload_by_hand(&self, content: &str) {
+        self.upload_named(JOB_FILE, content).await;
+    }
+
+    async fn upload_named(&self, name: &str, content: &str) {
+        put_csv(&self.node, &self.dataset, name, content).await;
+    }
+
+    /// Uploads an edition that gives the job's file a new name.
+    async fn upload_under_new_name(&self, name: &str, content: &str) {
+        self.upload_named(&format!("{name}&replaces={JOB_FILE}"), content).await;
+    }
+
+    /// Uploads an edition of the job's file through the API, with messages in English.
+    async fn try_upload(&self, content: &str) -> Answer {
+        self.try_upload_with(&format!("name={JOB_FILE}"), content).await
+    }
+
+    async fn try_upload_with(&self, query: &str, content: &str) -> Answer {
+        try_put_csv(&self.node, &self.dataset, &format!("language=en&{query}"), content).await
+    }
+
+    async fn remove_file(&self, name: &str) {
+        self.send("DELETE", &format!("/files?name={name}"), "").await;
+    }
+
+    async fn remove_file_for_personal_data(&self, name: &str) {
+        self.remove_file(&format!("{name}&personal_data=true")).await;
+    }
+
+    async fn remove_edition(&self, edition: &impl std::fmt::Display) {
+        self.remove_file(&format!("{JOB_FILE}&edition={edition}")).await;
+    }
+
+    async fn withdraw_dataset(&self) {
+        self.send("DELETE", "?reason=Fel", "").await;
+    }
+
+    /// Accepts the only held edition, whose findings must not need force.
+    async fn accept_held_edition(&self) {
+        expect_json(&decide_on_held_edition(&self.node, "POST", "/accept").await);
+    }
+
+    /// Accepts the only held edition in spite of its findings, and returns them.
+    async fn force_accept_held_edition(&self) -> String {
+        force_accept_held_edition(&self.node).await
+    }
+
+    async fn held_edition_count(&self) -> usize {
+        held_editions(&self.node).await.len()
+    }
+
+    /// Returns the public edition of the job's file.
+    async fn public_content(&self) -> String {
+        self.download(JOB_FILE).await.text()
+    }
+
+    async fn download(&self, name: &str) -> Answer {
+        get(&self.node, &format!("/dataset/{}/file/{name}", self.dataset)).await
+    }
+
+    async fn query_rows(&self, query: &str) -> Answer {
+        get(&self.node, &self.api_path(&format!("/rows?{query}"))).await
+    }
+
+    async fn schema(&self) -> Value {
+        get(&self.node, &self.api_path("/schema")).await.json()
+    }
+
+    async fn confirm_schema(&self, schema: &Value) -> Answer {
+        send_json(&self.node, "PUT", &self.api_path("/schema"), schema).await
+    }
+
+    fn problems_of_kinds(&self, kinds: &[&str]) -> Vec<NodeProblem> {
+        let app = self.node.app.clone().with_jobs(self.jobs.clone());
+        let problems = app.reporter().problems(Language::English).unwrap().list;
+        problems.into_iter().filter(|problem| kinds.contains(&problem.kind.as_str())).collect()
+    }
+
+    /// Returns the node's problems with jobs.
+    fn problems(&self) -> Vec<NodeProblem> {
+        self.problems_of_kinds(&["job"])
+    }
+
+    fn only_problem(&self) -> NodeProblem {
+        let [problem] = self.problems().try_into().unwrap();
+        problem
+    }
+}
+
 #[tokio::test]
 async fn only_a_changed_file_is_signed() {
-    let steward = Steward::new().await;
-    let signed = || steward.node.world().commands;
-    let before = signed();
-    assert_eq!(steward.run().await.state, "unchanged");
-    assert_eq!(signed(), before);
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    assert_eq!(steward.public().await, sample_table(21, 0));
-    let runs = steward.jobs.log(&steward.id).unwrap().runs;
-    assert_eq!(runs.iter().map(|run| run.rows).collect::<Vec<_>>(), [Some(21), None, Some(20)]);
+    let job = FileJob::with_published_rows(20).await;
+    let publication_count = || job.node.world().commands;
 
-    steward.send("POST", "/files?name=natt.csv", &sample_table(22, 0)).await;
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "unchanged", "a person was first");
+    let publications_before = publication_count();
+    job.run_with_source(&table_with_rows(20)).await.assert_unchanged();
+    assert_eq!(publication_count(), publications_before);
+
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
+    assert_eq!(job.public_content().await, table_with_rows(21));
+    let rows_per_run: Vec<_> = job.logged_runs().iter().map(|run| run.rows).collect();
+    assert_eq!(rows_per_run, [Some(21), None, Some(20)], "the newest run is first");
+
+    // A file is no change if a person has already published it.
+    job.upload_by_hand(&table_with_rows(22)).await;
+    job.run_with_source(&table_with_rows(22)).await.assert_unchanged();
 }
 
 #[tokio::test]
 async fn a_doubtful_file_is_held_until_the_source_is_healthy_again() {
-    let steward = Steward::new().await;
-    for doubtful in [
-        sample_table(2, 0),
-        String::new(),
-        "<!DOCTYPE html><title>Logga in</title>".to_owned(),
-        sample_table(20, 0).replace("Strand 7", "19121212-1212"),
-    ] {
-        for _ in 0..2 {
-            assert_eq!(steward.export(&doubtful).await, "held", "{doubtful}");
-            only_held_edition(&steward.node).await;
+    let job = FileJob::with_published_rows(20).await;
+    let healthy = table_with_rows(20);
+    let too_few_rows = table_with_rows(2);
+    let empty = "";
+    let login_page = "<!DOCTYPE html><title>Logga in</title>";
+    let with_identity_number = healthy.replace("Strand 7", "19121212-1212");
+
+    for doubtful in [&too_few_rows, empty, login_page, &with_identity_number] {
+        for _night in 0..2 {
+            job.run_with_source(doubtful).await.assert_held();
+            assert_eq!(job.held_edition_count().await, 1, "{doubtful}");
         }
-        assert_eq!(steward.public().await, sample_table(20, 0));
-        assert_eq!(steward.export(&sample_table(20, 0)).await, "unchanged");
-        assert!(held_editions(&steward.node).await.is_empty());
+        assert_eq!(job.public_content().await, healthy);
+
+        job.run_with_source(&healthy).await.assert_unchanged();
+        assert_eq!(job.held_edition_count().await, 0);
     }
 }
 
 #[tokio::test]
 async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
-    let mut steward = Steward::new().await;
-    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-    let (held, _) = only_held_edition(&steward.node).await;
-    assert_eq!(
-        request_as_operator(&steward.node, "POST", &format!("{held}/accept")).await.status,
-        200
-    );
-    steward.site.serve("/export", "text/csv", sample_table(20, 0));
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.public().await, sample_table(20, 0));
+    let mut job = FileJob::with_published_rows(20).await;
+    let old = table_with_rows(20);
+    let shrunk = table_with_rows(2);
+    job.run_with_source(&shrunk).await.assert_held();
+    job.accept_held_edition().await;
 
-    // The hold is forgotten, so the same file is now an ordinary correction.
-    steward.send("POST", "/files?name=natt.csv", &sample_table(2, 0)).await;
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "unchanged");
+    job.serve_source(&old);
+    job.restart_overdue().await;
+    job.wait_for_scheduled_run().await.assert_published();
+    assert_eq!(job.public_content().await, old);
+
+    // The hold is forgotten, so the job leaves the same file alone when a person uploads it.
+    job.upload_by_hand(&shrunk).await;
+    job.restart_overdue().await;
+    job.wait_for_scheduled_run().await.assert_unchanged();
 }
 
 #[tokio::test]
-async fn a_correction_outlasts_the_schedule_and_a_request() {
-    let mut steward = Steward::new().await;
-    // A person's correction stays through a scheduled run, and a requested run needs a review.
-    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "unchanged");
-    assert_eq!(steward.public().await, sample_table(20, 1));
-    assert_eq!(steward.run().await.state, "held");
-    assert_eq!(steward.public().await, sample_table(20, 1));
-    assert!(steward.accept().await.contains("may undo"));
-    assert_eq!(steward.public().await, sample_table(20, 0));
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
+async fn a_job_replaces_a_correction_only_after_a_review() {
+    let mut job = FileJob::with_published_rows(20).await;
+    let correction = corrected_table_with_rows(20);
+    job.upload_by_hand(&correction).await;
+
+    job.restart_overdue().await;
+    job.wait_for_scheduled_run().await.assert_unchanged();
+    assert_eq!(job.public_content().await, correction);
+
+    job.run_on_request().await.assert_held();
+    assert_eq!(job.public_content().await, correction);
+
+    let findings = job.force_accept_held_edition().await;
+    assert_contains_all(&findings, &["may undo"]);
+    assert_eq!(job.public_content().await, table_with_rows(20));
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
 }
 
 #[tokio::test]
-async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
-    let mut steward = Steward::new().await;
-    steward.site.serve("/export", "text/csv", sample_table(21, 0));
-    // This marks the data folder as restored from a backup.
-    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
-    for _ in 0..2 {
-        steward.restart_overdue().await;
-        let job = steward.jobs.get(&steward.id).unwrap();
-        assert_eq!((job.state.as_str(), job.next_at), ("paused", None));
-        assert_eq!(steward.failure().await, "restored", "a script must not run it either");
-        assert_eq!(steward.public().await, sample_table(20, 0));
-        assert!(steward.problems().is_empty(), "the node has one problem for all that waits");
-    }
-    steward.change(json!({ "is_paused": false }));
-    assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.public().await, sample_table(21, 0));
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "unchanged");
-}
+async fn a_held_edition_makes_a_problem_for_its_job_only_if_it_is_discarded() {
+    let job = FileJob::with_published_rows(20).await;
 
-#[tokio::test]
-async fn a_node_that_went_back_has_one_problem_which_one_command_ends() {
-    let mut steward = Steward::new().await;
-    steward.site.serve("/export", "text/csv", sample_table(21, 0));
-    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
-    steward.restart_overdue().await;
-    steward.node.reopen_data_folder();
-    let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
-    let problems = || {
-        let all = app.reporter().problems(Language::English).unwrap().list.into_iter();
-        all.filter(|it| ["restore", "job"].contains(&&*it.kind))
-            .map(|it| it.cause)
-            .collect::<Vec<_>>()
-    };
-    assert!(matches!(&problems()[..], [cause] if cause.contains("jobs (1)")), "{:?}", problems());
+    job.run_with_source(&table_with_rows(2)).await.assert_held();
+    assert_eq!(job.problems(), []);
 
-    assert!(dela_core::resume::resume(&app.reporter()).unwrap().had_gone_back);
-    assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!((steward.public().await, problems()), (sample_table(21, 0), vec![]));
-}
+    discard_held_edition(&job.node).await;
+    assert_contains_all(&job.only_problem().remedy, &["was discarded"]);
 
-#[tokio::test]
-async fn a_discarded_file_is_a_problem_until_the_next_run_and_an_accepted_one_is_not() {
-    let steward = Steward::new().await;
-    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-    assert!(steward.problems().is_empty(), "the held edition is the problem");
-    let (held, _) = only_held_edition(&steward.node).await;
-    assert_eq!(request_as_operator(&steward.node, "DELETE", &held).await.status, 200);
-    assert!(steward.only_problem().contains("was discarded"));
-
-    assert_eq!(steward.export(&sample_table(3, 0)).await, "held");
-    let (held, _) = only_held_edition(&steward.node).await;
-    assert_eq!(
-        request_as_operator(&steward.node, "POST", &format!("{held}/accept")).await.status,
-        200
-    );
-    assert!(steward.problems().is_empty());
+    job.run_with_source(&table_with_rows(3)).await.assert_held();
+    job.accept_held_edition().await;
+    assert_eq!(job.problems(), []);
 }
 
 #[test]
-fn a_reader_sees_the_names_of_parameters_and_no_values() {
-    use dela_core::jobs::without_parameters as hide;
-    assert_eq!(
-        hide("https://a.example/x?code=hemlig&year=2026&b4re"),
-        "https://a.example/x?code=…&year=…&…"
-    );
-    assert_eq!(hide("folder:ut/faktura-??.csv"), "folder:ut/faktura-??.csv");
+fn a_reader_sees_the_names_of_parameters_but_not_their_values() {
+    let shown = without_parameters("https://a.example/x?code=hemlig&year=2026&b4re");
+
+    assert_eq!(shown, "https://a.example/x?code=…&year=…&…");
+}
+
+#[test]
+fn a_question_mark_in_a_folder_pattern_starts_no_parameters() {
+    let shown = without_parameters("folder:ut/faktura-??.csv");
+
+    assert_eq!(shown, "folder:ut/faktura-??.csv");
 }
 
 #[tokio::test]
-async fn a_missing_secret_stops_only_its_job_and_only_while_it_is_missing() {
-    let mut steward = Steward::new().await;
-    steward.tasks.shut_down().await;
-    let mut config = FullConfig::default();
-    config.base.data = steward.node.dir.path().into();
-    config.base.link_networks = vec!["127.0.0.1".to_owned()];
-    let credential = json!({ "url": steward.site.address("/locked"), "file": "key" });
+async fn a_missing_secret_stops_only_the_source_that_needs_it() {
+    let mut job = FileJob::with_published_rows(20).await;
+    job.site.serve("/locked", "text/csv", table_with_rows(22));
+    let mut config = config_of(&job.node);
+    let credential = json!({ "url": job.site.address("/locked"), "file": "key" });
     config.jobs = from_value(json!({ "credentials": [credential] })).unwrap();
-    assert!(config.check_job_secrets().is_err());
-    let Node { index, publisher, .. } = &steward.node;
-    steward.tasks = Tasks::default();
-    let access = config.job_access().unwrap();
-    steward.jobs = Jobs::start(access, index.clone(), publisher.clone(), &steward.tasks).unwrap();
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
+    assert!(config.check_job_secrets().is_err(), "the file `key` does not exist");
 
-    steward.site.serve("/locked", "text/csv", sample_table(22, 0));
-    steward.change(json!({ "from": steward.site.address("/locked") }));
-    assert_eq!(steward.failure().await, "secret");
+    job.restart_with(&config).await;
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
+
+    job.change_source_path("/locked");
+    job.run_on_request().await.assert_failed_with_reason("secret");
+
     dela_os::atomic_file::replace_private(&config.base.data.join("key"), b"hemlig").unwrap();
-    steward.run().await;
-    assert_eq!(steward.public().await, sample_table(22, 0));
+    job.run_on_request().await;
+    assert_eq!(job.public_content().await, table_with_rows(22));
 }
 
 #[tokio::test]
 async fn a_request_brings_back_a_file_that_the_disk_has_lost() {
-    let steward = Steward::new().await;
-    let hash =
-        dela_protocol::id::FileId::from_bytes(blake3::hash(sample_table(20, 0).as_bytes()).into());
-    std::fs::remove_file(steward.node.publisher.files().find(&hash).unwrap()).unwrap();
-    steward.run().await;
-    assert_eq!(steward.public().await, sample_table(20, 0));
+    let job = FileJob::with_published_rows(20).await;
+    let content = table_with_rows(20);
+    let stored_file = job.node.publisher.files().find(&file_id(&content)).unwrap();
+    fs::remove_file(stored_file).unwrap();
+
+    job.run_on_request().await;
+
+    assert_eq!(job.public_content().await, content);
 }
 
 #[tokio::test]
-async fn the_same_rows_from_an_api_in_another_order_are_no_change() {
-    let steward = Steward::new().await;
-    let serve = |ids: Vec<u32>| {
-        let row = |id: &u32| format!(r#"{{"id":{id},"badplats":"Vik {id}","besok":{id}0}}"#);
-        let rows = ids.iter().map(row).collect::<Vec<_>>().join(",");
-        let page = format!(r#"{{"result":{{"total":20,"records":[{rows}]}}}}"#);
-        steward.site.serve("/datastore_search?*", "application/json", page);
-    };
-    serve((1..=20).collect());
-    steward.change(json!({ "from": steward.site.address("/datastore_search") }));
-    assert_eq!(steward.scheduled_run().await, "published");
-    serve((1..=20).rev().collect());
-    for _ in 0..2 {
-        assert_eq!(steward.run().await.state, "unchanged");
-    }
+async fn a_failure_is_retried_within_the_hour_only_if_it_is_temporary() {
+    let job = FileJob::with_published_rows(20).await;
+    let one_hour = Duration::from_secs(60 * 60);
 
-    // The response states a total of 20, but has 19 rows.
-    serve((1..=19).collect());
-    assert_eq!(steward.failure().await, "incomplete");
-}
-
-#[tokio::test]
-async fn a_failure_keeps_the_public_file_and_is_retried_soon_only_if_it_is_temporary() {
-    let steward = Steward::new().await;
-    for (status, reason, is_retried) in [
+    for (status, reason, is_retried_soon) in [
         (503, "unreachable", true),
         (200, "unreachable", true),
         (404, "address", false),
         (403, "forbidden", false),
     ] {
-        // The body is shorter than its stated length, so even the status 200 is a temporary
-        // failure.
-        let cut_off =
-            format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{}", sample_table(20, 1));
-        steward.site.raw("/export", cut_off, false);
-        assert_eq!(steward.failure().await, reason);
-        let job = steward.jobs.get(&steward.id).unwrap();
-        let wait = job.next_at.unwrap().since(job.last_run.unwrap().ended_at);
-        assert_eq!(wait < Duration::from_secs(60 * 60), is_retried, "{status}: {wait:?}");
-        assert_eq!(steward.public().await, sample_table(20, 0));
+        // The body is cut off, so even the status 200 is a failure.
+        job.serve_truncated_response(status);
+
+        job.run_on_request().await.assert_failed_with_reason(reason);
+
+        let wait = job.time_until_next_run();
+        assert_eq!(wait < one_hour, is_retried_soon, "{status}: {wait:?}");
+        assert_eq!(job.public_content().await, table_with_rows(20));
     }
 }
 
 #[tokio::test]
 async fn a_removal_stops_the_job_until_a_person_resumes_it() {
-    let mut steward = Steward::new().await;
-    steward.send("DELETE", "/files?name=natt.csv", "").await;
-    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
-    steward.site.serve("/export", "text/csv", sample_table(20, 2));
-    steward.restart_overdue().await;
-    tokio::task::yield_now().await;
-    let job = steward.jobs.get(&steward.id).unwrap();
-    assert_eq!((job.state.as_str(), job.next_at), ("removed", None));
-    assert_eq!(steward.failure().await, "removed");
-    // The only request was that of the first run, in `Steward::new`.
-    assert_eq!(steward.site.asked("/export"), 1);
+    let mut job = FileJob::with_published_rows(20).await;
+    let new_source = twice_corrected_table_with_rows(20);
+    job.serve_source(&new_source);
 
-    steward.send("DELETE", "/files?name=natt.csv", "").await;
-    steward.change(json!({ "is_paused": false }));
-    assert_eq!(steward.scheduled_run().await, "held");
-    steward.accept().await;
-    assert_eq!(steward.public().await, sample_table(20, 2));
+    // The job stays stopped although a person uploads the file again.
+    job.remove_file(JOB_FILE).await;
+    job.upload_by_hand(&corrected_table_with_rows(20)).await;
+    job.restart_overdue().await;
+    let_scheduler_run().await;
+    assert_eq!(job.status().state, "removed");
+    assert_eq!(job.status().next_at, None);
+    job.run_on_request().await.assert_failed_with_reason("removed");
+    assert_eq!(job.fetches_since_first_run(), 0);
+
+    // Resuming works even after a second removal, and the first file needs a review.
+    job.remove_file(JOB_FILE).await;
+    job.resume();
+    job.wait_for_scheduled_run().await.assert_held();
+    job.force_accept_held_edition().await;
+    assert_eq!(job.public_content().await, new_source);
+}
+
+/// Gives the scheduler, which shares the test's thread, its turn.
+async fn let_scheduler_run() {
+    tokio::task::yield_now().await;
 }
 
 #[tokio::test]
 async fn a_job_does_not_bring_back_a_withdrawn_dataset() {
-    let steward = Steward::new().await;
-    steward.send("DELETE", "?reason=Fel", "").await;
-    assert_eq!(steward.failure().await, "dataset");
-    // The only request was that of the first run, in `Steward::new`.
-    assert_eq!(steward.site.asked("/export"), 1);
+    let job = FileJob::with_published_rows(20).await;
+    job.withdraw_dataset().await;
+
+    job.run_on_request().await.assert_failed_with_reason("dataset");
+
+    assert_eq!(job.fetches_since_first_run(), 0);
 }
 
 #[tokio::test]
 async fn a_recovering_node_fetches_nothing() {
-    let steward = Steward::new().await;
-    steward.node.world().recover();
-    assert_eq!(steward.failure().await, "node");
-    // The only request was that of the first run, in `Steward::new`.
-    assert_eq!(steward.site.asked("/export"), 1);
+    let job = FileJob::with_published_rows(20).await;
+    job.node.world().recover();
+
+    job.run_on_request().await.assert_failed_with_reason("node");
+
+    assert_eq!(job.fetches_since_first_run(), 0);
 }
 
 #[tokio::test]
-async fn a_pause_cancels_the_current_run_and_outlasts_a_restart() {
-    let mut steward = Steward::new().await;
-    // The body never arrives, so the run is still going on when the job is paused.
-    steward.site.raw("/export", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
-    let (job, _) = tokio::join!(steward.run(), async {
-        poll_until(|| steward.site.asked("/export") == 2).await;
-        steward.change(json!({ "is_paused": true }))
-    });
-    assert_eq!(job.last_run.unwrap().outcome, "published", "a cancelled run is not logged");
-    steward.restart_overdue().await;
-    // The scheduler shares this thread, and now has its turn.
-    tokio::task::yield_now().await;
-    assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "paused");
+async fn a_pause_during_a_run_cancels_it_and_outlasts_a_restart() {
+    let mut job = FileJob::with_published_rows(20).await;
+    job.serve_response_that_never_ends();
+
+    let pause_during_fetch = async {
+        poll_until(|| job.fetches_since_first_run() == 1).await;
+        job.pause();
+    };
+    let (cancelled, ()) = tokio::join!(job.run_on_request(), pause_during_fetch);
+    assert_eq!(cancelled.log_entry.outcome, "published", "the log still ends with the first run");
+
+    job.restart_overdue().await;
+    let_scheduler_run().await;
+    assert_eq!(job.status().state, "paused");
 }
 
 #[tokio::test]
 async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
-    let steward = Steward::new().await;
-    // The first row is taken for headings, so a message about changed columns quotes the name.
-    let headerless = "Berit Zyx;Storgatan\nArne;Lillgatan\nBo;Nygatan\n";
-    steward.send("POST", "/files?name=natt.csv", headerless).await;
-    let (change, _) = only_held_edition(&steward.node).await;
-    request_as_operator(&steward.node, "POST", &format!("{change}/accept")).await;
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "held");
-    let path = steward.node.dir.path().join("jobs").join(&steward.id);
-    let has_cell = || std::fs::read_to_string(&path).unwrap().contains("Berit Zyx");
-    assert!(has_cell());
+    let job = FileJob::with_published_rows(20).await;
+    let log_has_name = || fs::read_to_string(job.state_file()).unwrap().contains("Berit Zyx");
 
-    steward.send("DELETE", "/files?name=natt.csv&personal_data=true", "").await;
-    poll_until(|| !has_cell()).await;
-    assert!(!steward.stored_contract().contains("Berit Zyx"));
+    // The first row is taken for headings, so the message about changed columns quotes the name.
+    job.upload_by_hand("Berit Zyx;Storgatan\nArne;Lillgatan\nBo;Nygatan\n").await;
+    job.accept_held_edition().await;
+    job.run_with_source(&table_with_rows(21)).await.assert_held();
+    assert!(log_has_name());
+
+    job.remove_file_for_personal_data(JOB_FILE).await;
+
+    poll_until(|| !log_has_name()).await;
+    assert_contains_none(&job.stored_contract(), &["Berit Zyx"]);
 }
 
 #[tokio::test]
 async fn resuming_a_job_whose_source_is_unchanged_keeps_a_correction() {
-    let steward = Steward::new().await;
-    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
-    steward.change(json!({ "is_paused": true }));
-    steward.change(json!({ "is_paused": false }));
-    assert_eq!(steward.scheduled_run().await, "unchanged");
-    assert_eq!(steward.public().await, sample_table(20, 1));
-}
+    let job = FileJob::with_published_rows(20).await;
+    let correction = corrected_table_with_rows(20);
+    job.upload_by_hand(&correction).await;
 
-#[tokio::test]
-async fn a_resumed_job_does_not_replace_an_edition_from_after_the_backup() {
-    let mut steward = Steward::new().await;
-    steward.send("POST", "/files?name=natt.csv", &sample_table(20, 1)).await;
-    dela_os::data_folder::went_back::set(steward.node.dir.path(), None).unwrap();
-    steward.restart_overdue().await;
-    steward.change(json!({ "is_paused": false }));
-    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "unchanged").await;
-    assert_eq!(steward.public().await, sample_table(20, 1));
+    job.pause();
+    job.resume();
 
-    assert_eq!(steward.run().await.state, "held");
-    steward.accept().await;
-    assert!(steward.problems().is_empty());
-}
-
-#[tokio::test]
-async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
-    let steward = Steward::new().await;
-    let Node { dir, publisher, stop, .. } = &steward.node;
-    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-    let state = dir.path().join(format!("datasets/{}", steward.dataset));
-    let backup = std::fs::read(&state).unwrap();
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    std::fs::write(&state, backup).unwrap();
-    assert!(publisher.review().pending_editions().unwrap().is_empty());
-
-    tokio::spawn(publisher.clone().tidy(stop.clone()));
-    poll_until(|| !std::fs::read_to_string(&state).unwrap().contains("\"hold\"")).await;
+    job.wait_for_scheduled_run().await.assert_unchanged();
+    assert_eq!(job.public_content().await, correction);
 }
 
 #[tokio::test]
 async fn a_link_header_gives_the_whole_table_or_a_failure() {
-    let steward = Steward::new().await;
-    let first = sample_table(20, 0);
-    let respond = |status: u16, link: &str, body: &str| {
-        let head = format!("HTTP/1.1 {status} X\r\nConnection: close\r\nLink: </rest>; rel={link}");
-        let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
-        steward.site.raw("/export", response, false);
-    };
-    steward.site.serve("/rest", "text/csv", "id;badplats;besok\n21;Strand 21;121\n");
-    respond(200, "next", &first);
-    assert_eq!(steward.run().await.state, "published");
-    assert_eq!(steward.public().await, sample_table(21, 0).replace(';', ","));
+    let job = FileJob::with_published_rows(20).await;
+    let first_page = table_with_rows(20);
+    let last_page = "id;badplats;besok\n21;Strand 21;121\n";
+    job.site.serve("/rest", "text/csv", last_page);
 
-    // The two pages have only 21 rows.
-    respond(200, "next\r\nX-Total-Count: 22", &first);
-    assert_eq!(steward.failure().await, "incomplete");
+    job.serve_response(200, &["Link: </rest>; rel=next"], &first_page);
+    job.run_on_request().await.assert_published();
+    assert_eq!(job.public_content().await, table_with_rows(21).replace(';', ","));
+
+    // The two pages have 21 rows, not 22.
+    job.serve_response(200, &["Link: </rest>; rel=next", "X-Total-Count: 22"], &first_page);
+    job.run_on_request().await.assert_failed_with_reason("incomplete");
 
     // A link to a previous page shows that this is not the first.
-    respond(200, "prev", &first);
-    assert_eq!(steward.failure().await, "incomplete");
+    job.serve_response(200, &["Link: </rest>; rel=prev"], &first_page);
+    job.run_on_request().await.assert_failed_with_reason("incomplete");
 
-    respond(400, "help", "<Report>No such layer</Report>");
-    let message = steward.run().await.last_run.unwrap().message.unwrap();
+    job.serve_response(400, &["Link: </rest>; rel=help"], "<Report>No such layer</Report>");
+    let message = job.run_on_request().await.log_entry.message.unwrap();
     assert!(message.ends_with("the server says: No such layer"), "{message}");
 }
 
 #[tokio::test]
-async fn any_url_can_be_fetched_as_it_is() {
-    let steward = Steward::new().await;
-    let path = "/wfs?service=WFS&request=GetFeature&typeName=bad&outputFormat=csv";
-    steward.site.serve(path, "text/csv", sample_table(21, 0));
-    steward.change(json!({ "from": format!("download:{}", steward.site.address(path)) }));
-    steward.run().await;
-    assert_eq!(steward.public().await, sample_table(21, 0));
+async fn the_download_prefix_fetches_the_url_of_a_service_as_it_is() {
+    let job = FileJob::with_published_rows(20).await;
+    let wfs_query = "/wfs?service=WFS&request=GetFeature&typeName=bad&outputFormat=csv";
+    job.site.serve(wfs_query, "text/csv", table_with_rows(21));
+
+    job.change(json!({ "from": format!("download:{}", job.site.address(wfs_query)) }));
+    job.run_on_request().await;
+
+    assert_eq!(job.public_content().await, table_with_rows(21));
 }
 
 #[tokio::test]
-async fn an_accepted_edition_ends_the_hold_and_removing_the_old_one_stops_nothing() {
-    let mut steward = Steward::new().await;
-    assert_eq!(steward.export(&sample_table(10, 0)).await, "held");
-    steward.accept().await;
-    let old = blake3::hash(sample_table(20, 0).as_bytes());
-    steward.send("DELETE", &format!("/files?name=natt.csv&edition={old}"), "").await;
-    assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "published");
-    assert!(steward.problems().is_empty());
+async fn removing_an_earlier_edition_does_not_stop_the_job() {
+    let mut job = FileJob::with_published_rows(20).await;
+    let earlier = table_with_rows(20);
+    job.run_with_source(&table_with_rows(10)).await.assert_held();
+    job.force_accept_held_edition().await;
 
-    steward.site.serve("/export", "text/csv", sample_table(11, 0));
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "published");
-    assert_eq!(steward.export(&sample_table(20, 0)).await, "held");
-    assert!(steward.accept().await.contains("may undo"));
+    job.remove_edition(&file_id(&earlier)).await;
+    assert_eq!(job.status().state, "published");
+    assert_eq!(job.problems(), []);
+
+    job.serve_source(&table_with_rows(11));
+    job.restart_overdue().await;
+    job.wait_for_scheduled_run().await.assert_published();
+
+    // Only the removed edition itself needs a review.
+    job.run_with_source(&earlier).await.assert_held();
+    let findings = job.force_accept_held_edition().await;
+    assert_contains_all(&findings, &["may undo"]);
+}
+
+/// Submits the form that starts a job or an import from an address.
+async fn submit_address(clerk: &Browser<'_>, address: &str) -> Answer {
+    clerk.post("/share/jobs/address?lang=en", &[("address", address)]).await
 }
 
 #[tokio::test]
-async fn neither_a_pause_nor_a_discard_is_announced_as_a_resolution() {
-    let steward = Steward::new().await;
-    let program = Program::start(&[]);
-    let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
-    let resolved = || {
-        let pending = app.notifications(Language::English).unwrap();
-        program.teller(steward.node.dir.path()).dispatch(&pending, dela_os::clock::now()).unwrap();
-        program.bodies().iter().filter(|body| body["type"] == "resolved").count()
-    };
-    steward.site.raw("/export", "HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n", false);
-    steward.failure().await;
-    assert_eq!(resolved(), 0);
-    steward.change(json!({ "is_paused": true }));
-    assert!(steward.problems().is_empty());
-    assert_eq!(resolved(), 0);
+async fn the_address_form_tells_a_catalogue_from_a_file_without_publishing() {
+    let mut job = FileJob::with_published_rows(20).await;
+    job.show_in_web_ui();
+    job.site.serve("/catalogue", "text/turtle", super::fixture::OWN);
+    let clerk = Browser::sign_in(&job.node).await;
+    let position_before = job.node.index.own_position().unwrap();
 
-    steward.change(json!({ "is_paused": false }));
-    for _ in 0..2 {
-        assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-        assert_eq!(resolved(), 0);
-        request_as_operator(&steward.node, "DELETE", &only_held_edition(&steward.node).await.0)
-            .await;
-        assert_eq!(resolved(), 0);
-    }
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    assert_eq!(resolved(), 2);
-}
+    let for_catalogue = submit_address(&clerk, &job.site.address("/catalogue")).await;
+    let for_file = submit_address(&clerk, &job.site.address(SOURCE_PATH)).await;
+    let for_nothing = submit_address(&clerk, "").await;
 
-#[tokio::test]
-async fn the_webhook_gets_a_weekly_reminder_of_a_held_edition() {
-    let steward = Steward::new().await;
-    let program = Program::start(&[]);
-    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-    let pending = steward.node.app.notifications(Language::English).unwrap();
-    let start = dela_os::clock::now();
-    for (day, expected) in [(0, 0), (6, 0), (7, 1), (13, 1), (14, 2)] {
-        let at = start.after(Duration::from_secs(day * 24 * 60 * 60));
-        program.teller(steward.node.dir.path()).dispatch(&pending, at).unwrap();
-        let is_reminder = |body: &&Value| body["text"].as_str().unwrap().starts_with("Reminder");
-        assert_eq!(program.bodies().iter().filter(is_reminder).count(), expected, "day {day}");
-    }
-}
+    assert_contains_all(&for_catalogue.text(), &["leads to a catalogue"]);
+    assert_eq!(for_file.header("location"), "/share/jobs/fetching?lang=en");
+    assert_eq!(for_nothing.status, 422);
+    assert_eq!(job.node.index.own_position().unwrap(), position_before);
 
-#[tokio::test]
-async fn one_field_tells_a_catalogue_from_a_file_and_publishes_neither() {
-    let Steward { mut node, site, jobs, dataset, id, tasks: _tasks } = Steward::new().await;
-    node.router = dela_node::http::router(node.app.clone().with_jobs(jobs));
-    site.serve("/catalogue", "text/turtle", super::fixture::OWN);
-    let clerk = super::share::Browser::sign_in(&node).await;
-    let position = node.index.own_position().unwrap();
-    let send = async |address: &str| {
-        clerk.post("/share/jobs/address?lang=en", &[("address", address)]).await
-    };
-    assert!(send(&site.address("/catalogue")).await.text().contains("leads to a catalogue"));
-    assert_eq!(
-        send(&site.address("/export")).await.header("location"),
-        "/share/jobs/fetching?lang=en"
-    );
-    assert_eq!(send("").await.status, 422);
-    assert_eq!(node.index.own_position().unwrap(), position);
-    let page = clerk.get(&format!("/share/files?dataset={dataset}")).await.text();
-    assert!(page.contains(&format!("/share/jobs?id={id}")), "{page}");
+    let files_page = clerk.get(&format!("/share/files?dataset={}", job.dataset)).await.text();
+    let link_to_existing_job = format!("/share/jobs?id={}", job.id);
+    assert_contains_all(&files_page, &[&link_to_existing_job]);
 }

@@ -1,255 +1,345 @@
 //! A file's contract in a node: what it learns from, how long it lasts, and how staff change it.
 
-use std::fs;
+use dela_protocol::api::NewJob;
 
-use serde_json::{Value, json};
+use super::*;
+use crate::http::share::hidden_field;
 
-use super::Steward;
-use crate::http::held::{held_editions, sample_table};
-use crate::http::requests::request_as_operator;
-use crate::http::share::{Browser, hidden_field};
-use crate::http::{Answer, get, send_as_operator};
+/// The number of editions that a file keeps.
+const KEPT_EDITIONS: u64 = 12;
 
-/// Returns the usual table with one more column, `anteckning`.
-fn with_notes(rows: u64) -> String {
-    sample_table(rows, 0).replace('\n', ";klar\n").replace("besok;klar", "besok;anteckning")
+/// Adds the column `anteckning` to a table with the usual columns.
+fn with_note_column(table: &str) -> String {
+    table.replace('\n', ";klar\n").replace("besok;klar", "besok;anteckning")
 }
 
-impl Steward {
-    pub(super) fn stored_contract(&self) -> String {
-        let mut files = fs::read_dir(self.node.dir.path().join("contracts")).unwrap();
-        fs::read_to_string(files.next().unwrap().unwrap().path()).unwrap()
+/// Like [`table_with_rows`], with one more column, `anteckning`.
+fn wider_table_with_rows(rows: u64) -> String {
+    with_note_column(&table_with_rows(rows))
+}
+
+impl FileJob {
+    fn contracts_folder(&self) -> PathBuf {
+        self.node.dir.path().join("contracts")
     }
 
-    pub(super) fn path(&self, rest: &str) -> String {
-        format!("/api/v1/datasets/{}/{rest}", self.dataset)
+    fn contract_file(&self) -> PathBuf {
+        fs::read_dir(self.contracts_folder()).unwrap().next().unwrap().unwrap().path()
+    }
+
+    pub(super) fn stored_contract(&self) -> String {
+        fs::read_to_string(self.contract_file()).unwrap()
+    }
+
+    fn contract_path(&self, name: &str) -> String {
+        self.api_path(&format!("/contract?name={name}&language=en"))
     }
 
     async fn change_contract(&self, change: Value) -> Answer {
-        let path = self.path("contract?name=natt.csv&language=en");
-        send_as_operator(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
+        send_json(&self.node, "PATCH", &self.contract_path(JOB_FILE), &change).await
     }
 
-    pub(super) async fn upload(&self, content: &str) -> Answer {
-        send_as_operator(
-            &self.node,
-            "POST",
-            &self.path("files?name=natt.csv&language=en"),
-            "text/csv",
-            content,
-        )
-        .await
+    async fn relaxed_rule_count(&self, name: &str) -> usize {
+        let contract = request_as_operator(&self.node, "GET", &self.contract_path(name)).await;
+        contract.text().matches(r#""is_relaxed":true"#).count()
+    }
+
+    async fn revert_to(&self, content: &str) {
+        let path = format!("/files/current?name={JOB_FILE}&edition={}", file_id(content));
+        self.send("POST", &path, "").await;
+    }
+
+    /// Deletes the job, and returns its definition.
+    fn delete(&self) -> NewJob {
+        self.jobs.remove(&self.id).unwrap().definition
+    }
+
+    /// Continues with a new job for the same dataset.
+    async fn add_new_job(&mut self, definition: NewJob) {
+        self.id = self.jobs.add(definition, self.dataset, false).await.unwrap().id;
     }
 }
 
 #[tokio::test]
 async fn a_new_column_is_held_every_night_until_it_is_accepted() {
-    let steward = Steward::new().await;
-    for rows in [21, 22] {
-        assert_eq!(steward.export(&with_notes(rows)).await, "held");
-    }
-    assert_eq!(held_editions(&steward.node).await[0]["broken_rules"], json!(["new-columns"]));
-    assert!(steward.accept().await.contains("nobody has reviewed: anteckning"));
-    assert_eq!(steward.export(&with_notes(23)).await, "published");
-    // The accepted column is now part of the contract, so its absence is held.
-    assert_eq!(steward.export(&sample_table(24, 0)).await, "held");
+    let job = FileJob::with_published_rows(20).await;
+
+    job.run_with_source(&with_note_column(&table_with_rows(21))).await.assert_held();
+    job.run_with_source(&with_note_column(&table_with_rows(22))).await.assert_held();
+    assert_eq!(held_editions(&job.node).await[0]["broken_rules"], json!(["new-columns"]));
+
+    let findings = job.force_accept_held_edition().await;
+    assert_contains_all(&findings, &["nobody has reviewed: anteckning"]);
+    job.run_with_source(&with_note_column(&table_with_rows(23))).await.assert_published();
+
+    // The accepted column is part of the contract, so its absence is held.
+    job.run_with_source(&table_with_rows(24)).await.assert_held();
 }
 
 #[tokio::test]
 async fn a_missing_or_damaged_contract_is_learnt_from_the_kept_editions() {
-    let steward = Steward::new().await;
-    let folder = steward.node.dir.path().join("contracts");
-    fs::remove_dir_all(&folder).unwrap();
-    assert_eq!(steward.export(&with_notes(21)).await, "held");
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    fs::write(fs::read_dir(&folder).unwrap().next().unwrap().unwrap().path(), "trasig").unwrap();
-    assert_eq!(steward.export(&with_notes(22)).await, "held");
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "published");
+    let job = FileJob::with_published_rows(20).await;
+
+    fs::remove_dir_all(job.contracts_folder()).unwrap();
+    job.run_with_source(&wider_table_with_rows(21)).await.assert_held();
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
+
+    fs::write(job.contract_file(), "trasig").unwrap();
+    job.run_with_source(&wider_table_with_rows(22)).await.assert_held();
+    job.run_with_source(&table_with_rows(22)).await.assert_published();
 }
 
 #[tokio::test]
-async fn a_change_by_a_script_is_published_but_not_learnt_until_it_is_accepted() {
-    let steward = Steward::new().await;
+async fn a_scripts_new_column_is_published_with_a_warning_until_it_is_accepted() {
+    let job = FileJob::with_published_rows(20).await;
+
     for rows in [21, 22] {
-        let answer = steward.upload(&with_notes(rows)).await;
-        assert!(answer.status == 200 && answer.text().contains("nobody has reviewed"));
+        let unreviewed = job.try_upload(&with_note_column(&table_with_rows(rows))).await;
+        assert_eq!(unreviewed.status, 200);
+        assert_contains_all(&unreviewed.text(), &["nobody has reviewed"]);
     }
-    assert!(steward.accept().await.contains("anteckning"));
-    assert!(!steward.upload(&with_notes(23)).await.text().contains("sharp-change"));
+
+    let findings = job.force_accept_held_edition().await;
+    assert_contains_all(&findings, &["anteckning"]);
+
+    let reviewed = job.try_upload(&with_note_column(&table_with_rows(23))).await;
+    assert_contains_none(&reviewed.text(), &["sharp-change"]);
 }
 
 #[tokio::test]
 async fn an_accepted_identity_number_passes_until_a_person_takes_it_out() {
-    let steward = Steward::new().await;
-    let ledger = |rows| sample_table(rows, 0).replace("Strand 7;", "121212-1212;");
-    assert_eq!(steward.export(&ledger(20)).await, "held");
-    steward.accept().await;
-    assert_eq!(steward.export(&ledger(21)).await, "published");
-    assert!(!steward.stored_contract().replace('-', "").contains("1212121212"));
-    // Only the number that was reviewed passes.
-    assert_eq!(steward.export(&ledger(22).replace("Strand 8;", "101010-1010;")).await, "held");
+    let job = FileJob::with_published_rows(20).await;
+    let with_number = |rows| table_with_rows(rows).replace("Strand 7;", "121212-1212;");
+    job.run_with_source(&with_number(20)).await.assert_held();
 
-    steward.upload(&sample_table(22, 0)).await;
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "unchanged");
-    assert_eq!(steward.export(&ledger(23)).await, "held");
+    job.force_accept_held_edition().await;
+    job.run_with_source(&with_number(21)).await.assert_published();
+    let contract_without_hyphens = job.stored_contract().replace('-', "");
+    assert_contains_none(&contract_without_hyphens, &["1212121212"]);
+
+    let with_second_number = with_number(22).replace("Strand 8;", "101010-1010;");
+    job.run_with_source(&with_second_number).await.assert_held();
+
+    let without_number = table_with_rows(22);
+    job.upload_by_hand(&without_number).await;
+    job.run_with_source(&without_number).await.assert_unchanged();
+    job.run_with_source(&with_number(23)).await.assert_held();
 }
 
 #[tokio::test]
 async fn a_confirmed_unit_outlives_the_kept_editions() {
-    let steward = Steward::new().await;
-    let path = steward.path("schema");
-    let mut schema: Value = get(&steward.node, &path).await.json();
+    let job = FileJob::with_published_rows(20).await;
+    let mut schema = job.schema().await;
     schema["fields"][2]["dela:unit"] = "tusental".into();
-    send_as_operator(&steward.node, "PUT", &path, "application/json", &schema.to_string()).await;
-    assert_eq!(steward.export(&with_notes(20)).await, "held");
-    steward.accept().await;
-    // A file keeps 12 editions, so the one with the confirmed schema expires.
-    for rows in 21..35 {
-        assert_eq!(steward.export(&with_notes(rows)).await, "published");
+    job.confirm_schema(&schema).await;
+
+    // The columns change, and later editions push out the one whose schema was confirmed.
+    job.run_with_source(&wider_table_with_rows(20)).await.assert_held();
+    job.force_accept_held_edition().await;
+    for extra_rows in 1..=KEPT_EDITIONS + 2 {
+        job.run_with_source(&wider_table_with_rows(20 + extra_rows)).await.assert_published();
     }
-    assert_eq!(
-        get(&steward.node, &path).await.json::<Value>()["fields"][2]["dela:unit"],
-        "tusental"
-    );
+
+    let newest_schema = job.schema().await;
+    assert_eq!(newest_schema["fields"][2]["dela:unit"], "tusental");
 }
 
 #[tokio::test]
-async fn failed_exports_are_refused_after_a_removal_and_after_an_empty_list() {
-    let steward = Steward::new().await;
-    assert_eq!(steward.export("[]").await, "held");
-    steward.accept().await;
-    assert_eq!(steward.export("Åtkomst nekad\n").await, "held");
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    steward.send("DELETE", "/files?name=natt.csv", "").await;
-    for failed in ["", "Åtkomst nekad\n", r#"{"error":"nej"}"#] {
-        assert_eq!(steward.upload(failed).await.status, 422, "{failed}");
+async fn a_failed_export_is_noticed_even_without_a_table_to_compare_it_with() {
+    let job = FileJob::with_published_rows(20).await;
+    let error_message = "Åtkomst nekad\n";
+
+    // The public edition is an empty list.
+    job.run_with_source("[]").await.assert_held();
+    job.force_accept_held_edition().await;
+    job.run_with_source(error_message).await.assert_held();
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
+
+    // There is no public edition.
+    job.remove_file(JOB_FILE).await;
+    for failed_export in ["", error_message, r#"{"error":"nej"}"#] {
+        let refused = job.try_upload(failed_export).await;
+        assert_eq!(refused.status, 422, "{failed_export}");
     }
-    assert_eq!(steward.upload("ort;antal\nA;1\n").await.status, 200);
+    let other_table = job.try_upload("ort;antal\nA;1\n").await;
+    assert_eq!(other_table.status, 200);
 }
 
 #[tokio::test]
-async fn a_revert_outlasts_the_next_run_also_of_an_edition_that_was_accepted() {
-    let steward = Steward::new().await;
-    assert_eq!(steward.export(&with_notes(20)).await, "held");
-    steward.accept().await;
-    let first = blake3::hash(sample_table(20, 0).as_bytes());
-    steward.send("POST", &format!("/files/current?name=natt.csv&edition={first}"), "").await;
-    for export in [with_notes(20), sample_table(21, 0)] {
-        assert_eq!(steward.export(&export).await, "held");
-    }
-    assert_eq!(steward.public().await, sample_table(20, 0));
+async fn no_run_undoes_a_revert_without_a_review() {
+    let job = FileJob::with_published_rows(20).await;
+    let original = table_with_rows(20);
+    let accepted = with_note_column(&original);
+    job.run_with_source(&accepted).await.assert_held();
+    job.force_accept_held_edition().await;
+
+    job.revert_to(&original).await;
+
+    job.run_with_source(&accepted).await.assert_held();
+    job.run_with_source(&table_with_rows(21)).await.assert_held();
+    assert_eq!(job.public_content().await, original);
+}
+
+/// Moves the last row of a table to the top.
+fn with_last_row_first(table: &str) -> String {
+    let mut lines: Vec<&str> = table.split_inclusive('\n').collect();
+    lines[1..].rotate_right(1);
+    lines.concat()
 }
 
 #[tokio::test]
 async fn a_new_job_does_not_bring_back_removed_rows_in_another_order() {
-    let mut steward = Steward::new().await;
-    steward.send("DELETE", "/files?name=natt.csv&personal_data=true", "").await;
-    let last = "20;Strand 20;120\n";
-    let reordered = sample_table(19, 0).replace("besok\n", &format!("besok\n{last}"));
-    steward.site.serve("/export", "text/csv", reordered);
-    let definition = steward.jobs.remove(&steward.id).unwrap().definition;
-    steward.id = steward.jobs.add(definition, steward.dataset, false).await.unwrap().id;
-    assert_eq!(steward.run().await.state, "held");
-    assert!(steward.accept().await.contains("because of personal data"));
+    let mut job = FileJob::with_published_rows(20).await;
+    job.remove_file_for_personal_data(JOB_FILE).await;
+    job.serve_source(&with_last_row_first(&table_with_rows(20)));
+
+    let definition = job.delete();
+    job.add_new_job(definition).await;
+
+    job.run_on_request().await.assert_held();
+    let findings = job.force_accept_held_edition().await;
+    assert_contains_all(&findings, &["because of personal data"]);
+}
+
+async fn assert_invalid_contract_requests_are_refused(job: &FileJob) {
+    let unknown_rule = job.change_contract(json!({ "relax": ["rader"] })).await;
+    let contradiction =
+        job.change_contract(json!({ "relax": ["rows"], "enforce": ["rows"] })).await;
+    let without_token = get(&job.node, &job.contract_path(JOB_FILE)).await;
+
+    assert_eq!(unknown_rule.status, 422);
+    assert_eq!(contradiction.status, 422);
+    assert_eq!(without_token.status, 401);
 }
 
 #[tokio::test]
 async fn a_relaxed_rule_lasts_through_a_removal_and_a_new_name() {
-    let steward = Steward::new().await;
-    for wrong in [json!({ "relax": ["rader"] }), json!({ "relax": ["rows"], "enforce": ["rows"] })]
-    {
-        assert_eq!(steward.change_contract(wrong).await.status, 422);
-    }
-    assert_eq!(get(&steward.node, &steward.path("contract?name=natt.csv")).await.status, 401);
-    let shown = steward.change_contract(json!({ "relax": ["rows"] })).await.text();
-    assert!(shown.contains(r#"at least 15.","is_relaxed":true"#), "{shown}");
-    assert_eq!(steward.export(&sample_table(5, 0)).await, "published");
+    let job = FileJob::with_published_rows(20).await;
+    assert_invalid_contract_requests_are_refused(&job).await;
 
-    steward.send("DELETE", "/files?name=natt.csv", "").await;
-    steward.upload(&sample_table(20, 1)).await;
-    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &sample_table(20, 2)).await;
-    let renamed =
-        request_as_operator(&steward.node, "GET", &steward.path("contract?name=dag.csv")).await;
-    assert_eq!(renamed.text().matches(r#""is_relaxed":true"#).count(), 1);
-    assert_eq!(steward.node.files_in("contracts"), 1);
+    // The rule `rows` would require 15 of the 20 rows.
+    let contract = job.change_contract(json!({ "relax": ["rows"] })).await.text();
+    assert_contains_all(&contract, &[r#"at least 15.","is_relaxed":true"#]);
+    job.run_with_source(&table_with_rows(5)).await.assert_published();
+
+    job.remove_file(JOB_FILE).await;
+    job.upload_by_hand(&corrected_table_with_rows(20)).await;
+    job.upload_under_new_name("dag.csv", &twice_corrected_table_with_rows(20)).await;
+    assert_eq!(job.relaxed_rule_count("dag.csv").await, 1);
+    assert_eq!(job.node.files_in("contracts"), 1);
+}
+
+/// Submits the contract's form with every rule ticked but one, and returns the next page.
+async fn untick_rule(clerk: &Browser<'_>, dataset: EntityId, unticked: &str) -> String {
+    let dataset = dataset.to_string();
+    let rules = dela_tables::contract::Rule::ALL.iter().map(|rule| (rule.name(), "yes"));
+    let mut fields: Vec<_> = rules.filter(|(rule, _)| *rule != unticked).collect();
+    fields.extend([("dataset", dataset.as_str()), ("name", JOB_FILE)]);
+
+    let saved = clerk.post("/share/files/contract?lang=en", &fields).await;
+    clerk.follow(&saved).await.text()
 }
 
 #[tokio::test]
-async fn a_clerk_reads_the_contract_and_turns_off_a_rule() {
-    let steward = Steward::new().await;
-    let browser = Browser::sign_in(&steward.node).await;
-    let dataset = steward.dataset.to_string();
-    let files = browser.get(&format!("/share/files?dataset={dataset}&lang=en")).await.text();
-    assert!(files.contains("Contract of natt.csv"), "{files}");
-    let rules = dela_tables::contract::Rule::ALL.iter().map(|rule| (rule.name(), "yes"));
-    let mut fields: Vec<_> = rules.filter(|(rule, _)| *rule != "new-columns").collect();
-    fields.extend([("dataset", dataset.as_str()), ("name", "natt.csv")]);
-    let page = browser.follow(&browser.post("/share/files/contract?lang=en", &fields).await).await;
-    assert!(page.text().contains("All columns are still there (id, badplats, besok)."));
-    assert_eq!(steward.export(&with_notes(20)).await, "published");
-    assert_eq!(steward.export(&with_notes(5)).await, "held");
+async fn a_clerk_turns_off_one_rule_of_the_contract() {
+    let job = FileJob::with_published_rows(20).await;
+    let clerk = Browser::sign_in(&job.node).await;
+    let files_page = clerk.get(&format!("/share/files?dataset={}&lang=en", job.dataset)).await;
+    assert_contains_all(&files_page.text(), &["Contract of natt.csv"]);
+
+    let saved_page = untick_rule(&clerk, job.dataset, "new-columns").await;
+    assert_contains_all(&saved_page, &["All columns are still there (id, badplats, besok)."]);
+
+    // A new column passes, but too few rows are still held.
+    job.run_with_source(&wider_table_with_rows(20)).await.assert_published();
+    job.run_with_source(&wider_table_with_rows(5)).await.assert_held();
 }
 
 #[tokio::test]
 async fn a_job_that_has_yet_to_publish_does_not_undo_a_correction() {
-    let mut steward = Steward::new().await;
-    let mut definition = steward.jobs.remove(&steward.id).unwrap().definition;
-    steward.upload(&sample_table(20, 1)).await;
-    steward.id = steward.jobs.add(definition.clone(), steward.dataset, false).await.unwrap().id;
-    assert_eq!(steward.run().await.state, "held", "it was added again");
+    let mut job = FileJob::with_published_rows(20).await;
+    let correction = corrected_table_with_rows(20);
 
+    // The job is added after the correction.
+    let mut definition = job.delete();
+    job.upload_by_hand(&correction).await;
+    job.add_new_job(definition.clone()).await;
+    job.run_on_request().await.assert_held();
+
+    // A job for another file is added before the correction, but its first run fails.
     definition.file = "dag.csv".to_owned();
-    definition.from = steward.site.address("/later");
-    steward.id = steward.jobs.add(definition, steward.dataset, false).await.unwrap().id;
-    assert_eq!(steward.failure().await, "address");
-    steward.send("POST", "/files?name=dag.csv", &sample_table(20, 1)).await;
-    steward.site.serve("/later", "text/csv", sample_table(20, 0));
-    assert_eq!(steward.run().await.state, "held", "its first run failed");
+    definition.from = job.site.address("/later");
+    job.add_new_job(definition).await;
+    job.run_on_request().await.assert_failed_with_reason("address");
+    job.upload_named("dag.csv", &correction).await;
+    job.site.serve("/later", "text/csv", table_with_rows(20));
+    job.run_on_request().await.assert_held();
+}
+
+/// Returns the rows of [`table_with_rows`] as an OData page in which `besok` is a string.
+fn odata_page_with_quoted_visits(rows: u32) -> String {
+    let row = |id| format!(r#"{{"id":{id},"badplats":"Strand {id}","besok":"{}"}}"#, 100 + id);
+    let rows = (1..=rows).map(row).collect::<Vec<_>>().join(",");
+    format!(r#"{{"@odata.context":"","value":[{rows}]}}"#)
 }
 
 #[tokio::test]
 async fn amounts_that_an_api_sends_as_strings_stay_numbers_in_an_existing_file() {
-    let steward = Steward::new().await;
-    for count in [21, 22] {
-        let row = |id| format!(r#"{{"id":{id},"badplats":"Strand {id}","besok":"{}"}}"#, 100 + id);
-        let rows = (1..=count).map(row).collect::<Vec<_>>().join(",");
-        let page = format!(r#"{{"@odata.context":"","value":[{rows}]}}"#);
-        steward.site.serve("/export?*", "application/json", page.clone());
-        assert_eq!(steward.export(&page).await, "published");
+    let job = FileJob::with_published_rows(20).await;
+    let source_with_any_query = format!("{SOURCE_PATH}?*");
+
+    for rows in [21, 22] {
+        let page = odata_page_with_quoted_visits(rows);
+        job.site.serve(&source_with_any_query, "application/json", &page);
+        job.run_with_source(&page).await.assert_published();
     }
-    assert_eq!(get(&steward.node, &steward.path("rows?besok__sum")).await.status, 200);
+
+    let sum_of_visits = job.query_rows("besok__sum").await;
+    assert_eq!(sum_of_visits.status, 200, "only a numeric column has a sum");
+}
+
+async fn open_review_of_held_edition(clerk: &Browser<'_>) -> String {
+    let id = hidden_field(&clerk.get("/share/held?lang=en").await.text(), "id");
+    let opened = clerk.post("/share/held/review?lang=en", &[("id", &id)]).await;
+    clerk.follow(&opened).await.text()
+}
+
+async fn press_publish_anyway(clerk: &Browser<'_>, dataset: EntityId) {
+    let fields = [("dataset", &*dataset.to_string()), ("anyway", "yes")];
+    clerk.post("/share/files/share?lang=en", &fields).await;
 }
 
 #[tokio::test]
-async fn a_review_warns_of_an_earlier_correction_and_does_not_undo_a_later_one() {
-    let steward = Steward::new().await;
-    steward.upload(&sample_table(20, 1)).await;
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "held");
-    let browser = Browser::sign_in(&steward.node).await;
-    let id = hidden_field(&browser.get("/share/held?lang=en").await.text(), "id");
-    let opened = browser.post("/share/held/review?lang=en", &[("id", &id)]).await;
-    assert!(browser.follow(&opened).await.text().contains("may undo"));
+async fn a_review_undoes_no_correction_without_a_warning() {
+    let job = FileJob::with_published_rows(20).await;
+    let clerk = Browser::sign_in(&job.node).await;
+    let fetched = table_with_rows(21);
+    job.upload_by_hand(&corrected_table_with_rows(20)).await;
+    job.run_with_source(&fetched).await.assert_held();
 
-    steward.upload(&sample_table(20, 2)).await;
-    let dataset = steward.dataset.to_string();
-    // The first attempt meets the later correction and publishes nothing. The second one does.
-    for expected in [sample_table(20, 2), sample_table(21, 0)] {
-        browser
-            .post("/share/files/share?lang=en", &[("dataset", &dataset), ("anyway", "yes")])
-            .await;
-        assert_eq!(steward.public().await, expected);
-    }
+    let review = open_review_of_held_edition(&clerk).await;
+    assert_contains_all(&review, &["may undo"]);
+
+    // A correction that arrives during the review stops the first attempt, but not the second.
+    let later_correction = twice_corrected_table_with_rows(20);
+    job.upload_by_hand(&later_correction).await;
+    press_publish_anyway(&clerk, job.dataset).await;
+    assert_eq!(job.public_content().await, later_correction);
+    press_publish_anyway(&clerk, job.dataset).await;
+    assert_eq!(job.public_content().await, fetched);
 }
 
 #[tokio::test]
 async fn an_accepted_file_is_not_held_again_after_it_has_expired() {
-    let mut steward = Steward::new().await;
-    assert_eq!(steward.export(&with_notes(20)).await, "held");
-    steward.accept().await;
-    // A file keeps 12 editions, so these push out the accepted one.
-    for rows in 21..33 {
-        steward.upload(&with_notes(rows)).await;
+    let mut job = FileJob::with_published_rows(20).await;
+    job.run_with_source(&wider_table_with_rows(20)).await.assert_held();
+    job.force_accept_held_edition().await;
+
+    // These editions push out the accepted one, which the source still serves.
+    for extra_rows in 1..=KEPT_EDITIONS {
+        job.upload_by_hand(&wider_table_with_rows(20 + extra_rows)).await;
     }
-    steward.restart_overdue().await;
-    assert_eq!(steward.scheduled_run().await, "unchanged");
+    job.restart_overdue().await;
+
+    job.wait_for_scheduled_run().await.assert_unchanged();
 }

@@ -1,25 +1,20 @@
 //! Datasets whose sources are read and found unchanged.
 
-use std::time::Duration;
+use std::assert_matches;
 
-use dela_catalogue::language::Language;
 use dela_core::ops::freshness::Freshness;
 use dela_core::query::DatasetName;
 use dela_os::clock::now;
-use dela_protocol::api::{DatasetView, PublishReport};
-use dela_protocol::id::EntityId;
+use dela_protocol::api::DatasetView;
 
-use super::Steward;
-use crate::http::fixture::{Node, agency_from_seed, empty_node};
-use crate::http::held::sample_table;
-use crate::http::send_as_operator;
-use crate::http::site::Site;
+use super::*;
+use crate::http::fixture::agency_from_seed;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 const DAILY: &str = "http://publications.europa.eu/resource/authority/frequency/DAILY";
 
 /// Returns a dataset as if it were updated daily, and had last changed in 1970.
-fn aged(node: &Node, dataset: EntityId) -> DatasetView {
+fn as_long_unchanged_daily_dataset(node: &Node, dataset: EntityId) -> DatasetView {
     let (mut view, _) =
         node.index.dataset_scored(&DatasetName::Id(dataset), Language::English).unwrap();
     view.resource.accrual_periodicity = vec![DAILY.to_owned()];
@@ -31,52 +26,66 @@ fn aged(node: &Node, dataset: EntityId) -> DatasetView {
     view
 }
 
-#[tokio::test]
-async fn an_unchanged_source_is_fresh_for_one_interval_and_only_at_its_own_node() {
-    let steward = Steward::new().await;
-    let after = |view: &DatasetView, days: u32| {
-        Freshness::of(view, &steward.node.index, Some(&steward.jobs), now().after(DAY * days))
-    };
-    let mut view = aged(&steward.node, steward.dataset);
-
-    // A held edition confirms nothing.
-    assert_eq!(steward.export(&sample_table(2, 0)).await, "held");
-    assert!(matches!(after(&view, 0), Some(Freshness::Overdue(_))));
-
-    // A confirmation lasts for the interval of one day, and three days of grace.
-    assert_eq!(steward.export(&sample_table(20, 0)).await, "unchanged");
-    assert!(matches!(after(&view, 3), Some(Freshness::Confirmed(_))));
-    assert!(matches!(after(&view, 5), Some(Freshness::Overdue(_))));
-
-    view.summary.agency = agency_from_seed(99).0.id();
-    assert!(matches!(after(&view, 0), Some(Freshness::Unconfirmed(_))));
-
-    steward.send("POST", "/files?name=senare.csv", &sample_table(20, 1)).await;
-    let view = aged(&steward.node, steward.dataset);
-    assert!(matches!(after(&view, 0), Some(Freshness::Overdue(_))), "no job reads the later table");
+impl FileJob {
+    fn freshness_after_days(&self, view: &DatasetView, days: u32) -> Freshness {
+        Freshness::of(view, &self.node.index, Some(&self.jobs), now().after(DAY * days)).unwrap()
+    }
 }
 
 #[tokio::test]
-async fn an_unchanged_link_is_fresh_and_a_failing_one_is_not() {
-    let node = empty_node();
-    let site = Site::start();
-    site.serve("/bad.csv", "text/csv", sample_table(20, 0));
+async fn a_dataset_is_fresh_only_while_its_own_job_has_found_the_source_unchanged() {
+    let job = FileJob::with_published_rows(20).await;
+    let mut dataset = as_long_unchanged_daily_dataset(&job.node, job.dataset);
+
+    job.run_with_source(&table_with_rows(2)).await.assert_held();
+    assert_matches!(job.freshness_after_days(&dataset, 0), Freshness::Overdue(_));
+
+    // A confirmation lasts for the interval of one day, and three days of grace.
+    job.run_with_source(&table_with_rows(20)).await.assert_unchanged();
+    assert_matches!(job.freshness_after_days(&dataset, 3), Freshness::Confirmed(_));
+    assert_matches!(job.freshness_after_days(&dataset, 5), Freshness::Overdue(_));
+
+    let (other_agency, _key) = agency_from_seed(99);
+    dataset.summary.agency = other_agency.id();
+    assert_matches!(job.freshness_after_days(&dataset, 0), Freshness::Unconfirmed(_));
+
+    job.upload_named("senare.csv", &corrected_table_with_rows(20)).await;
+    let with_file_of_no_job = as_long_unchanged_daily_dataset(&job.node, job.dataset);
+    assert_matches!(job.freshness_after_days(&with_file_of_no_job, 0), Freshness::Overdue(_));
+}
+
+/// Publishes a dataset with this download URL, and turns link fetching on.
+async fn publish_fetched_link(node: &Node, url: &str) -> EntityId {
     let turtle = format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
          <https://provby.example/bad> a dcat:Dataset ; dct:title 'Bad'@sv ;
-         dct:description 'Besök.'@sv ; dcat:distribution [ dcat:downloadURL <{}> ] .",
-        site.address("/bad.csv")
+         dct:description 'Besök.'@sv ; dcat:distribution [ dcat:downloadURL <{url}> ] ."
     );
-    let PublishReport { id, .. } =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await.json();
-    send_as_operator(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
-    let check_after = async |days: u32| {
-        let at = now().after(DAY * days);
-        while node.link_reader.step(at).await.is_none() {}
-        Freshness::of(&aged(&node, id), &node.index, None, at)
-    };
-    check_after(0).await;
-    assert!(matches!(check_after(10).await, Some(Freshness::Confirmed(_))));
+    let published =
+        send_as_operator(node, "POST", "/api/v1/datasets", "text/turtle", &turtle).await;
+    send_json(node, "PUT", "/api/v1/links", &json!({"is_on": true})).await;
+    published.json::<PublishReport>().id
+}
+
+/// Checks the links this many days from now, and returns the freshness of the dataset then.
+async fn check_links_on_day(node: &Node, dataset: EntityId, day: u32) -> Option<Freshness> {
+    let time = now().after(DAY * day);
+    while node.link_reader.step(time).await.is_none() {}
+    Freshness::of(&as_long_unchanged_daily_dataset(node, dataset), &node.index, None, time)
+}
+
+#[tokio::test]
+async fn an_unchanged_link_is_fresh_until_it_fails() {
+    let node = empty_node();
+    let site = Site::start();
+    site.serve("/bad.csv", "text/csv", table_with_rows(20));
+    let dataset = publish_fetched_link(&node, &site.address("/bad.csv")).await;
+    check_links_on_day(&node, dataset, 0).await;
+
+    let while_unchanged = check_links_on_day(&node, dataset, 10).await;
+    assert_matches!(while_unchanged, Some(Freshness::Confirmed(_)));
+
     site.raw("/bad.csv", "HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n", false);
-    assert!(matches!(check_after(20).await, Some(Freshness::Overdue(_))));
+    let while_failing = check_links_on_day(&node, dataset, 20).await;
+    assert_matches!(while_failing, Some(Freshness::Overdue(_)));
 }

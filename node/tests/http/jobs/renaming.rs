@@ -1,75 +1,71 @@
 //! A job follows its file to a new name.
 
-use serde_json::{Value, json};
+use super::*;
 
-use super::super::get;
-use super::super::held::{held_editions, sample_table};
-use super::Steward;
-
-impl Steward {
-    async fn names(&self) -> Vec<String> {
-        let dataset: Value =
-            get(&self.node, &format!("/api/v1/datasets/{}", self.dataset)).await.json();
+impl FileJob {
+    async fn public_file_names(&self) -> Vec<String> {
+        let dataset: Value = get(&self.node, &self.api_path("")).await.json();
         let files = dataset["files"].as_array().into_iter().flatten();
         files.map(|file| file["name"].as_str().unwrap().to_owned()).collect()
-    }
-
-    async fn content(&self, name: &str) -> String {
-        get(&self.node, &format!("/dataset/{}/file/{name}", self.dataset)).await.text()
     }
 }
 
 #[tokio::test]
 async fn a_job_goes_on_under_the_new_name_of_its_edition() {
-    let steward = Steward::new().await;
-    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &sample_table(20, 0)).await;
-    assert_eq!(steward.jobs.get(&steward.id).unwrap().published_as.unwrap(), "dag.csv");
-    assert_eq!(steward.run().await.state, "unchanged");
+    let job = FileJob::with_published_rows(20).await;
 
-    // Another file may take the old name.
-    steward.send("POST", "/files?name=natt.csv", "Ort;Antal\nAby;1\nBeby;2\n").await;
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "published");
-    assert_eq!(steward.content("dag.csv").await, sample_table(21, 0));
-    assert!(steward.content("natt.csv").await.contains("Beby"));
-    assert!(steward.problems().is_empty());
+    job.upload_under_new_name("dag.csv", &table_with_rows(20)).await;
+    assert_eq!(job.status().published_as.unwrap(), "dag.csv");
+    job.run_on_request().await.assert_unchanged();
+
+    // Another file may take the old name, and the job leaves that file alone.
+    job.upload_named(JOB_FILE, "Ort;Antal\nAby;1\nBeby;2\n").await;
+    job.run_with_source(&table_with_rows(21)).await.assert_published();
+    assert_eq!(job.download("dag.csv").await.text(), table_with_rows(21));
+    assert_contains_all(&job.download(JOB_FILE).await.text(), &["Beby"]);
+    assert_eq!(job.problems(), []);
 }
 
 #[tokio::test]
 async fn a_job_replaces_a_persons_edition_of_another_name_only_after_a_review() {
-    let steward = Steward::new().await;
-    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &sample_table(20, 1)).await;
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "held");
-    assert_eq!(steward.content("dag.csv").await, sample_table(20, 1));
+    let job = FileJob::with_published_rows(20).await;
+    let correction = corrected_table_with_rows(20);
+    job.upload_under_new_name("dag.csv", &correction).await;
 
-    steward.accept().await;
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "published");
-    assert_eq!(steward.names().await, ["dag.csv"]);
-    assert_eq!(steward.content("dag.csv").await, sample_table(22, 0));
+    job.run_with_source(&table_with_rows(21)).await.assert_held();
+    assert_eq!(job.download("dag.csv").await.text(), correction);
+
+    job.force_accept_held_edition().await;
+    job.run_with_source(&table_with_rows(22)).await.assert_published();
+    assert_eq!(job.public_file_names().await, ["dag.csv"]);
+    assert_eq!(job.download("dag.csv").await.text(), table_with_rows(22));
 }
 
 #[tokio::test]
 async fn a_job_keeps_its_own_format_under_a_new_name() {
-    let steward = Steward::new().await;
-    let tabs = sample_table(20, 1).replace(';', "\t");
-    steward.send("POST", "/files?name=dag.tsv&replaces=natt.csv", &tabs).await;
-    assert_eq!(steward.export(&sample_table(21, 0)).await, "held");
-    assert_eq!(held_editions(&steward.node).await[0]["name"], "dag.csv");
+    let job = FileJob::with_published_rows(20).await;
+    let tab_separated = corrected_table_with_rows(20).replace(';', "\t");
+    job.upload_under_new_name("dag.tsv", &tab_separated).await;
 
-    steward.accept().await;
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "published");
-    assert_eq!(steward.names().await, ["dag.csv"]);
+    job.run_with_source(&table_with_rows(21)).await.assert_held();
+    assert_eq!(held_editions(&job.node).await[0]["name"], "dag.csv");
+
+    job.force_accept_held_edition().await;
+    job.run_with_source(&table_with_rows(22)).await.assert_published();
+    assert_eq!(job.public_file_names().await, ["dag.csv"]);
 }
 
 #[tokio::test]
-async fn a_removal_under_the_new_name_stops_the_job() {
-    let steward = Steward::new().await;
-    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &sample_table(20, 1)).await;
-    steward.send("DELETE", "/files?name=dag.csv", "").await;
-    assert_eq!(steward.failure().await, "removed");
-    assert_eq!(steward.site.asked("/export"), 1);
+async fn a_removal_under_the_new_name_stops_the_job_until_it_is_resumed() {
+    let job = FileJob::with_published_rows(20).await;
+    job.upload_under_new_name("dag.csv", &corrected_table_with_rows(20)).await;
 
-    steward.change(json!({ "is_paused": false }));
-    assert_eq!(steward.run().await.state, "held");
-    steward.accept().await;
-    assert_eq!(steward.names().await, ["dag.csv"]);
+    job.remove_file("dag.csv").await;
+    job.run_on_request().await.assert_failed_with_reason("removed");
+    assert_eq!(job.fetches_since_first_run(), 0);
+
+    job.resume();
+    job.run_on_request().await.assert_held();
+    job.force_accept_held_edition().await;
+    assert_eq!(job.public_file_names().await, ["dag.csv"]);
 }

@@ -1,39 +1,47 @@
 //! A person replaces a job's file, by hand or from another address.
 
-use dela_protocol::api::NewJob;
-use serde_json::{from_value, json};
+use dela_core::jobs::JobError;
 
-use super::Steward;
-use crate::http::held::sample_table;
-use crate::http::second_time::update;
-use crate::http::share::Browser;
+use super::*;
+use crate::http::second_time::update as upload_as_update_of;
+
+impl FileJob {
+    /// Adds a job for the same file with another source, in place of this one.
+    async fn replace_with_job_from(&self, source: &str) -> Result<Job, JobError> {
+        let definition = json!({ "dataset": "", "file": JOB_FILE, "from": source });
+        let former = Some(JOB_FILE.to_owned());
+        self.jobs.add_in_place_of(from_value(definition).unwrap(), self.dataset, true, former).await
+    }
+
+    fn sources_of_all_jobs(&self) -> Vec<String> {
+        self.jobs.list().jobs.into_iter().map(|job| job.definition.from).collect()
+    }
+}
 
 #[tokio::test]
 async fn a_job_goes_on_after_a_correction_with_another_name() {
-    let mut steward = Steward::new().await;
-    let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
-    steward.node.router = dela_node::http::router(app);
-    let clerk = Browser::sign_in(&steward.node).await;
-    update(&clerk, "natt (2).csv", &sample_table(21, 0), "natt.csv").await;
-    assert_eq!(steward.public().await, sample_table(21, 0));
-    assert_eq!(steward.export(&sample_table(22, 0)).await, "held");
-    steward.accept().await;
-    assert_eq!(steward.export(&sample_table(23, 0)).await, "published");
+    let mut job = FileJob::with_published_rows(20).await;
+    job.show_in_web_ui();
+    let clerk = Browser::sign_in(&job.node).await;
+
+    upload_as_update_of(&clerk, "natt (2).csv", &table_with_rows(21), JOB_FILE).await;
+    assert_eq!(job.public_content().await, table_with_rows(21));
+
+    // Only the first run after the correction needs a review.
+    job.run_with_source(&table_with_rows(22)).await.assert_held();
+    job.force_accept_held_edition().await;
+    job.run_with_source(&table_with_rows(23)).await.assert_published();
 }
 
 #[tokio::test]
 async fn a_job_stays_until_its_successor_is_saved() {
-    let steward = Steward::new().await;
-    let replace = async |from: &str| {
-        let job: NewJob =
-            from_value(json!({ "dataset": "", "file": "natt.csv", "from": from })).unwrap();
-        steward.jobs.add_in_place_of(job, steward.dataset, true, Some("natt.csv".to_owned())).await
-    };
-    let sources = || -> Vec<String> {
-        steward.jobs.list().jobs.into_iter().map(|job| job.definition.from).collect()
-    };
-    replace("folder:unknown").await.unwrap_err();
-    assert_eq!(sources(), [steward.site.address("/export")]);
-    replace(&steward.site.address("/moved")).await.unwrap();
-    assert_eq!(sources(), [steward.site.address("/moved")]);
+    let job = FileJob::with_published_rows(20).await;
+    let old_source = job.site.address(SOURCE_PATH);
+    let new_source = job.site.address("/moved");
+
+    job.replace_with_job_from("folder:unknown").await.unwrap_err();
+    assert_eq!(job.sources_of_all_jobs(), [old_source]);
+
+    job.replace_with_job_from(&new_source).await.unwrap();
+    assert_eq!(job.sources_of_all_jobs(), [new_source]);
 }

@@ -1,18 +1,27 @@
 //! One list of redaction rules for all months, and the earlier editions that they make private.
 
 use super::*;
-use crate::http::Answer;
-use crate::http::requests::expect_json;
-use crate::http::share::encode_form;
 
 pub(super) const SUPPLIER: &str = "Hemligt Boende AB";
 
-/// Returns a month with a sole trader. The supplier has ten invoices in even months.
-pub(super) fn month(number: u32) -> String {
+/// The number of the supplier's invoices in each even month. Odd months have none.
+const SUPPLIER_ROWS_PER_EVEN_MONTH: u32 = 10;
+
+/// The surname of the sole trader who has an invoice in every month.
+pub(super) const SOLE_TRADER: &str = "Zyx";
+
+/// The number of rules that [`Series::with_masked_invoices`] begins with.
+const INITIAL_RULE_COUNT: usize = 2;
+
+/// Returns 30 invoices, with numbers such as `V2-29` for the last of February.
+pub(super) fn invoices(month: &str) -> String {
+    let number = month_number(month);
     let row = |row: u32| {
         let name = match row {
-            0 => "Berit Zyx;121212-1212".to_owned(),
-            1..=10 if number.is_multiple_of(2) => format!("{SUPPLIER};556036-0793"),
+            0 => format!("Berit {SOLE_TRADER};121212-1212"),
+            1..=SUPPLIER_ROWS_PER_EVEN_MONTH if number.is_multiple_of(2) => {
+                format!("{SUPPLIER};556036-0793")
+            }
             _ => format!("Bygg {} AB;556000-0001", row % 7),
         };
         format!("V{number}-{row};{name};N;{}\n", 100 + 7 * row + number)
@@ -20,56 +29,67 @@ pub(super) fn month(number: u32) -> String {
     format!("ver;namn;orgnr;sekretess;belopp\n{}", (0..30).map(row).collect::<String>())
 }
 
-pub(super) fn mask(filter: &Value, columns: &[&str]) -> Value {
+/// Sets `sekretess` to `value` instead of "N" in the first `rows` of the supplier.
+fn with_secrecy_value(invoices: &str, value: &str, rows: usize) -> String {
+    invoices.replacen("0793;N", &format!("0793;{value}"), rows)
+}
+
+pub(super) fn rule_masking(filter: &Value, columns: &[&str]) -> Value {
     json!({"rules": [{"action": "mask", "filter": filter, "columns": columns}]})
 }
 
-pub(super) fn hide_supplier() -> Value {
-    mask(&json!({"namn": SUPPLIER}), &["namn", "orgnr"])
+pub(super) fn rule_hiding_supplier() -> Value {
+    rule_masking(&json!({"namn": SUPPLIER}), &["namn", "orgnr"])
 }
 
-fn without_secret_rows() -> Value {
+fn rule_dropping_secret_rows() -> Value {
     json!({"rules": [{"action": "drop-rows", "filter": {"sekretess": "J"}}]})
 }
 
-fn column(list: &Value, field: &str) -> Vec<Value> {
+/// Returns rules that mask sole traders in this column and in `orgnr`, and drop `sekretess`.
+fn initial_rules(name_column: &str) -> Value {
+    json!([
+        {"action": "mask", "columns": [name_column, "orgnr"]},
+        {"action": "drop-columns", "columns": ["sekretess"]},
+    ])
+}
+
+/// Returns a change that replaces all rules with the initial ones for another name column.
+pub(super) fn only_initial_rules_for(name_column: &str) -> Value {
+    json!({"replace": true, "rules": initial_rules(name_column)})
+}
+
+/// Returns one field of every item in a JSON array.
+fn field_of_each(list: &Value, field: &str) -> Vec<Value> {
     list.as_array().unwrap().iter().map(|item| item[field].clone()).collect()
 }
 
-impl Ledger {
-    /// Publishes the first months, with masks for sole traders and without the column `sekretess`.
-    pub(super) async fn masked(months: u32) -> Self {
-        let ledger = Self::new().await;
-        let rules = json!({"rules": [
-            {"action": "mask", "columns": ["namn", "orgnr"]},
-            {"action": "drop-columns", "columns": ["sekretess"]},
-        ]});
-        expect_json(&ledger.redact("name=*", &rules).await);
-        for number in 1..=months {
-            ledger.export(number as _, &month(number));
-        }
-        if months > 0 {
-            assert_eq!(ledger.run().await, vec!["published"; months as usize]);
-        }
-        ledger
-    }
+#[track_caller]
+pub(super) fn assert_supplier_is_hidden(public: &str) {
+    assert_contains_none(public, &["Hemligt"]);
+}
 
-    pub(super) fn api(&self, rest: &str) -> String {
-        format!("/api/v1/datasets/{}/{rest}", self.dataset)
-    }
-
-    pub(super) async fn redact(&self, query: &str, change: &Value) -> Answer {
-        let path = self.api(&format!("redaction?language=en&{query}"));
-        send_as_operator(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
+impl Series {
+    /// Publishes the [`invoices`] of these months under the [`initial_rules`].
+    pub(super) async fn with_masked_invoices(months: &[&str]) -> Self {
+        let series = Self::with_job_and_empty_folder().await;
+        series.change_rules_of(EVERY_FILE, &json!({"rules": initial_rules("namn")})).await;
+        for month in months {
+            series.export(month, &invoices(month));
+        }
+        if !months.is_empty() {
+            series.run_job().await.assert_all_are(months, "published");
+        }
+        series
     }
 
     /// Returns everything that visitors can download or compare.
-    pub(super) async fn everything(&self) -> String {
-        let mut all = get(&self.node, &self.api("files")).await.text();
+    pub(super) async fn everything_public(&self) -> String {
+        let mut all = get(&self.node, &self.api_path("files")).await.text();
         for file in serde_json::from_str::<Value>(&all).unwrap()["files"].as_array().unwrap() {
             let name = file["name"].as_str().unwrap();
-            all += &get(&self.node, &self.api(&format!("changes?_file={name}"))).await.text();
-            for edition in column(&file["editions"], "file") {
+            all += &get(&self.node, &self.api_path(&format!("changes?_file={name}"))).await.text();
+            for edition in field_of_each(&file["editions"], "file") {
                 let edition = edition.as_str().unwrap();
                 let path = format!("/dataset/{}/file/{name}?edition={edition}", self.dataset);
                 all += &get(&self.node, &path).await.text();
@@ -78,295 +98,332 @@ impl Ledger {
         all
     }
 
-    pub(super) async fn redaction_problems(&self) -> usize {
-        let listed = expect_json(&request_as_operator(&self.node, "GET", "/api/v1/problems").await);
-        column(&listed["problems"], "kind").iter().filter(|kind| *kind == "redaction").count()
+    async fn get_json_as_operator(&self, path: &str) -> Value {
+        expect_json(&request_as_operator(&self.node, "GET", path).await)
+    }
+
+    pub(super) async fn redaction_problem_count(&self) -> usize {
+        let listed = self.get_json_as_operator("/api/v1/problems").await;
+        field_of_each(&listed["problems"], "kind")
+            .iter()
+            .filter(|kind| *kind == "redaction")
+            .count()
+    }
+
+    async fn redaction_settings(&self) -> Value {
+        self.get_json_as_operator(&self.api_path("redaction")).await
     }
 
     async fn trash(&self) -> Value {
-        expect_json(&request_as_operator(&self.node, "GET", "/api/v1/trash").await)["files"].take()
+        self.get_json_as_operator("/api/v1/trash").await["files"].take()
+    }
+
+    /// Restores an entry of the trash, given by its id or its file name.
+    pub(super) async fn try_restore(&self, entry: &str, query: &str) -> Answer {
+        let path = format!("/api/v1/trash/{entry}/restore?{query}");
+        request_as_operator(&self.node, "POST", &path).await
+    }
+
+    async fn review_of_held_edition(&self) -> Value {
+        expect_json(&decide_on_held_edition(&self.node, "GET", "?language=en").await)
     }
 }
 
-#[tokio::test]
-async fn one_request_hides_a_supplier_in_every_month_and_holds_none() {
-    let ledger = Ledger::masked(4).await;
-    let preview = expect_json(&ledger.redact("dry_run=true", &hide_supplier()).await);
-    assert_eq!(column(&preview["files"], "rows"), [0, 10, 0, 10]);
-    assert!(ledger.everything().await.contains(SUPPLIER));
+async fn assert_dry_run_only_counts_the_suppliers_rows(series: &Series) {
+    let preview = series.change_rules_with("dry_run=true", &rule_hiding_supplier()).await;
 
-    let changed = expect_json(&ledger.redact("", &hide_supplier()).await);
-    assert_eq!(
-        column(&changed["files"], "outcome"),
-        ["unchanged", "redacted", "unchanged", "redacted"]
-    );
-    assert!(column(&changed["rules"], "rows").contains(&json!(20)), "{changed}");
-
-    ledger.export(5, &month(5));
-    ledger.export(6, &month(6));
-    let outcomes = ledger.run().await;
-    assert_eq!(
-        outcomes,
-        ["unchanged", "unchanged", "unchanged", "unchanged", "published", "published"]
-    );
-    let public = ledger.everything().await;
-    assert!(public.contains("Bygg 3 AB") && !public.contains("Hemligt") && !public.contains("Zyx"));
-    assert_eq!(ledger.redaction_problems().await, 0);
-    assert_eq!(column(&ledger.trash().await, "reason"), ["superseded"; 2]);
+    assert_eq!(field_of_each(&preview["files"], "rows"), [0, 10, 0, 10]);
+    assert_contains_all(&series.everything_public().await, &[SUPPLIER]);
 }
 
 #[tokio::test]
-async fn a_rule_that_hides_nothing_in_any_month_changes_nothing() {
-    let ledger = Ledger::masked(2).await;
-    let refused = ledger.redact("", &mask(&json!({"namn": "Hemlit AB"}), &["namn"])).await;
+async fn one_request_hides_a_supplier_in_every_month_without_holding_any() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY, MARCH, APRIL]).await;
+    assert_dry_run_only_counts_the_suppliers_rows(&series).await;
+
+    let report = series.change_rules(&rule_hiding_supplier()).await;
+    let outcomes = field_of_each(&report["files"], "outcome");
+    assert_eq!(outcomes, ["unchanged", "redacted", "unchanged", "redacted"]);
+    let rows_per_rule = field_of_each(&report["rules"], "rows");
+    assert!(rows_per_rule.contains(&json!(2 * SUPPLIER_ROWS_PER_EVEN_MONTH)), "{report}");
+
+    series.export(MAY, &invoices(MAY));
+    series.export(JUNE, &invoices(JUNE));
+    series.run_job().await.assert_are(&[
+        (JANUARY, "unchanged"),
+        (FEBRUARY, "unchanged"),
+        (MARCH, "unchanged"),
+        (APRIL, "unchanged"),
+        (MAY, "published"),
+        (JUNE, "published"),
+    ]);
+
+    let public = series.everything_public().await;
+    assert_supplier_is_hidden(&public);
+    assert_contains_none(&public, &[SOLE_TRADER]);
+    assert_contains_all(&public, &["Bygg 3 AB"]);
+    assert_eq!(series.redaction_problem_count().await, 0);
+    assert_eq!(field_of_each(&series.trash().await, "reason"), ["superseded"; 2]);
+}
+
+#[tokio::test]
+async fn a_rule_that_hides_nothing_in_any_month_is_refused() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY]).await;
+    let misspelt_rule = rule_masking(&json!({"namn": "Hemlit AB"}), &["namn"]);
+
+    let refused = series.try_change_rules(&misspelt_rule).await;
+
     assert_eq!(refused.status, 422);
     assert_contains_all(&refused.text(), &["matches no row"]);
-    let listed =
-        expect_json(&request_as_operator(&ledger.node, "GET", &ledger.api("redaction")).await);
-    assert_eq!(listed["rules"].as_array().unwrap().len(), 2);
+    let settings = series.redaction_settings().await;
+    assert_eq!(settings["rules"].as_array().unwrap().len(), INITIAL_RULE_COUNT);
 }
 
 #[tokio::test]
-async fn a_rule_for_one_file_stays_there_and_reaches_later_months() {
-    let ledger = Ledger::masked(4).await;
-    let changed = expect_json(&ledger.redact("name=m-02.csv", &hide_supplier()).await);
-    assert_eq!(changed["other_files"], json!(["m-01.csv", "m-03.csv", "m-04.csv"]));
+async fn a_rule_for_one_file_reaches_new_months_but_not_the_other_published_ones() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY, MARCH, APRIL]).await;
+    let files_without_rule = json!([JANUARY, MARCH, APRIL]);
 
-    ledger.export(6, &month(6));
-    ledger.run().await;
-    let listed =
-        expect_json(&request_as_operator(&ledger.node, "GET", &ledger.api("redaction")).await);
-    assert_eq!(column(&listed["partial_rules"], "not_in"), [changed["other_files"].clone()]);
-    // Only April still shows the supplier.
-    assert_eq!(ledger.everything().await.matches(&format!(";{SUPPLIER};")).count(), 10);
+    let report = series.change_rules_of(FEBRUARY, &rule_hiding_supplier()).await;
+    assert_eq!(report["other_files"], files_without_rule);
+
+    series.export(JUNE, &invoices(JUNE));
+    series.run_job().await;
+    let settings = series.redaction_settings().await;
+    assert_eq!(field_of_each(&settings["partial_rules"], "not_in"), [files_without_rule]);
+
+    // Of the three even months, only April still shows the supplier.
+    let visible_rows = series.everything_public().await.matches(&format!(";{SUPPLIER};")).count();
+    assert_eq!(visible_rows, SUPPLIER_ROWS_PER_EVEN_MONTH as usize);
 }
 
 #[tokio::test]
 async fn a_rule_takes_both_names_of_a_renamed_column() {
-    let ledger = Ledger::masked(2).await;
-    ledger.export(4, &month(4).replace("namn", "firma"));
-    ledger.run().await;
-    let (held, _) = only_held_edition(&ledger.node).await;
-    let rules = json!({"replace": true, "rules": [
-        {"action": "mask", "columns": ["firma", "orgnr"]},
-        {"action": "drop-columns", "columns": ["sekretess"]},
-    ]});
-    let accept = format!("{held}/accept?{}", encode_form(&[("redact", &rules.to_string())]));
-    expect_json(&request_as_operator(&ledger.node, "POST", &accept).await);
-    assert_eq!(ledger.redaction_problems().await, 0);
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY]).await;
+    series.export(APRIL, &invoices(APRIL).replace("namn", "firma"));
+    series.run_job().await;
+    expect_json(&series.try_accept_with_rules(&only_initial_rules_for("firma")).await);
+    assert_eq!(series.redaction_problem_count().await, 0);
 
-    let refused = ledger.redact("", &hide_supplier()).await;
-    assert_contains_all(&refused.text(), &["m-04.csv", "old|new"]);
-    expect_json(&ledger.redact("", &mask(&json!({"namn|firma": SUPPLIER}), &["namn|firma"])).await);
-    assert!(!ledger.everything().await.contains("Hemligt"));
-    assert_eq!(ledger.run().await, ["unchanged"; 3]);
+    let with_old_name_only = series.try_change_rules(&rule_hiding_supplier()).await;
+    assert_contains_all(&with_old_name_only.text(), &[APRIL, "old|new"]);
+
+    series.change_rules(&rule_masking(&json!({"namn|firma": SUPPLIER}), &["namn|firma"])).await;
+    assert_supplier_is_hidden(&series.everything_public().await);
+    series.run_job().await.assert_all_are(&[JANUARY, FEBRUARY, APRIL], "unchanged");
 }
 
 #[tokio::test]
 async fn a_rule_on_a_column_that_is_left_out_waits_for_the_originals() {
-    let ledger = Ledger::masked(1).await;
+    let series = Series::with_masked_invoices(&[JANUARY]).await;
     // The supplier's ten rows are marked as secret, in a column that the public edition lacks.
-    ledger.export(2, &month(2).replacen("0793;N", "0793;J", 10));
-    ledger.run().await;
-    let changed = expect_json(&ledger.redact("", &without_secret_rows()).await);
-    assert_eq!(column(&changed["files"], "outcome"), ["awaits-original"; 2]);
-    assert_eq!(ledger.redaction_problems().await, 1);
+    series.export(FEBRUARY, &with_secrecy_value(&invoices(FEBRUARY), "J", 10));
+    series.run_job().await;
+
+    let report = series.change_rules(&rule_dropping_secret_rows()).await;
+    assert_eq!(field_of_each(&report["files"], "outcome"), ["awaits-original"; 2]);
+    assert_eq!(series.redaction_problem_count().await, 1);
 
     // The next run reads the original files, and can apply the rule.
-    assert_eq!(ledger.run().await, ["unchanged", "published"]);
-    assert!(!ledger.everything().await.contains("Hemligt"));
-    assert_eq!(ledger.redaction_problems().await, 0);
+    series.run_job().await.assert_are(&[(JANUARY, "unchanged"), (FEBRUARY, "published")]);
+    assert_supplier_is_hidden(&series.everything_public().await);
+    assert_eq!(series.redaction_problem_count().await, 0);
 }
 
 #[tokio::test]
-async fn a_rule_that_has_waited_and_hides_nothing_holds_the_last_month() {
-    let ledger = Ledger::masked(3).await;
-    expect_json(&ledger.redact("", &without_secret_rows()).await);
-    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
+async fn a_waiting_rule_that_hides_nothing_holds_the_last_month() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY, MARCH]).await;
+    series.change_rules(&rule_dropping_secret_rows()).await;
+
+    let states = series.run_job().await;
+
+    states.assert_are(&[(JANUARY, "unchanged"), (FEBRUARY, "unchanged"), (MARCH, "held")]);
+}
+
+/// Going back to an edition is a privacy finding, and applies the rules that have come since.
+async fn assert_only_force_restores_edition_under_current_rules(series: &Series, entry: &Value) {
+    let id = entry["id"].as_str().unwrap();
+    series.change_rules(&rule_hiding_supplier()).await;
+
+    let unforced = series.try_restore(id, "").await;
+    assert_eq!(unforced.status, 422);
+    let under_other_name = series.try_restore(id, "anyway=true&name=copy.csv").await;
+    assert_eq!(under_other_name.status, 422);
+
+    expect_json(&series.try_restore(id, "anyway=true").await);
+    assert_supplier_is_hidden(&series.everything_public().await);
 }
 
 #[tokio::test]
 async fn an_earlier_edition_stays_public_only_while_the_newest_has_all_its_rows() {
-    let ledger = Ledger::masked(2).await;
-    let grown = format!("{}V2-99;Bygg 1 AB;556000-0001;N;150\n", month(2));
-    ledger.export(2, &grown);
-    ledger.run().await;
-    assert_eq!(ledger.trash().await, json!([]));
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY]).await;
+    let invoice_number = "V2-20";
 
-    ledger.export(2, &grown.replace("V2-20;", "V2-77;"));
-    assert_eq!(ledger.run().await, ["unchanged", "published"]);
-    assert!(!ledger.everything().await.contains("V2-20"));
-    let trash = ledger.trash().await;
-    assert_eq!(trash.as_array().unwrap().len(), 2);
+    let with_added_row = format!("{}V2-99;Bygg 1 AB;556000-0001;N;150\n", invoices(FEBRUARY));
+    series.export(FEBRUARY, &with_added_row);
+    series.run_job().await;
+    assert_eq!(series.trash().await, json!([]));
 
-    // Going back is a privacy finding, and applies the rules that have come since.
-    expect_json(&ledger.redact("", &hide_supplier()).await);
-    let restore = format!("/api/v1/trash/{}/restore", trash[0]["id"].as_str().unwrap());
-    assert_eq!(request_as_operator(&ledger.node, "POST", &restore).await.status, 422);
-    let elsewhere = format!("{restore}?anyway=true&name=copy.csv");
-    assert_eq!(request_as_operator(&ledger.node, "POST", &elsewhere).await.status, 422);
-    expect_json(
-        &request_as_operator(&ledger.node, "POST", &format!("{restore}?anyway=true")).await,
-    );
-    let public = ledger.everything().await;
-    assert!(public.contains("V2-20") && !public.contains("Hemligt"));
+    let with_changed_row = with_added_row.replace(invoice_number, "V2-77");
+    series.export(FEBRUARY, &with_changed_row);
+    series.run_job().await.assert_are(&[(JANUARY, "unchanged"), (FEBRUARY, "published")]);
+    assert_contains_none(&series.everything_public().await, &[invoice_number]);
+    let trash = series.trash().await;
+    assert_eq!(trash.as_array().unwrap().len(), 2, "both earlier editions");
 
-    request_as_operator(&ledger.node, "DELETE", &ledger.api("files?name=m-02.csv")).await;
-    assert_eq!(ledger.trash().await, json!([]));
+    assert_only_force_restores_edition_under_current_rules(&series, &trash[0]).await;
+    assert_contains_all(&series.everything_public().await, &[invoice_number]);
+
+    series.unpublish(FEBRUARY).await;
+    assert_eq!(series.trash().await, json!([]));
 }
 
 #[tokio::test]
-async fn a_scripts_sharp_change_is_listed_although_the_good_edition_is_private() {
-    let ledger = Ledger::masked(1).await;
-    // Only the header and three of the 30 rows are left.
-    let cut = month(1).split_inclusive('\n').take(4).collect::<String>();
-    expect_json(
-        &send_as_operator(
-            &ledger.node,
-            "POST",
-            &ledger.api("files?name=m-01.csv"),
-            "text/csv",
-            &cut,
-        )
-        .await,
-    );
+async fn a_scripts_sharp_change_is_undone_from_the_trash_if_the_good_edition_is_private() {
+    let series = Series::with_masked_invoices(&[JANUARY]).await;
+    let header_and_three_rows: String = invoices(JANUARY).split_inclusive('\n').take(4).collect();
+    let last_invoice_number = "V1-29";
 
-    let (change, rule) = only_held_edition(&ledger.node).await;
-    assert_eq!(rule, "sharp-change");
-    assert_contains_all(
-        &request_as_operator(&ledger.node, "DELETE", &change).await.text(),
-        &["dela trash restore"],
-    );
-    expect_json(
-        &request_as_operator(&ledger.node, "POST", "/api/v1/trash/m-01.csv/restore?anyway=true")
-            .await,
-    );
-    assert!(
-        held_editions(&ledger.node).await.is_empty() && ledger.everything().await.contains("V1-29")
-    );
+    series.upload_by_hand(JANUARY, &header_and_three_rows).await;
+    assert_eq!(rule_of_held_edition(&series.node).await, "sharp-change");
+
+    let attempt_to_discard = decide_on_held_edition(&series.node, "DELETE", "").await;
+    assert_contains_all(&attempt_to_discard.text(), &["dela trash restore"]);
+
+    expect_json(&series.try_restore(JANUARY, "anyway=true").await);
+    assert!(held_editions(&series.node).await.is_empty());
+    assert_contains_all(&series.everything_public().await, &[last_invoice_number]);
 }
 
 #[tokio::test]
 async fn accepting_corrected_rules_does_not_accept_a_column_that_nobody_has_seen() {
-    let ledger = Ledger::masked(1).await;
-    let wider = month(2).replace('\n', ";Qwv\n").replacen("Qwv", "notering", 1);
-    ledger.export(2, &wider.replace("namn", "firma"));
-    ledger.run().await;
-    let (held, _) = only_held_edition(&ledger.node).await;
-    let rules = json!({"replace": true, "rules": [
-        {"action": "mask", "columns": ["firma", "orgnr"]},
-        {"action": "drop-columns", "columns": ["sekretess"]},
-    ]});
+    let series = Series::with_masked_invoices(&[JANUARY]).await;
+    let note = "Qwv";
+    let with_note_column =
+        invoices(FEBRUARY).replace('\n', &format!(";{note}\n")).replacen(note, "notering", 1);
+    series.export(FEBRUARY, &with_note_column.replace("namn", "firma"));
+    series.run_job().await;
 
-    let accept =
-        format!("{held}/accept?anyway=true&{}", encode_form(&[("redact", &rules.to_string())]));
-    let again = request_as_operator(&ledger.node, "POST", &accept).await;
-    assert_eq!(again.status, 409);
-    assert_contains_all(&again.text(), &["notering"]);
-    assert!(!ledger.everything().await.contains("Qwv"));
-    expect_json(&request_as_operator(&ledger.node, "POST", &format!("{held}/accept")).await);
+    let corrected_rules = only_initial_rules_for("firma").to_string();
+    let held_again =
+        series.try_accept_with(&[("anyway", "true"), ("redact", &corrected_rules)]).await;
+    assert_eq!(held_again.status, 409);
+    assert_contains_all(&held_again.text(), &["notering"]);
+    assert_contains_none(&series.everything_public().await, &[note]);
+
+    let second_review = decide_on_held_edition(&series.node, "POST", "/accept").await;
+    assert_eq!(second_review.status, 200, "{}", second_review.text());
 }
 
 #[tokio::test]
-async fn a_review_names_a_new_value_and_lists_the_names_that_are_shown() {
-    let ledger = Ledger::masked(1).await;
-    ledger.export(2, &month(2).replacen("0793;N", "0793;J", 2));
-    ledger.run().await;
-    expect_json(&ledger.redact("", &without_secret_rows()).await);
-    ledger.run().await;
-    ledger.export(4, &month(4).replacen("0793;N", "0793;Kanske", 2));
-    ledger.run().await;
+async fn only_the_review_shows_the_values_of_a_month_that_the_rules_have_held() {
+    let series = Series::with_masked_invoices(&[JANUARY]).await;
+    series.export(FEBRUARY, &with_secrecy_value(&invoices(FEBRUARY), "J", 2));
+    series.run_job().await;
+    series.change_rules(&rule_dropping_secret_rows()).await;
+    series.run_job().await;
 
-    let (held, _) = only_held_edition(&ledger.node).await;
-    let review = expect_json(
-        &request_as_operator(&ledger.node, "GET", &format!("{held}?language=en")).await,
-    );
+    // The rule knows the values "J" and "N".
+    series.export(APRIL, &with_secrecy_value(&invoices(APRIL), "Kanske", 2));
+    series.run_job().await;
+
+    let review = series.review_of_held_edition().await;
     assert_contains_all(&review["warnings"].to_string(), &["new values: Kanske"]);
-    let names = review["redaction"]["visible_values"][0].to_string();
-    assert!(
-        names.contains(SUPPLIER) && !names.contains("Zyx") && !names.contains("***"),
-        "{names}"
-    );
+    let visible_names = review["redaction"]["visible_values"][0].to_string();
+    assert_contains_all(&visible_names, &[SUPPLIER]);
+    assert_contains_none(&visible_names, &[SOLE_TRADER, "***"]);
 
-    let problems =
-        request_as_operator(&ledger.node, "GET", "/api/v1/problems?language=en").await.text();
-    assert!(problems.contains("Reason: the redaction rules") && !problems.contains("Kanske"));
+    let problems = series.get_json_as_operator("/api/v1/problems?language=en").await.to_string();
+    assert_contains_all(&problems, &["Reason: the redaction rules"]);
+    assert_contains_none(&problems, &["Kanske"]);
+}
+
+/// A second dataset, with the definition of a job that would publish February in it.
+struct NextYear<'a> {
+    series: &'a Series,
+    dataset: String,
+}
+
+impl<'a> NextYear<'a> {
+    async fn beside(series: &'a Series) -> Self {
+        let form = json!({"title": [{"text": "Nästa år"}], "description": [{"text": "Fakturor."}]});
+        let created =
+            expect_json(&send_json(&series.node, "POST", "/api/v1/datasets", &form).await);
+        Self { series, dataset: created["id"].as_str().unwrap().to_owned() }
+    }
+
+    async fn post_job(&self, path: &str) -> Answer {
+        let job =
+            json!({"dataset": self.dataset, "file": EVERY_FILE, "from": "folder:ut/m-02.csv"});
+        send_json(&self.series.node, "POST", path, &job).await
+    }
+
+    async fn preview_job(&self, query: &str) -> Value {
+        expect_json(&self.post_job(&format!("/api/v1/job-previews?{query}")).await)
+    }
+
+    async fn get_json(&self, resource: &str) -> Value {
+        let path = format!("/api/v1/datasets/{}/{resource}", self.dataset);
+        self.series.get_json_as_operator(&path).await
+    }
+
+    async fn rule_count(&self) -> usize {
+        self.get_json("redaction?name=*").await["rules"].as_array().unwrap().len()
+    }
 }
 
 #[tokio::test]
-async fn next_years_job_is_previewed_and_gets_all_rules() {
-    let ledger = Ledger::masked(2).await;
-    expect_json(&ledger.redact("", &hide_supplier()).await);
-    let job = expect_json(&request_as_operator(&ledger.node, "GET", "/api/v1/jobs").await)["jobs"]
-        [0]["id"]
-        .take();
-    let query = format!("?rules_of={}", job.as_str().unwrap());
-    let new = r#"{"title":[{"text":"Nästa år"}],"description":[{"text":"Fakturor."}]}"#;
-    let dataset = expect_json(
-        &send_as_operator(&ledger.node, "POST", "/api/v1/datasets", "application/json", new).await,
-    );
-    let copy =
-        json!({"dataset": dataset["id"], "file": "*", "from": "folder:ut/m-02.csv"}).to_string();
-    let post = async |path: &str| {
-        send_as_operator(&ledger.node, "POST", path, "application/json", &copy).await
-    };
+async fn next_years_job_can_copy_the_rules_of_this_years() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY]).await;
+    series.change_rules(&rule_hiding_supplier()).await;
+    let next_year = NextYear::beside(&series).await;
+    let copying_rules = format!("rules_of={}", series.job_id());
 
-    let unmasked = expect_json(&post("/api/v1/job-previews").await);
-    assert_eq!(unmasked["would_publish"], false);
-    assert_contains_all(&unmasked["warnings"].to_string(), &["file-content"]);
-    let preview = expect_json(&post(&format!("/api/v1/job-previews{query}")).await);
-    assert_eq!(preview["would_publish"], true, "{preview}");
-    assert_eq!(preview["edition"]["tables"][0]["first_rows"][1][1], "***");
+    let without_rules = next_year.preview_job("").await;
+    assert_eq!(without_rules["would_publish"], false);
+    assert_contains_all(&without_rules["warnings"].to_string(), &["file-content"]);
 
-    let rules = format!("/api/v1/datasets/{}/redaction?name=*", dataset["id"].as_str().unwrap());
-    assert_eq!(
-        expect_json(&request_as_operator(&ledger.node, "GET", &rules).await)["rules"],
-        json!([])
-    );
-    let table = json!({"table": "inköp", "add": ["m-01.csv", "m-02.csv"]}).to_string();
-    expect_json(
-        &send_as_operator(&ledger.node, "PATCH", &ledger.api("tables"), "application/json", &table)
-            .await,
-    );
-    assert_eq!(post(&format!("/api/v1/jobs{query}")).await.status, 201);
-    let tables = rules.replace("redaction?name=*", "tables");
-    assert_contains_all(
-        &request_as_operator(&ledger.node, "GET", &tables).await.text(),
-        &["inköp"],
-    );
-    // The new dataset has the two rules from `masked`, and the supplier's.
-    assert_eq!(
-        expect_json(&request_as_operator(&ledger.node, "GET", &rules).await)["rules"]
-            .as_array()
-            .unwrap()
-            .len(),
-        3
-    );
+    let with_rules = next_year.preview_job(&copying_rules).await;
+    assert_eq!(with_rules["would_publish"], true, "{with_rules}");
+    let supplier_name = &with_rules["edition"]["tables"][0]["first_rows"][1][1];
+    assert_eq!(supplier_name, "***");
+    assert_eq!(next_year.rule_count().await, 0, "a preview stores nothing");
+
+    // Adding the job copies the rules, and this year's table too.
+    series.change_tables(&json!({"table": "inköp", "add": [JANUARY, FEBRUARY]})).await;
+    let added = next_year.post_job(&format!("/api/v1/jobs?{copying_rules}")).await;
+    assert_eq!(added.status, 201);
+    assert_contains_all(&next_year.get_json("tables").await.to_string(), &["inköp"]);
+    assert_eq!(next_year.rule_count().await, INITIAL_RULE_COUNT + 1);
 }
 
-#[tokio::test]
-async fn a_clerk_hides_a_supplier_with_one_form() {
-    let ledger = Ledger::masked(2).await;
-    let clerk = Browser::sign_in(&ledger.node).await;
-    let dataset = ledger.dataset.to_string();
-    let page = clerk.get(&format!("/share/files?dataset={dataset}&lang=en")).await.text();
-    assert_contains_all(&page, &["Hide data in m-02.csv and the files like it"]);
-    let submit = async |value: &str| {
+impl Series {
+    /// Submits February's form for a rule that masks this name, and returns the page.
+    async fn submit_mask_form(&self, clerk: &Browser<'_>, name: &str) -> String {
         let fields = [
-            ("dataset", dataset.as_str()),
-            ("name", "m-02.csv"),
+            ("dataset", &*self.dataset.to_string()),
+            ("name", FEBRUARY),
             ("column", "namn"),
-            ("value", value),
+            ("value", name),
             ("masked", "namn"),
             ("do", "mask"),
         ];
         clerk.post("/share/files/rules?lang=en", &fields).await.text()
-    };
+    }
+}
 
-    assert_contains_all(
-        &submit("Hemlit AB").await,
-        &["Nothing was changed", "Add the rule anyway"],
-    );
-    assert_contains_all(&submit(SUPPLIER).await, &["m-02.csv</strong>: rows hidden: 10"]);
-    assert!(!ledger.everything().await.contains("Hemligt"));
+#[tokio::test]
+async fn a_clerk_hides_a_supplier_with_one_form() {
+    let series = Series::with_masked_invoices(&[JANUARY, FEBRUARY]).await;
+    let clerk = Browser::sign_in(&series.node).await;
+    let files_page = clerk.get(&format!("/share/files?dataset={}&lang=en", series.dataset)).await;
+    assert_contains_all(&files_page.text(), &["Hide data in m-02.csv and the files like it"]);
+
+    let for_misspelt_name = series.submit_mask_form(&clerk, "Hemlit AB").await;
+    assert_contains_all(&for_misspelt_name, &["Nothing was changed", "Add the rule anyway"]);
+
+    let for_supplier = series.submit_mask_form(&clerk, SUPPLIER).await;
+    let summary = format!("m-02.csv</strong>: rows hidden: {SUPPLIER_ROWS_PER_EVEN_MONTH}");
+    assert_contains_all(&for_supplier, &[&summary]);
+    assert_supplier_is_hidden(&series.everything_public().await);
 }

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use oorandom::Rand32;
 
 use super::*;
-use crate::http::requests::expect_json;
 
-/// Returns 40 to 59 random payments in month `number` of 2025.
-fn month(random: &mut Rand32, number: u32) -> String {
+/// Returns 40 to 59 random payments in this month of 2025.
+fn random_payments(random: &mut Rand32, month: &str) -> String {
+    let number = month_number(month);
     let rows = (0..random.rand_range(40..60)).map(|row| {
         let unit = ["Skola", "Vård", "Gata"][row as usize % 3];
         format!(
@@ -23,7 +23,7 @@ fn month(random: &mut Rand32, number: u32) -> String {
 /// Gives `content` a random fault: the earlier month again, too few rows, a new column, amounts
 /// that are a thousand times too large, doubled rows or a renamed column. One time in seven, it
 /// stays as it is.
-fn with_fault(random: &mut Rand32, content: &str, earlier: &str) -> String {
+fn with_random_fault(random: &mut Rand32, content: &str, earlier: &str) -> String {
     let (header, rows) = content.split_once('\n').unwrap();
     match random.rand_range(0..7) {
         0 => earlier.to_owned(),
@@ -37,7 +37,7 @@ fn with_fault(random: &mut Rand32, content: &str, earlier: &str) -> String {
 }
 
 /// Returns the messages of the sharp changes in a list of findings.
-fn changes(findings: &Value) -> BTreeSet<String> {
+fn sharp_changes(findings: &Value) -> BTreeSet<String> {
     let all = findings.as_array().into_iter().flatten();
     let sharp = all.filter(|finding| finding["rule"] == "sharp-change");
     let messages = sharp.map(|finding| finding["message"].as_str().unwrap().to_owned());
@@ -45,89 +45,124 @@ fn changes(findings: &Value) -> BTreeSet<String> {
     messages.filter(|message| !message.contains("same period")).collect()
 }
 
-#[tokio::test]
-async fn a_random_month_has_equal_findings_for_every_submitter() {
-    let ledger = Ledger::without_job().await;
-    let put = async |query: &str, content: &str| {
-        let path = format!("/api/v1/datasets/{}/files?language=en&{query}", ledger.dataset);
-        send_as_operator(&ledger.node, "POST", &path, "text/csv", content).await
-    };
-    let random = &mut Rand32::new(1);
-    let earlier = [1, 2].map(|number| month(random, number));
-    for (content, number) in earlier.iter().zip(1..) {
-        expect_json(&put(&format!("name=m-0{number}.csv"), content).await);
+impl Series {
+    /// Uploads a file, with messages in English. Options may follow its name.
+    async fn try_upload(&self, name: &str, content: &str) -> Answer {
+        let query = format!("language=en&name={name}");
+        try_put_csv(&self.node, &self.dataset, &query, content).await
     }
 
-    let mut faulty = 0;
-    for case in 0..14 {
-        let healthy = month(random, 3);
-        let content = with_fault(random, &healthy, &earlier[1]);
-        let script =
-            changes(&expect_json(&put("name=m-03.csv&dry_run=true", &content).await)["warnings"]);
-        faulty += usize::from(!script.is_empty());
-        assert_eq!(script.is_empty(), content == healthy, "case {case}: {script:?}");
+    async fn findings_for_script(&self, month: &str, content: &str) -> BTreeSet<String> {
+        let report = expect_json(&self.try_upload(&format!("{month}&dry_run=true"), content).await);
+        sharp_changes(&report["warnings"])
+    }
 
-        let person: Value = put("name=m-03.csv&dry_run=true&ask=true", &content).await.json();
-        assert_eq!(changes(&person["findings"]), script, "case {case}: a person");
+    async fn findings_for_person(&self, month: &str, content: &str) -> BTreeSet<String> {
+        let question: Value =
+            self.try_upload(&format!("{month}&dry_run=true&ask=true"), content).await.json();
+        sharp_changes(&question["findings"])
+    }
 
-        ledger.export(3, &content);
+    /// Returns the findings of a guarded upload, which must be held.
+    async fn findings_for_guard(&self, month: &str, content: &str) -> BTreeSet<String> {
+        let held = self.try_upload(&format!("{month}&guard=true"), content).await;
+        assert_eq!(held.status, 409, "{}", held.text());
+        sharp_changes(&held.json::<Value>()["findings"])
+    }
+
+    /// Returns the findings of a job's preview, which would publish only if there are none.
+    async fn findings_for_job(&self, month: &str, content: &str) -> BTreeSet<String> {
+        self.export(month, content);
         let job =
-            json!({"dataset": ledger.dataset, "file": "m-03.csv", "from": "folder:ut/m-03.csv"});
+            json!({"dataset": self.dataset, "file": month, "from": format!("folder:ut/{month}")});
         let path = "/api/v1/job-previews?language=en";
-        let job = expect_json(
-            &send_as_operator(&ledger.node, "POST", path, "application/json", &job.to_string())
-                .await,
-        );
-        assert_eq!(changes(&job["warnings"]), script, "case {case}: a job");
-        assert_eq!(job["would_publish"], script.is_empty(), "case {case}");
+        let preview = expect_json(&send_json(&self.node, "POST", path, &job).await);
 
-        if !script.is_empty() {
-            let guarded = put("name=m-03.csv&guard=true", &content).await;
-            assert_eq!(guarded.status, 409, "case {case}");
-            assert_eq!(
-                changes(&guarded.json::<Value>()["findings"]),
-                script,
-                "case {case}: a guard"
-            );
-        }
+        let findings = sharp_changes(&preview["warnings"]);
+        assert_eq!(preview["would_publish"], findings.is_empty(), "{preview}");
+        findings
     }
-    assert!(faulty >= 8, "only {faulty} cases had findings");
 }
 
 #[tokio::test]
-async fn the_checks_remember_every_month_and_ignore_the_size_of_numbers_that_identify() {
-    let ledger = Ledger::new().await;
+async fn a_random_month_has_equal_findings_for_every_submitter() {
+    let series = Series::without_job().await;
+    let random = &mut Rand32::new(1);
+    let january = random_payments(random, JANUARY);
+    let february = random_payments(random, FEBRUARY);
+    series.upload_by_hand(JANUARY, &january).await;
+    series.upload_by_hand(FEBRUARY, &february).await;
 
-    // February's transaction numbers are about a billion. In the other months, every ninth row has
-    // an extra cell.
-    let random = &mut Rand32::new(2);
-    for (number, first, has_uneven_rows) in [(1, 1, true), (2, 1_037_100_000, false), (3, 1, true)]
-    {
-        let content = month(random, number);
-        let lines = content.lines().zip(0_u32..).map(|(line, row)| match row {
-            0 => format!("Transaction number;{line}\n"),
-            _ if has_uneven_rows && row % 9 == 0 => format!("{};{line};x\n", first + row / 2),
-            _ => format!("{};{line}\n", first + row / 2),
-        });
-        ledger.export(number as _, &lines.collect::<String>());
-        assert_eq!(ledger.run().await.last().unwrap(), "published", "month {number}");
+    let mut faulty_cases = 0;
+    for case in 0..14 {
+        let healthy = random_payments(random, MARCH);
+        let march = with_random_fault(random, &healthy, &february);
+        let is_faulty = march != healthy;
+
+        let for_script = series.findings_for_script(MARCH, &march).await;
+        let for_person = series.findings_for_person(MARCH, &march).await;
+        let for_job = series.findings_for_job(MARCH, &march).await;
+        assert_eq!(!for_script.is_empty(), is_faulty, "case {case}: {for_script:?}");
+        assert_eq!(for_person, for_script, "case {case}");
+        assert_eq!(for_job, for_script, "case {case}");
+
+        // A guarded upload would publish a healthy month, so it gets only the faulty ones.
+        if is_faulty {
+            faulty_cases += 1;
+            let for_guard = series.findings_for_guard(MARCH, &march).await;
+            assert_eq!(for_guard, for_script, "case {case}");
+        }
     }
+    assert!(faulty_cases >= 8, "only {faulty_cases} cases had findings");
+}
+
+/// Adds a first column with transaction numbers from `first`, each for two rows.
+fn with_transaction_numbers(table: &str, first: u32) -> String {
+    let lines = table.lines().zip(0_u32..).map(|(line, row)| match row {
+        0 => format!("Transaction number;{line}\n"),
+        _ => format!("{};{line}\n", first + row / 2),
+    });
+    lines.collect()
+}
+
+/// Adds a cell to every ninth row.
+fn with_uneven_rows(table: &str) -> String {
+    let lines = table.lines().zip(0_u32..).map(|(line, row)| {
+        let extra_cell = if row > 0 && row % 9 == 0 { ";x" } else { "" };
+        format!("{line}{extra_cell}\n")
+    });
+    lines.collect()
+}
+
+#[tokio::test]
+async fn neither_a_jump_in_identifiers_nor_a_flaw_of_an_earlier_month_holds_a_month() {
+    let series = Series::with_job_and_empty_folder().await;
+    let random = &mut Rand32::new(2);
+    let mut numbered_from =
+        |first, month| with_transaction_numbers(&random_payments(random, month), first);
+
+    series.export(JANUARY, &with_uneven_rows(&numbered_from(1, JANUARY)));
+    series.run_job().await.assert_file_is(JANUARY, "published");
+
+    series.export(FEBRUARY, &numbered_from(1_037_100_000, FEBRUARY));
+    series.run_job().await.assert_file_is(FEBRUARY, "published");
+
+    // February had no uneven rows, but the checks remember January's.
+    series.export(MARCH, &with_uneven_rows(&numbered_from(1, MARCH)));
+    series.run_job().await.assert_file_is(MARCH, "published");
 }
 
 #[tokio::test]
 async fn a_table_without_its_line_breaks_is_a_failed_export() {
-    let ledger = Ledger::without_job().await;
-    let content = month(&mut Rand32::new(3), 1);
-    let path = format!("/api/v1/datasets/{}/files?name=a.csv&language=en", ledger.dataset);
-    let put = async |content: &str| {
-        send_as_operator(&ledger.node, "POST", &path, "text/csv", content).await
-    };
-    expect_json(&put(&content).await);
+    let series = Series::without_job().await;
+    let table = random_payments(&mut Rand32::new(3), JANUARY);
+    series.upload_by_hand("a.csv", &table).await;
 
-    let refused = put(&content.replace('\n', "")).await;
+    let refused = series.try_upload("a.csv", &table.replace('\n', "")).await;
     assert_eq!(refused.status, 422);
     assert_contains_all(&refused.text(), &["failed-export", "--data-binary"]);
 
-    // A file with only the header is accepted.
-    expect_json(&put(content.split_inclusive('\n').next().unwrap()).await);
+    // The header alone is also one line, but it is accepted.
+    let header = table.split_inclusive('\n').next().unwrap();
+    series.upload_by_hand("a.csv", header).await;
 }
