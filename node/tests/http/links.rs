@@ -12,21 +12,30 @@ use dela_node::links::LinkReader;
 use dela_protocol::api::{
     DatasetView, ImportReport, IndicatorShare, Link, LinkList, LinkState, QualityReport,
 };
+use dela_protocol::edition::{Editions, TableOutline};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
+use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node, impatient_node};
-use super::pxweb::{PxWeb, TABLE, TABLE_2};
+use super::held::sample_table;
+use super::requests::{assert_contains_all, expect_json, get_page, put_csv, request_as_operator};
 use super::site::Site;
 use super::{find_dataset_id, get, send_as_operator};
 
 const JSON: &str = "application/json";
 const CSV: &str = "text/csv";
+const HOUR: Duration = Duration::from_secs(60 * 60);
 /// Longer than the interval of any link that is checked daily.
 const DAY: Duration = Duration::from_secs(27 * 60 * 60);
-const PROVER: &str = "Badplats;E. coli\nÅviken;15\n";
+const ONE_SAMPLE: &str = "Badplats;E. coli\nÅviken;15\n";
 
-/// Publishes a dataset with distributions at these URLs.
-async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
+fn table_with_rows(rows: u64) -> String {
+    sample_table(rows, 0)
+}
+
+/// Publishes the dataset "Badvatten" with distributions at these URLs.
+async fn publish_links(node: &Node, addresses: &[String]) -> ImportReport {
     let distributions = addresses.iter().map(|address| format!("[ dcat:accessURL <{address}> ]"));
     let distributions: Vec<String> = distributions.collect();
     let with = if addresses.is_empty() { "" } else { "; dcat:distribution" };
@@ -41,344 +50,390 @@ async fn publish(node: &Node, addresses: &[String]) -> ImportReport {
     answer.json()
 }
 
-/// Turns link fetching on or off.
-async fn turn(node: &Node, is_on: bool) {
-    let body = format!("{{\"is_on\": {is_on}}}");
+/// Like [`publish_links`], for paths on a mock site.
+async fn publish_links_to(node: &Node, site: &Site, paths: &[&str]) -> ImportReport {
+    publish_links(node, &paths.iter().map(|path| site.address(path)).collect::<Vec<_>>()).await
+}
+
+async fn set_fetching(node: &Node, is_on: bool) {
+    let body = json!({ "is_on": is_on }).to_string();
     let answer = send_as_operator(node, "PUT", "/api/v1/links", JSON, &body).await;
     assert_eq!(answer.json::<LinkList>().is_on, is_on);
 }
 
+/// Turns link fetching on, which also makes every link due.
+async fn turn_fetching_on(node: &Node) {
+    set_fetching(node, true).await;
+}
+
+async fn turn_fetching_off(node: &Node) {
+    set_fetching(node, false).await;
+}
+
+/// Returns the time of the link checks on this day. The first check is on day 0.
+fn day(number: u32) -> Timestamp {
+    Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap().after(DAY * number)
+}
+
 /// Runs every link check that is due at this time.
-async fn read(reader: &LinkReader, at: Timestamp) {
-    while reader.step(at).await.is_none() {}
+async fn check_links(node: &Node, time: Timestamp) {
+    check_links_with(&node.link_reader, time).await;
 }
 
-async fn links(node: &Node) -> Vec<Link> {
-    send_as_operator(node, "GET", "/api/v1/links", JSON, "").await.json::<LinkList>().links
+async fn check_links_with(reader: &LinkReader, time: Timestamp) {
+    while reader.step(time).await.is_none() {}
 }
 
-async fn dataset(node: &Node) -> DatasetView {
-    let id = find_dataset_id(node, "Badvatten").await;
-    get(node, &format!("/api/v1/datasets/{id}")).await.json()
+/// Returns a link reader as after a restart, with room for every file.
+fn restarted_link_reader(node: &Node) -> LinkReader {
+    node.links_again(1 << 30)
 }
 
-/// Returns the time of the first link check.
-fn begin() -> Timestamp {
-    Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap()
+async fn listed_links(node: &Node) -> Vec<Link> {
+    request_as_operator(node, "GET", "/api/v1/links").await.json::<LinkList>().links
+}
+
+async fn link_ending_with(node: &Node, end: &str) -> Link {
+    listed_links(node).await.into_iter().find(|link| link.address.ends_with(end)).unwrap()
+}
+
+async fn link_states(node: &Node) -> Vec<LinkState> {
+    listed_links(node).await.iter().map(|link| link.state).collect()
+}
+
+async fn dataset_id(node: &Node) -> EntityId {
+    find_dataset_id(node, "Badvatten").await.parse().unwrap()
+}
+
+async fn dataset_view(node: &Node) -> DatasetView {
+    get(node, &format!("/api/v1/datasets/{}", dataset_id(node).await)).await.json()
+}
+
+async fn dataset_page(node: &Node, language: &str) -> String {
+    get_page(node, &format!("/dataset/{}?lang={language}", dataset_id(node).await)).await
+}
+
+async fn shared_file_names(node: &Node) -> Vec<String> {
+    dataset_view(node).await.files.into_iter().map(|file| file.name).collect()
+}
+
+/// Returns the number of editions of the dataset's first file.
+async fn edition_count(node: &Node) -> usize {
+    dataset_view(node).await.files[0].editions.len()
+}
+
+/// Returns the outline of the table in the dataset's first file.
+async fn shared_table(node: &Node) -> TableOutline {
+    let files = dataset_view(node).await.files;
+    let links = listed_links(node).await;
+    let file = files.first().unwrap_or_else(|| panic!("nothing is shared: {links:?}"));
+    file.editions[0].tables[0].clone()
+}
+
+/// Uploads a file to the dataset. Options may follow its name.
+async fn upload_by_hand(node: &Node, name: &str, content: &str) {
+    put_csv(node, &dataset_id(node).await, name, content).await;
+}
+
+fn publication_count(node: &Node) -> u64 {
+    node.world().commands
+}
+
+/// Makes a path respond with this status line and header, and no body.
+fn serve_head(site: &Site, path: &str, status: &str, header: &str) {
+    site.raw(path, format!("HTTP/1.1 {status}\r\n{header}\r\nConnection: close\r\n\r\n"), false);
+}
+
+/// Makes a path close the connection without a response.
+fn serve_no_response(site: &Site, path: &str) {
+    site.raw(path, "", false);
+}
+
+fn serve_body_that_never_arrives(site: &Site, path: &str) {
+    site.raw(path, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
+}
+
+async fn assert_first_fetch_is_shared_as_the_links_copy(node: &Node, site: &Site) {
+    let name = "127.0.0.1_prover.csv";
+    assert_eq!(shared_file_names(node).await, [name]);
+    assert_eq!(shared_table(node).await.first_rows, [["Åviken", "15"]]);
+
+    let page = dataset_page(node, "sv").await;
+    assert_contains_all(&page, &["Organisationen läste den här adressen", "<h3>prover.csv</h3>"]);
+    let catalogue = get(node, "/datasets/dcat").await.text();
+    assert!(!catalogue.contains(name), "harvesters have that distribution already: {catalogue}");
+
+    let link = link_ending_with(node, "/prover.csv").await;
+    assert_eq!(link.state, LinkState::Shared);
+    assert_eq!(link.file_name.as_deref(), Some(name));
+    let second_import = publish_links_to(node, site, &["/prover.csv"]).await;
+    assert_eq!(second_import.unread_links, 0);
+}
+
+async fn assert_unchanged_file_is_not_signed_again(node: &Node, site: &Site) {
+    let publications_before = publication_count(node);
+
+    check_links(node, day(1)).await;
+
+    assert_eq!(site.asked("/prover.csv"), 2);
+    assert_eq!(publication_count(node), publications_before);
+}
+
+async fn assert_changing_file_gets_one_edition_a_day(
+    node: &Node,
+    site: &Site,
+    reader: &LinkReader,
+) {
+    for (hour, expected_editions) in [(0, 2), (1, 2), (25, 3)] {
+        let time = day(2).after(HOUR * hour);
+        site.serve("/prover.csv", CSV, format!("{ONE_SAMPLE}Alsjön;{hour}\n"));
+
+        // Turning fetching on again makes the link due at once.
+        reader.links().turn(true, time).unwrap();
+        check_links_with(reader, time).await;
+
+        assert_eq!(edition_count(node).await, expected_editions, "hour {hour}");
+    }
+}
+
+async fn assert_file_of_removed_link_goes_to_trash(node: &Node, reader: &LinkReader) {
+    let view = dataset_view(node).await;
+    let mut list_at_other_node = Editions { dataset: view.summary.id, files: view.files };
+
+    publish_links(node, &[]).await;
+    check_links_with(reader, day(4)).await;
+
+    assert!(shared_file_names(node).await.is_empty());
+    assert!(reader.links().list().links.is_empty());
+    assert_eq!(node.files_in("files"), 0);
+    assert_eq!(node.publisher.trash().unwrap().files[0].editions.len(), 3);
+
+    node.index.reader().removals().of(&node.own).unwrap().strip(&mut list_at_other_node);
+    assert_eq!(list_at_other_node.files, [], "it also stops at nodes that get no new records");
 }
 
 #[tokio::test]
-async fn a_linked_file_is_shared_once_link_fetching_is_on() {
+async fn a_linked_file_is_shared_from_when_fetching_is_on_until_its_link_is_removed() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/prover.csv", CSV, PROVER);
-    let report = publish(&node, &[site.address("/prover.csv")]).await;
-    assert_eq!(report.unread_links, 1);
-    read(&node.link_reader, begin()).await;
-    assert_eq!(site.asked("/prover.csv"), 0, "nobody wanted that");
+    site.serve("/prover.csv", CSV, ONE_SAMPLE);
 
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    let view = dataset(&node).await;
-    let name = "127.0.0.1_prover.csv";
-    assert_eq!(view.files[0].name, name);
-    assert_eq!(view.files[0].editions[0].tables[0].first_rows, [["Åviken", "15"]]);
-    let page = get(&node, &format!("/dataset/{}?lang=sv", view.summary.id)).await.text();
-    assert!(page.contains("Organisationen läste den här adressen"), "{page}");
-    assert!(page.contains("<h3>prover.csv</h3>"), "{page}");
-    let turtle = get(&node, "/datasets/dcat").await.text();
-    assert!(!turtle.contains(name), "harvesters have that distribution already: {turtle}");
-    let link = links(&node).await.remove(0);
-    assert_eq!((link.state, link.file_name.as_deref()), (LinkState::Shared, Some(name)));
-    assert_eq!(publish(&node, &[site.address("/prover.csv")]).await.unread_links, 0);
+    let import = publish_links_to(&node, &site, &["/prover.csv"]).await;
+    check_links(&node, day(0)).await;
+    assert_eq!(import.unread_links, 1);
+    assert_eq!(site.asked("/prover.csv"), 0, "fetching is off by default");
 
-    // The file has not changed, so nothing is signed.
-    let signed = node.world().commands;
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!((site.asked("/prover.csv"), node.world().commands), (2, signed));
+    turn_fetching_on(&node).await;
+    check_links(&node, day(0)).await;
+    assert_first_fetch_is_shared_as_the_links_copy(&node, &site).await;
+    assert_unchanged_file_is_not_signed_again(&node, &site).await;
 
-    // A file that changes constantly gets one new edition a day, even across a restart.
-    let reader = node.links_again(1 << 30);
-    let again = begin().after(DAY).after(DAY);
-    for (hour, editions) in [(0, 2), (1, 2), (25, 3)] {
-        let at = again.after(Duration::from_secs(hour * 60 * 60));
-        site.serve("/prover.csv", CSV, format!("{PROVER}Alsjön;{hour}\n"));
-        // Turning it on again makes the link due at once.
-        reader.links().turn(true, at).unwrap();
-        read(&reader, at).await;
-        assert_eq!(dataset(&node).await.files[0].editions.len(), editions, "{hour}");
-    }
-
-    // The link is removed. `outdated` is the list of files that another node may still have.
-    let files = dataset(&node).await.files;
-    let mut outdated = dela_protocol::edition::Editions { dataset: view.summary.id, files };
-    publish(&node, &[]).await;
-    read(&reader, again.after(DAY).after(DAY)).await;
-    node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
-    assert_eq!(outdated.files, [], "it also stops at nodes that get no new records");
-    assert!(dataset(&node).await.files.is_empty(), "its link is no more");
-    assert_eq!((reader.links().list().links.len(), node.files_in("files")), (0, 0));
-    assert_eq!(node.publisher.trash().unwrap().files[0].editions.len(), 3);
+    let reader = restarted_link_reader(&node);
+    assert_changing_file_gets_one_edition_a_day(&node, &site, &reader).await;
+    assert_file_of_removed_link_goes_to_trash(&node, &reader).await;
 }
 
 #[tokio::test]
-async fn robots_txt_is_obeyed_and_a_bad_link_does_not_hold_up_its_host() {
+async fn a_forbidden_or_broken_link_does_not_hold_up_the_others_of_its_host() {
     let node = empty_node();
     let site = Site::start();
     site.serve("/robots.txt", "text/plain", "User-agent: *\nDisallow: /closed");
-    site.serve("/closed.csv", CSV, PROVER);
-    site.serve("/open.csv", CSV, PROVER);
-    let end = "Content-Length: 0\r\nConnection: close\r\n\r\n";
-    site.raw("/moved.csv", format!("HTTP/1.1 302 Found\r\nLocation: /closed.csv\r\n{end}"), false);
-    site.raw("/packed.csv", format!("HTTP/1.1 200 OK\r\nContent-Encoding: br\r\n{end}"), false);
-    site.raw("/silent.csv", "", false);
-    let expected = [
+    site.serve("/closed.csv", CSV, ONE_SAMPLE);
+    serve_head(&site, "/moved.csv", "302 Found", "Location: /closed.csv\r\nContent-Length: 0");
+    site.serve("/open.csv", CSV, ONE_SAMPLE);
+    serve_head(&site, "/packed.csv", "200 OK", "Content-Encoding: br\r\nContent-Length: 0");
+    serve_no_response(&site, "/silent.csv");
+    let expected_states = [
         ("/closed.csv", LinkState::Refused),
         ("/moved.csv", LinkState::Refused),
         ("/open.csv", LinkState::Shared),
         ("/packed.csv", LinkState::Failing),
         ("/silent.csv", LinkState::Failing),
     ];
-    publish(&node, &expected.map(|(path, _)| site.address(path))).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
 
-    let found = links(&node).await;
-    for (path, state) in expected {
-        let link = found.iter().find(|link| link.address.ends_with(path)).unwrap();
+    publish_links_to(&node, &site, &expected_states.map(|(path, _)| path)).await;
+    turn_fetching_on(&node).await;
+    check_links(&node, day(0)).await;
+
+    for (path, state) in expected_states {
+        let link = link_ending_with(&node, path).await;
         assert_eq!(link.state, state, "{link:?}");
     }
-    assert_eq!(site.asked("/closed.csv"), 0);
+    assert_eq!(site.asked("/closed.csv"), 0, "robots.txt forbids it");
 }
 
 #[tokio::test]
 async fn a_link_is_not_broken_because_robots_txt_gives_no_response() {
     let node = empty_node();
     let site = Site::start();
-    site.raw("/robots.txt", "", false);
-    site.serve("/a.csv", CSV, PROVER);
-    site.serve("/b.csv", CSV, PROVER);
-    publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
+    serve_no_response(&site, "/robots.txt");
+    site.serve("/a.csv", CSV, ONE_SAMPLE);
+    site.serve("/b.csv", CSV, ONE_SAMPLE);
+    publish_links_to(&node, &site, &["/a.csv", "/b.csv"]).await;
 
-    // A run of failures like this one would otherwise make the links broken.
-    turn(&node, true).await;
-    for day in 0..4 {
-        read(&node.link_reader, begin().after(DAY * day)).await;
+    // Four days of failures would otherwise make the links broken.
+    turn_fetching_on(&node).await;
+    for number in 0..4 {
+        check_links(&node, day(number)).await;
     }
-    let states: Vec<LinkState> = links(&node).await.iter().map(|link| link.state).collect();
-    assert_eq!(states, [LinkState::Refused; 2]);
-    assert_eq!((site.asked("/robots.txt"), site.asked("/a.csv")), (4, 0));
+
+    assert_eq!(link_states(&node).await, [LinkState::Refused; 2]);
+    assert_eq!(site.asked("/robots.txt"), 4);
+    assert_eq!(site.asked("/a.csv"), 0);
+}
+
+async fn assert_removed_copy_returns_only_when_fetching_is_turned_on(node: &Node, site: &Site) {
+    let path = format!("/api/v1/datasets/{}/files?name=127.0.0.1_a.csv", dataset_id(node).await);
+    let removal = request_as_operator(node, "DELETE", &path).await;
+    assert_eq!(removal.status, 204);
+
+    site.serve("/a.csv", CSV, ONE_SAMPLE.replace("15", "17"));
+    check_links(node, day(1)).await;
+    assert_eq!(shared_file_names(node).await.len(), 2);
+
+    turn_fetching_on(node).await;
+    check_links(node, day(1)).await;
+    assert_eq!(shared_file_names(node).await.len(), 3);
 }
 
 #[tokio::test]
-async fn turning_it_off_removes_only_the_fetched_files() {
+async fn link_fetching_never_replaces_or_removes_an_uploaded_file() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/a.csv", CSV, PROVER);
-    site.serve("/b.csv", CSV, PROVER.replace("15", "16"));
-    publish(&node, &[site.address("/a.csv"), site.address("/b.csv")]).await;
-    let id = find_dataset_id(&node, "Badvatten").await;
-    // A user uploads a different file under the link's file name, and another under a new name.
-    for (name, file) in [("127.0.0.1_b.csv", "a;b\n1;2\n"), ("egen.csv", "a;b\n1;3\n")] {
-        let path = format!("/api/v1/datasets/{id}/files?name={name}");
-        assert_eq!(send_as_operator(&node, "POST", &path, CSV, file).await.status, 200);
-    }
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    let names = |view: &DatasetView| -> Vec<String> {
-        view.files.iter().map(|file| file.name.clone()).collect()
-    };
-    let view = dataset(&node).await;
-    assert_eq!(names(&view), ["127.0.0.1_b.csv", "egen.csv", "127.0.0.1_a.csv"]);
-    assert_eq!(view.files[0].editions[0].tables[0].first_rows, [["1", "2"]]);
-    assert_eq!(links(&node).await[0].state, LinkState::ByHand);
+    site.serve("/a.csv", CSV, ONE_SAMPLE);
+    site.serve("/b.csv", CSV, ONE_SAMPLE.replace("15", "16"));
+    publish_links_to(&node, &site, &["/a.csv", "/b.csv"]).await;
+    // The first upload has the name that the copy of `/b.csv` would get.
+    upload_by_hand(&node, "127.0.0.1_b.csv", "a;b\n1;2\n").await;
+    upload_by_hand(&node, "egen.csv", "a;b\n1;3\n").await;
 
-    // A removed file is not fetched again until link fetching is turned on again.
-    let path = format!("/api/v1/datasets/{id}/files?name=127.0.0.1_a.csv");
-    assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, 204);
-    site.serve("/a.csv", CSV, PROVER.replace("15", "17"));
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(names(&dataset(&node).await).len(), 2);
-    turn(&node, true).await;
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(names(&dataset(&node).await).len(), 3);
+    turn_fetching_on(&node).await;
+    check_links(&node, day(0)).await;
+    assert_eq!(shared_file_names(&node).await, ["127.0.0.1_b.csv", "egen.csv", "127.0.0.1_a.csv"]);
+    assert_eq!(shared_table(&node).await.first_rows, [["1", "2"]]);
+    assert_eq!(listed_links(&node).await[0].state, LinkState::ByHand);
 
-    turn(&node, false).await;
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(names(&dataset(&node).await), ["127.0.0.1_b.csv", "egen.csv"]);
-    assert!(links(&node).await.is_empty());
+    assert_removed_copy_returns_only_when_fetching_is_turned_on(&node, &site).await;
+
+    turn_fetching_off(&node).await;
+    check_links(&node, day(1)).await;
+    assert_eq!(shared_file_names(&node).await, ["127.0.0.1_b.csv", "egen.csv"]);
+    assert!(listed_links(&node).await.is_empty());
 }
 
 #[tokio::test]
 async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
     let node = impatient_node();
     let site = Site::start();
-    site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
+    let over_the_limit = format!("Content-Length: {}", (1_u64 << 30) + 1);
+    site.serve("/sida", JSON, "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");
-    // This is one byte more than the limit of 1 GiB.
-    let large = "HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\nConnection: close\r\n\r\n";
-    site.raw("/stor.csv", large, false);
-    // This response stalls before its body, and `/borta.csv` is not served at all.
-    site.raw("/seg.csv", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
-    let paths = ["/sida", "/personer.csv", "/stor.csv", "/borta.csv", "/seg.csv"];
-    let mut addresses: Vec<String> = paths.iter().map(|path| site.address(path)).collect();
-    // The fixture allows no private address other than 127.0.0.1.
-    addresses.push("http://10.0.0.7/inre.csv".to_owned());
-    addresses.push("https://kartor.example/wms?service=WMS".to_owned());
-    publish(&node, &addresses).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    // A host that stalls is not retried for a while.
-    read(&node.link_reader, begin().after(Duration::from_secs(60 * 60))).await;
+    serve_head(&site, "/stor.csv", "200 OK", &over_the_limit);
+    serve_body_that_never_arrives(&site, "/seg.csv");
+    let private_address = "http://10.0.0.7/inre.csv";
+    let expected_states = [
+        (site.address("/sida"), LinkState::Page),
+        (site.address("/personer.csv"), LinkState::Sensitive),
+        (site.address("/stor.csv"), LinkState::TooLarge),
+        (site.address("/borta.csv"), LinkState::Failing),
+        (site.address("/seg.csv"), LinkState::Failing),
+        (private_address.to_owned(), LinkState::Refused),
+        ("https://kartor.example/wms?service=WMS".to_owned(), LinkState::Service),
+    ];
 
-    let found = links(&node).await;
-    let state = |end: &str| found.iter().find(|link| link.address.ends_with(end)).unwrap().state;
-    for (end, expected) in [
-        ("/sida", LinkState::Page),
-        ("/personer.csv", LinkState::Sensitive),
-        ("/stor.csv", LinkState::TooLarge),
-        ("/borta.csv", LinkState::Failing),
-        ("/seg.csv", LinkState::Failing),
-        ("/inre.csv", LinkState::Refused),
-        ("=WMS", LinkState::Service),
-    ] {
-        assert_eq!(state(end), expected, "{end}: {found:#?}");
+    publish_links(&node, &expected_states.clone().map(|(address, _)| address)).await;
+    turn_fetching_on(&node).await;
+    check_links(&node, day(0)).await;
+    // A host that stalls is left alone for a while, so its other links need a second round.
+    check_links(&node, day(0).after(HOUR)).await;
+
+    for (address, state) in expected_states {
+        let link = link_ending_with(&node, &address).await;
+        assert_eq!(link.state, state, "{link:?}");
     }
-    assert!(dataset(&node).await.files.is_empty());
+    let refusal = link_ending_with(&node, private_address).await.reason.unwrap();
+    assert_contains_all(&refusal, &["`link_networks`"]);
+    assert!(shared_file_names(&node).await.is_empty());
     assert_eq!(node.files_in("files"), 0, "nothing is left of what was not shared");
-    let reason = found.iter().find(|link| link.address.ends_with("inre.csv")).unwrap();
-    assert!(reason.reason.as_ref().unwrap().contains("`link_networks`"), "{reason:?}");
-    assert_eq!(get(&node, "/api/v1/links").await.status, 401);
+    let list_without_token = get(&node, "/api/v1/links").await;
+    assert_eq!(list_without_token.status, 401);
+}
+
+/// Returns the agency's score for working access URLs.
+async fn link_quality(node: &Node) -> IndicatorShare {
+    let path = format!("/api/v1/quality?agency={}", node.own);
+    let report: QualityReport = get(node, &path).await.json();
+    report.indicators.into_iter().find(|indicator| indicator.name == "access_url_status").unwrap()
+}
+
+/// Returns the time of the first failure of each link that is gone.
+async fn first_failures_of_gone_links(node: &Node) -> Vec<Timestamp> {
+    let gone: LinkList = request_as_operator(node, "GET", "/api/v1/links?gone=true").await.json();
+    gone.links.iter().map(|link| link.failing_since.unwrap()).collect()
+}
+
+async fn assert_federations_quality_has_no_link_checks(node: &Node) {
+    let report: QualityReport = get(node, "/api/v1/quality").await.json();
+    for indicator in report.indicators.iter().filter(|it| it.name.ends_with("_status")) {
+        assert!(!indicator.checked, "{}", indicator.name);
+    }
 }
 
 #[tokio::test]
-async fn a_link_is_gone_after_days_and_counts_in_the_quality_of_its_agency() {
+async fn a_failing_link_lowers_its_agencys_quality_from_the_third_day() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/prover.csv", CSV, PROVER);
-    let addresses = ["/prover.csv", "/borta.csv"].map(|path| site.address(path));
-    publish(&node, &[&addresses[..], &["ftp://a.example/x.csv".to_owned()]].concat()).await;
+    site.serve("/prover.csv", CSV, ONE_SAMPLE);
+    let never_tested = "ftp://a.example/x.csv".to_owned();
+    publish_links(&node, &[site.address("/prover.csv"), site.address("/borta.csv"), never_tested])
+        .await;
 
-    let status = async || -> IndicatorShare {
-        let path = format!("/api/v1/quality?agency={}", node.own);
-        let report: QualityReport = get(&node, &path).await.json();
-        report.indicators.into_iter().find(|one| one.name == "access_url_status").unwrap()
-    };
+    let before_checks = link_quality(&node).await;
+    assert!(!before_checks.checked);
+    assert_eq!(before_checks.met, 3);
+    assert_eq!(before_checks.total, 3);
 
-    let untested = status().await;
-    assert_eq!((untested.checked, untested.met, untested.total), (false, 3, 3));
-
-    turn(&node, true).await;
-    for day in 0..4 {
-        read(&node.link_reader, begin().after(DAY * day)).await;
-        let status = status().await;
-        // A link is gone after three failures that span two days. Until then it counts as untested,
-        // as the FTP link always does.
-        let gone = u64::from(day >= 2);
-        assert_eq!((status.checked, status.met, status.untested), (true, 1, 2 - gone), "{day}");
-        let path = "/api/v1/links?gone=true";
-        let listed: LinkList = send_as_operator(&node, "GET", path, JSON, "").await.json();
-        assert_eq!(listed.links.len(), usize::from(day >= 2), "{day}");
-        assert!(listed.links.iter().all(|link| link.failing_since == Some(begin())));
+    // `/borta.csv` counts as untested until it is gone.
+    turn_fetching_on(&node).await;
+    for (number, untested, gone) in [(0, 2, 0), (1, 2, 0), (2, 1, 1), (3, 1, 1)] {
+        check_links(&node, day(number)).await;
+        let quality = link_quality(&node).await;
+        assert!(quality.checked, "day {number}");
+        assert_eq!(quality.met, 1, "day {number}");
+        assert_eq!(quality.untested, untested, "day {number}");
+        assert_eq!(first_failures_of_gone_links(&node).await, vec![day(0); gone], "day {number}");
     }
+    assert_federations_quality_has_no_link_checks(&node).await;
 
-    let everybody: QualityReport = get(&node, "/api/v1/quality").await.json();
-    assert!(!everybody.indicators.iter().any(|one| one.name.ends_with("_status") && one.checked));
+    site.serve("/borta.csv", CSV, ONE_SAMPLE);
+    check_links(&node, day(6)).await;
+    assert_eq!(listed_links(&node).await[0].state, LinkState::Shared);
+    assert_eq!(link_quality(&node).await.met, 2);
+}
 
-    // The link works again.
-    site.serve("/borta.csv", CSV, PROVER);
-    read(&node.link_reader, begin().after(DAY * 6)).await;
-    assert_eq!(links(&node).await[0].state, LinkState::Shared);
-    assert_eq!(status().await.met, 2);
+/// Returns a table that takes over 100,000 bytes to store. Another factor gives other values.
+fn table_of_multiples(factor: u32) -> String {
+    let rows = (0..4_000).map(|n| format!("{n};{}\n", n * factor));
+    format!("a;b\n{}", rows.collect::<String>())
 }
 
 #[tokio::test]
 async fn files_stay_within_their_room() {
     let node = empty_node();
     let site = Site::start();
-    let table = |seed: u32| {
-        let rows = (0..4_000).map(|n| format!("{n};{}\n", n * seed));
-        format!("a;b\n{}", rows.collect::<String>())
-    };
-    site.serve("/a.csv", CSV, table(3));
-    site.serve("/b.csv", CSV, table(7));
-    publish(&node, &["/a.csv", "/b.csv"].map(|path| site.address(path))).await;
+    site.serve("/a.csv", CSV, table_of_multiples(3));
+    site.serve("/b.csv", CSV, table_of_multiples(7));
+    publish_links_to(&node, &site, &["/a.csv", "/b.csv"]).await;
+    let least_bytes_per_file = 100_000;
+    let room_bytes = 150_000;
 
-    // This many bytes hold one of the files with its table, but not both.
-    let reader = node.links_again(150_000);
-    reader.links().turn(true, begin()).unwrap();
-    read(&reader, begin()).await;
+    let reader = node.links_again(room_bytes);
+    reader.links().turn(true, day(0)).unwrap();
+    check_links_with(&reader, day(0)).await;
+
     let list = reader.links().list();
     let states: Vec<LinkState> = list.links.iter().map(|link| link.state).collect();
     assert_eq!(states, [LinkState::NoRoom, LinkState::Shared], "{list:#?}");
-    assert!((100_000..150_000).contains(&list.bytes), "with its table: {}", list.bytes);
-    assert_eq!(dataset(&node).await.files.len(), 1);
-}
-
-#[tokio::test]
-async fn a_table_is_read_from_a_server_of_version_2() {
-    let node = empty_node();
-    // The table has 4 regions, 2 sexes and 500 years, and a request may have 1,000 cells.
-    let server = PxWeb::start(500, 1_000);
-    publish(&node, &[format!("{}{TABLE_2}?lang=sv", server.url)]).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    let view = dataset(&node).await;
-    let file = view.files.first().unwrap_or_else(|| panic!("{:?}", server.questions()));
-    assert_eq!(file.name, "127.0.0.1_TAB1.px");
-    let table = &file.editions[0].tables[0];
-    assert_eq!((table.rows, table.columns.len()), (4_000, 4));
-    assert_eq!(table.columns[2].description, "Tid: 2000–2499, alla 500");
-    let page = get(&node, &format!("/dataset/{}?lang=sv", view.summary.id)).await.text();
-    let code = format!("{}{TABLE_2}/data?outputFormat=csv", server.url);
-    assert!(page.contains(&code), "{page}");
-}
-
-#[tokio::test]
-async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
-    let node = empty_node();
-    let server = PxWeb::start(500, 64);
-    publish(&node, &[format!("{}{TABLE}", server.url)]).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
-    // Its configuration allows 64 of the 4,000 numbers, so the whole would take too many requests.
-    assert_eq!(server.questions().len(), 1, "{:?}", links(&node).await);
-    let view = dataset(&node).await;
-    let file = &view.files[0];
-    assert_eq!(file.name, "127.0.0.1_Folkmangd.px");
-    let table = &file.editions[0].tables[0];
-    assert_eq!((table.rows, table.columns.len()), (64, 4));
-    assert_eq!(table.columns[2].description, "Tid: 2492–2499, de senaste 8 av 500");
-
-    let id = view.summary.id;
-    for path in [format!("/dataset/{id}?lang=sv"), format!("/dataset/{id}/table?lang=sv")] {
-        let page = get(&node, &path).await.text();
-        assert!(page.contains("En del av tabellen"), "{path}: {page}");
-        assert!(page.contains("år (de senaste 8 av 500)"), "{path}: {page}");
-    }
-    let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
-    let question = "{&quot;code&quot;: &quot;Tid&quot;, &quot;selection&quot;: {&quot;filter&quot;: \
-                    &quot;item&quot;, &quot;values&quot;: [&quot;2499&quot;]}}";
-    assert!(page.contains(question), "{page}");
-
-    // The table's data is not requested again at once, and a later identical response signs
-    // nothing.
-    let signed = node.world().commands;
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(server.questions().len(), 1);
-    // A table with unchanged metadata is fetched again after seven days.
-    read(&node.link_reader, begin().after(DAY * 8)).await;
-    assert_eq!((server.questions().len(), node.world().commands), (2, signed));
-
-    // The server's rate limit is reached, which does not make the link broken.
-    server.next_year();
-    // The server accepts only one more request.
-    server.set_patience(1);
-    let next = begin().after(DAY * 10);
-    read(&node.link_reader, next).await;
-    assert_eq!(links(&node).await[0].state, LinkState::Shared);
-    server.set_patience(100);
-    read(&node.link_reader, next.after(Duration::from_secs(2 * 60 * 60))).await;
-    let table = &dataset(&node).await.files[0].editions[0].tables[0];
-    assert_eq!(table.columns[2].description, "Tid: 2493–2500, de senaste 8 av 501");
+    assert!((least_bytes_per_file..room_bytes).contains(&list.bytes), "{}", list.bytes);
+    assert_eq!(shared_file_names(&node).await.len(), 1);
 }

@@ -1,197 +1,231 @@
 //! Links that deliver an error, a part or nothing, with a successful status.
 
 use dela_catalogue::language::Language;
-use serde_json::Value;
+use dela_os::clock::now;
+use oorandom::Rand32;
 
-use super::super::held::{held_editions, only_held_edition, sample_table};
-use super::super::notices::Program;
-use super::{
-    CSV, DAY, JSON, LinkState, Node, Site, begin, dataset, empty_node, get, links, publish, read,
-    send_as_operator, turn,
-};
+use super::*;
+use crate::http::Answer;
+use crate::http::held::{held_editions, only_held_edition};
+use crate::http::notices::Program as WebhookReceiver;
 
-const ERROR: &str = r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#;
+const ERROR_DOCUMENT: &str = r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#;
 const LOGIN_PAGE: &str = "<!DOCTYPE html>\n<title>Logga in</title>";
 
 /// Returns the response of the table API.
-async fn rows(node: &Node) -> Value {
-    get(node, &format!("/api/v1/datasets/{}/rows", dataset(node).await.summary.id)).await.json()
+async fn served_table(node: &Node) -> Value {
+    get(node, &format!("/api/v1/datasets/{}/rows", dataset_id(node).await)).await.json()
 }
 
-/// Returns a node that has fetched `content` from `path`.
-async fn linked(path: &str, content: &str) -> (Node, Site) {
+/// Returns a node that has fetched `content` from `path` on day 0.
+async fn node_with_fetched_link(path: &str, content: &str) -> (Node, Site) {
     let node = empty_node();
     let site = Site::start();
     site.serve(path, CSV, content);
-    publish(&node, &[site.address(path)]).await;
-    turn(&node, true).await;
-    read(&node.link_reader, begin()).await;
+    publish_links_to(&node, &site, &[path]).await;
+    turn_fetching_on(&node).await;
+    check_links(&node, day(0)).await;
     (node, site)
+}
+
+async fn try_accept_held_edition(node: &Node) -> Answer {
+    let (path, _) = only_held_edition(node).await;
+    request_as_operator(node, "POST", &format!("{path}/accept")).await
+}
+
+async fn discard_held_edition(node: &Node) {
+    let (path, _) = only_held_edition(node).await;
+    request_as_operator(node, "DELETE", &path).await;
+}
+
+async fn rule_of_held_edition(node: &Node) -> String {
+    only_held_edition(node).await.1
 }
 
 #[tokio::test]
 async fn an_error_document_is_not_shared_as_a_first_edition() {
-    let (node, _site) = linked("/lekplatser.geojson", ERROR).await;
-    assert!(dataset(&node).await.files.is_empty());
-    let link = links(&node).await.remove(0);
+    let (node, _site) = node_with_fetched_link("/lekplatser.geojson", ERROR_DOCUMENT).await;
+
+    assert!(shared_file_names(&node).await.is_empty());
+    let link = listed_links(&node).await.remove(0);
     assert_eq!(link.state, LinkState::Failing);
-    assert!(link.reason.unwrap().contains("an error message instead of data"));
+    assert_contains_all(&link.reason.unwrap(), &["an error message instead of data"]);
 }
 
 #[tokio::test]
-async fn a_link_follows_its_file_to_a_new_name() {
-    let (node, site) = linked("/a.csv", &sample_table(50, 0)).await;
-    let files = format!("/api/v1/datasets/{}/files", dataset(&node).await.summary.id);
-    let names = async || -> Vec<String> {
-        dataset(&node).await.files.into_iter().map(|file| file.name).collect()
-    };
-    let name = names().await.remove(0);
-    send_as_operator(
-        &node,
-        "POST",
-        &format!("{files}?name=b.csv&replaces={name}"),
-        CSV,
-        &sample_table(50, 0),
-    )
-    .await;
+async fn a_link_follows_its_file_to_a_new_name_unless_a_person_changes_the_rows() {
+    let (node, site) = node_with_fetched_link("/a.csv", &table_with_rows(50)).await;
 
-    site.serve("/a.csv", CSV, sample_table(51, 0));
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(names().await, ["b.csv"]);
-    assert_eq!(rows(&node).await["total"], 51);
+    upload_by_hand(&node, "b.csv&replaces=127.0.0.1_a.csv", &table_with_rows(50)).await;
+    site.serve("/a.csv", CSV, table_with_rows(51));
+    check_links(&node, day(1)).await;
+    assert_eq!(shared_file_names(&node).await, ["b.csv"]);
+    assert_eq!(served_table(&node).await["total"], 51);
 
-    // A person's own edition is not replaced, and the link does not add its file beside it.
-    send_as_operator(
-        &node,
-        "POST",
-        &format!("{files}?name=c.csv&replaces=b.csv"),
-        CSV,
-        &sample_table(52, 1),
-    )
-    .await;
-    site.serve("/a.csv", CSV, sample_table(53, 0));
-    for day in [3, 5] {
-        read(&node.link_reader, begin().after(DAY * day)).await;
-        assert_eq!(links(&node).await[0].state, LinkState::ByHand);
-        assert_eq!(names().await, ["c.csv"]);
-        turn(&node, true).await;
+    let persons_own_rows = sample_table(52, 1);
+    upload_by_hand(&node, "c.csv&replaces=b.csv", &persons_own_rows).await;
+    site.serve("/a.csv", CSV, table_with_rows(53));
+    for number in [3, 5] {
+        check_links(&node, day(number)).await;
+        assert_eq!(link_states(&node).await, [LinkState::ByHand]);
+        assert_eq!(shared_file_names(&node).await, ["c.csv"]);
+        // Turning fetching on again does not change that.
+        turn_fetching_on(&node).await;
     }
 }
 
 #[tokio::test]
-async fn a_link_is_fetched_again_after_its_held_edition_is_accepted_or_discarded() {
-    let (node, site) = linked("/a.csv", &sample_table(50, 0)).await;
-    // The file shrinks from 50 rows to 10, so the edition is held. It is then discarded.
-    site.serve("/a.csv", CSV, sample_table(10, 0));
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(links(&node).await[0].state, LinkState::Sensitive);
-    send_as_operator(&node, "DELETE", &only_held_edition(&node).await.0, JSON, "").await;
-    assert_eq!(links(&node).await[0].state, LinkState::Shared);
+async fn a_link_is_fetched_again_after_its_held_edition_is_discarded_or_accepted() {
+    let (node, site) = node_with_fetched_link("/a.csv", &table_with_rows(50)).await;
+    site.serve("/a.csv", CSV, table_with_rows(10));
+    check_links(&node, day(1)).await;
+    assert_eq!(link_states(&node).await, [LinkState::Sensitive], "the shrunk file is held");
 
-    // The next check holds the same edition again, and this time it is accepted.
-    read(&node.link_reader, begin().after(DAY * 2)).await;
-    let accept = format!("{}/accept", only_held_edition(&node).await.0);
-    assert_eq!(send_as_operator(&node, "POST", &accept, JSON, "").await.status, 200);
-    assert_eq!(rows(&node).await["total"], 10);
+    discard_held_edition(&node).await;
+    assert_eq!(link_states(&node).await, [LinkState::Shared]);
 
-    site.serve("/a.csv", CSV, sample_table(11, 0));
-    read(&node.link_reader, dela_os::clock::now().after(DAY)).await;
-    assert_eq!(rows(&node).await["total"], 11);
-    assert!(
-        node.publisher.own_files().uploaded(&dataset(&node).await.summary.id).unwrap().is_empty()
-    );
+    // The next check holds the same edition again.
+    check_links(&node, day(2)).await;
+    expect_json(&try_accept_held_edition(&node).await);
+    assert_eq!(served_table(&node).await["total"], 10);
+
+    site.serve("/a.csv", CSV, table_with_rows(11));
+    check_links(&node, now().after(DAY)).await;
+    assert_eq!(served_table(&node).await["total"], 11);
+    let uploads = node.publisher.own_files().uploaded(&dataset_id(&node).await).unwrap();
+    assert!(uploads.is_empty(), "accepting an edition does not make it an upload");
 }
 
 #[tokio::test]
-async fn a_held_failed_export_needs_force() {
-    let (node, site) = linked("/a.csv", &sample_table(50, 0)).await;
+async fn a_failed_export_stays_held_until_its_link_is_removed() {
+    let (node, site) = node_with_fetched_link("/a.csv", &table_with_rows(50)).await;
     site.serve("/a.csv", CSV, LOGIN_PAGE);
-    read(&node.link_reader, begin().after(DAY)).await;
-    let (path, rule) = only_held_edition(&node).await;
-    assert_eq!(rule, "failed-export");
-    assert_eq!(
-        send_as_operator(&node, "POST", &format!("{path}/accept"), JSON, "").await.status,
-        422
-    );
+    check_links(&node, day(1)).await;
+    assert_eq!(rule_of_held_edition(&node).await, "failed-export");
 
-    publish(&node, &[]).await;
-    read(&node.link_reader, begin().after(DAY)).await;
-    assert_eq!(node.files_in("held"), 0, "its link is gone");
+    let accepted_without_force = try_accept_held_edition(&node).await;
+    assert_eq!(accepted_without_force.status, 422);
+
+    publish_links(&node, &[]).await;
+    check_links(&node, day(1)).await;
+    assert_eq!(node.files_in("held"), 0);
+}
+
+async fn assert_table_is_marked_as_partial(node: &Node) {
+    assert_contains_all(&served_table(node).await["warnings"].to_string(), &["partial-table"]);
+}
+
+async fn confirm_schema(node: &Node) {
+    let path = format!("/api/v1/datasets/{}/schema", dataset_id(node).await);
+    let schema = get(node, &path).await.text();
+    expect_json(&send_as_operator(node, "PUT", &path, JSON, &schema).await);
 }
 
 #[tokio::test]
-async fn a_page_of_an_api_is_held_and_stays_marked_once_it_is_accepted() {
-    const ITEMS: &str = "/collections/bad/items";
-    let (node, site) = linked(ITEMS, &sample_table(10, 0)).await;
-    assert!(dataset(&node).await.files.is_empty());
-    let (path, rule) = only_held_edition(&node).await;
-    assert_eq!(rule, "partial-table");
-    send_as_operator(&node, "POST", &format!("{path}/accept"), JSON, "").await;
-    let is_marked = async || rows(&node).await["warnings"].to_string().contains("partial-table");
-    assert!(is_marked().await, "{}", rows(&node).await);
+async fn an_accepted_page_of_an_api_stays_marked_as_partial() {
+    let paged_api = "/collections/bad/items";
+    let (node, site) = node_with_fetched_link(paged_api, &table_with_rows(10)).await;
+    assert!(shared_file_names(&node).await.is_empty());
+    assert_eq!(rule_of_held_edition(&node).await, "partial-table");
 
-    let schema = format!("/api/v1/datasets/{}/schema", dataset(&node).await.summary.id);
-    let confirmed =
-        send_as_operator(&node, "PUT", &schema, JSON, &get(&node, &schema).await.text()).await;
-    assert!(confirmed.status == 200 && is_marked().await);
+    try_accept_held_edition(&node).await;
+    assert_table_is_marked_as_partial(&node).await;
 
-    // The next edition is not held.
-    site.serve(ITEMS, CSV, sample_table(10, 1));
-    read(&node.link_reader, dela_os::clock::now().after(DAY)).await;
-    assert!(held_editions(&node).await.is_empty() && is_marked().await);
-    assert_eq!(dataset(&node).await.files[0].editions.len(), 2);
+    confirm_schema(&node).await;
+    assert_table_is_marked_as_partial(&node).await;
+
+    let next_edition = sample_table(10, 1);
+    site.serve(paged_api, CSV, next_edition);
+    check_links(&node, now().after(DAY)).await;
+    assert!(held_editions(&node).await.is_empty());
+    assert_eq!(edition_count(&node).await, 2);
+    assert_table_is_marked_as_partial(&node).await;
 }
 
-#[tokio::test]
-async fn a_month_of_nights_serves_the_newest_good_edition_and_announces_each_incident_once() {
-    for seed in 1..=3 {
-        let mut random = oorandom::Rand32::new(seed);
-        let (node, site) = linked("/natt.csv", &sample_table(40, 0)).await;
-        let program = Program::start(&[]);
-        // The number of rows and the seed of the newest good edition.
-        let mut good = (40, 0);
-        let mut is_broken = false;
-        let mut expected = Vec::new();
-        for night in 1..=30 {
-            let content = random.rand_range(0..8);
-            let was_broken = is_broken;
-            is_broken = content < 5;
-            if !is_broken {
-                good = (good.0 + u64::from(random.rand_range(0..3)), u64::from(night));
-            }
-            let body = match content {
-                0 => ERROR.to_owned(),
-                1 => LOGIN_PAGE.to_owned(),
-                2 => sample_table(0, 0),
-                3 => sample_table(good.0 / 2, u64::from(night)),
-                4 => String::new(),
-                _ => sample_table(good.0, good.1),
-            };
-            site.serve("/natt.csv", CSV, body);
-            // Each night is a new start of the link checker and of the webhook.
-            let at = begin().after(DAY * night);
-            read(&node.links_again(1 << 30), at).await;
-            let pending = node.app.notifications(Language::English).unwrap();
-            program.teller(node.dir.path()).dispatch(&pending, at).unwrap();
+/// A model of a nightly export that is broken five nights in eight.
+struct FlakyExport {
+    random: Rand32,
+    is_broken: bool,
+    /// The number of rows in the newest good export.
+    good_rows: u64,
+    /// The seed of the newest good export.
+    good_seed: u64,
+    /// A `problem` for each time that it has broken, and a `resolved` for each recovery.
+    expected_messages: Vec<&'static str>,
+}
 
-            let served = rows(&node).await;
-            let place = format!("seed {seed}, night {night}");
-            assert_eq!(served["total"], good.0, "{place}");
-            // The first row of `table` has 101 visits plus the seed.
-            assert_eq!(served["rows"][0]["besok"], 101 + good.1, "{place}");
-            assert_eq!(held_editions(&node).await.len(), usize::from(is_broken), "{place}");
-            if is_broken != was_broken {
-                expected.push(if is_broken { "problem" } else { "resolved" });
-            }
-            let bodies = program.bodies();
-            let about_it =
-                bodies.iter().filter(|it| it["text"].as_str().unwrap().contains("natt.csv"));
-            assert_eq!(
-                about_it.map(|it| it["type"].as_str().unwrap()).collect::<Vec<_>>(),
-                expected,
-                "{place}"
-            );
+impl FlakyExport {
+    fn after_good_night(rows: u64, seed: u64) -> Self {
+        let random = Rand32::new(seed);
+        Self {
+            random,
+            is_broken: false,
+            good_rows: rows,
+            good_seed: 0,
+            expected_messages: Vec::new(),
         }
-        assert!(expected.len() > 6, "seed {seed} has too few incidents");
+    }
+
+    fn next_content(&mut self, night: u32) -> String {
+        let kind = self.random.rand_range(0..8);
+        let is_broken = kind < 5;
+        if is_broken != self.is_broken {
+            self.expected_messages.push(if is_broken { "problem" } else { "resolved" });
+        }
+        self.is_broken = is_broken;
+
+        match kind {
+            0 => ERROR_DOCUMENT.to_owned(),
+            1 => LOGIN_PAGE.to_owned(),
+            2 => table_with_rows(0),
+            3 => sample_table(self.good_rows / 2, night.into()),
+            4 => String::new(),
+            _ => {
+                self.good_rows += u64::from(self.random.rand_range(0..3));
+                self.good_seed = night.into();
+                sample_table(self.good_rows, self.good_seed)
+            }
+        }
+    }
+
+    /// Returns `besok` in the first row of the newest good export.
+    const fn good_first_value(&self) -> u64 {
+        101 + self.good_seed
+    }
+}
+
+/// Dispatches the pending notifications, as after a restart.
+fn notify(node: &Node, webhook: &WebhookReceiver, time: Timestamp) {
+    let pending = node.app.notifications(Language::English).unwrap();
+    webhook.teller(node.dir.path()).dispatch(&pending, time).unwrap();
+}
+
+fn types_of_messages_about(webhook: &WebhookReceiver, file: &str) -> Vec<String> {
+    let bodies = webhook.bodies().into_iter();
+    let about_file = bodies.filter(|body| body["text"].as_str().unwrap().contains(file));
+    about_file.map(|body| body["type"].as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn a_flaky_link_serves_its_newest_good_edition_and_announces_each_incident_once() {
+    for seed in 1..=3 {
+        let (node, site) = node_with_fetched_link("/natt.csv", &table_with_rows(40)).await;
+        let mut export = FlakyExport::after_good_night(40, seed);
+        let webhook = WebhookReceiver::accepting_everything();
+
+        for night in 1..=30 {
+            site.serve("/natt.csv", CSV, export.next_content(night));
+            check_links_with(&restarted_link_reader(&node), day(night)).await;
+            notify(&node, &webhook, day(night));
+
+            let case = format!("seed {seed}, night {night}");
+            let served = served_table(&node).await;
+            assert_eq!(served["total"], export.good_rows, "{case}");
+            assert_eq!(served["rows"][0]["besok"], export.good_first_value(), "{case}");
+            assert_eq!(held_editions(&node).await.len(), usize::from(export.is_broken), "{case}");
+            let messages = types_of_messages_about(&webhook, "natt.csv");
+            assert_eq!(messages, export.expected_messages, "{case}");
+        }
+        assert!(export.expected_messages.len() > 6, "seed {seed} has too few incidents");
     }
 }

@@ -1,75 +1,80 @@
 //! Links that are changed or removed. The node's copy may be the only one.
 
-use super::super::held::{only_held_edition, sample_table};
-use super::{CSV, DAY, Node, Site, begin, dataset, empty_node, publish, read, turn};
+use super::*;
+use crate::http::held::only_held_edition;
 
-/// Returns the name of each shared file, and its number of editions.
-async fn shared(node: &Node) -> Vec<(String, usize)> {
-    let files = dataset(node).await.files.into_iter();
-    let mut files: Vec<_> = files.map(|file| (file.name, file.editions.len())).collect();
+/// Describes each shared file by its name without the host, and its number of editions.
+async fn shared_files(node: &Node) -> Vec<String> {
+    let files = dataset_view(node).await.files.into_iter().map(|file| {
+        let name = file.name.strip_prefix("127.0.0.1_").unwrap();
+        format!("{name}, editions: {}", file.editions.len())
+    });
+    let mut files: Vec<_> = files.collect();
     files.sort();
     files
 }
 
 /// Returns the name of each file in the trash, with the reason.
-fn trashed(node: &Node) -> Vec<String> {
+fn trashed_files(node: &Node) -> Vec<String> {
     let files = node.publisher.trash().unwrap().files.into_iter();
-    files.map(|file| format!("{} {}", file.name.unwrap(), file.reason)).collect()
-}
-
-/// Publishes links to these paths, and checks them after `days`.
-async fn link_to(node: &Node, site: &Site, paths: &[&str], days: u32) {
-    publish(node, &paths.iter().map(|path| site.address(path)).collect::<Vec<_>>()).await;
-    read(&node.link_reader, begin().after(DAY * days)).await;
-}
-
-fn file(name: &str, editions: usize) -> (String, usize) {
-    (format!("127.0.0.1_{name}"), editions)
+    let mut files: Vec<_> =
+        files.map(|file| format!("{} {}", file.name.unwrap(), file.reason)).collect();
+    files.sort();
+    files
 }
 
 #[tokio::test]
 async fn a_changed_link_keeps_its_copy_until_the_new_one_delivers() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/gammal.csv", CSV, sample_table(30, 0));
-    turn(&node, true).await;
-    link_to(&node, &site, &["/gammal.csv"], 0).await;
+    site.serve("/gammal.csv", CSV, table_with_rows(30));
+    turn_fetching_on(&node).await;
+    publish_links_to(&node, &site, &["/gammal.csv"]).await;
+    check_links(&node, day(0)).await;
 
     // The new link is misspelt, and the site does not serve it.
-    link_to(&node, &site, &["/felstavad.csv"], 1).await;
-    read(&node.links_again(1 << 30), begin().after(DAY * 2)).await;
-    assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
+    publish_links_to(&node, &site, &["/felstavad.csv"]).await;
+    check_links(&node, day(1)).await;
+    check_links_with(&restarted_link_reader(&node), day(2)).await;
+    assert_eq!(shared_files(&node).await, ["gammal.csv, editions: 1"]);
 
-    // The next link delivers only 2 rows instead of 30, so its edition is held.
-    site.serve("/ny.csv", CSV, sample_table(2, 0));
-    link_to(&node, &site, &["/ny.csv"], 3).await;
-    assert_eq!(only_held_edition(&node).await.1, "sharp-change");
-    assert_eq!(shared(&node).await, [file("gammal.csv", 1)]);
+    // The next link delivers too few rows, so its edition is held.
+    site.serve("/ny.csv", CSV, table_with_rows(2));
+    publish_links_to(&node, &site, &["/ny.csv"]).await;
+    check_links(&node, day(3)).await;
+    let (_path, rule) = only_held_edition(&node).await;
+    assert_eq!(rule, "sharp-change");
+    assert_eq!(shared_files(&node).await, ["gammal.csv, editions: 1"]);
 
     // A plausible file continues the old one as its second edition.
-    site.serve("/ny.csv", CSV, sample_table(31, 0));
-    read(&node.link_reader, begin().after(DAY * 4)).await;
-    assert_eq!((shared(&node).await, trashed(&node)), (vec![file("ny.csv", 2)], vec![]));
+    site.serve("/ny.csv", CSV, table_with_rows(31));
+    check_links(&node, day(4)).await;
+    assert_eq!(shared_files(&node).await, ["ny.csv, editions: 2"]);
+    assert!(trashed_files(&node).is_empty());
 
-    turn(&node, false).await;
-    read(&node.link_reader, begin().after(DAY * 4)).await;
-    assert_eq!(trashed(&node), ["127.0.0.1_ny.csv unlinked"]);
-    assert!(shared(&node).await.is_empty());
+    turn_fetching_off(&node).await;
+    check_links(&node, day(4)).await;
+    assert_eq!(trashed_files(&node), ["127.0.0.1_ny.csv unlinked"]);
+    assert!(shared_files(&node).await.is_empty());
 }
 
 #[tokio::test]
-async fn several_changed_links_continue_only_where_the_pair_is_clear() {
+async fn of_several_changed_links_only_one_with_the_same_file_name_continues() {
     let node = empty_node();
     let site = Site::start();
-    for (seed, path) in (0..).zip(["/a.csv", "/b.csv", "/c.csv", "/ny/a.csv", "/x.csv", "/y.csv"]) {
+    let old_paths = ["/a.csv", "/b.csv", "/c.csv"];
+    let new_paths = ["/ny/a.csv", "/x.csv", "/y.csv"];
+    for (seed, path) in (0..).zip([old_paths, new_paths].concat()) {
         site.serve(path, CSV, sample_table(10, seed));
     }
-    turn(&node, true).await;
-    link_to(&node, &site, &["/a.csv", "/b.csv", "/c.csv"], 0).await;
-    link_to(&node, &site, &["/ny/a.csv", "/x.csv", "/y.csv"], 1).await;
-    // Only `a.csv` has a successor with the same name. The other two cannot be paired.
-    assert_eq!(shared(&node).await, [file("a.csv", 2), file("x.csv", 1), file("y.csv", 1)]);
-    let mut trash = trashed(&node);
-    trash.sort();
-    assert_eq!(trash, ["127.0.0.1_b.csv unlinked", "127.0.0.1_c.csv unlinked"]);
+    turn_fetching_on(&node).await;
+    publish_links_to(&node, &site, &old_paths).await;
+    check_links(&node, day(0)).await;
+
+    publish_links_to(&node, &site, &new_paths).await;
+    check_links(&node, day(1)).await;
+
+    let shared = shared_files(&node).await;
+    assert_eq!(shared, ["a.csv, editions: 2", "x.csv, editions: 1", "y.csv, editions: 1"]);
+    assert_eq!(trashed_files(&node), ["127.0.0.1_b.csv unlinked", "127.0.0.1_c.csv unlinked"]);
 }

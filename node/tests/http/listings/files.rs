@@ -1,165 +1,168 @@
 //! The files of listed datasets, and their attachments to specifications.
 
-use serde_json::{Value, json};
-
-use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, field_of_each};
+use super::*;
 
 impl Lister {
-    /// Makes the file of `key` respond with this status and no body.
-    pub(super) fn fail(&self, key: &str, status: u16) {
-        let response =
-            format!("HTTP/1.1 {status} No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
-        self.site.raw(&format!("/{key}.csv"), response, false);
+    /// Returns the number of editions in the lister's copy of a dataset's file.
+    async fn copied_editions(&self, key: &str) -> usize {
+        self.dataset(key).await["files"][0]["editions"].as_array().map_or(0, Vec::len)
     }
 
-    /// Returns the number of editions of a dataset's file.
-    async fn editions(&self, key: &str) -> usize {
-        let dataset = self.read(&format!("datasets/{}", self.id(key))).await;
-        dataset["files"][0]["editions"].as_array().map_or(0, Vec::len)
-    }
-}
-
-#[tokio::test]
-async fn the_owners_server_has_the_last_word_on_its_file() {
-    let (mut lister, _) = Lister::with_ledger().await;
-    // The copy outlasts a temporary failure, but not a refusal or a missing file.
-    for (status, editions) in [(503, 1), (500, 1), (429, 1), (401, 0), (403, 0), (404, 0), (410, 0)]
-    {
-        lister.fail("grannby", status);
-        lister.change("POST", "links/fetch", json!({})).await;
-        lister.check_links().await;
-        assert_eq!(lister.editions("grannby").await, editions, "{status}");
-
-        // The file returns with the status in place of the amount 10. The other amount is 4.
-        lister.file("grannby", &LEDGER.replace(";10", &format!(";{status}")), CC0);
-        lister.change("POST", "links/fetch", json!({})).await;
-        lister.check_links().await;
-        assert_eq!(lister.editions("grannby").await, 1, "only the newest is kept, after {status}");
-        let (sums, warnings) = lister.sums().await;
-        assert_eq!(sums, [format!("Grannby kommun {}", status + 4)], "{warnings:?}");
-    }
-    assert_eq!(lister.node.publisher.trash().unwrap().files, []);
-}
-
-#[tokio::test]
-async fn a_copy_goes_however_its_owners_server_says_that_it_is_closed() {
-    let token_required = r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#;
-    let sign_in = "<!DOCTYPE html><html><title>Logga in</title></html>";
-    for (status, media_type, body) in [
-        (200, "application/json", token_required),
-        (200, "text/html", sign_in),
-        (400, "text/plain", "Unknown layer"),
-        (451, "text/plain", ""),
-    ] {
-        let (mut lister, _) = Lister::with_ledger().await;
+    fn serve_file_response(&self, key: &str, status: u16, media_type: &str, body: &str) {
         let response = format!(
             "HTTP/1.1 {status} X\r\nContent-Type: {media_type}\r\nContent-Length: {}\r\n\
              Connection: close\r\n\r\n{body}",
             body.len()
         );
-        lister.site.raw("/grannby.csv", response, false);
-        lister.check_links().await;
-        assert_eq!(lister.editions("grannby").await, 0, "{status} {media_type}");
+        self.site.raw(&format!("/{key}.csv"), response, false);
+    }
+
+    async fn file_counts(&self) -> Value {
+        self.get_json("links").await["listed_files"].take()
+    }
+
+    fn limit_room_for_copies(&self, bytes: u64) {
+        let mut budget = dela_node::FullConfig::default().listing;
+        budget.disk_bytes = bytes;
+        drop(self.node.link_reader.links().clone().with_listing_budget(budget));
     }
 }
 
 #[tokio::test]
-async fn closed_private_and_broken_files_are_only_counted() {
+async fn a_copy_outlasts_a_temporary_failure_but_not_a_refusal_or_a_missing_file() {
+    let mut lister = Lister::with_grannbys_ledger().await;
+    let cases = [(503, 1), (500, 1), (429, 1), (401, 0), (403, 0), (404, 0), (410, 0)];
+
+    for (round, (status, editions_left)) in (1..).zip(cases) {
+        lister.serve_file_error("grannby", status);
+        lister.fetch_all_links().await;
+        assert_eq!(lister.copied_editions("grannby").await, editions_left, "{status}");
+
+        // The file returns with another sum, and only that edition is kept.
+        lister.serve_file("grannby", &with_sum_raised_by(LEDGER, round));
+        lister.fetch_all_links().await;
+        assert_eq!(lister.copied_editions("grannby").await, 1, "after {status}");
+        assert_eq!(lister.sums_by_publisher().await, json!({GRANNBY: LEDGER_SUM + round}));
+    }
+    assert_eq!(lister.node.publisher.trash().unwrap().files, []);
+}
+
+#[tokio::test]
+async fn a_copy_is_deleted_after_any_response_that_means_that_the_file_is_closed() {
+    let token_required = r#"{"error":{"code":499,"message":"Token Required","details":[]}}"#;
+    let sign_in_page = "<!DOCTYPE html><html><title>Logga in</title></html>";
+
+    for (status, media_type, body) in [
+        (200, "application/json", token_required),
+        (200, "text/html", sign_in_page),
+        (400, "text/plain", "Unknown layer"),
+        (451, "text/plain", ""),
+    ] {
+        let mut lister = Lister::with_grannbys_ledger().await;
+
+        lister.serve_file_response("grannby", status, media_type, body);
+        lister.check_links().await;
+
+        assert_eq!(lister.copied_editions("grannby").await, 0, "{status} {media_type}");
+    }
+}
+
+#[tokio::test]
+async fn a_file_that_cannot_be_copied_is_counted_without_troubling_the_lister() {
     let mut lister = Lister::new().await;
-    let private = "namn;personnummer\nTolvan Tolvansson;19121212-1212\n";
-    let files = [
-        ("open", LEDGER, CC0),
-        ("closed", LEDGER, "https://closed.example/villkor"),
-        ("private", private, CC0),
-        ("broken", LEDGER, CC0),
+    let open = lister.serve_file("open", LEDGER);
+    let closed = lister.serve_file("closed", LEDGER);
+    let private =
+        lister.serve_file("private", "namn;personnummer\nTolvan Tolvansson;19121212-1212\n");
+    let broken = lister.site.address("/broken.csv");
+    let portal = [
+        ledger("open", "open").with_file(&open),
+        ledger("closed", "closed").with_licensed_file(&closed, "https://closed.example/villkor"),
+        ledger("private", "private").with_file(&private),
+        ledger("broken", "broken").with_file(&broken),
     ];
-    let all = files
-        .map(|(key, content, licence)| catalogue(key, key, &lister.file(key, content, licence)));
-    lister.fail("broken", 404);
-    lister.list(&all).await;
+
+    lister.list(&portal).await;
     // A link counts as broken only after three failures that span two days.
-    for _ in 0..4 {
+    for _day in 0..4 {
         lister.check_links().await;
     }
 
-    let files = lister.read("links").await["listed_files"].take();
-    let counts =
-        ["links", "copied", "not_open", "not_copied", "broken"].map(|name| files[name].as_u64());
-    assert_eq!(counts, [4, 1, 1, 1, 1].map(Some), "{files}");
+    let counts = lister.file_counts().await;
+    assert_eq!(counts["links"], 4, "{counts}");
+    for outcome in ["copied", "not_open", "not_copied", "broken"] {
+        assert_eq!(counts[outcome], 1, "{counts}");
+    }
     assert_eq!(lister.site.asked("/closed.csv"), 0);
-    assert_eq!(lister.read("held").await["editions"], json!([]));
-    assert_eq!(lister.problems("link").await, [Value::Null; 0]);
-    assert_eq!(lister.read("links?listed=false").await["links"], json!([]));
+    assert_eq!(lister.get_json("held").await["editions"], json!([]));
+    assert!(lister.problems_of_kind("link").await.is_empty());
+    assert_eq!(lister.get_json("links?listed=false").await["links"], json!([]));
 }
 
 #[tokio::test]
 async fn a_source_can_be_listed_without_its_files() {
-    let (mut lister, source) = Lister::with_ledger().await;
-    lister.change("PATCH", &source, json!({"copy_files": false})).await;
-    lister.harvest(&source).await;
+    let mut lister = Lister::with_grannbys_ledger().await;
+    assert_eq!(lister.site.asked("/grannby.csv"), 1);
+
+    lister.harvest_with_settings(json!({"copy_files": false})).await;
     lister.check_links().await;
-    // The one request was made by `with_ledger`.
-    assert_eq!((lister.editions("grannby").await, lister.site.asked("/grannby.csv")), (0, 1));
+
+    assert_eq!(lister.copied_editions("grannby").await, 0);
+    assert_eq!(lister.site.asked("/grannby.csv"), 1);
 }
 
 #[tokio::test]
 async fn a_file_that_follows_a_specification_gets_the_room_first() {
     let mut lister = Lister::new().await;
-    let mut budget = dela_node::FullConfig::default().listing;
-    // The budget is so small that only one of the three files is copied.
-    budget.disk_bytes = 100;
-    drop(lister.node.link_reader.links().clone().with_listing_budget(budget));
-    let all = [("aby", ""), ("beby", FOLLOWS), ("ceby", "")]
-        .map(|(key, more)| catalogue(key, key, &(lister.file(key, LEDGER, CC0) + more)));
-    lister.list(&all).await;
+    let bytes_for_one_file = 100;
+    lister.limit_room_for_copies(bytes_for_one_file);
+    let [aby, beby, ceby] = ["aby", "beby", "ceby"]
+        .map(|key| ledger(key, key).with_file(&lister.serve_file(key, LEDGER)));
+
+    lister.list(&[aby, beby.following_specification(), ceby]).await;
     lister.check_links().await;
 
-    let files = lister.read("links").await["listed_files"].take();
-    assert_eq!((lister.editions("beby").await, &files["no_room"]), (1, &json!(2)), "{files}");
-    assert_eq!(lister.problems("listing").await.len(), 1);
+    assert_eq!(lister.copied_editions("beby").await, 1);
+    assert_eq!(lister.file_counts().await["no_room"], 2);
+    assert_eq!(lister.problems_of_kind("listing").await.len(), 1);
+}
+
+async fn attach_candidate_after_correcting_its_mapping(lister: &Lister) {
+    let candidates = lister.get_json("attachment-candidates").await;
+    let id = lister.dataset_id("grannby").to_string();
+    assert_eq!(field_of_each(&candidates["candidates"], "dataset"), [id]);
+
+    let unknown_heading = lister.try_attach("grannby", json!({"Summa": "belopp"})).await;
+    assert_contains_all(&unknown_heading.text(), &["its columns are"]);
+
+    let attached = lister.try_attach("grannby", json!({"utbetalt": "belopp"})).await;
+    assert_eq!(expect_json(&attached)["fitting_files"], 1);
 }
 
 #[tokio::test]
-async fn an_attachment_and_its_mapping_outlast_a_harvest_and_a_new_file() {
+async fn an_attachment_with_a_mapping_lasts_until_it_is_detached() {
     let mut lister = Lister::new().await;
-    let content = LEDGER.replace("belopp", "Utbetalt");
-    let file = lister.file("grannby", &content, CC0);
-    let source = lister.list(&[catalogue("grannby", "Grannby kommun", &file)]).await;
+    let content = ledger_with_own_heading();
+    let file = lister.serve_file("grannby", &content);
+    lister.list(&[ledger("grannby", GRANNBY).with_file(&file)]).await;
     lister.check_links().await;
-    let id = lister.id("grannby").to_string();
-    assert_eq!(
-        field_of_each(&lister.read("attachment-candidates").await["candidates"], "dataset"),
-        [&*id]
-    );
+    attach_candidate_after_correcting_its_mapping(&lister).await;
+    assert_eq!(lister.sums_by_publisher().await, json!({GRANNBY: LEDGER_SUM}));
 
-    // The file has no column "Summa".
-    let mut new =
-        json!({"dataset": id, "specification": SPECIFICATION, "columns": {"Summa": "belopp"}});
-    let refused = lister.send("POST", "attachments", new.clone()).await;
-    assert!(refused.text().contains("its columns are"), "{}", refused.text());
-    new["columns"] = json!({"utbetalt": "belopp"});
-    assert_eq!(lister.change("POST", "attachments", new).await["fitting_files"], 1);
-    assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
-
-    // The description changes, and the file disappears and returns with 20 in place of 10.
-    lister.serve(&[catalogue(
-        "grannby",
-        "Grannby kommun",
-        &format!("{file} ; dct:description \"Ny\""),
-    )]);
-    lister.harvest(&source).await;
-    lister.fail("grannby", 404);
+    // The description changes, and the file disappears and returns with another sum.
+    lister.serve_portal(&[ledger("grannby", GRANNBY).with_file(&file).with_description("Ny")]);
+    lister.harvest().await;
+    lister.serve_file_error("grannby", 404);
     lister.check_links().await;
-    lister.file("grannby", &content.replace(";10", ";20"), CC0);
-    lister.change("POST", "links/fetch", json!({})).await;
-    lister.check_links().await;
-    assert_eq!(lister.sums().await.0, ["Grannby kommun 24"]);
-    assert_eq!(lister.read(&format!("datasets/{id}")).await["attached_to"], json!([SPECIFICATION]));
-    let coverage = format!("/specification/{}/coverage?lang=en", lister.specification);
-    let page = super::get(&lister.node, &coverage).await.text();
-    assert!(page.contains("by its lister, not by its publisher"), "{page}");
+    lister.serve_file("grannby", &with_sum_raised_by(&content, 10));
+    lister.fetch_all_links().await;
 
-    let detach = format!("attachments/{id}?specification={}", lister.specification);
-    lister.change("DELETE", &detach, Value::Null).await;
-    assert_eq!(lister.sums().await.0, [""; 0]);
+    assert_eq!(lister.sums_by_publisher().await, json!({GRANNBY: LEDGER_SUM + 10}));
+    assert_eq!(lister.dataset("grannby").await["attached_to"], json!([SPECIFICATION]));
+    let coverage_path = format!("/specification/{}/coverage?lang=en", lister.specification);
+    let coverage = get_page(&lister.node, &coverage_path).await;
+    assert_contains_all(&coverage, &["by its lister, not by its publisher"]);
+
+    lister.detach("grannby").await;
+    assert!(lister.sums().await.is_empty());
 }
