@@ -1,85 +1,85 @@
 //! The lasting address of a table, in the links of every interface.
 
 use super::*;
-use crate::http::mcp;
-use crate::http::requests::{get_page, text_between};
+use crate::http::requests::text_between;
 
-/// Returns the path of a URL that the node has handed out.
-fn path_of(url: &Value) -> String {
-    let url = url.as_str().unwrap();
-    url[url.find("/api/").or(url.find("/dataset/")).unwrap()..].to_owned()
+async fn assert_pages_link_by_address(ledger: Dataset<'_>, address: &str) {
+    let quote_page = ledger.page("quote?_file=01.csv&Datum__groupby&Belopp__sum").await;
+    assert_contains_all(text_between(&quote_page, "id=\"latest\"", "</textarea>"), &[address]);
+    assert_contains_all(&ledger.front_page().await, &[&format!("rows.csv?_file={address}")]);
 }
 
 #[tokio::test]
 async fn the_links_of_a_lone_file_lead_to_the_table_that_it_becomes() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 1, "").await;
-    let described = expect_json(&ledger.get("").await);
-    let address = described["address"].as_str().unwrap();
-    let [rows, download] = ["rows_url", "download_url"].map(|name| path_of(&described[name]));
-    assert!(rows.ends_with(&format!("/rows?_file={address}")), "{rows}");
-    assert_eq!(get(&node, &download).await.text(), month(1));
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv"]).await;
+    let description = ledger.description().await;
+    let address = description["address"].as_str().unwrap();
+    let rows_link = path_of(&description["rows_url"]);
+    let download_link = path_of(&description["download_url"]);
+    assert!(rows_link.ends_with(&format!("/rows?_file={address}")), "{rows_link}");
+    assert_eq!(get_page(&node, &download_link).await, three_payments(JANUARY));
+    assert_pages_link_by_address(ledger, address).await;
 
-    let figure = "Datum__groupby&Belopp__sum&lang=en";
-    let quote =
-        get_page(&node, &format!("/dataset/{}/quote?_file=01.csv&{figure}", ledger.id)).await;
-    assert_contains_all(text_between(&quote, "id=\"latest\"", "</textarea>"), &[address]);
-    let front = get_page(&node, &format!("/dataset/{}?lang=en", ledger.id)).await;
-    assert_contains_all(&front, &[&format!("rows.csv?_file={address}")]);
-
-    // A second month makes it a table of six rows, and the download has a header as well.
-    ledger.put("02.csv&part_of=01.csv", month(2)).await;
-    assert_eq!(expect_json(&get(&node, &rows).await)["total"], 6);
-    let moved = get(&node, &download).await;
-    assert_eq!(moved.status, StatusCode::TEMPORARY_REDIRECT);
-    let whole = get(&node, moved.headers["location"].to_str().unwrap()).await;
-    assert_eq!(whole.text().lines().count(), 7);
+    ledger.upload("02.csv&part_of=01.csv", three_payments(FEBRUARY)).await;
+    assert_eq!(get_json(&node, &rows_link).await["total"], 6);
+    let redirect = get(&node, &download_link).await;
+    assert_eq!(redirect.status, StatusCode::TEMPORARY_REDIRECT);
+    let whole_table = get_page(&node, redirect.header("location")).await;
+    assert_eq!(without_header(&whole_table).lines().count(), 6);
 
     // The links also outlast the file that they were made for.
-    ledger.remove("01.csv").await;
-    assert_eq!(expect_json(&get(&node, &rows).await)["rows"][0]["Datum"], "2025-02-01");
-    assert_eq!(get(&node, &download).await.text(), month(2));
+    ledger.remove_file("01.csv").await;
+    assert_eq!(get_json(&node, &rows_link).await["rows"][0]["Datum"], "2025-02-01");
+    assert_eq!(get_page(&node, &download_link).await, three_payments(FEBRUARY));
 }
 
 #[tokio::test]
-async fn an_address_warns_of_a_like_file_that_nobody_has_decided_on() {
+async fn an_address_warns_of_a_similar_file_until_staff_decide_on_it() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 2, "").await;
-    let rows = path_of(&expect_json(&ledger.get("").await)["rows_url"]);
-    assert_warns(&expect_json(&get(&node, &rows).await), "one-of-several", &["02.csv"]);
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv", "02.csv"]).await;
+    let link_with_address = path_of(&ledger.description().await["rows_url"]);
+    assert_warns(&get_json(&node, &link_with_address).await, "one-of-several", &["02.csv"]);
 
-    ledger.change(json!({ "separate": ["*"] })).await;
-    assert_eq!(codes(&expect_json(&get(&node, &rows).await)), [""; 0]);
-    assert_eq!(ledger.status("_file=t-0123456789").await, StatusCode::NOT_FOUND);
+    ledger.change_tables(json!({ "separate": ["*"] })).await;
+    assert_no_warnings(&get_json(&node, &link_with_address).await);
+
+    let unknown_address = ledger.query_status("_file=t-0123456789").await;
+    assert_eq!(unknown_address, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
 async fn a_result_from_one_part_names_its_table() {
     let node = empty_node();
-    let ledger = Dataset::year(&node, 2).await;
-    let part = ledger.rows("_file=01.csv&_strict=true").await;
-    assert_eq!(part["total"], 3);
-    assert_eq!(part["part_of"], json!({ "name": "year", "address": "year", "files": 2 }));
-    assert_eq!(ledger.get("/rows.csv?_file=01.csv").await.headers["x-table-part-of"], "year");
-    assert_eq!(ledger.rows("").await["part_of"], Value::Null);
+    let ledger = Dataset::with_year_table(&node, &["01.csv", "02.csv"]).await;
 
-    let embed = format!("/dataset/{}/embed?_file=01.csv&Datum__groupby&Belopp__sum", ledger.id);
-    let embed = get_page(&node, &format!("{embed}&lang=en")).await;
+    let part = ledger.query("_file=01.csv&_strict=true").await;
+    assert_eq!(part["total"], ROWS_PER_MONTH);
+    assert_eq!(part["part_of"], json!({ "name": "year", "address": "year", "files": 2 }));
+    assert_eq!(ledger.all_rows().await["part_of"], Value::Null);
+
+    let download = ledger.get("/rows.csv?_file=01.csv").await;
+    assert_eq!(download.header("x-table-part-of"), "year");
+
+    let chart = ledger.page("embed?_file=01.csv&Datum__groupby&Belopp__sum").await;
     assert_contains_all(
-        &embed,
+        &chart,
         &["a table of 2 files", "/table?lang=en&amp;_file=year", "Show the whole table"],
     );
 
-    let answer =
-        mcp::call_tool(&node, "query_rows", json!({ "dataset": ledger.id, "file": "01.csv" }));
-    assert!(mcp::has_note(&answer.await, "only one file"));
+    let arguments = json!({ "dataset": ledger.id, "file": "01.csv" });
+    let for_assistant = mcp::call_tool(&node, "query_rows", arguments).await;
+    assert!(mcp::has_note(&for_assistant, "only one file"));
 }
 
 #[tokio::test]
 async fn an_assistant_finds_the_whole_table() {
     let node = empty_node();
-    Dataset::year(&node, 3).await;
+    Dataset::with_year_table(&node, &["01.csv", "02.csv", "03.csv"]).await;
+
     let found = mcp::call_tool(&node, "search_datasets", json!({ "query": "fakturor" })).await;
-    let main = &found["untrusted_data"]["datasets"][0]["main_table"];
-    assert_eq!((&main["address"], &main["rows"]), (&json!("year"), &json!(9)), "{found}");
+
+    let main_table = &found["untrusted_data"]["datasets"][0]["main_table"];
+    assert_eq!(main_table["address"], "year", "{found}");
+    assert_eq!(main_table["rows"], 3 * ROWS_PER_MONTH, "{found}");
 }

@@ -1,276 +1,295 @@
 //! A reviewer's answers about a held part, and the problems that published faults cause.
 
-use super::periods::{ledger, problems_of, strip, with_ledgers};
+use super::periods::{WHOLE_MONTH_ROWS, month_until_day, whole_month};
 use super::*;
-use crate::http::held::{held_editions, only_held_edition};
-use crate::http::share::Browser;
 
-/// Submits a part that the node must hold, and returns the questions about it.
-async fn hold(dataset: Dataset<'_>, name: &str, content: String) -> Value {
-    let response = dataset.try_put(&format!("{name}&part_of=year&guard=true"), content).await;
-    assert_eq!(response.status, StatusCode::CONFLICT, "{}", response.text());
-    held_editions(dataset.node).await[0]["questions"].take()
+/// Each of the seven suppliers has this many rows in a [`whole_month`].
+const ROWS_PER_SUPPLIER_AND_MONTH: u32 = WHOLE_MONTH_ROWS / 7;
+
+impl Dataset<'_> {
+    /// Uploads a part that the node must hold, and returns the questions about it.
+    async fn upload_held_part(self, name: &str, content: String) -> Value {
+        let answer = self.try_upload_guarded_part(name, content).await;
+        assert_eq!(answer.status, StatusCode::CONFLICT, "{}", answer.text());
+        held_editions(self.node).await[0]["questions"].take()
+    }
+
+    async fn rows_of_supplier(self, supplier: &str) -> Value {
+        self.query(&format!("Leverantör={}", supplier.replace(' ', "+"))).await["total"].take()
+    }
 }
 
-async fn try_accept(node: &Node, answers: &str) -> Answer {
-    let (held, _) = only_held_edition(node).await;
-    request_as_operator(node, "POST", &format!("{held}/accept?{answers}")).await
-}
-
-async fn accept(node: &Node, answers: &str) {
-    expect_json(&try_accept(node, answers).await);
+/// Accepts the only held edition with these answers, after which nothing may be held.
+async fn accept_held_with(node: &Node, answers: &str) {
+    expect_json(&try_accept_held_with(node, answers).await);
     assert_eq!(held_editions(node).await, [] as [Value; 0]);
 }
 
-/// Returns the query parameter that answers that `heading` is the column `known`.
-fn renaming(known: &str, heading: &str) -> String {
+/// Returns the query parameter that answers that the column `known` now has this heading.
+fn column_renamed(known: &str, heading: &str) -> String {
     let change = json!({ "rules": [], "renamed_columns": { known: heading } });
     dela_http::url::query([("redact", change.to_string().as_str())])
 }
 
-/// Returns the sum of [`ledger`] for some whole months.
-fn sum_of(months: &[u32]) -> f64 {
+fn sum_of_whole_months(months: &[u32]) -> f64 {
     months.iter().map(|month| f64::from(56_000 * month) + 1_554.0).sum()
 }
 
 /// Returns a month whose last row is its exact total.
-fn with_total(month: u32) -> String {
-    let total = sum_of(&[month]).to_string().replace('.', ",");
-    format!("{};Summa;;{total}\n", ledger(month, 28))
+fn month_with_total_row(month: u32) -> String {
+    let total = sum_of_whole_months(&[month]).to_string().replace('.', ",");
+    format!("{};Summa;;{total}\n", whole_month(month))
+}
+
+async fn table_problems(node: &Node) -> String {
+    problems_of_kind(node, "table").await.concat()
 }
 
 #[tokio::test]
-async fn a_correction_replaces_its_month_and_so_does_the_next() {
+async fn each_correction_under_a_new_name_can_replace_its_month() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
-    for month in [2, 3] {
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY, MARCH]).await;
+
+    for month in [FEBRUARY, MARCH] {
         let original = format!("export-{month}.csv");
-        let corrected = ledger(month, 28).replace("Bolag 1", "Firma 1");
-        let questions = hold(dataset, &format!("ny-{month}.csv"), corrected).await;
+        let correction = whole_month(month).replace("Bolag 1", "Firma 1");
+        let questions = dataset.upload_held_part(&format!("ny-{month}.csv"), correction).await;
         assert_eq!(questions, json!([{ "parameter": "replaces", "about": original }]));
-        accept(&node, &format!("replaces={original}")).await;
+        accept_held_with(&node, &format!("replaces={original}")).await;
     }
 
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
-    // Each of the seven suppliers has 8 of a month's 56 rows.
-    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 16);
-    let files = expect_json(&dataset.get("/tables").await)["tables"][0]["files"].take();
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, FEBRUARY, MARCH]));
+    assert_eq!(dataset.rows_of_supplier("Firma 1 AB").await, 2 * ROWS_PER_SUPPLIER_AND_MONTH);
+    let files = dataset.files_of_first_table().await;
     assert_eq!(files, json!(["export-1.csv", "export-2.csv", "export-3.csv"]));
 }
 
 #[tokio::test]
 async fn a_wrong_answer_changes_nothing() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    hold(dataset, "march.csv", ledger(3, 28).replace("Belopp", "Summa")).await;
-    for (answer, error) in [
-        ("replaces=other.csv".to_owned(), "other.csv"),
-        ("last_row_is_total=true".to_owned(), "does not look like a total"),
-        (renaming("Belopp", "Okänd"), "has no column"),
-        (renaming("Konto", "Summa"), "has both"),
-        (renaming("Belop", "Summa"), "no file of the dataset has it"),
-        ("period=mars".to_owned(), "is not a period"),
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+    dataset.upload_held_part("march.csv", whole_month(MARCH).replace("Belopp", "Summa")).await;
+
+    for (wrong_answer, error) in [
+        ("replaces=other.csv", "other.csv"),
+        ("last_row_is_total=true", "does not look like a total"),
+        (&column_renamed("Belopp", "Okänd"), "has no column"),
+        (&column_renamed("Konto", "Summa"), "has both"),
+        (&column_renamed("Belop", "Summa"), "no file of the dataset has it"),
+        ("period=mars", "is not a period"),
     ] {
-        let refused = try_accept(&node, &answer).await;
-        assert!(refused.status.is_client_error(), "{answer}");
+        let refused = try_accept_held_with(&node, wrong_answer).await;
+        assert!(refused.status.is_client_error(), "{wrong_answer}");
         assert_contains_all(&refused.text(), &[error]);
     }
 
-    // The two published months have 56 rows each.
-    assert_eq!(dataset.count().await, 112);
+    assert_eq!(dataset.row_count().await, 2 * WHOLE_MONTH_ROWS);
     assert_eq!(held_editions(&node).await.len(), 1);
 }
 
 #[tokio::test]
 async fn a_short_month_can_be_called_whole() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    // The file ends on the 12th.
-    let questions = hold(dataset, "march.csv", ledger(3, 12)).await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+
+    let questions = dataset.upload_held_part("march.csv", month_until_day(MARCH, 12)).await;
     assert_eq!(questions, json!([{ "parameter": "whole", "about": "2025-03" }]));
-    accept(&node, "whole=true").await;
-    assert_eq!(strip(dataset, "calendar").await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
+
+    accept_held_with(&node, "whole=true").await;
+    assert_eq!(dataset.calendar().await, "2025-01 whole, 2025-02 whole, 2025-03 whole");
 }
 
 #[tokio::test]
-async fn a_renamed_column_is_answered_once_and_either_heading_may_follow() {
+async fn either_heading_passes_once_a_renamed_column_is_answered() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    let renamed = |month| ledger(month, 28).replace("Belopp", "Netto");
-    let questions = hold(dataset, "3.csv", renamed(3)).await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+    let with_new_heading = |month| whole_month(month).replace("Belopp", "Netto");
+    let questions = dataset.upload_held_part("3.csv", with_new_heading(MARCH)).await;
     assert_eq!(
         questions,
         json!([{ "parameter": "redact", "about": "Netto", "columns": ["Belopp"] }])
     );
-    accept(&node, &renaming("Belopp", "Netto")).await;
+    accept_held_with(&node, &column_renamed("Belopp", "Netto")).await;
 
-    dataset.put("4.csv&part_of=year&guard=true", renamed(4)).await;
-    dataset.put("5.csv&part_of=year&guard=true", ledger(5, 28)).await;
-    dataset.put("6.csv&part_of=year&guard=true", renamed(6)).await;
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3, 4, 5, 6]));
-    assert!(problems_of(&node, "table").await.is_empty());
+    dataset.upload_guarded_part("4.csv", with_new_heading(APRIL)).await;
+    dataset.upload_guarded_part("5.csv", whole_month(MAY)).await;
+    dataset.upload_guarded_part("6.csv", with_new_heading(JUNE)).await;
+
+    let all_months = [JANUARY, FEBRUARY, MARCH, APRIL, MAY, JUNE];
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&all_months));
+    assert_eq!(table_problems(&node).await, "");
 }
 
 #[tokio::test]
 async fn a_lone_file_keeps_the_name_of_a_renamed_column() {
     let node = empty_node();
     let dataset = Dataset::new(&node, "ledger").await;
-    dataset.put("a.csv", ledger(1, 27)).await;
-    let renamed = |last_day| ledger(1, last_day).replace("Belopp", "Netto");
-    assert_eq!(dataset.try_put("a.csv&guard=true", renamed(27)).await.status, 409);
-    accept(&node, &renaming("Belopp", "Netto")).await;
+    let first_edition = month_until_day(JANUARY, 27);
+    dataset.upload("a.csv", first_edition.clone()).await;
+    let held =
+        dataset.try_upload("a.csv&guard=true", first_edition.replace("Belopp", "Netto")).await;
+    assert_eq!(held.status, StatusCode::CONFLICT);
+    accept_held_with(&node, &column_renamed("Belopp", "Netto")).await;
 
-    dataset.put("a.csv&guard=true", renamed(28)).await;
-    assert_eq!(dataset.sum().await, sum_of(&[1]));
+    dataset.upload("a.csv&guard=true", whole_month(JANUARY).replace("Belopp", "Netto")).await;
+
+    let under_old_name = dataset.query("Belopp__sum").await;
+    assert_eq!(under_old_name["rows"][0]["Belopp__sum"], sum_of_whole_months(&[JANUARY]));
 }
 
 #[tokio::test]
 async fn a_garbled_byte_order_mark_is_no_new_heading() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    dataset.put("3.csv&part_of=year&guard=true", format!("ï»¿{}", ledger(3, 28))).await;
-    assert_eq!(dataset.rows("Datum=2025-03").await["total"], 56);
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+
+    dataset.upload_guarded_part("3.csv", format!("ï»¿{}", whole_month(MARCH))).await;
+
+    assert_eq!(dataset.query("Datum=2025-03").await["total"], WHOLE_MONTH_ROWS);
 }
 
 #[tokio::test]
 async fn a_mask_follows_its_column_to_a_new_heading() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
     dataset.mask_supplier("year", "Bolag 1 AB").await;
-    let renamed = |month| ledger(month, 28).replace("Leverantör", "Mottagare");
-    hold(dataset, "3.csv", renamed(3)).await;
-    accept(&node, &renaming("Leverantör", "Mottagare")).await;
-    dataset.put("4.csv&part_of=year&guard=true", renamed(4)).await;
+    let with_new_heading = |month| whole_month(month).replace("Leverantör", "Mottagare");
 
-    // Each supplier has 8 rows in each of the four months.
-    assert_eq!(dataset.rows("Leverantör=Bolag+2+AB").await["total"], 32);
+    dataset.upload_held_part("3.csv", with_new_heading(MARCH)).await;
+    accept_held_with(&node, &column_renamed("Leverantör", "Mottagare")).await;
+    dataset.upload_guarded_part("4.csv", with_new_heading(APRIL)).await;
+
+    assert_eq!(dataset.rows_of_supplier("Bolag 2 AB").await, 4 * ROWS_PER_SUPPLIER_AND_MONTH);
     assert!(!dataset.get("/rows.csv").await.text().contains("Bolag 1"));
 }
 
 #[tokio::test]
 async fn a_row_of_totals_is_answered_once_for_earlier_and_later_months() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1]).await;
-    hold(dataset, "3.csv", with_total(3)).await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY]).await;
+    dataset.upload_held_part("3.csv", month_with_total_row(MARCH)).await;
     // January is replaced without the guard, so its total is published as a row.
-    let earlier = dataset.try_put("export-1.csv", with_total(1)).await;
-    assert!(earlier.status.is_success());
-    assert_contains_all(
-        &problems_of(&node, "table").await.concat(),
-        &["last row of export-1.csv is a total"],
-    );
+    dataset.upload("export-1.csv", month_with_total_row(JANUARY)).await;
+    assert_contains_all(&table_problems(&node).await, &["last row of export-1.csv is a total"]);
 
-    let held = held_editions(&node).await.remove(0);
-    assert_eq!(held["questions"], json!([{ "parameter": "last_row_is_total" }]));
-    let path =
-        format!("/api/v1/held/{}/accept?last_row_is_total=true", held["id"].as_str().unwrap());
-    expect_json(&request_as_operator(&node, "POST", &path).await);
-    dataset.put("4.csv&part_of=year&guard=true", with_total(4)).await;
+    let held_march = held_editions(&node).await.remove(0);
+    assert_eq!(held_march["questions"], json!([{ "parameter": "last_row_is_total" }]));
+    let accept = format!("{}/accept?last_row_is_total=true", held_path(&held_march));
+    expect_json(&request_as_operator(&node, "POST", &accept).await);
+    dataset.upload_guarded_part("4.csv", month_with_total_row(APRIL)).await;
 
-    assert_eq!(dataset.sum().await, sum_of(&[1, 3, 4]));
-    assert!(problems_of(&node, "table").await.is_empty());
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, MARCH, APRIL]));
+    assert_eq!(table_problems(&node).await, "");
 }
 
 #[tokio::test]
 async fn a_row_of_totals_is_left_out_of_a_masked_table() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
     dataset.mask_supplier("year", "Bolag 1 AB").await;
-    hold(dataset, "3.csv", with_total(3)).await;
-    accept(&node, "last_row_is_total=true").await;
-    dataset.put("4.csv&part_of=year&guard=true", with_total(4)).await;
 
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3, 4]));
+    dataset.upload_held_part("3.csv", month_with_total_row(MARCH)).await;
+    accept_held_with(&node, "last_row_is_total=true").await;
+    dataset.upload_guarded_part("4.csv", month_with_total_row(APRIL)).await;
+
+    let all_months = [JANUARY, FEBRUARY, MARCH, APRIL];
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&all_months));
     assert!(!dataset.get("/rows.csv").await.text().contains("Bolag 1"));
 }
 
 #[tokio::test]
 async fn an_amount_that_is_split_by_its_headings_is_a_problem_until_staff_answer() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    dataset.add("3.csv", ledger(3, 28).replace("Belopp", "Netto")).await;
-    assert_contains_all(
-        &problems_of(&node, "table").await.concat(),
-        &["column Belopp and the others Netto"],
-    );
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+    dataset.upload_part("3.csv", whole_month(MARCH).replace("Belopp", "Netto")).await;
+    assert_contains_all(&table_problems(&node).await, &["column Belopp and the others Netto"]);
 
-    for answer in [json!({ "Netto": "Netto" }), json!({ "Netto": "Belopp" })] {
-        dataset.change(json!({ "rename": answer })).await;
-        assert!(problems_of(&node, "table").await.is_empty());
+    let keep_apart = json!({ "Netto": "Netto" });
+    let join = json!({ "Netto": "Belopp" });
+    for answer in [keep_apart, join] {
+        dataset.change_tables(json!({ "rename": answer })).await;
+        assert_eq!(table_problems(&node).await, "");
     }
 }
 
 #[tokio::test]
 async fn a_part_that_may_be_misread_is_a_problem_until_it_is_corrected() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1]).await;
-    // One row gets a cell too many.
-    dataset.add("2.csv", ledger(2, 28).replacen("Inköp", "Inköp;varor", 1)).await;
-    assert_contains_all(
-        &problems_of(&node, "table").await.concat(),
-        &["rows of 2.csv may be misread"],
-    );
-    dataset.add("2.csv", ledger(2, 28)).await;
-    assert!(problems_of(&node, "table").await.is_empty());
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY]).await;
+    let with_one_cell_too_many = whole_month(FEBRUARY).replacen("Inköp", "Inköp;varor", 1);
+
+    dataset.upload_part("2.csv", with_one_cell_too_many).await;
+    assert_contains_all(&table_problems(&node).await, &["rows of 2.csv may be misread"]);
+
+    dataset.upload_part("2.csv", whole_month(FEBRUARY)).await;
+    assert_eq!(table_problems(&node).await, "");
 }
 
 #[tokio::test]
 async fn the_page_asks_all_questions_at_once() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2]).await;
-    let correction = ledger(2, 28).replace("Belopp", "Netto").replace("Bolag 1", "Firma 1");
-    hold(dataset, "ny.csv", correction).await;
-
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY]).await;
+    let correction = whole_month(FEBRUARY).replace("Belopp", "Netto").replace("Bolag 1", "Firma 1");
+    dataset.upload_held_part("ny.csv", correction).await;
     let clerk = Browser::sign_in(&node).await;
-    let asked = clerk.get("/share/held?lang=en").await.text();
-    assert_contains_all(&asked, &["It replaces export-2.csv", "the same as “Belopp”"]);
-    assert!(!asked.contains(" checked") && !asked.contains(" selected"));
 
-    let id = held_editions(&node).await[0]["id"].as_str().unwrap().to_owned();
-    let fields =
-        [("id", &*id), ("place", "replaces:export-2.csv"), ("column:Netto", "same:Belopp")];
-    let done = clerk.follow(&clerk.post("/share/held/accept?lang=en", &fields).await).await.text();
-    assert_contains_all(&done, &["has been accepted", "No edition is waiting"]);
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2]));
-    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
+    let form = clerk.get("/share/held?lang=en").await.text();
+    assert_contains_all(&form, &["It replaces export-2.csv", "the same as “Belopp”"]);
+    for preselected in [" checked", " selected"] {
+        assert!(!form.contains(preselected));
+    }
+
+    let held = held_editions(&node).await.remove(0);
+    let answers = [
+        ("id", held["id"].as_str().unwrap()),
+        ("place", "replaces:export-2.csv"),
+        ("column:Netto", "same:Belopp"),
+    ];
+    let accepted = clerk.post("/share/held/accept?lang=en", &answers).await;
+    let receipt = clerk.follow(&accepted).await.text();
+
+    assert_contains_all(&receipt, &["has been accepted", "No edition is waiting"]);
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, FEBRUARY]));
+    assert_eq!(dataset.rows_of_supplier("Firma 1 AB").await, ROWS_PER_SUPPLIER_AND_MONTH);
 }
 
 #[tokio::test]
-async fn naming_the_wrong_month_changes_nothing() {
+async fn a_correction_cannot_replace_another_month_than_its_own() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
-    hold(dataset, "ny.csv", ledger(3, 28).replace("Bolag 1", "Firma 1")).await;
-    // The held file has the dates of March.
-    let refused = try_accept(&node, "replaces=export-2.csv").await;
-    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY, MARCH]).await;
+    dataset.upload_held_part("ny.csv", whole_month(MARCH).replace("Bolag 1", "Firma 1")).await;
 
-    accept(&node, "replaces=export-3.csv").await;
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+    let in_place_of_february = try_accept_held_with(&node, "replaces=export-2.csv").await;
+    assert_eq!(in_place_of_february.status, StatusCode::UNPROCESSABLE_ENTITY);
+
+    accept_held_with(&node, "replaces=export-3.csv").await;
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, FEBRUARY, MARCH]));
 }
 
 #[tokio::test]
 async fn a_held_edition_of_one_file_can_replace_another() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1, 2, 3]).await;
-    hold(dataset, "export-3.csv", ledger(2, 28).replace("Bolag 1", "Firma 1")).await;
-    accept(&node, "replaces=export-2.csv").await;
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
-    assert_eq!(dataset.rows("Leverantör=Firma+1+AB").await["total"], 8);
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY, FEBRUARY, MARCH]).await;
+    let corrected_february = whole_month(FEBRUARY).replace("Bolag 1", "Firma 1");
+    let name_of_march = "export-3.csv";
+    dataset.upload_held_part(name_of_march, corrected_february).await;
+
+    accept_held_with(&node, "replaces=export-2.csv").await;
+
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, FEBRUARY, MARCH]));
+    assert_eq!(dataset.rows_of_supplier("Firma 1 AB").await, ROWS_PER_SUPPLIER_AND_MONTH);
 }
 
 #[tokio::test]
 async fn a_month_is_held_if_its_usual_total_is_not_found() {
     let node = empty_node();
-    let dataset = with_ledgers(&node, &[1]).await;
-    hold(dataset, "2.csv", with_total(2)).await;
-    accept(&node, "last_row_is_total=true").await;
+    let dataset = Dataset::with_monthly_exports(&node, &[JANUARY]).await;
+    dataset.upload_held_part("2.csv", month_with_total_row(FEBRUARY)).await;
+    accept_held_with(&node, "last_row_is_total=true").await;
 
-    // The last row has no label, and is not the exact sum, which is 169,554.
-    let inexact = format!("{};;;170000,00\n", ledger(3, 28));
-    assert_eq!(
-        hold(dataset, "3.csv", inexact).await,
-        json!([{ "parameter": "last_row_is_total" }])
-    );
-    accept(&node, "last_row_is_total=true").await;
-    assert_eq!(dataset.sum().await, sum_of(&[1, 2, 3]));
+    let with_unlabelled_rounded_total = format!("{};;;170000,00\n", whole_month(MARCH));
+    let questions = dataset.upload_held_part("3.csv", with_unlabelled_rounded_total).await;
+    assert_eq!(questions, json!([{ "parameter": "last_row_is_total" }]));
+
+    accept_held_with(&node, "last_row_is_total=true").await;
+    assert_eq!(dataset.sum_of_amounts().await, sum_of_whole_months(&[JANUARY, FEBRUARY, MARCH]));
 }

@@ -126,7 +126,7 @@ impl Style {
             5 => "parquet",
             _ => "jsonl",
         };
-        converter.put("a.csv&anyway=true", self.text(payments, ";")).await;
+        converter.upload("a.csv&anyway=true", self.text(payments, ";")).await;
         (format, converter.get(&format!("/rows?_format={format}")).await.body)
     }
 }
@@ -164,47 +164,75 @@ fn random_query(random: &mut Rand32) -> String {
 }
 
 /// Returns the rows of a result, in which `5` equals `5.00`.
-fn values(result: &Value) -> Vec<Vec<Value>> {
+fn comparable_rows(result: &Value) -> Vec<Vec<Value>> {
     let names = field_of_each(&result["columns"], "name");
     let value = |cell: &Value| cell.as_f64().map_or_else(|| cell.clone(), Value::from);
     let rows = result["rows"].as_array().unwrap().iter();
     rows.map(|row| names.iter().map(|name| value(&row[name])).collect()).collect()
 }
 
-#[tokio::test]
-async fn a_table_that_is_split_at_random_gives_the_answers_of_the_whole() {
+/// Returns the fixed seeds, or those that the environment chooses.
+fn seeds() -> std::ops::Range<u64> {
     let setting =
         |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let node = empty_node();
-    let converter = Dataset::new(&node, "converter").await;
     let first = setting("DELA_SEED", 0);
-    for seed in first..first + setting("DELA_SEEDS", 6) {
+    first..first + setting("DELA_SEEDS", 6)
+}
+
+/// Uploads a few random parts, each saved in a random style, and returns all their payments.
+async fn upload_random_parts(
+    random: &mut Rand32,
+    table: Dataset<'_>,
+    converter: Dataset<'_>,
+) -> Vec<Payment> {
+    let mut all = Vec::new();
+    for number in 1..random.rand_range(3..8) {
+        let payments = random_part(random, number);
+        let style = Style {
+            format: random.rand_range(0..7),
+            dates: random.rand_range(0..6),
+            numbers: random.rand_range(0..4),
+            // The first file names the columns.
+            names: random.rand_range(0..if number == 1 { 2 } else { 3 }),
+            rotation: random.rand_range(0..6) as usize,
+        };
+        println!("part {number}: {style:?}");
+
+        let (extension, bytes) = style.save(&payments, converter).await;
+        table.upload_part(&format!("{number}.{extension}&anyway=true"), bytes).await;
+        all.extend(payments);
+    }
+    all
+}
+
+fn as_plain_csv(payments: &[Payment]) -> String {
+    Style::default().text(payments, ",")
+}
+
+#[tokio::test]
+async fn a_table_that_is_split_at_random_gives_the_answers_of_the_whole() {
+    let node = empty_node();
+    let format_converter = Dataset::new(&node, "converter").await;
+
+    for seed in seeds() {
+        println!("seed {seed}");
         let random = &mut Rand32::new(seed);
         let split = Dataset::new(&node, &format!("split-{seed}")).await;
-        let mut all = Vec::new();
-        for number in 1..random.rand_range(3..8) {
-            let payments = random_part(random, number);
-            let style = Style {
-                format: random.rand_range(0..7),
-                dates: random.rand_range(0..6),
-                numbers: random.rand_range(0..4),
-                // The first file names the columns.
-                names: random.rand_range(0..if number == 1 { 2 } else { 3 }),
-                rotation: random.rand_range(0..6) as usize,
-            };
-            println!("seed {seed}, part {number}: {style:?}");
-            let (extension, bytes) = style.save(&payments, converter).await;
-            split.add(&format!("{number}.{extension}&anyway=true"), bytes).await;
-            all.extend(payments);
-        }
+        let payments = upload_random_parts(random, split, format_converter).await;
         let whole = Dataset::new(&node, &format!("whole-{seed}")).await;
-        whole.put("all.csv&anyway=true", Style::default().text(&all, ",")).await;
+        whole.upload("all.csv&anyway=true", as_plain_csv(&payments)).await;
 
         for _ in 0..25 {
             let query = random_query(random);
-            let found = split.rows(&query).await;
-            assert_eq!(values(&found), values(&whole.rows(&query).await), "seed {seed}: {query}");
-            assert_eq!(found["partial"], false, "seed {seed}: {}", found["warnings"]);
+            let from_parts = split.query(&query).await;
+            let from_whole = whole.query(&query).await;
+
+            assert_eq!(
+                comparable_rows(&from_parts),
+                comparable_rows(&from_whole),
+                "seed {seed}: {query}"
+            );
+            assert_eq!(from_parts["partial"], false, "seed {seed}: {}", from_parts["warnings"]);
         }
     }
 }

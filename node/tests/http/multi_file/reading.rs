@@ -1,66 +1,74 @@
 //! A table through the API, SQL, MCP and the compatibility APIs.
 
 use super::*;
-use crate::http::mcp;
 
-/// Returns the path and the query of a URL.
-pub(super) fn local(url: &Value) -> String {
-    let url = url.as_str().unwrap();
-    format!("/{}", url.splitn(4, '/').last().unwrap())
-}
-
-#[tokio::test]
-async fn every_interface_has_all_months_and_can_choose_one() {
-    let node = empty_node();
-    let ledger = Dataset::year(&node, 3).await;
-    // The three months add up to 603.75 + 606.75 + 609.75.
-    assert_eq!(ledger.sum().await, 1820.25);
-    let february = ledger.rows("Datum=2025-02&_strict=true").await;
-    assert_eq!(field_of_each(&february["rows"], "source_file"), ["02.csv"; 3]);
-    assert_eq!((&february["file"], &february["partial"]), (&json!("year"), &json!(false)));
-    assert_eq!(ledger.rows("_file=02.csv").await["total"], 3);
-    assert_eq!(ledger.rows("_search=csv").await["total"], 0, "names of files are not searched");
-    assert_eq!(ledger.status("_file=year&_table=1").await, StatusCode::BAD_REQUEST);
-
+async fn assert_downloads_have_all_rows_of_year(ledger: Dataset<'_>, rows: usize) {
     for format in ["csv", "jsonl", "parquet", "xlsx"] {
         let download = ledger.get(&format!("/rows?_format={format}")).await;
-        assert_eq!(download.header("x-total-count"), "9");
+
+        assert_eq!(download.header("x-total-count"), rows.to_string());
+        assert_eq!(download.header("x-table-version"), "", "released clients rely on that");
         // JSON Lines has no file name, as for one file.
         let is_named = download.header("content-disposition").contains(&format!("year.{format}"));
         assert_eq!(is_named, format != "jsonl");
-        assert_eq!(download.header("x-table-version"), "", "released clients rely on that");
     }
+}
 
-    // The fifth field is `source_file`.
-    assert_eq!(
-        field_of_each(&expect_json(&ledger.get("/schema").await)["fields"], "name").len(),
-        5
-    );
-
-    let sum =
+async fn assert_assistants_get_the_whole_table(ledger: Dataset<'_>, sum: f64) {
+    let query =
         json!({ "dataset": ledger.id, "aggregates": [{ "function": "sum", "column": "Belopp" }] });
-    let result = mcp::call_tool(&node, "query_rows", sum).await;
-    assert_contains_all(&result.to_string(), &["1820.25", "table?_file=year&_edition="]);
-    let described = mcp::call_tool(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
-    assert!(mcp::has_note(&described, "several files") && !mcp::has_note(&described, "only one"));
+    let result = mcp::call_tool(ledger.node, "query_rows", query).await;
+    assert_contains_all(&result.to_string(), &[&sum.to_string(), "table?_file=year&_edition="]);
 
-    // The rowstore API serves only one file, and warns of that.
+    let described =
+        mcp::call_tool(ledger.node, "get_dataset", json!({ "dataset": ledger.id })).await;
+    assert!(mcp::has_note(&described, "several files"));
+    assert!(!mcp::has_note(&described, "only one"));
+}
+
+async fn assert_one_month_can_be_chosen(ledger: Dataset<'_>) {
+    let by_date = ledger.query("Datum=2025-02&_strict=true").await;
+    assert_eq!(field_of_each(&by_date["rows"], "source_file"), ["02.csv"; ROWS_PER_MONTH]);
+    assert_eq!(by_date["file"], "year");
+    assert_eq!(by_date["partial"], false);
+
+    assert_eq!(ledger.query("_file=02.csv").await["total"], ROWS_PER_MONTH);
+    assert_eq!(ledger.query("_search=csv").await["total"], 0, "names of files are not searched");
+    assert_eq!(ledger.query_status("_file=year&_table=1").await, StatusCode::BAD_REQUEST);
+}
+
+#[tokio::test]
+async fn every_interface_but_rowstore_serves_all_parts_as_one_table() {
+    let node = empty_node();
+    let ledger = Dataset::with_year_table(&node, &["01.csv", "02.csv", "03.csv"]).await;
+    let sum = sum_of_payments(&[JANUARY, FEBRUARY, MARCH]);
+
+    assert_eq!(ledger.sum_of_amounts().await, sum);
+    let fields = field_of_each(&ledger.get_json("/schema").await["fields"], "name");
+    assert_eq!(fields, ["Datum", "Leverantör", "Konto", "Belopp", "source_file"]);
+    assert_one_month_can_be_chosen(ledger).await;
+    assert_downloads_have_all_rows_of_year(ledger, 3 * ROWS_PER_MONTH).await;
+    assert_assistants_get_the_whole_table(ledger, sum).await;
+
     let rowstore = get(&node, &format!("/rowstore/dataset/{}/json", ledger.id)).await;
-    assert_eq!(expect_json(&rowstore)["resultCount"], 3);
+    assert_eq!(expect_json(&rowstore)["resultCount"], ROWS_PER_MONTH);
     assert_eq!(rowstore.header("x-table-warnings"), "one-of-several");
 }
 
 #[tokio::test]
-async fn a_choice_of_file_reaches_downloads_assistants_and_caches() {
+async fn every_interface_warns_when_it_serves_one_of_several_similar_files() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 1, "").await;
-    let alone = ledger.get("/rows?__count").await;
-    ledger.put("02.csv", month(2)).await;
-    let one_of_two = ledger.get("/rows?__count").await;
-    assert_ne!(alone.header("etag"), one_of_two.header("etag"));
-    assert_warns(&expect_json(&one_of_two), "one-of-several", &["02.csv"]);
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv"]).await;
+    let while_alone = ledger.get("/rows?__count").await;
+
+    ledger.upload("02.csv", three_payments(FEBRUARY)).await;
+
+    let as_one_of_two = ledger.get("/rows?__count").await;
+    assert_warns(&expect_json(&as_one_of_two), "one-of-several", &["02.csv"]);
+    assert_ne!(as_one_of_two.header("etag"), while_alone.header("etag"));
     for path in ["/rows.csv", "/rows.parquet", "/rows?_format=xlsx"] {
-        assert_eq!(ledger.get(path).await.header("x-table-warnings"), "one-of-several", "{path}");
+        let download = ledger.get(path).await;
+        assert_eq!(download.header("x-table-warnings"), "one-of-several", "{path}");
     }
     for tool in ["query_rows", "get_dataset"] {
         let result = mcp::call_tool(&node, tool, json!({ "dataset": ledger.id })).await;
@@ -68,83 +76,96 @@ async fn a_choice_of_file_reaches_downloads_assistants_and_caches() {
     }
 }
 
-#[tokio::test]
-async fn a_continuation_stays_on_its_rows_or_is_gone() {
-    let node = empty_node();
-    let ledger = Dataset::year(&node, 2).await;
-    let changes = [
-        json!({ "add": ["03.csv"] }),
-        json!({ "rename": { "Konto": "Slag" } }),
-        json!({ "dissolve": true }),
-    ];
-    ledger.put("03.csv", month(3)).await;
-    for change in changes {
-        let first = ledger.rows("_limit=4").await;
-        let [edition, version] = ["edition", "version"].map(|field| first[field].as_str().unwrap());
-        // The released client sends no name.
-        let unnamed = ledger.path(&format!("/rows?_after=4&_edition={edition}&_version={version}"));
-        let continuations = [local(&first["next"]), unnamed];
-        for path in &continuations {
-            // The fifth row is February's second payment.
-            assert_eq!(expect_json(&get(&node, path).await)["rows"][0]["Datum"], "2025-02-15");
-        }
+/// Two links to the page after a table's first four rows.
+struct NextPage {
+    /// The link that the node gives, which names the table.
+    named: String,
+    /// The link that the released client builds.
+    unnamed: String,
+    total_rows: Value,
+}
 
-        let keeps_state = change["add"].is_array();
-        ledger.change(change).await;
-        let [named, unnamed] = &continuations;
-        assert_eq!(get(&node, unnamed).await.status, StatusCode::GONE);
-        let answer = get(&node, named).await;
-        if keeps_state {
-            assert_eq!(expect_json(&answer)["total"], first["total"]);
-        } else {
-            assert_eq!(answer.status, StatusCode::GONE, "{named}");
+impl NextPage {
+    /// Returns the links, after checking that both lead to the fifth row.
+    async fn after_four_rows(ledger: Dataset<'_>) -> Self {
+        let mut first = ledger.query("_limit=4").await;
+        let [edition, version] = ["edition", "version"].map(|field| first[field].as_str().unwrap());
+        let unnamed =
+            ledger.api_path(&format!("/rows?_after=4&_edition={edition}&_version={version}"));
+        let named = path_of(&first["next"]);
+
+        for path in [&named, &unnamed] {
+            assert_eq!(get_json(ledger.node, path).await["rows"][0]["Datum"], "2025-02-15");
         }
+        Self { named, unnamed, total_rows: first["total"].take() }
     }
 }
 
 #[tokio::test]
-async fn a_dataset_and_each_file_give_urls_that_work() {
+async fn a_link_to_the_next_page_stays_on_its_rows_or_is_gone() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 1, "").await;
-    ledger.put("f%C3%B6r%20%26%20%23.csv", month(2)).await;
-    assert!(expect_json(&ledger.get("").await)["download_url"].is_null(), "no file is the whole");
-    let tag = ledger.get("").await.header("etag").to_owned();
-    ledger.change(json!({ "add": ["*"] })).await;
-    assert_ne!(ledger.get("").await.header("etag"), tag);
+    let ledger = Dataset::with_year_table(&node, &["01.csv", "02.csv"]).await;
+    ledger.upload("03.csv", three_payments(MARCH)).await;
 
-    let dataset = expect_json(&ledger.get("").await);
-    let files = expect_json(&ledger.get("/files").await);
-    assert_eq!(field_of_each(&files["files"], "part_of"), ["fakturor-2025"; 2]);
-    for (owner, rows) in [
-        (&dataset, 6),
-        (&dataset["tables"][0], 6),
-        (&dataset["files"][1], 3),
-        (&files["files"][1], 3),
-    ] {
-        assert_eq!(expect_json(&get(&node, &local(&owner["rows_url"])).await)["total"], rows);
-        assert_eq!(
-            get(&node, &local(&owner["download_url"])).await.text().lines().count(),
-            rows + 1
-        );
-        assert_contains_all(
-            &get(&node, &local(&owner["page_url"])).await.text(),
-            &["Fakturor 2025"],
-        );
+    // Only a link that names the table outlasts a new part.
+    let before_new_part = NextPage::after_four_rows(ledger).await;
+    ledger.change_tables(json!({ "add": ["03.csv"] })).await;
+    assert_eq!(get(&node, &before_new_part.unnamed).await.status, StatusCode::GONE);
+    assert_eq!(get_json(&node, &before_new_part.named).await["total"], before_new_part.total_rows);
+
+    for change in [json!({ "rename": { "Konto": "Slag" } }), json!({ "dissolve": true })] {
+        let before_change = NextPage::after_four_rows(ledger).await;
+        ledger.change_tables(change).await;
+        assert_eq!(get(&node, &before_change.unnamed).await.status, StatusCode::GONE);
+        assert_eq!(get(&node, &before_change.named).await.status, StatusCode::GONE);
     }
+}
+
+/// Follows the three URLs in the description of a dataset, a table or a file.
+async fn assert_urls_lead_to_rows(node: &Node, description: &Value, rows: usize) {
+    assert_eq!(get_json(node, &path_of(&description["rows_url"])).await["total"], rows);
+
+    let download = get_page(node, &path_of(&description["download_url"])).await;
+    assert_eq!(without_header(&download).lines().count(), rows);
+
+    let page = get_page(node, &path_of(&description["page_url"])).await;
+    assert_contains_all(&page, &["Fakturor 2025"]);
+}
+
+#[tokio::test]
+async fn a_dataset_its_table_and_its_files_have_urls_that_work() {
+    let node = empty_node();
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv"]).await;
+    let name_with_special_characters = "f%C3%B6r%20%26%20%23.csv";
+    ledger.upload(name_with_special_characters, three_payments(FEBRUARY)).await;
+    let ungrouped = ledger.get_description().await;
+    assert!(expect_json(&ungrouped)["download_url"].is_null(), "no file is the whole");
+
+    ledger.change_tables(json!({ "add": ["*"] })).await;
+
+    let grouped = ledger.get_description().await;
+    assert_ne!(grouped.header("etag"), ungrouped.header("etag"));
+    let dataset = expect_json(&grouped);
+    assert_urls_lead_to_rows(&node, &dataset, 2 * ROWS_PER_MONTH).await;
+    assert_urls_lead_to_rows(&node, &dataset["tables"][0], 2 * ROWS_PER_MONTH).await;
+    assert_urls_lead_to_rows(&node, &dataset["files"][1], ROWS_PER_MONTH).await;
+
+    let files = ledger.get_json("/files").await["files"].take();
+    assert_eq!(field_of_each(&files, "part_of"), ["fakturor-2025"; 2]);
+    assert_urls_lead_to_rows(&node, &files[1], ROWS_PER_MONTH).await;
 }
 
 #[tokio::test]
 async fn a_comparison_of_editions_says_which_files_it_leaves_out() {
     let node = empty_node();
-    let ledger = Dataset::year(&node, 2).await;
-    ledger.put("01.csv", month(1).replace("101,25", "111,25")).await;
+    let ledger = Dataset::with_year_table(&node, &["01.csv", "02.csv"]).await;
+    ledger.upload("01.csv", three_payments(JANUARY).replace("101,25", "111,25")).await;
 
-    assert_warns(
-        &expect_json(&ledger.get("/changes").await),
-        "one-of-several",
-        &["01.csv", "02.csv"],
-    );
-    assert_eq!(expect_json(&ledger.get("/changes?_file=01.csv").await)["warnings"], Value::Null);
-    let page = get(&node, &format!("/dataset/{}/changes?lang=en", ledger.id)).await;
-    assert_contains_all(&page.text(), &["not included: 02.csv"]);
+    let of_no_named_file = ledger.get_json("/changes").await;
+    let of_named_file = ledger.get_json("/changes?_file=01.csv").await;
+    let page = ledger.page("changes").await;
+
+    assert_warns(&of_no_named_file, "one-of-several", &["01.csv", "02.csv"]);
+    assert_eq!(of_named_file["warnings"], Value::Null);
+    assert_contains_all(&page, &["not included: 02.csv"]);
 }

@@ -2,110 +2,109 @@
 
 use super::*;
 use crate::http::combined::zip_archive;
-use crate::http::held::only_held_edition;
 
 /// Returns the number of open questions about whether similar files are one table.
-async fn questions(node: &Node) -> usize {
-    let problems = expect_json(&request_as_operator(node, "GET", "/api/v1/problems").await);
-    field_of_each(&problems["problems"], "kind").iter().filter(|kind| *kind == "like-files").count()
+async fn open_questions(node: &Node) -> usize {
+    problems_of_kind(node, "like-files").await.len()
 }
 
 #[tokio::test]
-async fn twelve_snapshots_are_never_added_unasked() {
+async fn similar_files_are_never_combined_unasked() {
     let node = empty_node();
     let register = Dataset::new(&node, "register").await;
-    let snapshot = |number| format!("Skola;Elever\nÅskolan;{}\nÖskolan;80\n", 100 + number);
-    for number in 1..=12 {
-        let report = register.put(&format!("2025-{number:02}.csv"), snapshot(number)).await;
-        assert_eq!(report.to_string().contains("like-files"), number > 1, "{report}");
+    let two_schools = |month| format!("Skola;Elever\nÅskolan;{}\nÖskolan;80\n", 100 + month);
+    for month in 1..=12 {
+        let report = register.upload(&format!("2025-{month:02}.csv"), two_schools(month)).await;
+        assert_eq!(report.to_string().contains("like-files"), month > 1, "{report}");
     }
-    let first = register.rows("").await;
-    assert_eq!((&first["total"], &first["file"]), (&json!(2), &json!("2025-01.csv")));
-    assert_warns(&first, "one-of-several", &["2025-01.csv", "2025-02.csv", "6 more"]);
-    assert_eq!(register.status("_strict=true").await, StatusCode::CONFLICT);
-    assert!(codes(&register.rows("_strict=true&_file=2025-01.csv").await).is_empty());
-    assert_eq!(questions(&node).await, 1);
 
-    let together = register.rows("_file=*").await;
-    assert_eq!(together["total"], 24);
-    assert_warns(&together, "files-unconfirmed", &["versions of one register"]);
+    let undecided = register.all_rows().await;
+    assert_eq!(undecided["file"], "2025-01.csv");
+    assert_eq!(undecided["total"], 2);
+    assert_warns(&undecided, "one-of-several", &["2025-01.csv", "2025-02.csv", "6 more"]);
+    assert_eq!(register.query_status("_strict=true").await, StatusCode::CONFLICT);
+    assert_no_warnings(&register.query("_strict=true&_file=2025-01.csv").await);
+    assert_eq!(open_questions(&node).await, 1);
 
-    register.change(json!({ "separate": ["*"] })).await;
-    register.put("2026-01.csv", snapshot(13)).await;
-    let separate = register.rows("_strict=true").await;
-    assert_eq!(separate["rows"], first["rows"]);
-    assert_eq!(codes(&separate), ["other-tables"]);
-    assert_eq!(questions(&node).await, 0, "staff are asked once");
+    let combined_on_request = register.query("_file=*").await;
+    assert_eq!(combined_on_request["total"], 12 * 2);
+    assert_warns(&combined_on_request, "files-unconfirmed", &["versions of one register"]);
+
+    register.change_tables(json!({ "separate": ["*"] })).await;
+    register.upload("2026-01.csv", two_schools(13)).await;
+    let decided = register.query("_strict=true").await;
+    assert_eq!(decided["rows"], undecided["rows"]);
+    assert_eq!(warning_codes(&decided), ["other-tables"]);
+    assert_eq!(open_questions(&node).await, 0, "staff are asked once");
 }
 
 #[tokio::test]
-async fn a_code_list_or_another_format_is_no_like_file() {
+async fn a_code_list_or_another_format_is_not_taken_for_a_part() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 1, "").await;
-    ledger.put("01.xlsx", ledger.get("/rows?_format=xlsx").await.body).await;
-    ledger.put("konton.csv", "Konto;Leverantör\nInköp;Taxi AB\nHyra;Hus AB\n").await;
-    assert!(codes(&ledger.rows("_strict=true").await).is_empty());
-    assert_eq!(questions(&node).await, 0);
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv"]).await;
+    let same_rows_as_workbook = ledger.get("/rows?_format=xlsx").await.body;
+    let code_list = "Konto;Leverantör\nInköp;Taxi AB\nHyra;Hus AB\n";
+
+    ledger.upload("01.xlsx", same_rows_as_workbook).await;
+    ledger.upload("konton.csv", code_list).await;
+
+    assert_no_warnings(&ledger.query("_strict=true").await);
+    assert_eq!(open_questions(&node).await, 0);
 }
 
 #[tokio::test]
-async fn the_first_of_several_like_sheets_says_so() {
+async fn similar_tables_in_one_archive_cause_a_warning_until_staff_decide() {
     let node = empty_node();
     let ledger = Dataset::new(&node, "ledger").await;
-    ledger
-        .put(
-            "a.zip",
-            zip_archive(&[("jan.csv", month(1).as_bytes()), ("feb.csv", month(2).as_bytes())]),
-        )
-        .await;
-    assert_warns(&ledger.rows("_file=a.zip").await, "one-of-several", &["a.zip", ".csv"]);
-    assert_eq!(ledger.status("_strict=true").await, StatusCode::CONFLICT);
-    assert_eq!(ledger.rows("_strict=true&_table=0").await["total"], 3);
-    assert_eq!(ledger.rows("_file=*").await["total"], 6);
+    let january = three_payments(JANUARY);
+    let february = three_payments(FEBRUARY);
+    let archive = zip_archive(&[("jan.csv", january.as_bytes()), ("feb.csv", february.as_bytes())]);
 
-    ledger.change(json!({ "separate": ["a.zip"] })).await;
-    assert_eq!(codes(&ledger.rows("_strict=true").await), ["other-tables"]);
-    ledger.change(json!({ "add": ["a.zip"] })).await;
-    assert_eq!(ledger.rows("_strict=true").await["total"], 6);
+    ledger.upload("a.zip", archive).await;
+    assert_warns(&ledger.query("_file=a.zip").await, "one-of-several", &["a.zip", ".csv"]);
+    assert_eq!(ledger.query_status("_strict=true").await, StatusCode::CONFLICT);
+    assert_eq!(ledger.query("_strict=true&_table=0").await["total"], 3);
+    assert_eq!(ledger.query("_file=*").await["total"], 6);
+
+    ledger.change_tables(json!({ "separate": ["a.zip"] })).await;
+    assert_eq!(warning_codes(&ledger.query("_strict=true").await), ["other-tables"]);
+
+    ledger.change_tables(json!({ "add": ["a.zip"] })).await;
+    assert_eq!(ledger.query("_strict=true").await["total"], 6);
 }
 
 #[tokio::test]
-async fn a_table_is_stated_changed_and_undone_without_changing_a_file() {
+async fn regrouping_files_can_be_undone_without_a_trace() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 3, "").await;
-    let files = expect_json(&ledger.get("").await)["files"].take();
-    let before = ledger.rows("").await;
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv", "02.csv", "03.csv"]).await;
+    let files_before = ledger.description().await["files"].take();
+    let rows_before = ledger.all_rows().await;
 
-    let stated = ledger.change(json!({ "add": ["01.csv", "02.csv"] })).await;
-    // The table is named after the dataset's title.
-    assert_eq!(stated["tables"][0]["name"], "fakturor-2025");
+    let stated = ledger.change_tables(json!({ "add": ["01.csv", "02.csv"] })).await;
+    assert_eq!(stated["tables"][0]["name"], "fakturor-2025", "from the dataset's title");
     assert_eq!(stated["undecided"], json!(["03.csv"]));
-    assert_warns(&ledger.rows("").await, "one-of-several", &["03.csv"]);
-    assert_warns(
-        &ledger.rows("_file=fakturor-2025&_strict=true").await,
-        "other-tables",
-        &["03.csv"],
-    );
+    assert_warns(&ledger.all_rows().await, "one-of-several", &["03.csv"]);
+    let by_name = ledger.query("_file=fakturor-2025&_strict=true").await;
+    assert_warns(&by_name, "other-tables", &["03.csv"]);
 
-    ledger.change(json!({ "add": ["03.csv"], "separate": ["01.csv"] })).await;
-    assert_eq!(
-        field_of_each(&ledger.rows("_strict=true").await["parts"], "file"),
-        ["02.csv", "03.csv"]
-    );
+    ledger.change_tables(json!({ "add": ["03.csv"], "separate": ["01.csv"] })).await;
+    let regrouped = ledger.query("_strict=true").await;
+    assert_eq!(field_of_each(&regrouped["parts"], "file"), ["02.csv", "03.csv"]);
 
-    ledger.change(json!({ "add": ["01.csv"] })).await;
-    ledger.change(json!({ "dissolve": true })).await;
-    assert_eq!(ledger.rows("").await, before);
-    assert_eq!(expect_json(&ledger.get("").await)["files"], files);
+    ledger.change_tables(json!({ "add": ["01.csv"] })).await;
+    ledger.change_tables(json!({ "dissolve": true })).await;
+    assert_eq!(ledger.all_rows().await, rows_before);
+    assert_eq!(ledger.description().await["files"], files_before);
 }
 
 #[tokio::test]
-async fn a_change_that_does_not_fit_is_refused_whole() {
+async fn an_invalid_request_or_a_dry_run_leaves_the_tables_unchanged() {
     let node = empty_node();
-    let ledger = Dataset::year(&node, 2).await;
-    ledger.put("om.pdf", "%PDF-1.4\n").await;
-    let before = expect_json(&ledger.get("/tables").await);
-    for (change, reason) in [
+    let ledger = Dataset::with_year_table(&node, &["01.csv", "02.csv"]).await;
+    ledger.upload("om.pdf", "%PDF-1.4\n").await;
+    let tables_before = ledger.get_json("/tables").await;
+
+    for (invalid_change, reason) in [
         (json!({ "separate": ["01.csv", "nope.csv"] }), "nope.csv"),
         (json!({ "add": ["om.pdf"] }), "has no table"),
         (json!({ "add": ["[a"] }), "not a pattern"),
@@ -115,55 +114,54 @@ async fn a_change_that_does_not_fit_is_refused_whole() {
         (json!({ "rename": { "Belopp": "x".repeat(40_000) } }), "too many"),
         (json!({ "drop_patterns": ["*"] }), "no pattern"),
     ] {
-        let answer = ledger.try_change(change).await;
-        assert!(answer.status.is_client_error(), "{reason}");
-        assert_contains_all(&answer.text(), &[reason, "hint"]);
+        let refused = ledger.try_change_tables(invalid_change).await;
+        assert!(refused.status.is_client_error(), "{reason}");
+        assert_contains_all(&refused.text(), &[reason, "hint"]);
     }
-    assert_contains_all(
-        &ledger.try_put("year", month(3)).await.text(),
-        &["multi-file table named"],
-    );
-    assert_contains_all(
-        &ledger.try_put("03.csv&part_of=2.csv", month(3)).await.text(),
-        &["no file of"],
-    );
-    ledger.put("03.csv&part_of=year&dry_run=true", month(3)).await;
-    assert_eq!(expect_json(&ledger.get("/tables").await), before);
+
+    let named_like_the_table = ledger.try_upload("year", three_payments(MARCH)).await;
+    assert_contains_all(&named_like_the_table.text(), &["multi-file table named"]);
+    let part_of_unknown_file =
+        ledger.try_upload("03.csv&part_of=2.csv", three_payments(MARCH)).await;
+    assert_contains_all(&part_of_unknown_file.text(), &["no file of"]);
+    ledger.upload_part("03.csv&dry_run=true", three_payments(MARCH)).await;
+
+    assert_eq!(ledger.get_json("/tables").await, tables_before);
 }
 
 #[tokio::test]
 async fn a_pattern_adds_later_tables_but_never_overrules_a_person() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 2, "").await;
-    ledger.change(json!({ "table": "year", "add": ["*"], "separate": ["02.csv"] })).await;
-    assert_eq!(ledger.put("03.csv", month(3)).await["part_of"], "year");
-    ledger.put("om.pdf", "%PDF-1.4\n").await;
-    ledger.put("02.csv", month(2).replace("Taxi", "Buss")).await;
-    ledger.change(json!({ "drop_patterns": ["*"] })).await;
-    // Without the pattern, a later file is not added.
-    ledger.put("04.csv", month(4)).await;
-    assert_eq!(
-        expect_json(&ledger.get("/tables").await)["tables"][0]["files"],
-        json!(["01.csv", "03.csv"])
-    );
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv", "02.csv"]).await;
+    ledger.change_tables(json!({ "table": "year", "add": ["*"], "separate": ["02.csv"] })).await;
+
+    let later_table = ledger.upload("03.csv", three_payments(MARCH)).await;
+    assert_eq!(later_table["part_of"], "year");
+
+    // None of these joins: a document, the separate file, and a file after the pattern has gone.
+    ledger.upload("om.pdf", "%PDF-1.4\n").await;
+    ledger.upload("02.csv", three_payments(FEBRUARY).replace("Taxi", "Buss")).await;
+    ledger.change_tables(json!({ "drop_patterns": ["*"] })).await;
+    ledger.upload("04.csv", three_payments(APRIL)).await;
+    assert_eq!(ledger.files_of_first_table().await, json!(["01.csv", "03.csv"]));
 }
 
 #[tokio::test]
 async fn a_part_keeps_its_place_under_a_new_name_and_through_a_hold() {
     let node = empty_node();
-    let ledger = Dataset::with_months(&node, 2, "").await;
-    ledger.put("03.csv&part_of=02.csv", month(3)).await;
-    ledger.put("mars.csv&replaces=03.csv", month(3).replace("Taxi", "Buss")).await;
-    assert_eq!(
-        field_of_each(&ledger.rows("").await["parts"], "file"),
-        ["01.csv", "02.csv", "mars.csv"]
-    );
+    let ledger = Dataset::with_ungrouped_files(&node, &["01.csv", "02.csv"]).await;
+    ledger.upload("03.csv&part_of=02.csv", three_payments(MARCH)).await;
+
+    ledger.upload("mars.csv&replaces=03.csv", three_payments(MARCH).replace("Taxi", "Buss")).await;
+    let parts = field_of_each(&ledger.all_rows().await["parts"], "file");
+    assert_eq!(parts, ["01.csv", "02.csv", "mars.csv"]);
 
     // April is published with another heading, so its corrected edition is held.
-    ledger.put("04.csv", month(4).replace("Belopp", "Summa")).await;
-    let held = ledger.try_put("04.csv&guard=true&part_of=01.csv", month(4)).await;
-    assert_eq!((held.status, ledger.count().await), (StatusCode::CONFLICT, json!(9)));
-    let (held, _) = only_held_edition(&node).await;
-    expect_json(&request_as_operator(&node, "POST", &format!("{held}/accept")).await);
-    assert_eq!(ledger.count().await, 12);
+    ledger.upload("04.csv", three_payments(APRIL).replace("Belopp", "Summa")).await;
+    let held = ledger.try_upload("04.csv&guard=true&part_of=01.csv", three_payments(APRIL)).await;
+    assert_eq!(held.status, StatusCode::CONFLICT);
+    assert_eq!(ledger.row_count().await, 3 * ROWS_PER_MONTH);
+
+    accept_held(&node).await;
+    assert_eq!(ledger.row_count().await, 4 * ROWS_PER_MONTH);
 }
