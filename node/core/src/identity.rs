@@ -359,20 +359,28 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> IdentityError {
 mod tests {
     use super::*;
 
-    fn open(folder: &Path) -> Result<Identity, IdentityError> {
+    fn open_identity(folder: &Path) -> Result<Identity, IdentityError> {
         Identity::open(folder, false, None, Timestamp::from_millis(1))
     }
 
-    fn state(folder: &Path) -> Result<Rotation, IdentityError> {
+    fn begin_rotation(folder: &Path) -> Result<Rotation, IdentityError> {
         Rotation::state(folder, None, None, Timestamp::from_millis(2))
+    }
+
+    fn rotate(folder: &Path, recovery: Option<RecoveryKeys>) -> Result<Agency, IdentityError> {
+        let rotation = Rotation::state(folder, None, recovery, Timestamp::from_millis(2))?;
+        Ok(rotation.complete().unwrap().0)
     }
 
     #[test]
     fn an_identity_is_made_once_and_then_kept() {
         let folder = tempfile::tempdir().unwrap();
-        let first = open(folder.path()).unwrap();
-        let second = open(folder.path()).unwrap();
-        assert!(first.is_new && !second.is_new);
+
+        let first = open_identity(folder.path()).unwrap();
+        let second = open_identity(folder.path()).unwrap();
+
+        assert!(first.is_new);
+        assert!(!second.is_new);
         assert_eq!(first.agency.id(), second.agency.id());
         assert_eq!(first.token, second.token);
     }
@@ -381,43 +389,66 @@ mod tests {
     fn clients_in_any_folder_find_the_token() {
         let folder = tempfile::tempdir_in(".").unwrap();
         let relative = folder.path().strip_prefix(std::env::current_dir().unwrap());
-        let identity = open(relative.unwrap_or(folder.path())).unwrap();
+        let identity = open_identity(relative.unwrap_or(folder.path())).unwrap();
         assert!(identity.token_file.is_absolute(), "{}", identity.token_file.display());
         assert_eq!(fs::read_to_string(identity.token_file).unwrap().trim(), identity.token.trim());
     }
 
     #[test]
-    fn a_rotation_keeps_the_agency_and_is_finished_after_a_crash() {
+    fn an_interrupted_rotation_is_finished_at_the_next_start() {
         let folder = tempfile::tempdir().unwrap();
-        let first = open(folder.path()).unwrap();
-        let rotation = state(folder.path()).unwrap();
-        let key = rotation.key.public();
+        let before = open_identity(folder.path()).unwrap();
+        let rotation = begin_rotation(folder.path()).unwrap();
+        let new_key = rotation.key.public();
         drop(rotation); // A crash before the keys are moved into place.
-        let after = open(folder.path()).unwrap();
-        assert_eq!(after.agency.id(), first.agency.id());
-        assert_eq!((after.agency.key_index(), after.key.public()), (1, key));
-        drop(state(folder.path()).unwrap()); // Another, with no restart after it.
-        let (agency, _) = state(folder.path()).unwrap().complete().unwrap();
-        assert_eq!(agency.key_index(), 3);
-        assert_eq!(open(folder.path()).unwrap().agency, agency);
-        state(folder.path()).unwrap().undo().unwrap();
-        assert_eq!(open(folder.path()).unwrap().agency, agency);
+
+        let after = open_identity(folder.path()).unwrap();
+
+        assert_eq!(after.agency.id(), before.agency.id());
+        assert_eq!(after.agency.key_index(), 1);
+        assert_eq!(after.key.public(), new_key);
+    }
+
+    #[test]
+    fn an_interrupted_rotation_is_finished_before_the_next_rotation() {
+        let folder = tempfile::tempdir().unwrap();
+        open_identity(folder.path()).unwrap();
+        let interrupted = begin_rotation(folder.path()).unwrap();
+        drop(interrupted);
+
+        let (agency, _) = begin_rotation(folder.path()).unwrap().complete().unwrap();
+
+        assert_eq!(agency.key_index(), 2, "both rotations count");
+        assert_eq!(open_identity(folder.path()).unwrap().agency, agency);
+    }
+
+    #[test]
+    fn an_undone_rotation_changes_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        open_identity(folder.path()).unwrap();
+        let (agency, _) = begin_rotation(folder.path()).unwrap().complete().unwrap();
+
+        begin_rotation(folder.path()).unwrap().undo().unwrap();
+
+        assert_eq!(open_identity(folder.path()).unwrap().agency, agency);
     }
 
     #[test]
     fn half_an_identity_is_an_error_and_not_a_new_one() {
         let folder = tempfile::tempdir().unwrap();
-        open(folder.path()).unwrap();
+        open_identity(folder.path()).unwrap();
         fs::remove_file(folder.path().join(AGENCY_KEY)).unwrap();
-        assert!(matches!(open(folder.path()), Err(IdentityError::Incomplete { .. })));
+        assert!(matches!(open_identity(folder.path()), Err(IdentityError::Incomplete { .. })));
     }
 
     #[test]
     fn an_agency_that_has_published_is_not_replaced_by_a_new_one() {
         let folder = tempfile::tempdir().unwrap();
-        open(folder.path()).unwrap();
+        open_identity(folder.path()).unwrap();
         fs::remove_file(folder.path().join(INCEPTION)).unwrap();
-        let opened = Identity::open(folder.path(), true, None, Timestamp::default());
+
+        let has_published = true;
+        let opened = Identity::open(folder.path(), has_published, None, Timestamp::default());
         assert!(matches!(opened, Err(IdentityError::Incomplete { .. })));
     }
 
@@ -426,10 +457,10 @@ mod tests {
     fn a_secret_that_others_can_read_is_refused() {
         use std::os::unix::fs::PermissionsExt as _;
         let folder = tempfile::tempdir().unwrap();
-        open(folder.path()).unwrap();
+        open_identity(folder.path()).unwrap();
         let path = folder.path().join(NODE_KEY);
         fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
-        let exposed = open(folder.path()).unwrap_err();
+        let exposed = open_identity(folder.path()).unwrap_err();
         assert!(matches!(exposed, IdentityError::Key(KeyFileError::Exposed { .. })));
     }
 
@@ -441,62 +472,90 @@ mod tests {
         (folder, path)
     }
 
-    #[test]
-    fn with_a_passphrase_all_keys_of_the_agency_are_made_encrypted() {
-        let folder = tempfile::tempdir().unwrap();
-        let (_outside, file) = passphrase_file("hemlig");
-        let folder = folder.path();
-        let open = |file| Identity::open(folder, false, file, Timestamp::from_millis(1));
-        let first = open(Some(&*file)).unwrap();
-        let encrypted = |name: &str| key_file::is_encrypted(&folder.join(name)).unwrap();
-        for name in [AGENCY_KEY, NEXT_KEY, COUNCIL_KEY] {
-            assert!(encrypted(name), "{name}");
-        }
-        assert!(!encrypted(NODE_KEY));
-        let rotation =
-            Rotation::state(folder, first.passphrase.as_ref(), None, Timestamp::default());
-        let (agency, _) = rotation.unwrap().complete().unwrap();
-        for name in [AGENCY_KEY, NEXT_KEY] {
-            assert!(encrypted(name), "{name}");
-        }
-        let names = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name());
-        let former = names.filter(|name| name.to_string_lossy().starts_with("agency-")).count();
-        assert_eq!(former, 1, "the next key, and none that was replaced");
-        assert_eq!(open(Some(&*file)).unwrap().agency, agency);
-        assert!(!format!("{first:?}").contains("hemlig"));
+    fn open_with_passphrase(folder: &Path, file: &Path) -> Result<Identity, IdentityError> {
+        Identity::open(folder, false, Some(file), Timestamp::from_millis(1))
+    }
 
-        let before = fs::read(folder.join(AGENCY_KEY)).unwrap();
-        let (_outside, other) = passphrase_file("en annan");
-        let wrong = open(Some(&*other)).unwrap_err();
-        assert!(
-            matches!(wrong, IdentityError::Key(KeyFileError::WrongPassphrase { .. })),
-            "{wrong}"
-        );
-        assert_eq!(fs::read(folder.join(AGENCY_KEY)).unwrap(), before);
+    fn file_names_beginning_with(folder: &Path, prefix: &str) -> Vec<String> {
+        let names = fs::read_dir(folder)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        names.filter(|name| name.starts_with(prefix)).collect()
     }
 
     #[test]
-    fn recovery_keys_are_named_by_a_rotation_and_stay_until_another_says_otherwise() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
-        open(folder).unwrap();
-        let rotate = |recovery| {
-            let rotation = Rotation::state(folder, None, recovery, Timestamp::from_millis(2));
-            rotation.map(|rotation| rotation.complete().unwrap().0)
-        };
-        let keys: Vec<_> = (1..4).map(|it| SecretKey::from_bytes(&[it; 32]).public()).collect();
-        let agency = rotate(Some(RecoveryKeys::new(2, keys.clone()).unwrap())).unwrap();
-        assert_eq!(
-            (agency.current().recovery_threshold, &agency.current().recovery_keys),
-            (2, &keys)
+    fn a_passphrase_protects_the_agency_keys_across_a_rotation() {
+        let data = tempfile::tempdir().unwrap();
+        let folder = data.path();
+        let is_encrypted = |name: &str| key_file::is_encrypted(&folder.join(name)).unwrap();
+        let (_outside, passphrase) = passphrase_file("hemlig");
+
+        let identity = open_with_passphrase(folder, &passphrase).unwrap();
+        assert!(is_encrypted(AGENCY_KEY));
+        assert!(is_encrypted(NEXT_KEY));
+        assert!(is_encrypted(COUNCIL_KEY));
+        assert!(!is_encrypted(NODE_KEY));
+        assert!(!format!("{identity:?}").contains("hemlig"));
+
+        let rotation =
+            Rotation::state(folder, identity.passphrase.as_ref(), None, Timestamp::default());
+        let (rotated, _) = rotation.unwrap().complete().unwrap();
+        assert!(is_encrypted(AGENCY_KEY));
+        assert!(is_encrypted(NEXT_KEY));
+        assert_eq!(file_names_beginning_with(folder, "agency-"), [NEXT_KEY], "no old key is left");
+        assert_eq!(open_with_passphrase(folder, &passphrase).unwrap().agency, rotated);
+
+        let key_before = fs::read(folder.join(AGENCY_KEY)).unwrap();
+        let (_outside, wrong_passphrase) = passphrase_file("en annan");
+        let error = open_with_passphrase(folder, &wrong_passphrase).unwrap_err();
+        assert!(
+            matches!(error, IdentityError::Key(KeyFileError::WrongPassphrase { .. })),
+            "{error}"
         );
-        assert_eq!(rotate(None).unwrap().current().recovery_keys, keys);
-        let own = RecoveryKeys::new(1, vec![open(folder).unwrap().key.public()]).unwrap();
-        assert!(rotate(Some(own)).is_ok(), "a key that is replaced is one like any other");
-        let next = key_file::read(&folder.join(NEXT_KEY), None).unwrap().public();
-        let refused = rotate(Some(RecoveryKeys::new(1, vec![next]).unwrap()));
+        assert_eq!(fs::read(folder.join(AGENCY_KEY)).unwrap(), key_before);
+    }
+
+    #[test]
+    fn recovery_keys_stay_until_a_rotation_replaces_them() {
+        let folder = tempfile::tempdir().unwrap();
+        open_identity(folder.path()).unwrap();
+        let keys = [1, 2, 3].map(|seed| SecretKey::from_bytes(&[seed; 32]).public());
+        let threshold = 2;
+
+        let recovery = RecoveryKeys::new(threshold, keys.to_vec()).unwrap();
+        let with_keys = rotate(folder.path(), Some(recovery)).unwrap();
+        assert_eq!(with_keys.current().recovery_threshold, threshold);
+        assert_eq!(with_keys.current().recovery_keys, keys);
+
+        let unchanged = rotate(folder.path(), None).unwrap();
+        assert_eq!(unchanged.current().recovery_keys, keys);
+
+        let cleared = rotate(folder.path(), Some(RecoveryKeys::none())).unwrap();
+        assert!(cleared.current().recovery_keys.is_empty());
+    }
+
+    #[test]
+    fn the_key_that_a_rotation_retires_may_become_a_recovery_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let current_key = open_identity(folder.path()).unwrap().key.public();
+        let recovery = RecoveryKeys::new(1, vec![current_key]).unwrap();
+
+        let rotated = rotate(folder.path(), Some(recovery));
+
+        assert!(rotated.is_ok());
+    }
+
+    #[test]
+    fn the_key_that_a_rotation_activates_cannot_be_a_recovery_key() {
+        let folder = tempfile::tempdir().unwrap();
+        open_identity(folder.path()).unwrap();
+        let next_key = key_file::read(&folder.path().join(NEXT_KEY), None).unwrap().public();
+        let recovery = RecoveryKeys::new(1, vec![next_key]).unwrap();
+
+        let refused = rotate(folder.path(), Some(recovery));
+
         assert!(matches!(refused, Err(IdentityError::Recovery(_))));
-        assert_eq!(open(folder).unwrap().agency.key_index(), 3, "nothing of it was stated");
-        assert!(rotate(Some(RecoveryKeys::none())).unwrap().current().recovery_keys.is_empty());
+        let agency = open_identity(folder.path()).unwrap().agency;
+        assert_eq!(agency.key_index(), 0, "nothing was rotated");
     }
 }

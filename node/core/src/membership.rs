@@ -275,43 +275,75 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
 mod tests {
     use super::*;
 
-    fn open(name: &str) -> CurrentFederation {
+    fn open_federation(name: &str) -> CurrentFederation {
         CurrentFederation::new(Membership::Open(name.to_owned()))
+    }
+
+    const WITH_PEERS: bool = true;
+    const WITHOUT_PEERS: bool = false;
+
+    /// Returns whether a node with this `federation` setting would start in the folder.
+    fn would_start(folder: &tempfile::TempDir, setting: Option<&str>, has_peers: bool) -> bool {
+        CurrentFederation::check(folder.path(), setting, has_peers).is_ok()
     }
 
     #[test]
     fn a_folder_stays_in_its_first_federation() {
         let folder = tempfile::tempdir().unwrap();
-        let settled = |setting| CurrentFederation::settled(folder.path(), setting, false);
-        assert_eq!(settled(None).unwrap(), None, "it founds a federation of its own");
-        assert_eq!(settled(Some("prov")).unwrap(), Some(open("prov")));
-        assert_eq!(settled(None).unwrap(), Some(open("prov")));
-        let error = settled(Some("annan")).unwrap_err().to_string();
-        assert!(error.contains("prov") && error.contains("annan"), "{error}");
+        let start_with_setting =
+            |setting| CurrentFederation::settled(folder.path(), setting, WITHOUT_PEERS);
+
+        let unconfigured = start_with_setting(None).unwrap();
+        assert_eq!(unconfigured, None, "it founds a federation of its own");
+
+        let configured = start_with_setting(Some("prov")).unwrap();
+        assert_eq!(configured, Some(open_federation("prov")));
+
+        let remembered = start_with_setting(None).unwrap();
+        assert_eq!(remembered, Some(open_federation("prov")));
+
+        let error = start_with_setting(Some("annan")).unwrap_err().to_string();
+        assert!(error.contains("prov"), "{error}");
+        assert!(error.contains("annan"), "{error}");
     }
 
     #[test]
-    fn a_check_foresees_the_next_start_and_writes_nothing() {
+    fn checking_a_new_folder_records_no_federation() {
         let folder = tempfile::tempdir().unwrap();
-        let passes = |setting, has_peers| {
-            CurrentFederation::check(folder.path(), setting, has_peers).is_ok()
-        };
-        assert!(passes(Some("annan"), true) && !passes(None, true));
+
+        assert!(would_start(&folder, Some("annan"), WITH_PEERS));
+        assert!(!would_start(&folder, None, WITH_PEERS));
         assert_eq!(CurrentFederation::of(folder.path()).unwrap(), None);
+    }
 
-        open("prov").note(folder.path()).unwrap();
-        assert!(passes(Some("prov"), false) && passes(None, true) && !passes(Some("annan"), false));
+    #[test]
+    fn a_check_compares_the_setting_with_the_recorded_federation() {
+        let folder = tempfile::tempdir().unwrap();
+        open_federation("prov").note(folder.path()).unwrap();
 
-        moving::ask(folder.path(), None, &open("annan")).unwrap();
-        assert!(passes(Some("annan"), false) && !passes(Some("prov"), false));
+        assert!(would_start(&folder, Some("prov"), WITHOUT_PEERS));
+        assert!(would_start(&folder, None, WITH_PEERS));
+        assert!(!would_start(&folder, Some("annan"), WITHOUT_PEERS));
+    }
+
+    #[test]
+    fn a_check_foresees_a_scheduled_move() {
+        let folder = tempfile::tempdir().unwrap();
+        open_federation("prov").note(folder.path()).unwrap();
+
+        moving::ask(folder.path(), None, &open_federation("annan")).unwrap();
+
+        assert!(would_start(&folder, Some("annan"), WITHOUT_PEERS));
+        assert!(!would_start(&folder, Some("prov"), WITHOUT_PEERS));
     }
 
     #[test]
     fn peers_without_a_federation_are_an_error() {
         let folder = tempfile::tempdir().unwrap();
-        let error = CurrentFederation::settled(folder.path(), None, true).unwrap_err().to_string();
+        let error =
+            CurrentFederation::settled(folder.path(), None, WITH_PEERS).unwrap_err().to_string();
         assert!(error.contains("delad join"), "{error}");
-        assert!(CurrentFederation::settled(folder.path(), Some("prov"), true).is_ok());
+        assert!(CurrentFederation::settled(folder.path(), Some("prov"), WITH_PEERS).is_ok());
     }
 
     #[test]

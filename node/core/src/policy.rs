@@ -89,16 +89,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_policy_round_trips_and_a_malformed_file_is_an_error() {
+    fn a_folder_without_a_file_has_the_default_policy() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(read(folder.path()).unwrap(), NodePolicy::default());
+    }
+
+    #[test]
+    fn a_policy_round_trips() {
+        let folder = tempfile::tempdir().unwrap();
         let agency = AgencyId::from_bytes([7; 32]);
         let policy = NodePolicy { blocked: vec![agency], allowed: Some(Vec::new()) };
+
         write(folder.path(), &policy).unwrap();
+
         assert_eq!(read(folder.path()).unwrap(), policy);
         assert_eq!(of_node(&of_replica(&policy)), policy);
+    }
+
+    #[test]
+    fn an_unknown_key_is_named_with_its_file() {
+        let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join(FILE_NAME), "{\"barred\": []}").unwrap();
+
         let error = read(folder.path()).unwrap_err().to_string();
-        assert!(error.contains("policy.json") && error.contains("barred"), "{error}");
+
+        assert!(error.contains("policy.json"), "{error}");
+        assert!(error.contains("barred"), "{error}");
     }
 }

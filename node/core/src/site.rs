@@ -528,63 +528,92 @@ impl Accent {
 mod tests {
     use super::*;
 
-    fn read(settings: &SiteSettings) -> Result<Site, String> {
+    fn read_site(settings: &SiteSettings) -> Result<Site, String> {
         Site::read(settings, None, Path::new("")).map_err(|error| error.to_string())
     }
 
-    fn accent(text: &str) -> Result<Accent, String> {
+    fn read_accent(text: &str) -> Result<Accent, String> {
         let settings = SiteSettings { accent: Some(text.to_owned()), ..SiteSettings::default() };
-        read(&settings).map(|site| site.accent.unwrap())
+        read_site(&settings).map(|site| site.accent.unwrap())
     }
 
     #[test]
-    fn a_colour_is_readable_in_both_modes_or_is_refused() {
+    fn black_on_white_has_the_highest_contrast() {
         assert!((WHITE.contrast(Colour([0; 3])) - 21.0).abs() < 0.01);
-        for good in ["#0b5563", "#000000", "#8a1538", "#005AA0"] {
-            let Accent { light, dark_button, dark_link } = accent(good).unwrap();
-            assert!(light.contrast(GROUNDS[0]) >= CONTRAST_MIN, "{good}");
-            assert!(dark_link.contrast(GROUNDS[1]) >= CONTRAST_MIN, "{good}");
-            assert!(dark_button.contrast(WHITE) >= CONTRAST_MIN, "{good}");
-        }
-        let pale = accent("#ffcc00").unwrap_err();
-        assert!(pale.contains("#ffcc00") && pale.contains("choose a darker colour"), "{pale}");
-        let other = accent("teal").unwrap_err();
-        assert_eq!(other, "`site.accent` is teal, but must be a colour like #0b5563");
-        assert!(accent("#åbcd").is_err());
     }
 
     #[test]
-    fn a_logo_is_recognised_by_its_content() {
+    fn an_accepted_colour_is_readable_in_light_and_dark_mode() {
+        let [light_background, dark_background] = GROUNDS;
+
+        for colour in ["#0b5563", "#000000", "#8a1538", "#005AA0"] {
+            let Accent { light, dark_button, dark_link } = read_accent(colour).unwrap();
+            assert!(light.contrast(light_background) >= CONTRAST_MIN, "{colour}");
+            assert!(dark_link.contrast(dark_background) >= CONTRAST_MIN, "{colour}");
+            assert!(dark_button.contrast(WHITE) >= CONTRAST_MIN, "{colour}");
+        }
+    }
+
+    #[test]
+    fn a_pale_colour_is_refused() {
+        let error = read_accent("#ffcc00").unwrap_err();
+        assert!(error.contains("#ffcc00"), "{error}");
+        assert!(error.contains("choose a darker colour"), "{error}");
+    }
+
+    #[test]
+    fn a_colour_must_be_hexadecimal() {
+        let error = read_accent("teal").unwrap_err();
+        assert_eq!(error, "`site.accent` is teal, but must be a colour like #0b5563");
+        assert!(read_accent("#åbcd").is_err());
+    }
+
+    fn logo_media_type(name: &str, bytes: &[u8]) -> Result<&'static str, String> {
         let folder = tempfile::tempdir().unwrap();
-        let logo = |name: &str, bytes: &[u8]| {
-            fs::write(folder.path().join(name), bytes).unwrap();
-            let settings = SiteSettings { logo: Some(name.into()), ..SiteSettings::default() };
-            let site = Site::read(&settings, None, folder.path());
-            site.map(|site| site.logo.unwrap().media_type).map_err(|error| error.to_string())
-        };
+        fs::write(folder.path().join(name), bytes).unwrap();
+        let settings = SiteSettings { logo: Some(name.into()), ..SiteSettings::default() };
+        let site = Site::read(&settings, None, folder.path());
+        site.map(|site| site.logo.unwrap().media_type).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_logo_is_recognised_by_its_content_whatever_its_name() {
         let svg = b"<?xml version=\"1.0\"?>\n<svg xmlns=\"http://www.w3.org/2000/svg\"/>";
-        assert_eq!(logo("a.png", svg).unwrap(), "image/svg+xml");
-        assert_eq!(logo("b.svg", b"\x89PNG\r\n\x1a\n...").unwrap(), "image/png");
-        assert!(logo("c.png", b"<html>404</html>").unwrap_err().contains("SVG or WebP"));
-        assert!(logo("e.svg", b"<!DOCTYPE html><html><svg></svg></html>").is_err());
-        assert_eq!(logo("f.jpg", b"\xff\xd8\xff\xe0\0\x10JFIF").unwrap(), "image/jpeg");
-        assert_eq!(logo("g.svg", b"<svg><title>\xd6stra</title></svg>").unwrap(), "image/svg+xml");
-        let large = vec![b' '; 300 * 1024];
-        assert!(logo("d.png", &large).unwrap_err().contains("larger than 200 kB"));
+        let latin1_svg = b"<svg><title>\xd6stra</title></svg>";
+        let png = b"\x89PNG\r\n\x1a\n...";
+        let jpeg = b"\xff\xd8\xff\xe0\0\x10JFIF";
+
+        assert_eq!(logo_media_type("a.png", svg).unwrap(), "image/svg+xml");
+        assert_eq!(logo_media_type("g.svg", latin1_svg).unwrap(), "image/svg+xml");
+        assert_eq!(logo_media_type("b.svg", png).unwrap(), "image/png");
+        assert_eq!(logo_media_type("f.jpg", jpeg).unwrap(), "image/jpeg");
+    }
+
+    #[test]
+    fn a_web_page_is_not_a_logo() {
+        assert!(logo_media_type("c.png", b"<html>404</html>").unwrap_err().contains("SVG or WebP"));
+        assert!(logo_media_type("e.svg", b"<!DOCTYPE html><html><svg></svg></html>").is_err());
+    }
+
+    #[test]
+    fn a_large_logo_is_refused() {
+        let error = logo_media_type("d.png", &vec![b' '; 300 * 1024]).unwrap_err();
+        assert!(error.contains("larger than 200 kB"));
     }
 
     #[test]
     fn an_invalid_setting_is_named() {
-        let none = SiteSettings::default;
-        let said = |text: &str| Some(text.to_owned());
+        let rest = SiteSettings::default;
+        let text = |text: &str| Some(text.to_owned());
+
         for (settings, setting) in [
-            (SiteSettings { email: said("a b@exempelby.example"), ..none() }, "site.email"),
-            (SiteSettings { contact: said("javascript:alert(1)"), ..none() }, "site.contact"),
-            (SiteSettings { reviewed: said("i våras"), ..none() }, "site.reviewed"),
-            (SiteSettings { name: Some("ö".repeat(201)), ..none() }, "site.name"),
-            (SiteSettings { texts: Some("no-such-folder".into()), ..none() }, "site.texts"),
+            (SiteSettings { email: text("a b@exempelby.example"), ..rest() }, "site.email"),
+            (SiteSettings { contact: text("javascript:alert(1)"), ..rest() }, "site.contact"),
+            (SiteSettings { reviewed: text("i våras"), ..rest() }, "site.reviewed"),
+            (SiteSettings { name: Some("ö".repeat(201)), ..rest() }, "site.name"),
+            (SiteSettings { texts: Some("no-such-folder".into()), ..rest() }, "site.texts"),
         ] {
-            let error = read(&settings).unwrap_err();
+            let error = read_site(&settings).unwrap_err();
             assert!(error.contains(setting), "{error}");
         }
     }

@@ -193,7 +193,9 @@ mod tests {
             sleep(SECOND).await;
             owner.spawn("child", sleep(2 * SECOND));
         });
+
         tasks.shut_down().await;
+
         assert_eq!(begun.elapsed().as_secs(), 3);
         assert!(tasks.running.lock().names.is_empty());
     }
@@ -218,9 +220,12 @@ mod tests {
             sleep(1_000 * SECOND).await;
             finish.send(()).ok();
         });
+
         let log = log_of(tasks.shut_down()).await;
-        assert!(log.contains("stubborn") && !log.contains("punctual"), "{log}");
-        assert!(finished.await.is_err());
+
+        assert!(log.contains("stubborn"), "{log}");
+        assert!(!log.contains("punctual"), "{log}");
+        assert!(finished.await.is_err(), "it was aborted before its end");
         assert_eq!(begun.elapsed().as_secs(), SHUTDOWN_TIMEOUT.as_secs());
     }
 
@@ -231,8 +236,11 @@ mod tests {
         tasks.spawn("fragile", async move {
             WORK.repeat::<io::Error>(&stop, || panic!("on purpose")).await;
         });
+
         let log = log_of(sleep(SECOND)).await;
-        assert!(log.contains("panicked") && log.contains("fragile"), "{log}");
+
+        assert!(log.contains("panicked"), "{log}");
+        assert!(log.contains("fragile"), "{log}");
         assert!(!tasks.token().is_cancelled());
     }
 
@@ -259,18 +267,21 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_step_is_repeated_after_its_pause_until_cancellation() {
         let tasks = Tasks::default();
-        let steps = Arc::new(AtomicUsize::new(0));
         let stop = tasks.token();
+        let steps = Arc::new(AtomicUsize::new(0));
         let counter = Arc::clone(&steps);
-        let begun = Instant::now();
-        let step = move || {
+        let count_and_pause_a_minute = move || {
             counter.fetch_add(1, Ordering::Relaxed);
             io::Result::Ok(60 * SECOND)
         };
-        tasks.spawn("periodic", async move { WORK.repeat(&stop, step).await });
+
+        let begun = Instant::now();
+        tasks.spawn("periodic", async move { WORK.repeat(&stop, count_and_pause_a_minute).await });
         sleep(150 * SECOND).await;
         tasks.shut_down().await;
-        assert_eq!((steps.load(Ordering::Relaxed), begun.elapsed().as_secs()), (3, 150));
+
+        assert_eq!(steps.load(Ordering::Relaxed), 3, "at 0, 60 and 120 seconds");
+        assert_eq!(begun.elapsed().as_secs(), 150);
     }
 
     #[tokio::test]

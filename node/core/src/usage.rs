@@ -386,7 +386,7 @@ impl MonthUsage {
 mod tests {
     use super::*;
 
-    fn at(day: &str) -> Timestamp {
+    fn noon_on(day: &str) -> Timestamp {
         Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap()
     }
 
@@ -404,49 +404,62 @@ mod tests {
 
     #[test]
     fn each_visitor_counts_once_a_day_for_each_way() {
-        let counting = UsageCounter::default();
-        for _ in 0..3 {
-            for (number, way) in
-                [(1, UsageKind::Opened), (1, UsageKind::File), (2, UsageKind::Opened)]
-            {
-                counting.used(dataset(7), way, visitor(number), at("2026-12-30"));
-            }
+        let counter = UsageCounter::default();
+        let record = |kind, visitor, day| counter.used(dataset(7), kind, visitor, noon_on(day));
+
+        for _repeat in 0..3 {
+            record(UsageKind::Opened, visitor(1), "2026-12-30");
+            record(UsageKind::File, visitor(1), "2026-12-30");
+            record(UsageKind::Opened, visitor(2), "2026-12-30");
         }
-        assert!(counting.used(dataset(7), UsageKind::Opened, visitor(1), at("2026-12-31")));
-        assert!(counting.due(at("2026-12-31")).is_empty(), "the month is not over");
-        let [counts] = counting.due(at("2027-01-01")).try_into().unwrap();
+        let counted_next_day = record(UsageKind::Opened, visitor(1), "2026-12-31");
+        assert!(counted_next_day);
+
+        let days = counter.days();
+        let totals: Vec<_> = days.iter().map(|day| (&*day.date, day.uses.total())).collect();
+        assert_eq!(totals, [("2026-12-30", 3), ("2026-12-31", 1)]);
+
+        assert!(counter.due(noon_on("2026-12-31")).is_empty(), "the month is not over");
+        let [december] = counter.due(noon_on("2027-01-01")).try_into().unwrap();
         let uses = Uses { opened: 3, files: 1, tables: 0 };
-        assert_eq!(counts.datasets, [DatasetCounts { dataset: dataset(7), uses }]);
-        assert_eq!(Counts::decode(&counts.encode()), Ok(counts));
-        let days = counting.days().into_iter().map(|day| (day.date, day.uses.total()));
-        let expected = [("2026-12-30", 3), ("2026-12-31", 1)];
-        assert_eq!(days.collect::<Vec<_>>(), expected.map(|(day, uses)| (day.to_owned(), uses)));
+        assert_eq!(december.datasets, [DatasetCounts { dataset: dataset(7), uses }]);
+        assert_eq!(Counts::decode(&december.encode()), Ok(december));
     }
 
     #[test]
     fn a_visitor_who_opens_everything_is_counted_only_up_to_a_limit() {
-        let counting = UsageCounter::default();
-        let counted = (0..500).filter(|number| {
-            counting.used(dataset(*number), UsageKind::Opened, visitor(1), at("2026-12-30"))
-        });
-        assert_eq!(counted.count(), usize::from(USES_PER_VISITOR_MAX));
-        assert!(counting.used(dataset(0), UsageKind::Opened, visitor(2), at("2026-12-30")));
+        let counter = UsageCounter::default();
+        let is_counted = |dataset, visitor| {
+            counter.used(dataset, UsageKind::Opened, visitor, noon_on("2026-12-30"))
+        };
+
+        let counted = (0..500).filter(|number| is_counted(dataset(*number), visitor(1))).count();
+
+        assert_eq!(counted, usize::from(USES_PER_VISITOR_MAX));
+        assert!(is_counted(dataset(0), visitor(2)));
     }
 
     #[test]
     fn counts_survive_a_restart_and_a_damaged_file_resets_them() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("counts");
-        let counting = UsageCounter::open(file.clone());
-        counting.used(dataset(1), UsageKind::Table, visitor(1), at("2026-12-30"));
-        counting.searched_in_vain("elpriser", visitor(1), at("2026-12-30"));
-        counting.keep();
-        let again = UsageCounter::open(file.clone());
-        assert_eq!(again.days(), counting.days());
-        assert_eq!(again.due(at("2027-01-01")), counting.due(at("2027-01-01")));
-        let text = std::fs::read_to_string(&file).unwrap();
-        assert!(!text.contains("elpriser") && !text.contains("192.0.2"), "{text}");
-        std::fs::write(&file, text.replace("2026", "2025")).unwrap();
+        let counter = UsageCounter::open(file.clone());
+        let visitor = IpAddr::from([192, 0, 2, 1]);
+        counter.used(dataset(1), UsageKind::Table, visitor, noon_on("2026-12-30"));
+        counter.searched_in_vain("elpriser", visitor, noon_on("2026-12-30"));
+        counter.keep();
+
+        let restarted = UsageCounter::open(file.clone());
+        let next_month = noon_on("2027-01-01");
+        assert_eq!(restarted.days(), counter.days());
+        assert_eq!(restarted.due(next_month), counter.due(next_month));
+
+        let stored = std::fs::read_to_string(&file).unwrap();
+        assert!(!stored.contains("elpriser"), "one visitor's search is not stored: {stored}");
+        assert!(!stored.contains("192.0.2"), "no address is stored: {stored}");
+
+        let damaged = stored.replace("2026", "2025");
+        std::fs::write(&file, damaged).unwrap();
         assert!(UsageCounter::open(file).days().is_empty());
     }
 
@@ -454,37 +467,53 @@ mod tests {
     fn a_clock_that_has_jumped_neither_ends_a_month_nor_adds_to_another() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("counts");
-        let before = UsageCounter::open(file.clone());
-        assert!(before.used(dataset(1), UsageKind::Table, visitor(1), at("2020-06-15")));
-        before.keep();
-        drop(before);
-        let _clock = SteadyClock::open(folder.path(), Some(at("2020-06-15")));
-        let counting = UsageCounter::open(file);
-        assert!(!counting.used(dataset(1), UsageKind::Table, visitor(2), now()));
-        counting.searched_in_vain("elpriser", visitor(2), now());
-        assert_eq!((counting.due(now()), counting.days().len()), (Vec::new(), 1));
+        let last_run = noon_on("2020-06-15");
+        let before_jump = UsageCounter::open(file.clone());
+        let counted_before = before_jump.used(dataset(1), UsageKind::Table, visitor(1), last_run);
+        assert!(counted_before);
+        before_jump.keep();
+        drop(before_jump);
+
+        // The node starts again, and finds the system clock years ahead of its last run.
+        let _clock = SteadyClock::open(folder.path(), Some(last_run));
+        let after_jump = UsageCounter::open(file);
+        let counted_after = after_jump.used(dataset(1), UsageKind::Table, visitor(2), now());
+        after_jump.searched_in_vain("elpriser", visitor(2), now());
+
+        assert!(!counted_after);
+        assert_eq!(after_jump.days().len(), 1);
+        assert!(after_jump.due(now()).is_empty());
     }
 
     #[test]
-    fn stored_counts_are_bounded() {
-        let counting = UsageCounter::default();
-        let first = Day::parse("2020-01-01").unwrap();
-        let mut number = 0;
-        while number < 1_000 {
-            let day = Day::of_number(first.number() + number).unwrap().to_string();
-            counting.used(dataset(1), UsageKind::Opened, visitor(1), at(&day));
-            number += 1;
+    fn only_the_latest_days_and_months_are_kept() {
+        let counter = UsageCounter::default();
+        let first_day = noon_on("2020-01-01");
+
+        for day in 0..1_000 {
+            let time = first_day.after(core::time::Duration::from_hours(24 * day));
+            counter.used(dataset(1), UsageKind::Opened, visitor(1), time);
         }
-        assert_eq!(counting.days().len(), DAYS_KEPT);
-        assert_eq!(counting.days().last().unwrap().date, "2022-09-26");
-        assert_eq!(counting.due(at("2023-01-01")).len(), MONTHS_KEPT);
-        for visit in 0..=u16::MAX {
-            let [visitor_id, by] = (visit / USES_PER_VISITOR_MAX).to_be_bytes();
-            let visitor = [198, 51, visitor_id, by].into();
-            counting.used(dataset(visit), UsageKind::Opened, visitor, at("2022-12-30"));
+
+        assert_eq!(counter.days().len(), DAYS_KEPT);
+        assert_eq!(counter.days().last().unwrap().date, "2022-09-26", "the thousandth day");
+        assert_eq!(counter.due(noon_on("2023-01-01")).len(), MONTHS_KEPT);
+    }
+
+    #[test]
+    fn datasets_beyond_the_limit_are_counted_together() {
+        let counter = UsageCounter::default();
+
+        for number in 0..=u16::MAX {
+            // A new visitor takes over whenever one reaches the daily limit.
+            let [high, low] = (number / USES_PER_VISITOR_MAX).to_be_bytes();
+            let visitor = IpAddr::from([198, 51, high, low]);
+            counter.used(dataset(number), UsageKind::Opened, visitor, noon_on("2022-12-30"));
         }
-        let counts = counting.due(at("2023-01-01")).pop().unwrap();
-        assert_eq!(counts.datasets.len(), COUNTED_DATASETS_MAX);
-        assert_eq!(counts.others.opened, 65_536 - 5_000);
+
+        let december = counter.due(noon_on("2023-01-01")).pop().unwrap();
+        assert_eq!(december.datasets.len(), COUNTED_DATASETS_MAX);
+        let (opened, listed) = (65_536, 5_000);
+        assert_eq!(december.others.opened, opened - listed);
     }
 }

@@ -526,30 +526,45 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
 mod tests {
     use super::*;
 
-    fn table(name: &str, rows: u64, digest: u128) -> Candidate<'_> {
+    /// Returns a table from day 1. Tables with the same `digest` have the same rows.
+    fn table(name: &str, Rows(rows): Rows, Digest(digest): Digest) -> Candidate<'_> {
         Candidate { name, day: 1, rows, digest, period: None }
     }
+
+    struct Rows(u64);
+    struct Digest(u128);
 
     fn dated<'a>(table: Candidate<'a>, first: &'a str, last: &'a str) -> Candidate<'a> {
         Candidate { period: Some((first, last)), ..table }
     }
 
-    /// Returns `+` for a table that is taken, and else the file that is taken in its place.
+    /// Describes for each table whether it is taken, or which file is taken in its place.
     fn verdicts(tables: &[Candidate<'_>]) -> Vec<String> {
         let shown = repeated(tables).into_iter().map(|verdict| match verdict {
-            None => "+".to_owned(),
-            Some(Repeated { same_as, differs: false }) => format!("={same_as}"),
-            Some(Repeated { same_as, differs: true }) => format!("~{same_as}"),
+            None => "taken".to_owned(),
+            Some(Repeated { same_as, differs: false }) => format!("copy of {same_as}"),
+            Some(Repeated { same_as, differs: true }) => format!("variant of {same_as}"),
         });
         shown.collect()
     }
 
     #[test]
-    fn different_rows_all_count_and_the_same_rows_count_once() {
-        let months = [table("01.csv", 5, 1), table("02.csv", 5, 2), table("03.csv", 0, 0)];
-        assert_eq!(verdicts(&months), ["+", "+", "+"]);
-        assert_eq!(verdicts(&[table("a.xlsx", 5, 1), table("b.csv", 5, 1)]), ["=b.csv", "+"]);
-        assert_eq!(verdicts(&[table("a.xlsx", 5, 1), table("a.xlsx", 5, 2)]), ["+", "+"]);
+    fn tables_with_different_rows_are_all_taken() {
+        let months = [
+            table("01.csv", Rows(5), Digest(1)),
+            table("02.csv", Rows(5), Digest(2)),
+            table("03.csv", Rows(0), Digest(0)),
+        ];
+        let sheets = [table("a.xlsx", Rows(5), Digest(1)), table("a.xlsx", Rows(5), Digest(2))];
+
+        assert_eq!(verdicts(&months), ["taken", "taken", "taken"]);
+        assert_eq!(verdicts(&sheets), ["taken", "taken"]);
+    }
+
+    #[test]
+    fn the_same_rows_are_taken_once() {
+        let tables = [table("a.xlsx", Rows(5), Digest(1)), table("b.csv", Rows(5), Digest(1))];
+        assert_eq!(verdicts(&tables), ["copy of b.csv", "taken"]);
     }
 
     #[test]
@@ -562,35 +577,60 @@ mod tests {
     }
 
     #[test]
-    fn another_extension_is_another_representation() {
-        assert_eq!(verdicts(&[table("a.csv", 5, 1), table("A.xlsx", 5, 2)]), ["+", "~a.csv"]);
-        assert_eq!(
-            verdicts(&[table("a.csv", 5, 1), table("a.csv.zip", 6, 2)]),
-            ["~a.csv.zip", "+"]
-        );
-        let first_sheet = [table("a.csv", 5, 1), table("a.xlsx", 5, 1), table("a.xlsx", 3, 2)];
-        assert_eq!(verdicts(&first_sheet), ["=a.xlsx", "+", "+"]);
-        let newer = Candidate { day: 32, ..table("a.xlsx", 5, 2) };
-        assert_eq!(verdicts(&[table("a.csv", 5, 1), newer]), ["~a.xlsx", "+"]);
+    fn a_name_with_another_extension_is_a_variant_of_the_same_table() {
+        let csv = table("a.csv", Rows(5), Digest(1));
+        let workbook = table("A.xlsx", Rows(5), Digest(2));
+        let longer_archive = table("a.csv.zip", Rows(6), Digest(2));
+
+        assert_eq!(verdicts(&[csv, workbook]), ["taken", "variant of a.csv"]);
+        assert_eq!(verdicts(&[csv, longer_archive]), ["variant of a.csv.zip", "taken"]);
+    }
+
+    #[test]
+    fn a_csv_file_that_repeats_one_sheet_of_a_workbook_is_left_out() {
+        let csv = table("a.csv", Rows(5), Digest(1));
+        let same_sheet = table("a.xlsx", Rows(5), Digest(1));
+        let other_sheet = table("a.xlsx", Rows(3), Digest(2));
+
+        assert_eq!(verdicts(&[csv, same_sheet, other_sheet]), ["copy of a.xlsx", "taken", "taken"]);
+    }
+
+    #[test]
+    fn the_newer_of_two_formats_is_taken() {
+        let older = table("a.csv", Rows(5), Digest(1));
+        let newer = Candidate { day: 32, ..table("a.xlsx", Rows(5), Digest(2)) };
+
+        assert_eq!(verdicts(&[older, newer]), ["variant of a.xlsx", "taken"]);
+    }
+
+    #[test]
+    fn two_formats_that_cover_different_years_are_both_taken() {
         let years = [
-            dated(table("a.csv", 5, 1), "2024-01-01", "2024-12-31"),
-            dated(table("a.xlsx", 5, 2), "2025-01-01", "2025-12-31"),
+            dated(table("a.csv", Rows(5), Digest(1)), "2024-01-01", "2024-12-31"),
+            dated(table("a.xlsx", Rows(5), Digest(2)), "2025-01-01", "2025-12-31"),
         ];
-        assert_eq!(verdicts(&years), ["+", "+"]);
+
+        assert_eq!(verdicts(&years), ["taken", "taken"]);
     }
 
     #[test]
     fn a_year_beside_its_months_is_left_out() {
-        let with_year = |name, digest| {
-            verdicts(&[
-                dated(table("01.csv", 2, 1), "2025-01-02", "2025-01-30"),
-                dated(table("02.csv", 3, u128::MAX), "2025-02-01", "2025-02-27"),
-                dated(table("next.csv", 1, 9), "2026-01-01", "2026-01-01"),
-                dated(table(name, 5, digest), "2025-01-02", "2025-02-27"),
-            ])
-        };
-        assert_eq!(with_year("year.csv", 0), ["+", "+", "+", "=01.csv"]);
-        assert_eq!(with_year("year.xlsx", 7), ["+", "+", "+", "~01.csv"]);
-        assert_eq!(with_year("company.csv", 7), ["+", "+", "+", "+"]);
+        let january = dated(table("01.csv", Rows(2), Digest(1)), "2025-01-02", "2025-01-30");
+        let february =
+            dated(table("02.csv", Rows(3), Digest(u128::MAX)), "2025-02-01", "2025-02-27");
+        let next_year = dated(table("next.csv", Rows(1), Digest(9)), "2026-01-01", "2026-01-01");
+        // The digest of two tables together is the wrapping sum of theirs.
+        let same_rows = Digest(january.digest.wrapping_add(february.digest));
+
+        for (name, digest, expected) in [
+            ("year.csv", same_rows, "copy of 01.csv"),
+            ("year.xlsx", Digest(7), "variant of 01.csv"),
+            // Other rows in the months' own format are other data.
+            ("company.csv", Digest(7), "taken"),
+        ] {
+            let both_months = dated(table(name, Rows(5), digest), "2025-01-02", "2025-02-27");
+            let tables = [january, february, next_year, both_months];
+            assert_eq!(verdicts(&tables), ["taken", "taken", "taken", expected]);
+        }
     }
 }

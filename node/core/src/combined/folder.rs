@@ -247,7 +247,7 @@ mod tests {
 
     use super::*;
 
-    fn store(folder: &Folder, key: &[u8], kind: &str) -> SealedFile {
+    fn seal_file(folder: &Folder, key: &[u8], kind: &str) -> SealedFile {
         let draft = folder.draft().unwrap();
         let mut out = ChecksumWriter::new(fs::File::create(draft.path()).unwrap());
         out.write_all(b"rows").unwrap();
@@ -255,32 +255,57 @@ mod tests {
         folder.seal(&draft, &blake3::hash(key), kind).unwrap()
     }
 
+    fn export_table(folder: &Folder, table: &SealedFile) -> io::Result<PathBuf> {
+        let draft = folder.draft().unwrap();
+        fs::write(draft.path(), "PAR1").unwrap();
+        table.keep_export(&blake3::hash(b"c"), &draft)
+    }
+
     #[test]
-    fn a_damaged_file_is_noticed_and_deleted() {
+    fn a_damaged_file_is_deleted_when_it_is_verified() {
         let data = tempfile::tempdir().unwrap();
-        let part = store(&Folder::new(data.path().join("one")), b"a", PART);
-        assert!(part.is_unchanged() && SealedFile::verify(part.path()).is_some());
+        let part = seal_file(&Folder::new(data.path().join("one")), b"a", PART);
+        assert!(part.is_unchanged());
+        assert!(SealedFile::verify(part.path()).is_some());
+
         fs::write(part.path(), "row").unwrap();
-        assert!(!part.is_unchanged() && SealedFile::verify(part.path()).is_none());
+        assert!(!part.is_unchanged());
+
+        let verified = SealedFile::verify(part.path());
+        assert!(verified.is_none());
         assert!(!part.path().exists());
+    }
+
+    #[test]
+    fn an_export_takes_space_but_is_not_listed() {
+        let data = tempfile::tempdir().unwrap();
+        let folder = Folder::new(data.path().join("one"));
+        seal_file(&folder, b"a", PART);
+        let table = seal_file(&folder, b"b", MERGED);
+        export_table(&folder, &table).unwrap();
+        let (sealed_file_bytes, export_bytes) = (24, 4);
+
+        let listed = folder.retain(|_, _, _| true).unwrap();
+
+        assert_eq!(listed.len(), 2);
+        assert_eq!(folder.bytes(), 2 * sealed_file_bytes + export_bytes);
     }
 
     #[test]
     fn an_export_is_deleted_with_its_table() {
         let data = tempfile::tempdir().unwrap();
         let folder = Folder::new(data.path().join("one"));
-        let part = store(&folder, b"a", PART);
-        let table = store(&folder, b"b", MERGED);
-        let export = || {
-            let draft = folder.draft().unwrap();
-            fs::write(draft.path(), "PAR1").unwrap();
-            table.keep_export(&blake3::hash(b"c"), &draft)
-        };
-        let path = export().unwrap();
-        assert_eq!((folder.retain(|_, _, _| true).unwrap().len(), folder.bytes()), (2, 52));
+        let part = seal_file(&folder, b"a", PART);
+        let table = seal_file(&folder, b"b", MERGED);
+        let export = export_table(&folder, &table).unwrap();
+
         folder.retain(|_, kind, _| kind == PART).unwrap();
-        assert!(part.path().exists() && !table.path().exists() && !path.exists());
-        assert_eq!(export().unwrap_err().kind(), io::ErrorKind::NotFound);
-        assert!(!path.exists());
+        assert!(part.path().exists());
+        assert!(!table.path().exists());
+        assert!(!export.exists());
+
+        let late_export = export_table(&folder, &table);
+        assert_eq!(late_export.unwrap_err().kind(), io::ErrorKind::NotFound);
+        assert!(!export.exists());
     }
 }

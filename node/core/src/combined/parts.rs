@@ -499,17 +499,33 @@ mod tests {
 
     use super::*;
 
+    /// Polls a future once.
+    fn is_ready(future: &mut (impl Future<Output = ()> + Unpin)) -> bool {
+        future.now_or_never().is_some()
+    }
+
     #[test]
     fn a_file_that_failed_on_a_full_disk_is_retried_when_space_is_freed() {
-        // The last measurement is from before the disk was full.
+        let free_at_failure = 100;
         let free_bytes = watch::Sender::new(u64::MAX);
-        let mut after_shortage = Box::pin(space_freed(free_bytes.subscribe(), Some(100)));
-        let mut after_other_failure = Box::pin(space_freed(free_bytes.subscribe(), None));
-        assert_eq!(after_shortage.as_mut().now_or_never(), None);
+        let mut retry = Box::pin(space_freed(free_bytes.subscribe(), Some(free_at_failure)));
+        assert!(!is_ready(&mut retry), "the measurement is from before the disk was full");
+
         free_bytes.send_replace(FREED_BYTES_MIN);
-        assert_eq!(after_shortage.as_mut().now_or_never(), None);
+        assert!(!is_ready(&mut retry), "too little has been freed since the failure");
+
+        free_bytes.send_replace(free_at_failure + FREED_BYTES_MIN);
+        assert!(is_ready(&mut retry));
+    }
+
+    #[test]
+    fn freed_space_does_not_retry_a_file_that_failed_for_another_reason() {
+        let no_shortage = None;
+        let free_bytes = watch::Sender::new(u64::MAX);
+        let mut retry = Box::pin(space_freed(free_bytes.subscribe(), no_shortage));
+
         free_bytes.send_replace(FREED_BYTES_MIN + 100);
-        assert_eq!(after_shortage.as_mut().now_or_never(), Some(()));
-        assert_eq!(after_other_failure.as_mut().now_or_never(), None);
+
+        assert!(!is_ready(&mut retry));
     }
 }

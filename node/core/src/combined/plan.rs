@@ -502,7 +502,7 @@ fn planned_file(
 mod tests {
     use super::*;
 
-    fn file(agency: u8, name: &str, bytes: u64) -> PlannedFile {
+    fn planned_file(agency: u8, name: &str, bytes: u64) -> PlannedFile {
         let id = AgencyId::from_bytes([agency; 32]);
         let dataset = EntityId::from_bytes([1; 16]);
         PlannedFile {
@@ -523,17 +523,27 @@ mod tests {
 
     #[test]
     fn an_agency_with_many_files_does_not_displace_another() {
-        let mut files: Vec<_> = (0..45_000).map(|n| file(1, &format!("{n}.csv"), 10)).collect();
-        let modest = file(2, "ledger.csv", 100 * TABLE_BYTES_MIN);
-        files.push(modest.clone());
+        let (flooding_agency, modest_agency) = (1, 2);
+        let tiny_file = |number| planned_file(flooding_agency, &format!("{number}.csv"), 10);
+        let mut files: Vec<_> = (0..45_000).map(tiny_file).collect();
+        let ledger = planned_file(modest_agency, "ledger.csv", 100 * TABLE_BYTES_MIN);
+        files.push(ledger.clone());
+
         let wanted = within_limit(files.iter());
-        assert!(wanted.contains(&modest.key));
-        assert_eq!(wanted.len(), 40_960 - 100 + 1);
+
+        assert!(wanted.contains(&ledger.key));
+        // The limit holds 40,960 files of the minimum size, and the ledger takes the room of 100.
+        let tiny_files_kept = 40_960 - 100;
+        assert_eq!(wanted.len(), tiny_files_kept + 1);
     }
 
     #[test]
     fn a_false_size_excludes_only_its_own_agency() {
-        let files = [file(1, "a.csv", u64::MAX), file(1, "b.csv", 1), file(2, "a.csv", 1)];
+        let files = [
+            planned_file(1, "a.csv", u64::MAX),
+            planned_file(1, "b.csv", 1),
+            planned_file(2, "a.csv", 1),
+        ];
         assert_eq!(within_limit(files.iter()), HashSet::from([files[2].key]));
     }
 }

@@ -421,15 +421,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repeated_failure_is_reported_and_retried_less_often() {
+    fn a_failure_is_reported_only_when_it_repeats() {
         let mut eraser = Eraser::new();
         let error = std::io::Error::other("the disk is full");
-        let mut fail = || {
+
+        eraser.failed_erasures.add(&error);
+        assert_eq!(eraser.failure(), None);
+
+        eraser.failed_erasures.add(&error);
+        assert_eq!(eraser.failure(), Some(error.to_string()));
+    }
+
+    #[test]
+    fn the_backoff_after_a_failure_doubles_up_to_a_limit() {
+        let mut eraser = Eraser::new();
+        let error = std::io::Error::other("the disk is full");
+
+        let mut backoffs = Vec::new();
+        for _ in 0..102 {
             eraser.failed_erasures.add(&error);
-            (eraser.failure(), eraser.failed_erasures.backoff())
-        };
-        assert_eq!(fail(), (None, RETRY_MIN));
-        assert_eq!(fail(), (Some(error.to_string()), RETRY_MIN * 2));
-        assert_eq!((0..100).map(|_| fail().1).max(), Some(RETRY_MAX));
+            backoffs.push(eraser.failed_erasures.backoff());
+        }
+
+        assert_eq!(backoffs[..2], [RETRY_MIN, RETRY_MIN * 2]);
+        assert_eq!(backoffs.iter().max(), Some(&RETRY_MAX));
     }
 }

@@ -72,40 +72,63 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(60 * 60);
     const NOW: Timestamp = Timestamp::from_millis(1_000_000_000_000);
 
-    fn wait(every: Duration, ended: RunResult, jitter: u64) -> Duration {
+    fn wait_after(every: Duration, ended: RunResult, jitter: u64) -> Duration {
         next(NOW, every, ended, jitter).since(NOW)
     }
 
-    fn failure(failures: u32) -> RunResult {
+    fn transient_failures(failures: u32) -> RunResult {
         RunResult::Failure { failures, is_transient: true, retry_after: None }
     }
 
     #[test]
     fn the_interval_is_kept_within_a_tenth() {
+        let interval = 6 * HOUR;
+        let allowed = interval * 9 / 10..=interval * 11 / 10;
+
         for jitter in [0, 1, 999, 2_000, 2_001, u64::MAX] {
-            let wait = wait(6 * HOUR, RunResult::Success, jitter);
-            assert!(wait >= 6 * HOUR * 9 / 10 && wait <= 6 * HOUR * 11 / 10, "{wait:?}");
+            let wait = wait_after(interval, RunResult::Success, jitter);
+            assert!(allowed.contains(&wait), "{wait:?}");
         }
-        assert_ne!(wait(HOUR, RunResult::Success, 1), wait(HOUR, RunResult::Success, 1_000));
     }
 
     #[test]
-    fn failures_are_retried_with_exponential_backoff() {
-        assert!(wait(6 * HOUR, failure(1), 500) < HOUR / 4);
-        assert!(wait(6 * HOUR, failure(3), 500) > wait(6 * HOUR, failure(1), 500));
-        for failures in [10, 40, u32::MAX] {
-            assert!(wait(6 * HOUR, failure(failures), 5_000) <= 6 * HOUR);
+    fn jitter_varies_the_interval() {
+        let wait_with_jitter = |jitter| wait_after(HOUR, RunResult::Success, jitter);
+        assert_ne!(wait_with_jitter(1), wait_with_jitter(1_000));
+    }
+
+    #[test]
+    fn transient_failures_are_retried_soon_and_then_less_often() {
+        let (interval, jitter) = (6 * HOUR, 500);
+
+        let after_one = wait_after(interval, transient_failures(1), jitter);
+        let after_three = wait_after(interval, transient_failures(3), jitter);
+
+        assert!(after_one < HOUR / 4);
+        assert!(after_three > after_one);
+    }
+
+    #[test]
+    fn the_backoff_never_exceeds_the_interval() {
+        let (interval, jitter) = (6 * HOUR, 5_000);
+        for count in [10, 40, u32::MAX] {
+            assert!(wait_after(interval, transient_failures(count), jitter) <= interval);
         }
-        let lasting = RunResult::Failure { failures: 1, is_transient: false, retry_after: None };
-        assert!(wait(6 * HOUR, lasting, 0) > 5 * HOUR);
+    }
+
+    #[test]
+    fn a_permanent_failure_waits_about_the_usual_interval() {
+        let (interval, jitter) = (6 * HOUR, 0);
+        let permanent = RunResult::Failure { failures: 1, is_transient: false, retry_after: None };
+        assert!(wait_after(interval, permanent, jitter) > 5 * HOUR);
     }
 
     #[test]
     fn retry_after_is_honoured_up_to_a_limit() {
         let asks =
             |time| RunResult::Failure { failures: 1, is_transient: true, retry_after: Some(time) };
-        assert_eq!(wait(HOUR, asks(3 * HOUR), 0), 3 * HOUR);
-        assert_eq!(wait(HOUR, asks(1_000 * HOUR), 0), WAIT_MAX);
+        assert_eq!(wait_after(HOUR, asks(3 * HOUR), 0), 3 * HOUR);
+        assert_eq!(wait_after(HOUR, asks(1_000 * HOUR), 0), WAIT_MAX);
     }
 
     #[test]

@@ -177,8 +177,12 @@ impl Networks {
 mod tests {
     use super::*;
 
-    fn public(text: &str) -> bool {
-        is_public(text.parse().unwrap())
+    fn network(text: &str) -> Network {
+        text.parse().unwrap()
+    }
+
+    fn ip(text: &str) -> IpAddr {
+        text.parse().unwrap()
     }
 
     #[test]
@@ -217,7 +221,7 @@ mod tests {
             "2002:7f00:1::",
             "3fff::1",
         ] {
-            assert!(!public(inside), "{inside}");
+            assert!(!is_public(ip(inside)), "{inside}");
         }
     }
 
@@ -237,42 +241,49 @@ mod tests {
             "::ffff:8.8.8.8",
             "64:ff9b::8.8.8.8",
         ] {
-            assert!(public(outside), "{outside}");
+            assert!(is_public(ip(outside)), "{outside}");
         }
     }
 
     #[test]
     fn parsed_networks_contain_their_addresses() {
-        let networks = ["10.20.0.0/16", "192.0.2.7", "fd00::/8"].map(str::to_owned);
-        let networks = Networks::read(&networks).unwrap();
-        for (address, is_in) in [
-            ("10.20.255.1", true),
-            ("10.21.0.1", false),
-            ("192.0.2.7", true),
-            ("192.0.2.8", false),
-            ("fd12::1", true),
-            ("fe80::1", false),
-            ("::ffff:10.20.0.1", true),
-        ] {
-            assert_eq!(networks.contains(address.parse().unwrap()), is_in, "{address}");
+        let listed = ["10.20.0.0/16", "192.0.2.7", "fd00::/8"].map(str::to_owned);
+        let networks = Networks::read(&listed).unwrap();
+
+        for inside in ["10.20.255.1", "192.0.2.7", "fd12::1", "::ffff:10.20.0.1"] {
+            assert!(networks.contains(ip(inside)), "{inside}");
         }
-        assert!("0.0.0.0/0".parse::<Network>().unwrap().contains("8.8.8.8".parse().unwrap()));
-        assert!("::/0".parse::<Network>().unwrap().contains("::1".parse().unwrap()));
+        for outside in ["10.21.0.1", "192.0.2.8", "fe80::1"] {
+            assert!(!networks.contains(ip(outside)), "{outside}");
+        }
     }
 
     #[test]
-    fn host_bits_and_bare_addresses_are_accepted_but_leading_zeros_are_not() {
-        let network: Network = "10.20.3.4/16".parse().unwrap();
-        assert_eq!(network.to_string(), "10.20.3.4/16");
-        assert!(network.contains("10.20.0.1".parse().unwrap()));
-        assert!(!network.contains("10.21.0.1".parse().unwrap()));
-        for (text, shown) in [
+    fn a_prefix_of_zero_contains_every_address() {
+        assert!(network("0.0.0.0/0").contains(ip("8.8.8.8")));
+        assert!(network("::/0").contains(ip("::1")));
+    }
+
+    #[test]
+    fn the_host_bits_of_a_network_are_ignored() {
+        assert!(network("10.20.3.4/16").contains(ip("10.20.0.1")));
+        assert!(!network("10.20.3.4/16").contains(ip("10.21.0.1")));
+    }
+
+    #[test]
+    fn a_network_is_shown_as_written_with_its_prefix_length() {
+        for (written, shown) in [
+            ("10.20.3.4/16", "10.20.3.4/16"),
             ("192.0.2.7", "192.0.2.7/32"),
             ("fd00::1", "fd00::1/128"),
             ("::ffff:10.20.0.0/112", "::ffff:10.20.0.0/112"),
         ] {
-            assert_eq!(text.parse::<Network>().unwrap().to_string(), shown);
+            assert_eq!(network(written).to_string(), shown);
         }
+    }
+
+    #[test]
+    fn leading_zeros_are_rejected() {
         assert!("010.20.0.0/16".parse::<Network>().is_err());
     }
 

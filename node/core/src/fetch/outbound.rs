@@ -236,30 +236,34 @@ mod tests {
 
     use super::*;
 
-    fn read(settings: Value, peer_proxy: Option<&str>) -> Result<Outbound, String> {
+    /// Reads the settings in a folder where the file `login` holds credentials.
+    fn read_outbound(settings: Value, peer_proxy: Option<&str>) -> Result<Outbound, String> {
         let folder = tempfile::tempdir().unwrap();
         key_file::write(&folder.path().join("login"), "\u{feff}a:b\r\n".as_bytes(), 0o600).unwrap();
         Outbound::read(&serde_json::from_value(settings).unwrap(), peer_proxy, folder.path())
     }
 
-    fn describe(policy: &Policy) -> Option<(&str, bool)> {
-        let proxy = policy.proxy.as_ref()?;
-        Some((proxy.authority(), proxy.connect_request("x:1").contains("Basic YTpi\r\n")))
+    fn describe_proxy(policy: &Policy) -> String {
+        let Some(proxy) = &policy.proxy else { return "no proxy".to_owned() };
+        let has_login = proxy.connect_request("x:1").contains("Basic YTpi\r\n");
+        format!("{}{}", proxy.authority(), if has_login { " with login" } else { "" })
     }
 
     #[test]
-    fn the_released_proxy_setting_stays_for_peers_only() {
-        let login = json!({ "proxy_credentials_file": "login" });
-        let both = json!({ "proxy": "http://new:1", "proxy_credentials_file": "login" });
-        for (settings, peer_proxy, web, peers) in [
-            (json!({}), Some("old:1"), None, ("old:1", false)),
-            (login, Some("old:1"), None, ("old:1", true)),
-            (both.clone(), None, Some(("new:1", true)), ("new:1", true)),
-            (both.clone(), Some("new:1"), Some(("new:1", true)), ("new:1", true)),
-            (both, Some("old:1"), Some(("new:1", true)), ("old:1", false)),
+    fn the_top_level_proxy_setting_applies_only_to_peers() {
+        let only_login = json!({ "proxy_credentials_file": "login" });
+        let new_proxy = json!({ "proxy": "http://new:1", "proxy_credentials_file": "login" });
+
+        for (outbound_table, top_level_proxy, for_web, for_peers) in [
+            (json!({}), Some("old:1"), "no proxy", "old:1"),
+            (only_login, Some("old:1"), "no proxy", "old:1 with login"),
+            (new_proxy.clone(), None, "new:1 with login", "new:1 with login"),
+            (new_proxy.clone(), Some("new:1"), "new:1 with login", "new:1 with login"),
+            (new_proxy, Some("old:1"), "new:1 with login", "old:1"),
         ] {
-            let outbound = read(settings, peer_proxy).unwrap();
-            assert_eq!((describe(&outbound.web), describe(outbound.peers())), (web, Some(peers)));
+            let outbound = read_outbound(outbound_table, top_level_proxy).unwrap();
+            assert_eq!(describe_proxy(&outbound.web), for_web);
+            assert_eq!(describe_proxy(outbound.peers()), for_peers);
         }
     }
 
@@ -275,7 +279,7 @@ mod tests {
             (json!({ "proxy_credentials_file": "login" }), "proxy_credentials_file"),
             (json!({ "credentials": missing }), "credentials"),
         ] {
-            let error = read(settings, None).unwrap_err();
+            let error = read_outbound(settings, None).unwrap_err();
             assert!(error.starts_with(&format!("`outbound.{name}`: ")), "{error}");
             assert!(!error.contains("secret"), "{error}");
         }

@@ -35,23 +35,45 @@ pub(super) fn pause(error: &FetchError, retries: u32, left: Duration) -> Option<
 mod tests {
     use super::*;
 
+    const AMPLE_TIME: Duration = Duration::from_secs(999);
+
+    fn response(status: u16, retry_after: Option<u64>) -> FetchError {
+        FetchError::Status { address: String::new(), status, retry_after }
+    }
+
     #[test]
-    fn pauses_stay_within_their_limits() {
-        for (status, retry_after, retries, left, expected) in [
-            (429, Some(10), 0, 999, Some(10)),
-            (429, Some(0), 0, 999, Some(1)),
-            (503, Some(300), 0, 999, Some(300)),
-            (429, None, 0, 999, Some(2)),
-            (429, None, 5, 999, Some(64)),
-            (429, Some(1), 6, 999, None),
-            (429, Some(301), 0, 999, None),
-            (429, Some(10), 0, 10, None),
-            (503, None, 0, 999, None),
-            (500, Some(1), 0, 999, None),
-        ] {
-            let error = FetchError::Status { address: String::new(), status, retry_after };
-            let found = pause(&error, retries, Duration::from_secs(left));
-            assert_eq!(found, expected.map(Duration::from_secs), "{error:?} {retries}");
+    fn a_pause_follows_retry_after_between_one_second_and_five_minutes() {
+        let retries = 0;
+        for (status, retry_after, pause_seconds) in
+            [(429, 10, Some(10)), (429, 0, Some(1)), (503, 300, Some(300)), (429, 301, None)]
+        {
+            let error = response(status, Some(retry_after));
+            let expected = pause_seconds.map(Duration::from_secs);
+            assert_eq!(pause(&error, retries, AMPLE_TIME), expected, "{error:?}");
         }
+    }
+
+    #[test]
+    fn without_retry_after_the_pause_doubles_with_each_retry() {
+        let pause_after = |retries| pause(&response(429, None), retries, AMPLE_TIME);
+        assert_eq!(pause_after(0), Some(Duration::from_secs(2)));
+        assert_eq!(pause_after(5), Some(Duration::from_secs(64)));
+    }
+
+    #[test]
+    fn a_request_is_given_up_after_six_retries() {
+        assert_eq!(pause(&response(429, Some(1)), 6, AMPLE_TIME), None);
+    }
+
+    #[test]
+    fn a_pause_must_end_before_the_deadline() {
+        let time_left = Duration::from_secs(10);
+        assert_eq!(pause(&response(429, Some(10)), 0, time_left), None);
+    }
+
+    #[test]
+    fn a_server_error_is_not_taken_for_a_rate_limit() {
+        assert_eq!(pause(&response(503, None), 0, AMPLE_TIME), None);
+        assert_eq!(pause(&response(500, Some(1)), 0, AMPLE_TIME), None);
     }
 }

@@ -206,9 +206,10 @@ mod tests {
     use super::*;
 
     const LINK: &str = "https://a.example/closed/a.csv";
-    const RULES: &[u8] = b"User-agent: *\nDisallow: /closed";
+    const DISALLOWING_RULES: &[u8] = b"User-agent: *\nDisallow: /closed";
 
-    fn check(
+    /// Checks [`LINK`]. If `robots.txt` is requested, the host returns `response`.
+    fn check_link_at_hour(
         cache: &RobotsCache,
         hour: u64,
         response: Result<Vec<u8>, FetchError>,
@@ -225,31 +226,48 @@ mod tests {
         })
     }
 
-    fn status(status: u16) -> FetchError {
+    fn http_error(status: u16) -> FetchError {
         FetchError::Status { address: String::new(), status, retry_after: None }
     }
 
     #[test]
     fn rules_are_cached_for_a_day_and_outlive_a_server_error() {
         let cache = RobotsCache::default();
-        let reason = |hour, response| check(&cache, hour, response).unwrap_err().to_string();
-        assert!(reason(0, Err(status(500))).contains("rules are unknown"));
-        assert!(reason(0, Ok(RULES.to_vec())).contains("disallows"));
-        assert!(reason(23, Err(status(404))).contains("disallows"));
-        assert!(reason(24, Err(status(503))).contains("disallows"));
-        assert_eq!(check(&cache, 48, Err(status(429))), Err(status(429)));
-        assert_eq!(check(&cache, 48, Err(status(404))), Ok(()));
+        let refusal_at_hour = |hour, robots_response| {
+            check_link_at_hour(&cache, hour, robots_response).unwrap_err().to_string()
+        };
+
+        let before_any_rules = refusal_at_hour(0, Err(http_error(500)));
+        assert!(before_any_rules.contains("rules are unknown"));
+
+        let with_fresh_rules = refusal_at_hour(0, Ok(DISALLOWING_RULES.to_vec()));
+        assert!(with_fresh_rules.contains("disallows"));
+
+        let within_a_day = refusal_at_hour(23, Err(http_error(404)));
+        assert!(within_a_day.contains("disallows"));
+
+        let during_a_server_error = refusal_at_hour(24, Err(http_error(503)));
+        assert!(during_a_server_error.contains("disallows"));
+
+        let while_rate_limited = check_link_at_hour(&cache, 48, Err(http_error(429)));
+        assert_eq!(while_rate_limited, Err(http_error(429)));
+
+        let after_the_rules_are_deleted = check_link_at_hour(&cache, 48, Err(http_error(404)));
+        assert_eq!(after_the_rules_are_deleted, Ok(()));
     }
 
     #[test]
     fn a_host_is_down_only_if_its_robots_file_fails() {
         let cache = RobotsCache::default();
-        check(&cache, 0, Err(status(404))).unwrap();
-        assert!(!cache.note_failure(LINK));
-        let address = "https://a.example/robots.txt".to_owned();
-        let down = FetchError::Unreachable { address, reason: String::new() };
-        assert!(check(&cache, 0, Err(down)).unwrap_err().may_pass());
-        assert!(cache.note_failure(LINK));
+
+        check_link_at_hour(&cache, 0, Err(http_error(404))).unwrap();
+        let is_host_down = cache.note_failure(LINK);
+        assert!(!is_host_down, "it responded to the request for robots.txt");
+
+        let error = check_link_at_hour(&cache, 0, Err(unanswered(""))).unwrap_err();
+        assert!(error.may_pass());
+        let is_host_down = cache.note_failure(LINK);
+        assert!(is_host_down);
     }
 
     fn unanswered(reason: &str) -> FetchError {
@@ -258,24 +276,40 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_robots_file_does_not_make_a_link_fail() {
+    fn a_silent_robots_file_means_that_the_rules_are_unknown() {
         for reason in [RESPONSE_TIMED_OUT, CLOSED_EARLY] {
             let cache = RobotsCache::default();
-            let error = check(&cache, 0, Err(unanswered(reason))).unwrap_err();
+
+            let error = check_link_at_hour(&cache, 0, Err(unanswered(reason))).unwrap_err();
+
             assert!(matches!(error, FetchError::Refused { .. }), "{error}");
             assert_eq!(fetch_cause(&error), Some(FetchCause::RulesUnknown), "{error}");
-            check(&cache, 1, Err(status(404))).unwrap();
-            assert_eq!(check(&cache, 25, Err(unanswered(reason))), Ok(()));
-            assert!(cache.note_failure(LINK));
+        }
+    }
+
+    #[test]
+    fn a_silent_robots_file_leaves_the_last_known_rules_in_force() {
+        for reason in [RESPONSE_TIMED_OUT, CLOSED_EARLY] {
+            let cache = RobotsCache::default();
+            check_link_at_hour(&cache, 0, Err(unanswered(reason))).unwrap_err();
+            // A missing robots.txt allows everything.
+            check_link_at_hour(&cache, 1, Err(http_error(404))).unwrap();
+
+            let a_day_later = check_link_at_hour(&cache, 25, Err(unanswered(reason)));
+
+            assert_eq!(a_day_later, Ok(()));
+            let is_host_down = cache.note_failure(LINK);
+            assert!(is_host_down);
         }
     }
 
     #[test]
     fn an_unanswered_request_is_not_repeated_at_once() {
         let cache = RobotsCache::default();
-        let error = check(&cache, 0, Err(unanswered("the connection failed"))).unwrap_err();
-        assert_eq!(check(&cache, 0, Ok(Vec::new())), Err(error));
-        assert_eq!(check(&cache, 1, Ok(Vec::new())), Ok(()));
+        let error =
+            check_link_at_hour(&cache, 0, Err(unanswered("the connection failed"))).unwrap_err();
+        assert_eq!(check_link_at_hour(&cache, 0, Ok(Vec::new())), Err(error));
+        assert_eq!(check_link_at_hour(&cache, 1, Ok(Vec::new())), Ok(()));
     }
 
     #[test]

@@ -174,7 +174,8 @@ mod tests {
     }
 
     #[test]
-    fn others_are_refused_and_their_secrets_not_repeated() {
+    fn an_invalid_url_is_refused_without_repeating_its_password() {
+        // "hemlig" is the password.
         for bad in [
             "ftp://data.example/a",
             "file:///etc/passwd",
@@ -194,15 +195,20 @@ mod tests {
     }
 
     #[test]
-    fn a_redirect_is_resolved_but_not_from_https_to_http() {
-        let address = CheckedUrl::read("https://data.example/a/b?c").unwrap();
-        assert_eq!(address.redirect_to(b"../d").unwrap().as_str(), "https://data.example/d");
-        assert_eq!(
-            address.redirect_to(b"//other.example/").unwrap().as_str(),
-            "https://other.example/"
-        );
+    fn a_redirect_is_resolved_against_the_requested_url() {
+        let url = CheckedUrl::read("https://data.example/a/b?c").unwrap();
+        for (location, resolved) in
+            [("../d", "https://data.example/d"), ("//other.example/", "https://other.example/")]
+        {
+            assert_eq!(url.redirect_to(location.as_bytes()).unwrap().as_str(), resolved);
+        }
+    }
+
+    #[test]
+    fn a_redirect_to_a_less_safe_scheme_or_port_is_refused() {
+        let url = CheckedUrl::read("https://data.example/a/b?c").unwrap();
         for bad in ["http://data.example/", "file:///etc/passwd", "https://data.example:22/"] {
-            assert!(address.redirect_to(bad.as_bytes()).is_err(), "{bad}");
+            assert!(url.redirect_to(bad.as_bytes()).is_err(), "{bad}");
         }
     }
 }

@@ -356,7 +356,7 @@ mod tests {
 
     use super::*;
 
-    fn uploads() -> (tempfile::TempDir, Uploads) {
+    fn empty_uploads() -> (tempfile::TempDir, Uploads) {
         let folder = tempfile::tempdir().unwrap();
         let uploads = Uploads::among(Files::own(folder.path()).unwrap());
         (folder, uploads)
@@ -366,42 +366,86 @@ mod tests {
         FileId::from_bytes(*blake3::hash(text.as_bytes()).as_bytes())
     }
 
-    #[test]
-    fn an_interrupted_upload_resumes_even_after_a_restart() {
-        let (folder, uploads) = uploads();
-        let id = uploads.begin(Some(hash("abcdef")), 6).unwrap();
-        uploads.go_on(&id, 0).unwrap().write_all(b"abc").unwrap();
-        assert!(matches!(uploads.whole(&id), Err(UploadError::NotWhole { arrived: 3, bytes: 6 })));
+    fn reopen(folder: &tempfile::TempDir) -> Uploads {
+        Uploads::among(Files::own(folder.path()).unwrap())
+    }
 
-        let again = Uploads::among(Files::own(folder.path()).unwrap());
-        assert_eq!(again.begin(Some(hash("abcdef")), 6).unwrap(), id, "it is found by its hash");
-        assert_eq!(again.arrived(&id).unwrap(), 3);
-        assert!(matches!(again.go_on(&id, 2), Err(UploadError::Elsewhere(3))));
-        again.go_on(&id, 3).unwrap().write_all(b"def").unwrap();
-        assert_eq!(again.whole(&id).unwrap().file, hash("abcdef"));
-        assert_eq!(again.whole(&id).unwrap().bytes, 6, "it waits until it is forgotten");
-        again.forget(&id);
-        assert!(matches!(again.whole(&id), Err(UploadError::NotFound)));
+    fn write_at(uploads: &Uploads, id: &UploadId, offset: u64, bytes: &[u8]) {
+        uploads.go_on(id, offset).unwrap().write_all(bytes).unwrap();
+    }
+
+    fn stored_file_count(folder: &tempfile::TempDir) -> usize {
+        fs::read_dir(folder.path().join("files")).unwrap().count()
+    }
+
+    fn backdate_all_files(folder: &tempfile::TempDir, age: Duration) {
+        for entry in fs::read_dir(folder.path().join("files")).unwrap() {
+            let file = File::options().write(true).open(entry.unwrap().path()).unwrap();
+            file.set_modified(SystemTime::now() - age).unwrap();
+        }
     }
 
     #[test]
-    fn metadata_survives_a_restart_and_ends_with_its_upload() {
-        let (folder, uploads) = uploads();
+    fn an_interrupted_upload_resumes_even_after_a_restart() {
+        let (folder, uploads) = empty_uploads();
+        let id = uploads.begin(Some(hash("abcdef")), 6).unwrap();
+        write_at(&uploads, &id, 0, b"abc");
+        assert!(matches!(uploads.whole(&id), Err(UploadError::NotWhole { arrived: 3, bytes: 6 })));
+
+        let restarted = reopen(&folder);
+        let resumed_id = restarted.begin(Some(hash("abcdef")), 6).unwrap();
+        assert_eq!(resumed_id, id, "it is found by its hash");
+        assert_eq!(restarted.arrived(&id).unwrap(), 3);
+
+        let at_wrong_offset = restarted.go_on(&id, 2);
+        assert!(matches!(at_wrong_offset, Err(UploadError::Elsewhere(3))));
+
+        write_at(&restarted, &id, 3, b"def");
+        assert_eq!(restarted.whole(&id).unwrap().file, hash("abcdef"));
+    }
+
+    #[test]
+    fn a_complete_upload_stays_until_it_is_forgotten() {
+        let (_folder, uploads) = empty_uploads();
+        let id = uploads.begin(Some(hash("abcdef")), 6).unwrap();
+        write_at(&uploads, &id, 0, b"abcdef");
+
+        uploads.whole(&id).unwrap();
+        assert_eq!(uploads.whole(&id).unwrap().bytes, 6, "it can be read again");
+
+        uploads.forget(&id);
+        assert!(matches!(uploads.whole(&id), Err(UploadError::NotFound)));
+    }
+
+    #[test]
+    fn metadata_survives_a_restart() {
+        let (folder, uploads) = empty_uploads();
         let id = uploads.begin(Some(hash("abc")), 3).unwrap();
         assert_eq!(uploads.metadata(&id).unwrap(), b"", "as for an upload of an older release");
         uploads.set_metadata(&id, b"filename YS5jc3Y=").unwrap();
-        let again = Uploads::among(Files::own(folder.path()).unwrap());
-        again.retain(KEPT_FOR).unwrap();
-        assert_eq!(again.metadata(&id).unwrap(), b"filename YS5jc3Y=");
+
+        let restarted = reopen(&folder);
+        restarted.retain(KEPT_FOR).unwrap();
+
+        assert_eq!(restarted.metadata(&id).unwrap(), b"filename YS5jc3Y=");
+    }
+
+    #[test]
+    fn metadata_is_deleted_once_its_upload_is_gone() {
+        let (folder, uploads) = empty_uploads();
+        let id = uploads.begin(Some(hash("abc")), 3).unwrap();
+        uploads.set_metadata(&id, b"filename YS5jc3Y=").unwrap();
+
         // Sharing moves the file away.
-        fs::remove_file(again.place(&id)).unwrap();
-        again.retain(KEPT_FOR).unwrap();
-        assert_eq!(fs::read_dir(folder.path().join("files")).unwrap().count(), 0);
+        fs::remove_file(uploads.place(&id)).unwrap();
+        uploads.retain(KEPT_FOR).unwrap();
+
+        assert_eq!(stored_file_count(&folder), 0);
     }
 
     #[test]
     fn content_that_does_not_match_its_hash_is_rejected() {
-        let (_folder, uploads) = uploads();
+        let (_folder, uploads) = empty_uploads();
         let id = uploads.begin(Some(hash("abc")), 3).unwrap();
         uploads.go_on(&id, 0).unwrap().write_all(b"xyz").unwrap();
         assert!(matches!(uploads.whole(&id), Err(UploadError::Others)));
@@ -409,34 +453,40 @@ mod tests {
     }
 
     #[test]
-    fn pending_uploads_are_limited_and_idle_ones_are_evicted() {
-        let (folder, uploads) = uploads();
-        let begun = (0..2_000).filter_map(|_| uploads.begin(None, 1).ok()).count();
-        assert_eq!(begun, 64, "as docs/reference/resource-limits.md promises");
-        let chosen = uploads.files.draft();
-        fs::write(chosen.path(), "abc").unwrap();
-        uploads.hold(&Files::received(chosen).unwrap()).unwrap();
-        assert!(matches!(
-            uploads.begin(None, SHARED_FILE_BYTES_MAX + 1),
-            Err(UploadError::TooLarge)
-        ));
-        for entry in fs::read_dir(folder.path().join("files")).unwrap() {
-            let file = File::options().write(true).open(entry.unwrap().path()).unwrap();
-            file.set_modified(SystemTime::now() - 2 * KEPT_IF_FULL).unwrap();
-        }
-        uploads.begin(None, 1).unwrap();
-        assert_eq!(fs::read_dir(folder.path().join("files")).unwrap().count(), 1);
+    fn pending_uploads_are_limited_until_they_are_idle() {
+        let (folder, uploads) = empty_uploads();
+        let begin_upload = || uploads.begin(None, 1);
+
+        let accepted = (0..2_000).filter(|_| begin_upload().is_ok()).count();
+        assert_eq!(accepted, 64, "as docs/reference/resource-limits.md promises");
+
+        // A file that has arrived whole is held in spite of the limit.
+        let draft = uploads.files.draft();
+        fs::write(draft.path(), "abc").unwrap();
+        uploads.hold(&Files::received(draft).unwrap()).unwrap();
+
+        backdate_all_files(&folder, 2 * KEPT_IF_FULL);
+        begin_upload().unwrap();
+        assert_eq!(stored_file_count(&folder), 1, "the idle ones are evicted");
     }
 
     #[test]
-    fn an_upload_id_cannot_name_another_file() {
-        let name = "0".repeat(32);
-        for wrong in
-            ["", "-", "../key-1", "0-1", &name, &format!("{name}-01"), &format!("{name}-+1")]
+    fn an_upload_above_the_size_limit_is_refused() {
+        let (_folder, uploads) = empty_uploads();
+        let refused = uploads.begin(None, SHARED_FILE_BYTES_MAX + 1);
+        assert!(matches!(refused, Err(UploadError::TooLarge)));
+    }
+
+    #[test]
+    fn an_upload_id_is_a_hex_name_and_a_plain_number() {
+        let is_valid = |text: &str| text.parse::<UploadId>().is_ok();
+        let hex = "0".repeat(32);
+
+        assert!(is_valid(&format!("{hex}-1")));
+        assert!(is_valid(&format!("{hex}{hex}-1")));
+        for wrong in ["", "-", "../key-1", "0-1", &hex, &format!("{hex}-01"), &format!("{hex}-+1")]
         {
-            assert!(wrong.parse::<UploadId>().is_err(), "{wrong}");
+            assert!(!is_valid(wrong), "{wrong}");
         }
-        assert!(format!("{name}-1").parse::<UploadId>().is_ok());
-        assert!(format!("{name}{name}-1").parse::<UploadId>().is_ok());
     }
 }

@@ -92,12 +92,20 @@ mod tests {
 
     #[test]
     fn a_person_cannot_pass_for_another_actor() {
-        for given in ["operator", "link:0a1b2c3d", "Åsa (sso:7)", "x\n\u{202e}y", ""] {
-            let name = clean_name(given);
+        for misleading in ["operator", "link:0a1b2c3d", "Åsa (sso:7)", "x\n\u{202e}y", ""] {
+            let name = clean_name(misleading);
             let person = Actor::Person { name: &name, subject: "a (sso:b)" };
-            assert_eq!(Actor::parse(&person.to_string()), person, "{given}");
+            assert_eq!(Actor::parse(&person.to_string()), person, "{misleading}");
         }
+    }
+
+    #[test]
+    fn a_name_loses_its_brackets_and_extra_spaces() {
         assert_eq!(clean_name(" O'Brien,  A\u{30a}sa (IT)"), "O'Brien, A\u{30a}sa IT");
+    }
+
+    #[test]
+    fn other_actors_round_trip() {
         for actor in [Actor::Operator, Actor::Token("Åsa Berg"), Actor::Link("0a1b2c3d")] {
             assert_eq!(Actor::parse(&actor.to_string()), actor);
         }

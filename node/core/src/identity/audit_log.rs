@@ -265,85 +265,123 @@ impl LogSegment {
 mod tests {
     use super::*;
 
-    fn deed(about: String) -> Deed {
+    fn entry_about(about: &str) -> Deed {
         Deed {
             number: 0,
             at: Timestamp::default(),
             who: "Åsa".to_owned(),
             method: "DELETE".to_owned(),
             path: "/api/v1/datasets/{id}".to_owned(),
-            about: Some(about),
+            about: Some(about.to_owned()),
             dry_run: false,
             status: Some(200),
         }
     }
 
-    fn numbers(answer: &Answer) -> Vec<u64> {
+    fn entry_numbers(answer: &Answer) -> Vec<u64> {
         answer.deeds.iter().map(|deed| deed.number).collect()
     }
 
+    fn folder_bytes(folder: &Path) -> u64 {
+        fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().metadata().unwrap().len()).sum()
+    }
+
     #[test]
-    fn entries_are_read_in_pages_after_a_restart_and_a_crash() {
+    fn entries_are_read_in_pages_newest_first() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = AuditLog::open(folder.path()).unwrap();
-        assert_eq!(trace.read(None, 10).unwrap(), Answer::default());
-        (1..=4).for_each(|number| trace.note(deed(number.to_string())));
-        // Simulate a crash halfway through the fifth entry.
+        let log = AuditLog::open(folder.path()).unwrap();
+        assert_eq!(log.read(None, 10).unwrap(), Answer::default());
+        for number in 1..=5 {
+            log.note(entry_about(&number.to_string()));
+        }
+
+        let first_page = log.read(None, 2).unwrap();
+        assert_eq!(entry_numbers(&first_page), [5, 4]);
+        assert_eq!(first_page.next, Some(4));
+
+        let last_page = log.read(first_page.next, 3).unwrap();
+        assert_eq!(entry_numbers(&last_page), [3, 2, 1]);
+        assert_eq!(last_page.next, None);
+    }
+
+    #[test]
+    fn an_entry_that_a_crash_cut_short_is_skipped() {
+        let folder = tempfile::tempdir().unwrap();
+        let log = AuditLog::open(folder.path()).unwrap();
+        for number in 1..=4 {
+            log.note(entry_about(&number.to_string()));
+        }
         let mut file = File::options().append(true).open(folder.path().join("trace")).unwrap();
         file.write_all(b"\n{\"number\":5,\"at").unwrap();
-        let trace = AuditLog::open(folder.path()).unwrap();
-        trace.note(deed("5".to_owned()));
-        let last = trace.read(None, 2).unwrap();
-        assert_eq!((numbers(&last), last.next), (vec![5, 4], Some(4)));
-        assert_eq!(last.deeds[0].about.as_deref(), Some("5"));
-        let rest = trace.read(last.next, 3).unwrap();
-        assert_eq!((numbers(&rest), rest.next), (vec![3, 2, 1], None));
+
+        let restarted = AuditLog::open(folder.path()).unwrap();
+        restarted.note(entry_about("5"));
+
+        let page = restarted.read(None, 10).unwrap();
+        assert_eq!(entry_numbers(&page), [5, 4, 3, 2, 1]);
+        assert_eq!(page.deeds[0].about.as_deref(), Some("5"));
+    }
+
+    /// Opens the log, adds an entry with the current time, and returns its number.
+    fn restart_and_add_entry(folder: &Path) -> u64 {
+        let log = AuditLog::open(folder).unwrap();
+        log.note(Deed { at: dela_os::clock::now(), ..entry_about("all") });
+        log.read(None, 1).unwrap().deeds[0].number
     }
 
     #[test]
     fn numbers_that_may_have_been_used_are_skipped_once_after_a_restore() {
         let folder = tempfile::tempdir().unwrap();
-        let note = || {
-            let log = AuditLog::open(folder.path()).unwrap();
-            log.note(Deed { at: dela_os::clock::now(), ..deed("all".to_owned()) });
-            log.read(None, 1).unwrap().deeds[0].number
-        };
-        AuditLog::open(folder.path()).unwrap().note(deed("before the backup".to_owned()));
-
+        AuditLog::open(folder.path()).unwrap().note(entry_about("before the backup"));
+        // This marks the folder as restored from a backup.
         data_folder::went_back::set(folder.path(), None).unwrap();
-        let first = note();
-        assert!(first > SKIPPED_MIN);
-        assert_eq!(note(), first + 1);
+
+        let first_number = restart_and_add_entry(folder.path());
+        let second_number = restart_and_add_entry(folder.path());
+
+        assert!(first_number > SKIPPED_MIN);
+        assert_eq!(second_number, first_number + 1);
     }
 
     #[test]
     fn a_flood_of_refused_requests_evicts_nothing() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = AuditLog::open(folder.path()).unwrap();
+        let log = AuditLog::open(folder.path()).unwrap();
         let refused =
-            |who: &str| Deed { who: who.to_owned(), status: Some(403), ..deed("all".to_owned()) };
-        trace.note(deed("one".to_owned()));
-        (0..500).for_each(|_| trace.note(refused("Åsa")));
-        trace.note(refused("Björn"));
-        let kept = trace.read(None, 1_000).unwrap();
-        assert_eq!(kept.deeds.len(), 102);
-        assert_eq!((&*kept.deeds[0].who, kept.deeds[0].number), ("Björn", 102));
+            |who: &str| Deed { who: who.to_owned(), status: Some(403), ..entry_about("all") };
+
+        log.note(entry_about("one"));
+        for _ in 0..500 {
+            log.note(refused("Åsa"));
+        }
+        log.note(refused("Björn"));
+
+        // It has the first entry, the 100 refusals that one user gets in an hour, and Björn's.
+        let newest_first = log.read(None, 1_000).unwrap().deeds;
+        assert_eq!(newest_first.len(), 102);
+        assert_eq!(newest_first[0].who, "Björn");
+        assert_eq!(newest_first[0].number, 102);
     }
 
     #[test]
-    fn the_older_file_is_deleted_when_the_newer_one_is_full() {
+    fn the_log_keeps_only_its_two_newest_segments() {
         let folder = tempfile::tempdir().unwrap();
-        let trace = AuditLog::open(folder.path()).unwrap();
-        let long = "x".repeat(200 * 1024);
-        (0..40).for_each(|_| trace.note(deed(long.clone())));
-        let bytes: u64 = fs::read_dir(folder.path())
-            .unwrap()
-            .map(|entry| entry.unwrap().metadata().unwrap().len())
-            .sum();
-        assert!(bytes < 2 * SEGMENT_BYTES_MAX + 2 * 300 * 1024, "{bytes}");
-        let kept = numbers(&trace.read(None, 100).unwrap());
+        let log = AuditLog::open(folder.path()).unwrap();
+        // About ten of these fill a segment, which may overrun its limit by one entry.
+        let large_text = "x".repeat(200 * 1024);
+        let overrun_max = 300 * 1024;
+
+        for _ in 0..40 {
+            log.note(entry_about(&large_text));
+        }
+
+        let bytes = folder_bytes(folder.path());
+        assert!(bytes < 2 * (SEGMENT_BYTES_MAX + overrun_max), "{bytes}");
+        let kept = entry_numbers(&log.read(None, 100).unwrap());
+        assert!((11..25).contains(&kept.len()), "{kept:?}");
         assert_eq!(kept[0], 40);
-        assert!(kept.len() > 10 && kept.len() < 25, "{kept:?}");
-        assert_eq!(AuditLog::open(folder.path()).unwrap().state.lock().last, 40);
+
+        let restarted = AuditLog::open(folder.path()).unwrap();
+        assert_eq!(restarted.state.lock().last, 40);
     }
 }

@@ -81,21 +81,34 @@ mod tests {
         Identity::open(folder, false, None, Timestamp::from_millis(1)).unwrap().agency
     }
 
+    /// Returns the retirement of the first key at a sequence number.
+    fn retired_at(seq: u64) -> BTreeMap<u32, Retirement> {
+        BTreeMap::from([(0, Retirement::new(Position { epoch: 0, seq }, HeadId::NONE))])
+    }
+
     #[test]
-    fn a_position_applies_only_to_its_key_and_federation() {
+    fn each_federation_has_its_own_retirements() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path();
         let agency = new_agency(data);
         let [here, elsewhere] = [1, 2].map(|byte| FederationId::from_bytes([byte; 32]));
-        let at =
-            |seq| BTreeMap::from([(0, Retirement::new(Position { epoch: 0, seq }, HeadId::NONE))]);
 
-        write(data, &agency, here, &at(69)).unwrap();
+        write(data, &agency, here, &retired_at(69)).unwrap();
         assert!(read(data, &agency, elsewhere).unwrap().is_empty());
-        write(data, &agency, elsewhere, &at(5)).unwrap();
-        assert_eq!(read(data, &agency, here).unwrap(), at(69));
 
-        let other_keys = new_agency(&data.join("other"));
-        assert!(read(data, &other_keys, here).unwrap().is_empty());
+        write(data, &agency, elsewhere, &retired_at(5)).unwrap();
+        assert_eq!(read(data, &agency, here).unwrap(), retired_at(69));
+    }
+
+    #[test]
+    fn a_retirement_does_not_apply_to_other_keys() {
+        let folder = tempfile::tempdir().unwrap();
+        let data = folder.path();
+        let federation = FederationId::from_bytes([1; 32]);
+        write(data, &new_agency(data), federation, &retired_at(69)).unwrap();
+
+        let other_agency = new_agency(&data.join("other"));
+
+        assert!(read(data, &other_agency, federation).unwrap().is_empty());
     }
 }

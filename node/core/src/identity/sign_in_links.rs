@@ -127,39 +127,60 @@ mod tests {
     const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
     #[test]
-    fn a_link_is_redeemed_once_even_in_a_race() {
+    fn the_code_of_a_link_is_not_stored() {
         let data = tempfile::tempdir().unwrap();
         let links = SignInLinks::new(data.path());
         let code = links.create(NOW).unwrap();
         assert!(!format!("{:?}", links.files().unwrap()).contains(&code));
-        let barrier = Barrier::new(8);
+    }
+
+    #[test]
+    fn a_link_is_redeemed_once_even_in_a_race() {
+        const THREADS: usize = 8;
+        let data = tempfile::tempdir().unwrap();
+        let links = SignInLinks::new(data.path());
+        let code = links.create(NOW).unwrap();
+
+        let start = Barrier::new(THREADS);
         let redeem = || {
-            barrier.wait();
+            start.wait();
             links.redeem(&code, NOW).unwrap()
         };
-        let redeemed = thread::scope(|scope| {
-            let threads = [(); 8].map(|()| scope.spawn(redeem));
-            threads.into_iter().filter_map(|thread| thread.join().unwrap()).count()
+        let results = thread::scope(|scope| {
+            let threads = [(); THREADS].map(|()| scope.spawn(redeem));
+            threads.map(|thread| thread.join().unwrap())
         });
-        assert_eq!(redeemed, 1);
+
+        let successes = results.iter().flatten().count();
+        assert_eq!(successes, 1);
         assert!(!links.is_valid(&code, NOW).unwrap());
+    }
+
+    #[test]
+    fn a_path_is_not_a_code() {
+        let data = tempfile::tempdir().unwrap();
+        let redeemed = SignInLinks::new(data.path()).redeem("../token", NOW).unwrap();
+        assert_eq!(redeemed, None);
     }
 
     #[test]
     fn links_expire_and_their_number_is_limited() {
         let data = tempfile::tempdir().unwrap();
         let links = SignInLinks::new(data.path());
-        assert_eq!(links.redeem("../token", NOW).unwrap(), None);
-        let first = links.create(NOW).unwrap();
-        let later = NOW.after(Duration::from_secs(1));
-        assert!(links.is_valid(&first, later).unwrap());
-        assert_eq!(links.redeem(&first, NOW.after(LIFETIME)).unwrap(), None);
+        let oldest = links.create(NOW).unwrap();
+        let a_second_later = NOW.after(Duration::from_secs(1));
+        assert!(links.is_valid(&oldest, a_second_later).unwrap());
+
+        let redeemed_too_late = links.redeem(&oldest, NOW.after(LIFETIME)).unwrap();
+        assert_eq!(redeemed_too_late, None);
+
         for _ in 0..LINKS_MAX {
-            links.create(later).unwrap();
+            links.create(a_second_later).unwrap();
         }
-        assert_eq!(links.count(later).unwrap(), LINKS_MAX);
-        assert!(!links.is_valid(&first, later).unwrap());
+        assert_eq!(links.count(a_second_later).unwrap(), LINKS_MAX);
+        assert!(!links.is_valid(&oldest, a_second_later).unwrap(), "newer links displace it");
+
         links.revoke_all().unwrap();
-        assert_eq!(links.count(later).unwrap(), 0);
+        assert_eq!(links.count(a_second_later).unwrap(), 0);
     }
 }

@@ -483,71 +483,122 @@ mod tests {
         Timestamp::parse_rfc3339("2026-11-30T00:00:00Z").unwrap()
     }
 
-    fn new(name: &str, role: Role, until: Option<&str>) -> NewToken {
+    fn new_token(name: &str, role: Role, until: Option<&str>) -> NewToken {
         NewToken { name: name.to_owned(), role, until: until.map(str::to_owned) }
     }
 
-    fn holder(tokens: &Tokens, token: &str, now: Timestamp) -> Option<(String, Role)> {
+    fn name_and_role(tokens: &Tokens, token: &str, now: Timestamp) -> Option<(String, Role)> {
         let holder = tokens.holder(&blake3::hash(token.as_bytes()), now);
         holder.map(|holder| (holder.name, holder.role))
+    }
+
+    fn at(time: &str) -> Timestamp {
+        Timestamp::parse_rfc3339(time).unwrap()
     }
 
     #[test]
     fn a_token_is_stored_as_a_hash_and_is_valid_until_it_expires_or_is_revoked() {
         let folder = tempfile::tempdir().unwrap();
         let tokens = Tokens::open(folder.path()).unwrap();
-        let made = tokens.add(new(" Åsa ", Role::Publish, Some("2026-12-01")), today()).unwrap();
-        let import = tokens.add(new("import", Role::Read, None), today()).unwrap();
-        let text = std::fs::read_to_string(folder.path().join(data_folder::TOKENS)).unwrap();
-        assert!(text.contains("Åsa") && !text.contains(&made.token), "{text}");
-        // Reopen, as after a restart.
-        let tokens = Tokens::open(folder.path()).unwrap();
-        let after = |hours: u64| today().after(Duration::from_secs(hours * 60 * 60));
-        let publishes = Some(("Åsa".to_owned(), Role::Publish));
-        assert_eq!(holder(&tokens, &made.token, today()), publishes);
-        assert_eq!(holder(&tokens, &made.token, after(47)), publishes);
-        assert_eq!(holder(&tokens, &made.token, after(48)), None);
-        assert!(tokens.list(after(48)).tokens[1].has_ended);
-        assert_eq!(holder(&tokens, "", today()), None);
-        assert!(holder(&tokens, &import.token, after(1_000_000)).is_some());
-        tokens.revoke("import", today()).unwrap();
-        assert_eq!(holder(&tokens, &import.token, today()), None);
-        assert!(matches!(tokens.revoke("import", today()), Err(TokenFault::NotFound(_))));
+        let expiring =
+            tokens.add(new_token(" Åsa ", Role::Publish, Some("2026-12-01")), today()).unwrap();
+        let permanent = tokens.add(new_token("import", Role::Read, None), today()).unwrap();
+
+        let stored = std::fs::read_to_string(folder.path().join(data_folder::TOKENS)).unwrap();
+        assert!(stored.contains("Åsa"), "{stored}");
+        assert!(!stored.contains(&expiring.token), "{stored}");
+
+        // A token is valid until the end of its last day, also after a restart.
+        let restarted = Tokens::open(folder.path()).unwrap();
+        let (last_hour, next_day) = (at("2026-12-01T23:00:00Z"), at("2026-12-02T00:00:00Z"));
+        let holder = Some(("Åsa".to_owned(), Role::Publish));
+        assert_eq!(name_and_role(&restarted, &expiring.token, today()), holder);
+        assert_eq!(name_and_role(&restarted, &expiring.token, last_hour), holder);
+        assert_eq!(name_and_role(&restarted, &expiring.token, next_day), None);
+        assert!(restarted.list(next_day).tokens[1].has_ended);
+
+        // A token without an expiry date is valid until it is revoked.
+        assert!(name_and_role(&restarted, &permanent.token, at("2141-01-01T00:00:00Z")).is_some());
+        restarted.revoke("import", today()).unwrap();
+        assert_eq!(name_and_role(&restarted, &permanent.token, today()), None);
         assert_eq!(Tokens::open(folder.path()).unwrap().list(today()).tokens.len(), 1);
     }
 
     #[test]
-    fn an_invalid_request_changes_nothing() {
+    fn an_empty_token_has_no_holder() {
         let tokens = Tokens::default();
-        for name in [
-            "",
-            " ",
-            "Operator",
-            "a\nb",
-            "a/b",
-            "link:1",
-            "a (sso:1)",
-            "\u{202e}x",
-            &"a".repeat(65),
-        ] {
-            let refused = tokens.add(new(name, Role::Read, None), today());
+        tokens.add(new_token("import", Role::Read, None), today()).unwrap();
+        assert_eq!(name_and_role(&tokens, "", today()), None);
+    }
+
+    #[test]
+    fn a_token_cannot_be_revoked_twice() {
+        let tokens = Tokens::default();
+        tokens.add(new_token("import", Role::Read, None), today()).unwrap();
+        tokens.revoke("import", today()).unwrap();
+
+        let again = tokens.revoke("import", today());
+
+        assert!(matches!(again, Err(TokenFault::NotFound(_))));
+    }
+
+    #[test]
+    fn an_invalid_name_is_refused() {
+        let tokens = Tokens::default();
+        let too_long = "a".repeat(65);
+
+        for name in
+            ["", " ", "Operator", "a\nb", "a/b", "link:1", "a (sso:1)", "\u{202e}x", &too_long]
+        {
+            let refused = tokens.add(new_token(name, Role::Read, None), today());
             assert!(matches!(refused, Err(TokenFault::BadName)), "{name:?}");
         }
+
+        assert!(tokens.list(today()).tokens.is_empty());
+    }
+
+    #[test]
+    fn an_expiry_date_must_be_a_day_that_has_not_passed() {
+        let tokens = Tokens::default();
+        let now = at("2026-11-30T00:00:00Z");
+
         for day in ["2026-11-29", "2026-13-01", "2027", "i morgon", "2027-01-01T00:00:00Z"] {
-            let refused = tokens.add(new("a", Role::Read, Some(day)), today());
+            let refused = tokens.add(new_token("a", Role::Read, Some(day)), now);
             assert!(matches!(refused, Err(TokenFault::BadEnd(_))), "{day}");
         }
-        let short = tokens.add(new("kort", Role::Read, Some("2027-1-5")), today()).unwrap();
-        assert_eq!(short.named.until.as_deref(), Some("2027-01-05"));
-        tokens.revoke("kort", today()).unwrap();
-        tokens.add(new("a", Role::Read, Some("2026-11-30")), today()).unwrap();
-        let again = tokens.add(new("a", Role::Govern, None), today());
+
+        let until_today = tokens.add(new_token("a", Role::Read, Some("2026-11-30")), now);
+        assert!(until_today.is_ok());
+    }
+
+    #[test]
+    fn an_expiry_date_is_stored_with_leading_zeros() {
+        let tokens = Tokens::default();
+        let added = tokens.add(new_token("kort", Role::Read, Some("2027-1-5")), today()).unwrap();
+        assert_eq!(added.named.until.as_deref(), Some("2027-01-05"));
+    }
+
+    #[test]
+    fn a_name_cannot_be_used_twice() {
+        let tokens = Tokens::default();
+        tokens.add(new_token("a", Role::Read, None), today()).unwrap();
+
+        let again = tokens.add(new_token("a", Role::Govern, None), today());
+
         assert!(matches!(again, Err(TokenFault::Known(_))));
-        for number in 1..TOKENS_MAX {
-            tokens.add(new(&number.to_string(), Role::Read, None), today()).unwrap();
+        assert_eq!(tokens.list(today()).tokens.len(), 1);
+    }
+
+    #[test]
+    fn the_number_of_tokens_is_limited() {
+        let tokens = Tokens::default();
+        for number in 0..TOKENS_MAX {
+            tokens.add(new_token(&number.to_string(), Role::Read, None), today()).unwrap();
         }
-        let more = tokens.add(new("b", Role::Read, None), today());
-        assert!(matches!(more, Err(TokenFault::TooMany)));
+
+        let one_more = tokens.add(new_token("b", Role::Read, None), today());
+
+        assert!(matches!(one_more, Err(TokenFault::TooMany)));
         assert_eq!(tokens.list(today()).tokens.len(), TOKENS_MAX);
     }
 }

@@ -80,11 +80,11 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     const START: Timestamp = Timestamp::from_millis(0);
 
-    fn delivery(file: FileId, digest: Option<u64>) -> Fetch {
+    fn fetch_of(file: FileId, digest: Option<u64>) -> Fetch {
         Fetch { digest, fetched_at: START, ..Fetch::reviewed(file) }
     }
 
-    fn scheduled(delivered: &Fetch) -> Baseline<'_> {
+    fn scheduled_run_after(delivered: &Fetch) -> Baseline<'_> {
         Baseline {
             delivered: Some(delivered),
             was_held: false,
@@ -95,54 +95,73 @@ mod tests {
     }
 
     #[test]
-    fn only_other_rows_are_a_change() {
-        for (case, digest, fetched, expected) in [
-            ("the same bytes", None, delivery(OLD, None), SameAs(OLD)),
-            ("other bytes", None, delivery(NEW, None), Submit),
-            ("the rows in another order", Some(7), delivery(NEW, Some(7)), SameAs(OLD)),
-            ("other rows", Some(7), delivery(NEW, Some(8)), Submit),
-        ] {
-            assert_eq!(scheduled(&delivery(OLD, digest)).decide(&fetched), expected, "{case}");
-        }
+    fn without_a_row_digest_other_bytes_are_a_change() {
+        let published = fetch_of(OLD, None);
+        let run = scheduled_run_after(&published);
+
+        assert_eq!(run.decide(&fetch_of(OLD, None)), SameAs(OLD));
+        assert_eq!(run.decide(&fetch_of(NEW, None)), Submit);
+    }
+
+    #[test]
+    fn with_a_row_digest_only_other_rows_are_a_change() {
+        let (same_rows, other_rows) = (Some(7), Some(8));
+        let published = fetch_of(OLD, same_rows);
+        let run = scheduled_run_after(&published);
+
+        assert_eq!(run.decide(&fetch_of(NEW, same_rows)), SameAs(OLD));
+        assert_eq!(run.decide(&fetch_of(NEW, other_rows)), Submit);
     }
 
     #[test]
     fn an_unchanged_source_is_submitted_only_where_a_person_expects_it() {
-        let old = delivery(OLD, None);
-        let usual = scheduled(&old);
-        let requested = Baseline { is_requested: true, ..usual };
+        let unchanged = fetch_of(OLD, None);
+        let scheduled = scheduled_run_after(&unchanged);
+        let requested = Baseline { is_requested: true, ..scheduled };
+
         for (case, baseline, expected) in [
-            ("the first run", Baseline { delivered: None, ..usual }, Submit),
-            ("a request", requested, SameAs(OLD)),
-            ("a correction or a lost file", Baseline { is_public: false, ..usual }, SameAs(OLD)),
-            ("the same and a request", Baseline { is_public: false, ..requested }, Submit),
-            ("other rules", Baseline { rules_changed_at: Some(START), ..usual }, Submit),
-            ("a hold", Baseline { was_held: true, ..usual }, SameAs(OLD)),
+            ("the first run", Baseline { delivered: None, ..scheduled }, Submit),
+            ("new rules", Baseline { rules_changed_at: Some(START), ..scheduled }, Submit),
+            ("a requested run for a lost file", Baseline { is_public: false, ..requested }, Submit),
+            ("a requested run", requested, SameAs(OLD)),
+            ("a lost file", Baseline { is_public: false, ..scheduled }, SameAs(OLD)),
+            ("a hold", Baseline { was_held: true, ..scheduled }, SameAs(OLD)),
         ] {
-            assert_eq!(baseline.decide(&old), expected, "{case}");
+            assert_eq!(baseline.decide(&unchanged), expected, "{case}");
         }
     }
 
+    /// Returns a fetch at [`START`] whose response had an entity tag.
+    fn fetch_with_etag() -> Fetch {
+        let mut fetch = fetch_of(OLD, None);
+        fetch.validators.etag = Some("\"1\"".to_owned());
+        fetch
+    }
+
     #[test]
-    fn a_conditional_request_is_made_only_while_its_response_can_be_trusted() {
-        let dated = delivery(OLD, None);
-        let mut tagged = dated.clone();
-        tagged.validators.etag = Some("\"1\"".to_owned());
-        let requested = |delivery| Baseline { is_requested: true, ..scheduled(delivery) };
-        for (case, baseline, days, expected) in [
-            ("within a week", scheduled(&dated), 6, true),
-            ("after a week", scheduled(&tagged), 7, false),
-            ("during a hold", Baseline { was_held: true, ..scheduled(&tagged) }, 0, false),
-            ("a request with an ETag", requested(&tagged), 0, true),
-            ("a request with only a date", requested(&dated), 0, false),
-            (
-                "a request for a lost file",
-                Baseline { is_public: false, ..requested(&tagged) },
-                0,
-                false,
-            ),
-        ] {
-            assert_eq!(baseline.validators(START.after(DAY * days)).is_some(), expected, "{case}");
-        }
+    fn a_scheduled_run_sends_validators_for_a_week() {
+        let (without_etag, with_etag) = (fetch_of(OLD, None), fetch_with_etag());
+
+        assert!(scheduled_run_after(&without_etag).validators(START.after(6 * DAY)).is_some());
+        assert!(scheduled_run_after(&with_etag).validators(START.after(7 * DAY)).is_none());
+    }
+
+    #[test]
+    fn no_validators_are_sent_while_a_file_is_held() {
+        let with_etag = fetch_with_etag();
+        let run = Baseline { was_held: true, ..scheduled_run_after(&with_etag) };
+        assert!(run.validators(START).is_none());
+    }
+
+    #[test]
+    fn a_requested_run_trusts_only_an_etag_of_a_public_file() {
+        let (without_etag, with_etag) = (fetch_of(OLD, None), fetch_with_etag());
+        let requested_run_after =
+            |fetch| Baseline { is_requested: true, ..scheduled_run_after(fetch) };
+        let for_lost_file = Baseline { is_public: false, ..requested_run_after(&with_etag) };
+
+        assert!(requested_run_after(&with_etag).validators(START).is_some());
+        assert!(requested_run_after(&without_etag).validators(START).is_none());
+        assert!(for_lost_file.validators(START).is_none());
     }
 }

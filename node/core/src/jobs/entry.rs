@@ -258,30 +258,60 @@ impl JobEntry {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_daily_job_keeps_its_time_and_backs_off_after_failures() {
+    fn daily_job_at(time: &str) -> JobEntry {
         let mut new = NewJob::default();
-        new.at = Some("5.30".to_owned());
-        let mut job =
-            JobEntry::new(new, EntityId::from_bytes([0; EntityId::BYTES]), String::new()).unwrap();
-        let mut wait_after = |minute: u64, error: Option<JobError>| {
-            let mut run = JobRun::default();
-            run.ended_at = Timestamp::from_millis(minute * 60_000);
-            run.reason = error.as_ref().and_then(|error| error.reason.code());
-            job.record(run, error.as_ref());
-            job.next_at.as_millis() / 60_000 - minute
-        };
-        assert_eq!([300, 330, 345].map(|minute| wait_after(minute, None)), [30, 1_440, 1_425]);
-        let down = Reason::Unreachable.because("");
-        assert!((3..=6).contains(&wait_after(330, Some(down.clone()))));
-        assert!((7..=12).contains(&wait_after(330, Some(down.clone()))));
-        assert_eq!(
-            wait_after(
-                329,
-                Some(JobError { retry_after: Some(Duration::from_secs(7_200)), ..down })
-            ),
-            120
-        );
-        assert_eq!(wait_after(330, Some(Reason::Query.because(""))), 1_440);
+        new.at = Some(time.to_owned());
+        JobEntry::new(new, EntityId::from_bytes([0; EntityId::BYTES]), String::new()).unwrap()
+    }
+
+    /// Records a run that ended at a time of day, and returns the minutes until the next.
+    fn minutes_to_next_run(job: &mut JobEntry, ended_at: &str, error: Option<&JobError>) -> u64 {
+        let ended_at = Timestamp::parse_rfc3339(&format!("1970-01-01T{ended_at}:00Z")).unwrap();
+        let mut run = JobRun::default();
+        run.ended_at = ended_at;
+        run.reason = error.and_then(|error| error.reason.code());
+        job.record(run, error);
+        job.next_at.since(ended_at).as_secs() / 60
+    }
+
+    #[test]
+    fn a_daily_job_keeps_its_time_whenever_a_run_ends() {
+        let mut job = daily_job_at("5.30");
+
+        for (ended_at, expected) in [("05:00", 30), ("05:30", 24 * 60), ("05:45", 24 * 60 - 15)] {
+            let wait = minutes_to_next_run(&mut job, ended_at, None);
+            assert_eq!(wait, expected, "{ended_at}");
+        }
+    }
+
+    #[test]
+    fn a_job_backs_off_while_its_source_is_unreachable() {
+        let mut job = daily_job_at("5.30");
+        let unreachable = Reason::Unreachable.because("");
+
+        let first_wait = minutes_to_next_run(&mut job, "05:30", Some(&unreachable));
+        let second_wait = minutes_to_next_run(&mut job, "05:30", Some(&unreachable));
+
+        // The waits have jitter.
+        assert!((3..=6).contains(&first_wait));
+        assert!((7..=12).contains(&second_wait));
+    }
+
+    #[test]
+    fn a_job_honours_retry_after_even_past_its_daily_time() {
+        let mut job = daily_job_at("5.30");
+        let retry_after = Some(Duration::from_mins(120));
+        let error = JobError { retry_after, ..Reason::Unreachable.because("") };
+
+        let wait = minutes_to_next_run(&mut job, "05:29", Some(&error));
+
+        assert_eq!(wait, 120);
+    }
+
+    #[test]
+    fn a_faulty_query_is_not_retried_until_the_next_day() {
+        let mut job = daily_job_at("5.30");
+        let wait = minutes_to_next_run(&mut job, "05:30", Some(&Reason::Query.because("")));
+        assert_eq!(wait, 24 * 60);
     }
 }

@@ -114,12 +114,13 @@ mod tests {
             ("Mars 2025.xlsx", "April 2025.xlsx"),
             ("31-12-2024.csv", "01-01-2025.csv"),
         ] {
-            assert!(is_before(earlier, later) && !is_before(later, earlier), "{earlier}");
+            assert!(is_before(earlier, later), "{earlier}");
+            assert!(!is_before(later, earlier), "{earlier}");
         }
     }
 
     #[test]
-    fn other_numbers_give_no_order() {
+    fn numbers_that_are_not_clearly_dates_give_no_order() {
         for (one, other) in [
             ("dag_31.csv", "dag_01.csv"),
             ("lista_2025 (2).csv", "lista_2025 (1).csv"),
@@ -127,22 +128,25 @@ mod tests {
             ("20032025.csv", "20042025.csv"),
             ("01-02-2025_1800.csv", "02-02-2025_0600.csv"),
         ] {
-            assert!(!is_before(one, other) && !is_before(other, one), "{one}");
+            assert!(!is_before(one, other), "{one}");
+            assert!(!is_before(other, one), "{one}");
         }
     }
 
     #[test]
     fn a_name_must_not_promise_another_format() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        for (content, fitting, wrong) in [
-            ("PK\u{3}\u{4}", "a.xlsx", "a.csv"),
+        let zip_signature = "PK\u{3}\u{4}";
+
+        for (content, fitting_name, wrong_name) in [
+            (zip_signature, "a.xlsx", "a.csv"),
             ("[\n {\"a\": 1}]", "a.json", "a.CSV"),
             ("[a],b\n1,2\n", "a.csv", "a.xlsx"),
             ("a,b\n1,2\n", "a.txt", "a.json"),
         ] {
             std::fs::write(&file, content).unwrap();
-            assert!(require_fitting_name(fitting, file.path()).is_ok(), "{fitting}");
-            assert!(require_fitting_name(wrong, file.path()).is_err(), "{wrong}");
+            assert!(require_fitting_name(fitting_name, file.path()).is_ok(), "{fitting_name}");
+            assert!(require_fitting_name(wrong_name, file.path()).is_err(), "{wrong_name}");
         }
     }
 }

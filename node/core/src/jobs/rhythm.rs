@@ -227,94 +227,141 @@ pub(super) fn is_next_year(earlier: &str, later: &str) -> bool {
 mod tests {
     use super::*;
 
-    const fn at(day: u64) -> Timestamp {
+    const fn day(day: u64) -> Timestamp {
         Timestamp::from_millis(day * DAY_MILLIS)
     }
 
-    fn expecting(stated_days: u64, is_pattern: bool) -> Expectation {
-        Expectation { every: at(1).since(at(0)), stated: at(stated_days).since(at(0)), is_pattern }
-    }
+    const DAILY_JOB: Expectation = Expectation {
+        every: Duration::from_millis(DAY_MILLIS),
+        stated: Duration::ZERO,
+        is_pattern: false,
+    };
+
+    const DAILY_JOB_WITH_PATTERN: Expectation = Expectation { is_pattern: true, ..DAILY_JOB };
+
+    /// A dataset that states no update frequency.
+    const NOT_STATED: u64 = 0;
 
     /// Looks every night, and returns how many days after the last delivery it is first missed. A source
     /// without a `name` is no folder.
-    fn patience(
+    fn days_until_missed(
         name: Option<&str>,
         deliveries: impl IntoIterator<Item = u64>,
         stated_days: u64,
     ) -> Option<u64> {
         let deliveries = BTreeSet::from_iter(deliveries);
+        let stated = day(stated_days).since(day(0));
+        let expected = Expectation { stated, is_pattern: name.is_some(), ..DAILY_JOB };
         let mut rhythm = Rhythm::default();
         let alarm = (0..5_000).find(|today| {
             let written = deliveries.range(..=*today).next_back().unwrap();
             match name {
-                Some(name) => rhythm.note_exports(&[(name, at(*written))], at(*today)),
-                None => rhythm.note_look(at(*today)),
+                Some(name) => rhythm.note_exports(&[(name, day(*written))], day(*today)),
+                None => rhythm.note_look(day(*today)),
             }
             if written == today {
-                rhythm.note_change(None, at(*today));
+                rhythm.note_change(None, day(*today));
             }
-            rhythm.standstill(expecting(stated_days, name.is_some())).is_some()
+            rhythm.standstill(expected).is_some()
         });
         Some(alarm?.checked_sub(*deliveries.last().unwrap()).expect("there is no false alarm"))
     }
 
     #[test]
     fn an_export_is_missed_by_its_own_rhythm() {
-        let patience =
-            |name, exports: &[u64], stated| patience(Some(name), exports.to_vec(), stated);
-        let working_days: Vec<u64> = (0..60).filter(|day| day % 7 < 5).collect();
-        assert_eq!(patience("a.csv", &working_days, 0), Some(9));
-        assert_eq!(patience("a.csv", &[0, 31, 62, 93, 124, 155], 0), Some(47));
-        assert_eq!(patience("a.csv", &[0, 1, 2, 31, 62, 93], 0), Some(50));
-        assert_eq!(patience("a.csv", &[0, 92, 184], 0), Some(139));
-        assert_eq!(patience("a.csv", &[0, 365, 730], 366), Some(457));
-        assert_eq!(patience("budget-2026.csv", &[0, 365, 730], 0), Some(456));
-        assert_eq!(patience("a-2026-01.csv", &[0], 0), Some(94));
+        let working_days = (0..60).filter(|day| day % 7 < 5).collect();
+
+        // It is missed after its usual interval, and a grace period of about half that.
+        for (case, export_days, missed_after_days) in [
+            ("on working days", working_days, 9),
+            ("monthly", vec![0, 31, 62, 93, 124, 155], 47),
+            ("monthly after some trials", vec![0, 1, 2, 31, 62, 93], 50),
+            ("quarterly", vec![0, 92, 184], 139),
+        ] {
+            let missed = days_until_missed(Some("a.csv"), export_days, NOT_STATED);
+            assert_eq!(missed, Some(missed_after_days), "{case}");
+        }
     }
 
     #[test]
-    fn any_source_is_missed_by_its_changes_or_its_stated_frequency() {
-        assert_eq!(patience(None, 0..8, 0), Some(16));
-        assert_eq!(patience(None, (0..40).chain(53..60), 0), Some(41), "a pause for Christmas");
-        assert_eq!(patience(None, [0, 31, 62], 0), Some(47));
-        assert_eq!(patience(None, [0, 30], 31), Some(47));
-        assert_eq!(patience(None, 0..8, 92), Some(139));
+    fn a_yearly_export_is_missed_after_fifteen_months() {
+        let yearly = [0, 365, 730];
+        let stated_days = 366;
+
+        assert_eq!(days_until_missed(Some("a.csv"), yearly, stated_days), Some(457));
+        assert_eq!(days_until_missed(Some("budget-2026.csv"), yearly, NOT_STATED), Some(456));
+    }
+
+    #[test]
+    fn a_first_export_is_missed_after_just_over_a_quarter() {
+        assert_eq!(days_until_missed(Some("a-2026-01.csv"), [0], NOT_STATED), Some(94));
+    }
+
+    #[test]
+    fn a_source_without_exports_is_missed_by_the_rhythm_of_its_changes() {
+        let missed_after = |change_days: Vec<u64>| days_until_missed(None, change_days, NOT_STATED);
+        let daily = (0..8).collect();
+        let daily_except_at_christmas = (0..40).chain(53..60).collect();
+        let monthly = vec![0, 31, 62];
+
+        // The interval is at least ten days, and the grace period is about half of it.
+        assert_eq!(missed_after(daily), Some(16));
+        assert_eq!(missed_after(daily_except_at_christmas), Some(41));
+        assert_eq!(missed_after(monthly), Some(47));
+    }
+
+    #[test]
+    fn a_source_is_missed_after_one_and_a_half_times_its_stated_interval() {
+        let (monthly, quarterly) = (31, 92);
+        assert_eq!(days_until_missed(None, [0, 30], monthly), Some(47));
+        assert_eq!(days_until_missed(None, 0..8, quarterly), Some(139));
     }
 
     #[test]
     fn a_source_that_never_changes_is_not_missed() {
-        assert_eq!(patience(None, [0], 1), None);
-        assert_eq!(patience(None, [0, 1, 3], 0), None, "those were trials");
+        let stated_daily = 1;
+        assert_eq!(days_until_missed(None, [0], stated_daily), None);
+        assert_eq!(days_until_missed(None, [0, 1, 3], NOT_STATED), None, "those were trials");
+    }
 
+    #[test]
+    fn a_single_file_that_is_never_rewritten_is_not_missed() {
         let mut rhythm = Rhythm::default();
-        rhythm.note_exports(&[("codes.csv", at(0))], at(1_000));
-        assert_eq!(rhythm.standstill(expecting(0, false)), None);
+        rhythm.note_exports(&[("codes.csv", day(0))], day(1_000));
+        assert_eq!(rhythm.standstill(DAILY_JOB), None);
     }
 
     #[test]
     fn an_export_that_is_written_with_the_same_data_has_stopped() {
         let mut rhythm = Rhythm::default();
-        rhythm.begin_with(&(0..8).map(at).collect::<Vec<_>>(), at(8));
-        for day in 0..30 {
-            rhythm.note_exports(&[("a.csv", at(day))], at(day));
+        let editions: Vec<_> = (0..=7).map(day).collect();
+        rhythm.begin_with(&editions, day(8));
+
+        for today in (0..30).map(day) {
+            rhythm.note_exports(&[("a.csv", today)], today);
         }
-        assert_eq!(rhythm.standstill(expecting(0, false)), Some(Standstill::NoChange(at(7))));
+        assert_eq!(rhythm.standstill(DAILY_JOB), Some(Standstill::NoChange(day(7))));
     }
 
     #[test]
     fn a_wrong_file_time_neither_hides_nor_causes_an_alarm() {
         let mut rhythm = Rhythm::default();
-        rhythm.note_exports(&[("a.csv", at(1)), ("b.csv", at(9_000))], at(100));
-        assert_eq!(rhythm.standstill(expecting(0, true)), Some(Standstill::NoExport(at(1))));
-        rhythm.note_change(Some(at(99)), at(100));
-        assert_eq!(rhythm.standstill(expecting(0, true)), None);
+        let today = day(100);
+
+        // A file that is dated in the future does not count as a recent export.
+        rhythm.note_exports(&[("a.csv", day(1)), ("b.csv", day(9_000))], today);
+        assert_eq!(rhythm.standstill(DAILY_JOB_WITH_PATTERN), Some(Standstill::NoExport(day(1))));
+
+        // New data count as an export, although their file has kept its old time.
+        rhythm.note_change(Some(day(99)), today);
+        assert_eq!(rhythm.standstill(DAILY_JOB_WITH_PATTERN), None);
     }
 
     #[test]
     fn the_history_of_release_0_5_0_is_read() {
         let stored = r#"{"days":[1,2],"looked_at":"1971-01-01T00:00:00Z","seems_yearly":false}"#;
         let rhythm: Rhythm = serde_json::from_str(stored).unwrap();
-        assert_eq!(rhythm.standstill(expecting(0, true)), Some(Standstill::NoExport(at(2))));
+        assert_eq!(rhythm.standstill(DAILY_JOB_WITH_PATTERN), Some(Standstill::NoExport(day(2))));
     }
 
     #[test]

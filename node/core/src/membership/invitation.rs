@@ -180,15 +180,21 @@ mod tests {
     const PEER: &str = "/ip4/192.0.2.7/tcp/4801";
 
     #[test]
-    fn an_invitation_round_trips() {
-        let id = FederationId::from_bytes([7; 32]);
-        for federation in [Membership::Chartered(id), Membership::Open("prov & två".to_owned())] {
-            for peers in [vec![], vec![PEER.to_owned(), "/dns/nod.example/tcp/4801".to_owned()]] {
+    fn an_invitation_round_trips_even_if_it_is_broken_across_lines() {
+        let chartered = Membership::Chartered(FederationId::from_bytes([7; 32]));
+        let open = Membership::Open("prov & två".to_owned());
+        let two_peers = vec![PEER.to_owned(), "/dns/nod.example/tcp/4801".to_owned()];
+
+        for federation in [chartered, open] {
+            for peers in [Vec::new(), two_peers.clone()] {
                 let home = CurrentFederation { federation: federation.clone(), peers };
                 let invitation = Invitation { home, name: "Öppna data i norr?".to_owned() };
+
                 let text = invitation.to_string();
-                assert!(!text.contains(' ') && !text.contains("%2F"), "{text}");
+                assert!(!text.contains(' '), "{text}");
+                assert!(!text.contains("%2F"), "slashes stay readable: {text}");
                 assert_eq!(Invitation::parse(&text).unwrap(), invitation);
+
                 let (start, end) = text.split_at(text.len() / 2);
                 let broken = format!(" {start}\n  {end}\n");
                 assert_eq!(Invitation::parse(&broken).unwrap(), invitation, "{broken}");
@@ -198,33 +204,41 @@ mod tests {
 
     #[test]
     fn an_invalid_invitation_is_explained() {
-        let long = format!("dela:prov?name={}", "a".repeat(5_000));
-        for text in ["", "dela:", "dela:?peer=x", "dela:%0A", "https://dela.example", &*long] {
-            let error = Invitation::parse(text).unwrap_err().to_string();
+        let error_for = |text: &str| Invitation::parse(text).unwrap_err().to_string();
+
+        let too_long = format!("dela:prov?name={}", "a".repeat(5_000));
+        for text in ["", "dela:", "dela:?peer=x", "dela:%0A", "https://dela.example", &too_long] {
+            let error = error_for(text);
             assert!(error.contains("is not an invitation"), "{text}: {error}");
         }
-        let whole = FederationId::from_bytes([7; 32]).to_string();
-        for cut in [16, 40, 63] {
-            let text = format!("dela:{}", whole.split_at(cut).0);
-            let error = Invitation::parse(&text).unwrap_err().to_string();
-            assert!(error.contains(&cut.to_string()) && error.contains("whole"), "{error}");
+
+        // A truncated id is reported with its length.
+        let id = FederationId::from_bytes([7; 32]).to_string();
+        for digits in [16, 40, 63] {
+            let error = error_for(&format!("dela:{}", id.split_at(digits).0));
+            assert!(error.contains(&digits.to_string()), "{error}");
+            assert!(error.contains("whole"), "{error}");
         }
-        let error = Invitation::parse("dela:prov?peer=192.0.2.7:4801").unwrap_err().to_string();
+
+        // A peer in the wrong notation is answered with an example.
+        let error = error_for("dela:prov?peer=192.0.2.7:4801");
         assert!(error.contains("/ip4/192.0.2.7/tcp/4801"), "{error}");
     }
 
     #[test]
     fn the_widest_address_decides_the_reach() {
-        let peers = [
-            "/ip6/::1/tcp/4801",
-            "/ip4/10.1.2.3/tcp/4801",
-            "/dns/dela.internal/tcp/4801",
-            "/dns/nod.example/tcp/4801",
-        ]
-        .map(str::to_owned);
-        let reaches = [0, 1, 2, 3, 4].map(|count| Reach::of(&peers[..count]));
-        let network = Reach::Network;
-        assert_eq!(reaches, [Reach::Nowhere, Reach::Machine, network, network, Reach::Internet]);
+        let mut peers = Vec::new();
+        assert_eq!(Reach::of(&peers), Reach::Nowhere);
+
+        for (added_peer, reach) in [
+            ("/ip6/::1/tcp/4801", Reach::Machine),
+            ("/ip4/10.1.2.3/tcp/4801", Reach::Network),
+            ("/dns/dela.internal/tcp/4801", Reach::Network),
+            ("/dns/nod.example/tcp/4801", Reach::Internet),
+        ] {
+            peers.push(added_peer.to_owned());
+            assert_eq!(Reach::of(&peers), reach, "{added_peer}");
+        }
     }
 
     #[test]

@@ -310,125 +310,179 @@ fn archive_folder(folder: &Path, federation: &Membership) -> PathBuf {
 mod tests {
     use super::*;
 
-    fn open(name: &str) -> CurrentFederation {
+    fn federation(name: &str) -> CurrentFederation {
         CurrentFederation::new(Membership::Open(name.to_owned()))
     }
 
-    fn folder() -> tempfile::TempDir {
+    /// Returns a data folder in an open federation, whose store holds that federation's name.
+    fn folder_in_federation(name: &str) -> tempfile::TempDir {
         let folder = tempfile::tempdir().unwrap();
-        open("ett").note(folder.path()).unwrap();
-        fs::create_dir(folder.path().join(data_folder::STORE)).unwrap();
-        fs::write(folder.path().join("store/db"), "ett").unwrap();
+        federation(name).note(folder.path()).unwrap();
+        write_store(folder.path(), name);
         SledStore::begin(&folder.path().join(HIGH_WATER), true).unwrap();
         folder
     }
 
-    fn content(folder: &tempfile::TempDir) -> String {
-        fs::read_to_string(folder.path().join("store/db")).unwrap_or_default()
+    fn write_store(data: &Path, content: &str) {
+        fs::create_dir_all(data.join(data_folder::STORE)).unwrap();
+        fs::write(data.join("store/db"), content).unwrap();
+    }
+
+    fn read_store(data: &Path) -> String {
+        fs::read_to_string(data.join("store/db")).unwrap_or_default()
+    }
+
+    /// Schedules a move for a node that has no `federation` setting.
+    fn schedule_move(data: &Path, to: &CurrentFederation) -> Result<(), MembershipError> {
+        ask(data, None, to)
+    }
+
+    fn move_to(data: &Path, to: &CurrentFederation) {
+        schedule_move(data, to).unwrap();
+        carry_out(data).unwrap();
     }
 
     #[test]
     fn a_move_deletes_the_replicas_and_keeps_the_rules() {
-        let folder = folder();
+        let folder = folder_in_federation("ett");
         let data = folder.path();
         let replicas = data.join(data_folder::REPLICAS);
         fs::create_dir_all(replicas.join(data_folder::PARTIAL_REPLICAS)).unwrap();
         for name in ["replicas/file", data_folder::REPLICA_RULES, data_folder::REMOVALS] {
             fs::write(data.join(name), "").unwrap();
         }
-        ask(data, None, &open("annat")).unwrap();
-        carry_out(data).unwrap();
+
+        move_to(data, &federation("annat"));
+
         assert_eq!(fs::read_dir(replicas).unwrap().count(), 0);
         assert!(data.join(data_folder::REPLICA_RULES).exists());
-        assert!(archive_folder(data, &open("ett").federation).join(data_folder::REMOVALS).exists());
+        let archive = archive_folder(data, &federation("ett").federation);
+        assert!(archive.join(data_folder::REMOVALS).exists());
     }
 
     #[test]
-    fn a_folder_that_moves_leaves_its_data_and_finds_it_again() {
-        let folder = folder();
-        let path = folder.path();
-        let mark = fs::read(path.join(HIGH_WATER)).unwrap();
-        ask(path, None, &open("två")).unwrap();
-        assert_eq!(
-            CurrentFederation::of(path).unwrap(),
-            Some(open("ett")),
-            "not before the next start"
-        );
-        carry_out(path).unwrap();
-        assert_eq!(CurrentFederation::of(path).unwrap(), Some(open("två")));
-        assert_eq!(content(&folder), "");
-        assert_ne!(fs::read(path.join(HIGH_WATER)).unwrap(), mark);
-        assert_eq!(Carry::pending(path).unwrap().unwrap().from().to_string(), "ett");
-        fs::create_dir_all(path.join(data_folder::STORE)).unwrap();
-        fs::write(path.join("store/db"), "två").unwrap();
-        let error = ask(path, None, &open("fyra")).unwrap_err().to_string();
-        assert!(error.contains("ett"), "nothing was carried yet: {error}");
-        ask(path, None, &open("ett")).unwrap();
-        carry_out(path).unwrap();
-        carry_out(path).unwrap(); // There is nothing to do.
-        assert_eq!(content(&folder), "ett");
-        assert!(!archive_folder(path, &open("ett").federation).exists(), "it is here");
-        assert!(Carry::pending(path).unwrap().is_none(), "it took nothing there to bring back");
-        assert_eq!(fs::read(path.join(HIGH_WATER)).unwrap(), mark);
+    fn a_scheduled_move_waits_for_the_next_start() {
+        let folder = folder_in_federation("ett");
+        schedule_move(folder.path(), &federation("två")).unwrap();
+        assert_eq!(CurrentFederation::of(folder.path()).unwrap(), Some(federation("ett")));
     }
 
     #[test]
-    fn an_interrupted_move_resumes_from_any_step() {
-        for moved in 0..=federation_parts().count() {
-            let folder = folder();
-            let path = folder.path();
-            ask(path, None, &open("två")).unwrap();
-            // Simulate an interrupted attempt that moved some of the parts.
-            open("ett").write(&path.join(CARRY)).unwrap();
-            let there = archive_folder(path, &open("ett").federation);
-            fs::create_dir_all(&there).unwrap();
-            for part in federation_parts().take(moved) {
-                drop(fs::rename(path.join(&part), there.join(&part)));
-            }
-            carry_out(path).unwrap();
-            assert_eq!(content(&folder), "", "{moved}");
-            assert_eq!(fs::read_to_string(there.join("store/db")).unwrap(), "ett", "{moved}");
-            // Simulate an interruption after the new federation was recorded.
-            open("två").write(&path.join(MOVING)).unwrap();
-            carry_out(path).unwrap();
-            assert_eq!(CurrentFederation::of(path).unwrap(), Some(open("två")), "{moved}");
+    fn a_folder_that_moves_starts_afresh() {
+        let folder = folder_in_federation("ett");
+        let data = folder.path();
+        let old_high_water_mark = fs::read(data.join(HIGH_WATER)).unwrap();
+
+        move_to(data, &federation("två"));
+
+        assert_eq!(CurrentFederation::of(data).unwrap(), Some(federation("två")));
+        assert_eq!(read_store(data), "");
+        assert_ne!(fs::read(data.join(HIGH_WATER)).unwrap(), old_high_water_mark);
+    }
+
+    #[test]
+    fn a_folder_cannot_move_on_before_its_catalogue_is_carried_over() {
+        let folder = folder_in_federation("ett");
+        move_to(folder.path(), &federation("två"));
+        let carry = Carry::pending(folder.path()).unwrap().unwrap();
+        assert_eq!(carry.from().to_string(), "ett");
+
+        let error = schedule_move(folder.path(), &federation("fyra")).unwrap_err().to_string();
+
+        assert!(error.contains("ett"), "{error}");
+    }
+
+    #[test]
+    fn a_folder_that_moves_back_finds_its_data_again() {
+        let folder = folder_in_federation("ett");
+        let data = folder.path();
+        let high_water_mark = fs::read(data.join(HIGH_WATER)).unwrap();
+        write_store(data, "ett");
+        move_to(data, &federation("två"));
+        write_store(data, "två");
+
+        move_to(data, &federation("ett"));
+        carry_out(data).expect("there is nothing more to do");
+
+        assert_eq!(read_store(data), "ett");
+        assert_eq!(fs::read(data.join(HIGH_WATER)).unwrap(), high_water_mark);
+        assert!(!archive_folder(data, &federation("ett").federation).exists());
+        assert!(Carry::pending(data).unwrap().is_none(), "it took nothing there to bring back");
+    }
+
+    /// Leaves a folder as a move from `from` does if it stops after archiving so many parts.
+    fn interrupt_move(data: &Path, from: &CurrentFederation, archived_parts: usize) {
+        from.write(&data.join(CARRY)).unwrap();
+        let archive = archive_folder(data, &from.federation);
+        fs::create_dir_all(&archive).unwrap();
+        for part in federation_parts().take(archived_parts) {
+            drop(fs::rename(data.join(&part), archive.join(&part)));
         }
     }
 
     #[test]
-    fn the_federation_setting_prevents_a_move() {
-        let folder = folder();
-        let error = ask(folder.path(), Some("ett"), &open("två")).unwrap_err().to_string();
+    fn an_interrupted_move_resumes_from_any_step() {
+        let (old, new) = (federation("ett"), federation("två"));
+        for archived_parts in 0..=federation_parts().count() {
+            let folder = folder_in_federation("ett");
+            let data = folder.path();
+            write_store(data, "old records");
+            schedule_move(data, &new).unwrap();
+
+            interrupt_move(data, &old, archived_parts);
+            carry_out(data).unwrap();
+            let archive = archive_folder(data, &old.federation);
+            assert_eq!(read_store(data), "", "{archived_parts}");
+            assert_eq!(read_store(&archive), "old records", "{archived_parts}");
+
+            // An interruption in the last step leaves the request for the move behind.
+            new.write(&data.join(MOVING)).unwrap();
+            carry_out(data).unwrap();
+            assert_eq!(CurrentFederation::of(data).unwrap(), Some(new.clone()), "{archived_parts}");
+        }
+    }
+
+    #[test]
+    fn a_move_must_agree_with_the_federation_setting() {
+        let folder = folder_in_federation("ett");
+        let move_with_setting = |setting| ask(folder.path(), Some(setting), &federation("två"));
+
+        let error = move_with_setting("ett").unwrap_err().to_string();
         assert!(error.contains("`federation` is ett"), "{error}");
-        assert!(ask(folder.path(), Some("två"), &open("två")).is_ok());
-        let error = ask(folder.path(), None, &open("ett")).unwrap_err().to_string();
-        assert!(error.contains("already"), "{error}");
+
+        move_with_setting("två").unwrap();
+        let error = schedule_move(folder.path(), &federation("ett")).unwrap_err().to_string();
+        assert!(error.contains("already"), "the folder has not left yet: {error}");
     }
 
     #[test]
     fn an_invitation_to_the_current_federation_adds_peers() {
-        let folder = folder();
-        let path = folder.path();
-        let invited_by =
-            |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..open("ett") };
-        let one = "/ip4/192.0.2.7/tcp/4801";
-        let other = "/ip4/192.0.2.8/tcp/4801";
-        ask(path, None, &invited_by(one)).unwrap();
-        carry_out(path).unwrap();
-        ask(path, None, &invited_by(other)).unwrap();
-        carry_out(path).unwrap();
-        assert_eq!(CurrentFederation::of(path).unwrap().unwrap().peers, [other, one]);
-        assert_eq!(content(&folder), "ett", "nothing was moved");
-        assert!(Carry::pending(path).unwrap().is_none());
-        assert!(ask(path, None, &invited_by(one)).is_err(), "it knows that one");
+        let folder = folder_in_federation("ett");
+        let data = folder.path();
+        write_store(data, "records");
+        let invitation_from =
+            |peer: &str| CurrentFederation { peers: vec![peer.to_owned()], ..federation("ett") };
+        let (first_peer, second_peer) = ("/ip4/192.0.2.7/tcp/4801", "/ip4/192.0.2.8/tcp/4801");
+
+        move_to(data, &invitation_from(first_peer));
+        move_to(data, &invitation_from(second_peer));
+
+        let current = CurrentFederation::of(data).unwrap().unwrap();
+        assert_eq!(current.peers, [second_peer, first_peer]);
+        assert_eq!(read_store(data), "records", "nothing was moved");
+        assert!(Carry::pending(data).unwrap().is_none());
+
+        let with_known_peer = schedule_move(data, &invitation_from(first_peer));
+        assert!(with_known_peer.is_err());
     }
 
     #[test]
     fn a_folder_that_is_in_use_is_not_moved() {
-        let folder = folder();
-        ask(folder.path(), None, &open("två")).unwrap();
-        let _held = dela_store::hold(&folder.path().join(data_folder::STORE)).unwrap();
+        let folder = folder_in_federation("ett");
+        schedule_move(folder.path(), &federation("två")).unwrap();
+        let _lock = dela_store::hold(&folder.path().join(data_folder::STORE)).unwrap();
+
         assert!(carry_out(folder.path()).is_err());
-        assert_eq!(content(&folder), "ett");
+        assert_eq!(read_store(folder.path()), "ett");
     }
 }

@@ -222,6 +222,9 @@ mod tests {
     const PEER: &str =
         "/ip4/192.0.2.7/tcp/4801/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA";
 
+    const FEDERATION: u8 = 0xa7;
+    const OTHER_FEDERATION: u8 = 0xb8;
+
     fn invitation(id: u8, peers: &[&str]) -> Invitation {
         let federation = Membership::Chartered(FederationId::from_bytes([id; 32]));
         let peers = peers.iter().map(|peer| (*peer).to_owned()).collect();
@@ -232,9 +235,10 @@ mod tests {
     #[test]
     fn an_invitation_is_found_in_every_form_in_which_it_is_shown() {
         for peers in [&[PEER][..], &[PEER, "/dns/nod.example/tcp/4801"], &[]] {
-            let wanted = invitation(0xa7, peers);
+            let wanted = invitation(FEDERATION, peers);
             let text = wanted.to_string();
             let encoded: String = form_urlencoded::byte_serialize(text.as_bytes()).collect();
+
             for pasted in [
                 format!("dela federation join '{text}'"),
                 format!("$ sudo -u dela delad join \"{text}\" --data /srv/dela"),
@@ -259,34 +263,62 @@ mod tests {
         }
     }
 
+    fn wrap(text: &str, width: usize, separator: &str) -> String {
+        let characters: Vec<char> = text.chars().collect();
+        let lines: Vec<String> = characters.chunks(width).map(String::from_iter).collect();
+        lines.join(separator)
+    }
+
     #[test]
     fn an_invitation_may_be_wrapped_at_any_width() {
         for peers in [["/dns/nod.example/tcp/4801", PEER], [PEER, "/dns/nod.example/tcp/443/wss"]] {
-            let wanted = invitation(0xa7, &peers);
-            let text: Vec<char> = wanted.to_string().chars().collect();
+            let wanted = invitation(FEDERATION, &peers);
+
             for width in 3..100 {
-                let lines: Vec<String> = text.chunks(width).map(String::from_iter).collect();
                 for separator in ["\r\n> > ", "\n\n", " "] {
-                    let pasted = format!("> Hej:\n> {}\n> mvh Anna", lines.join(separator));
-                    assert_eq!(find(&pasted).ok().as_ref(), Some(&wanted), "{pasted}");
+                    let wrapped = wrap(&wanted.to_string(), width, separator);
+                    let email = format!("> Hej:\n> {wrapped}\n> mvh Anna");
+                    assert_eq!(find(&email).ok().as_ref(), Some(&wanted), "{email}");
                 }
             }
         }
     }
 
     #[test]
-    fn damaged_and_ambiguous_texts_are_refused() {
-        let text = invitation(0xa7, &[PEER]).to_string();
-        let cut = |length: usize| format!("Hej! {}\n\nAnna", text.split_at(length).0);
-        assert!(matches!(find(&cut(45)), Err(InvitationError::Truncated { digits: 40 })));
-        assert!(matches!(find(&cut(text.len() - 9)), Err(InvitationError::Address(_))));
-        let two = format!("{text}\n> {}", invitation(0xb8, &[PEER]));
-        assert!(matches!(find(&two), Err(InvitationError::Several)));
-        let long = format!("{}{text}", " ".repeat(TEXT_BYTES_MAX));
-        for none in ["Vi vill dela: allt", "Jag kan meddela:ja", "delad join 'dela:…'", &*long] {
-            assert!(matches!(find(none), Err(InvitationError::Missing)), "{none}");
+    fn a_truncated_invitation_is_refused() {
+        let text = invitation(FEDERATION, &[PEER]).to_string();
+        let find_in_first = |length| find(&format!("Hej! {}\n\nAnna", text.split_at(length).0));
+
+        let cut_in_the_id = find_in_first("dela:".len() + 40);
+        assert!(matches!(cut_in_the_id, Err(InvitationError::Truncated { digits: 40 })));
+
+        let cut_in_the_peer = find_in_first(text.len() - 9);
+        assert!(matches!(cut_in_the_peer, Err(InvitationError::Address(_))));
+    }
+
+    #[test]
+    fn invitations_to_two_federations_are_ambiguous() {
+        let first = invitation(FEDERATION, &[PEER]);
+        let second = invitation(OTHER_FEDERATION, &[PEER]);
+        assert!(matches!(find(&format!("{first}\n> {second}")), Err(InvitationError::Several)));
+    }
+
+    #[test]
+    fn ordinary_words_are_not_taken_for_an_invitation() {
+        for text in ["Vi vill dela: allt", "Jag kan meddela:ja", "delad join 'dela:…'"] {
+            assert!(matches!(find(text), Err(InvitationError::Missing)), "{text}");
         }
-        let open = find("run delad join dela:prov now").unwrap();
-        assert_eq!(open.home.federation, Membership::Open("prov".to_owned()));
+    }
+
+    #[test]
+    fn an_invitation_beyond_the_size_limit_is_not_found() {
+        let text = format!("{}{}", " ".repeat(TEXT_BYTES_MAX), invitation(FEDERATION, &[PEER]));
+        assert!(matches!(find(&text), Err(InvitationError::Missing)));
+    }
+
+    #[test]
+    fn an_invitation_to_an_open_federation_is_found_in_a_command() {
+        let found = find("run delad join dela:prov now").unwrap();
+        assert_eq!(found.home.federation, Membership::Open("prov".to_owned()));
     }
 }

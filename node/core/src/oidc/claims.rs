@@ -104,23 +104,33 @@ mod tests {
 
     #[test]
     fn only_a_mapped_group_gives_a_role_and_the_highest_wins() {
+        let settings = OidcSettings {
+            groups_claim: "groups".to_owned(),
+            read_groups: vec!["staff".to_owned()],
+            govern_groups: vec!["it".to_owned()],
+            ..OidcSettings::default()
+        };
+        let role_for = |sent| role(&claims(sent), &settings).ok();
+
+        assert_eq!(role_for(json!({"groups": "staff"})), Some(Role::Read));
+        assert_eq!(role_for(json!({"groups": ["staff", 7, "it"]})), Some(Role::Govern));
+        assert_eq!(role_for(json!({"groups": ["IT", "it-support", "staff it"]})), None);
+        assert_eq!(role_for(json!({"groups": {"it": true}})), None);
+        assert_eq!(role_for(json!({"roles": ["it"]})), None);
+    }
+
+    #[test]
+    fn the_groups_claim_may_be_a_dotted_path_or_a_url() {
         let url = "https://id.example/claims/role";
-        for (claim, sent, expected) in [
-            ("groups", json!({"groups": ["staff", 7, "it"]}), Some(Role::Govern)),
-            ("groups", json!({"groups": "staff"}), Some(Role::Read)),
-            ("realm_access.roles", json!({"realm_access": {"roles": ["it"]}}), Some(Role::Govern)),
-            (
-                "a.data.example.roles",
-                json!({"a": {"data.example": {"roles": "it"}}}),
-                Some(Role::Govern),
-            ),
-            (url, json!({url: ["staff"]}), Some(Role::Read)),
-            ("groups", json!({"groups": ["IT", "it-support", "staff it"]}), None),
-            ("groups", json!({"groups": {"it": true}}), None),
-            ("groups", json!({"roles": ["it"]}), None),
+
+        // The group `it` may govern, and `staff` may read.
+        for (groups_claim, sent, expected) in [
+            ("realm_access.roles", json!({"realm_access": {"roles": ["it"]}}), Role::Govern),
+            ("a.data.example.roles", json!({"a": {"data.example": {"roles": "it"}}}), Role::Govern),
+            (url, json!({url: ["staff"]}), Role::Read),
         ] {
-            let sent = claims(sent);
-            assert_eq!(role(&sent, &settings(claim)).ok(), expected, "{sent:?}");
+            let found = role(&claims(sent), &settings(groups_claim));
+            assert_eq!(found.ok(), Some(expected), "{groups_claim}");
         }
     }
 

@@ -172,7 +172,7 @@ mod tests {
         ggKPy8R0ddRgIMC3h75n5FdiJ8q79rXGfGEB-yse_uklohC5xKIem_L8uGZtFJuKppdbpR5ZcSRKsO7fwSHdMPLt\
         ctaPpsQbwm3ylkW0qMqrVMfn-FYplgHZUUBjwKD5k6UuSIzlawec_9XzNdAXQb9sH3yX2Q1VAm7diQ";
 
-    fn token(header: &str, claims: &str) -> String {
+    fn token_with_fixed_signature(header: &str, claims: &str) -> String {
         let encode = |part: &str| BASE64URL_NOPAD.encode(part.as_bytes());
         format!("{}.{}.{SIGNATURE}", encode(header), encode(claims))
     }
@@ -192,43 +192,67 @@ mod tests {
         serde_json::from_value::<Metadata>(metadata).unwrap().set_jwks(keys)
     }
 
-    fn check(token: &str) -> Result<Claims, SignInError> {
+    fn verify_token(token: &str) -> Result<Claims, SignInError> {
         verify(token, &provider(ISSUER), &ClientId::new("dela".to_owned()), "once", NOW)
     }
 
     #[test]
     fn claims_of_unusual_types_are_accepted() {
-        assert_eq!(check(&token(HEADER, CLAIMS)).unwrap()["groups"], "it");
+        assert_eq!(
+            verify_token(&token_with_fixed_signature(HEADER, CLAIMS)).unwrap()["groups"],
+            "it"
+        );
     }
 
     #[test]
     fn an_altered_token_is_refused() {
         for altered in [
-            token(HEADER, &CLAIMS.replace("groups", "roles")),
-            token(&HEADER.replace("RS256", "HS256"), CLAIMS),
-            token(&HEADER.replace("RS256", "none"), CLAIMS),
-            token(&HEADER.replace("first", "other"), CLAIMS),
-            token(HEADER, CLAIMS).replace(SIGNATURE, ""),
+            token_with_fixed_signature(HEADER, &CLAIMS.replace("groups", "roles")),
+            token_with_fixed_signature(&HEADER.replace("RS256", "HS256"), CLAIMS),
+            token_with_fixed_signature(&HEADER.replace("RS256", "none"), CLAIMS),
+            token_with_fixed_signature(&HEADER.replace("first", "other"), CLAIMS),
+            token_with_fixed_signature(HEADER, CLAIMS).replace(SIGNATURE, ""),
         ] {
-            assert!(matches!(check(&altered), Err(SignInError::BadSignature(_))), "{altered}");
+            assert!(
+                matches!(verify_token(&altered), Err(SignInError::BadSignature(_))),
+                "{altered}"
+            );
         }
-        assert_eq!(check("a.b"), Err(malformed()));
+    }
+
+    #[test]
+    fn a_token_needs_three_parts() {
+        assert_eq!(verify_token("a.b"), Err(malformed()));
     }
 
     #[test]
     fn a_token_for_another_sign_in_is_refused() {
-        let token = token(HEADER, CLAIMS);
-        let error = |issuer: &str, client: &str, nonce: &str, now: Timestamp| {
+        let token = token_with_fixed_signature(HEADER, CLAIMS);
+        let error_expecting = |issuer: &str, client: &str, nonce: &str| {
             let client = ClientId::new(client.to_owned());
-            verify(&token, &provider(issuer), &client, nonce, now).unwrap_err()
+            verify(&token, &provider(issuer), &client, nonce, NOW).unwrap_err()
         };
-        let other = "https://other.example";
-        assert!(matches!(error(other, "dela", "once", NOW), SignInError::WrongIssuer(_)));
-        assert!(matches!(error(ISSUER, "other", "once", NOW), SignInError::WrongAudience(_)));
-        assert_eq!(error(ISSUER, "dela", "other", NOW), SignInError::WrongNonce);
-        let later = NOW.after(Duration::from_secs(2 * 60 * 60));
-        assert_eq!(error(ISSUER, "dela", "once", later), SignInError::ExpiredToken);
-        let earlier = Timestamp::from_millis(1_700_000_000_000);
-        assert_eq!(error(ISSUER, "dela", "once", earlier), SignInError::NotYetValid);
+        let (its_client, its_nonce) = ("dela", "once");
+
+        let other_issuer = error_expecting("https://other.example", its_client, its_nonce);
+        assert!(matches!(other_issuer, SignInError::WrongIssuer(_)));
+
+        let other_client = error_expecting(ISSUER, "other", its_nonce);
+        assert!(matches!(other_client, SignInError::WrongAudience(_)));
+
+        let other_nonce = error_expecting(ISSUER, its_client, "other");
+        assert_eq!(other_nonce, SignInError::WrongNonce);
+    }
+
+    #[test]
+    fn a_token_is_refused_outside_its_lifetime() {
+        let valid_for_an_hour = token_with_fixed_signature(HEADER, CLAIMS);
+        let client = ClientId::new("dela".to_owned());
+        let verify_at = |now| verify(&valid_for_an_hour, &provider(ISSUER), &client, "once", now);
+        let long_before_issue = Timestamp::from_millis(1_700_000_000_000);
+        let two_hours_after_issue = NOW.after(Duration::from_hours(2));
+
+        assert_eq!(verify_at(long_before_issue), Err(SignInError::NotYetValid));
+        assert_eq!(verify_at(two_hours_after_issue), Err(SignInError::ExpiredToken));
     }
 }

@@ -173,41 +173,70 @@ pub(super) fn is_secure(url: &Url) -> bool {
 mod tests {
     use super::*;
 
-    #[test]
-    fn an_invalid_setting_is_named() {
-        let public_url = Some("https://data.example");
-        let with_issuer = |issuer: &str| OidcSettings {
+    const PUBLIC_URL: Option<&str> = Some("https://data.example");
+
+    fn with_issuer(issuer: &str) -> OidcSettings {
+        OidcSettings {
             issuer: Some(issuer.to_owned()),
             client_id: Some("dela".to_owned()),
             read_groups: vec!["staff".to_owned()],
             ..OidcSettings::default()
-        };
-        let valid = || with_issuer("https://id.example/realms/staff");
-        let with_discovery =
-            |url: &str| OidcSettings { discovery_url: Some(url.to_owned()), ..valid() };
-        let token_endpoint_auth_method = Some(ClientAuthMethod::ClientSecretPost);
-        let without_secret = OidcSettings { token_endpoint_auth_method, ..valid() };
-        with_discovery("https://id.example/discovery?appid=dela").check(public_url).unwrap();
+        }
+    }
+
+    fn valid() -> OidcSettings {
+        with_issuer("https://id.example/realms/staff")
+    }
+
+    fn with_discovery_url(url: &str) -> OidcSettings {
+        OidcSettings { discovery_url: Some(url.to_owned()), ..valid() }
+    }
+
+    #[test]
+    fn valid_settings_are_accepted() {
         OidcSettings::default().check(None).unwrap();
-        valid().check(public_url).unwrap();
+        valid().check(PUBLIC_URL).unwrap();
+        with_discovery_url("https://id.example/discovery?appid=dela").check(PUBLIC_URL).unwrap();
         with_issuer("http://[::1]:8080").check(Some("http://localhost:4800")).unwrap();
-        for (settings, public_url, setting) in [
-            (with_issuer("http://id.example"), public_url, "oidc.issuer"),
-            (with_issuer("id.example"), public_url, "oidc.issuer"),
-            (with_issuer("https://a:b@id.example"), public_url, "oidc.issuer"),
-            (with_issuer("https://id.example/.well-known/x"), public_url, "oidc.issuer"),
-            (OidcSettings { issuer: None, ..valid() }, public_url, "oidc.issuer"),
-            (with_issuer("https://id.example?appid=dela"), public_url, "oidc.issuer"),
-            (with_discovery("http://id.example/discovery"), public_url, "oidc.discovery_url"),
-            (without_secret, public_url, "oidc.token_endpoint_auth_method"),
-            (valid(), None, "public_url"),
-            (valid(), Some("http://data.example"), "public_url"),
-            (OidcSettings { client_id: None, ..valid() }, public_url, "oidc.client_id"),
-            (OidcSettings { read_groups: Vec::new(), ..valid() }, public_url, "oidc"),
-            (OidcSettings { session_hours: 25, ..valid() }, public_url, "oidc.session_hours"),
+    }
+
+    #[test]
+    fn an_issuer_must_be_a_plain_https_url() {
+        for issuer in [
+            "http://id.example",
+            "id.example",
+            "https://a:b@id.example",
+            "https://id.example/.well-known/x",
+            "https://id.example?appid=dela",
         ] {
-            let error = settings.check(public_url).unwrap_err().to_string();
-            assert!(error.starts_with(&format!("`{setting}`: ")), "{error}");
+            let error = with_issuer(issuer).check(PUBLIC_URL).unwrap_err().to_string();
+            assert!(error.starts_with("`oidc.issuer`: "), "{error}");
+        }
+    }
+
+    #[test]
+    fn single_sign_on_needs_an_https_public_url() {
+        for public_url in [None, Some("http://data.example")] {
+            let error = valid().check(public_url).unwrap_err().to_string();
+            assert!(error.starts_with("`public_url`: "), "{error}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_setting_is_named() {
+        let token_endpoint_auth_method = Some(ClientAuthMethod::ClientSecretPost);
+        let method_without_secret = OidcSettings { token_endpoint_auth_method, ..valid() };
+
+        for (settings, name) in [
+            (OidcSettings { issuer: None, ..valid() }, "oidc.issuer"),
+            (OidcSettings { client_id: None, ..valid() }, "oidc.client_id"),
+            (OidcSettings { read_groups: Vec::new(), ..valid() }, "oidc"),
+            (OidcSettings { session_hours: 25, ..valid() }, "oidc.session_hours"),
+            (with_discovery_url("http://id.example/discovery"), "oidc.discovery_url"),
+            (method_without_secret, "oidc.token_endpoint_auth_method"),
+        ] {
+            let error = settings.check(PUBLIC_URL).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("`{name}`: ")), "{error}");
         }
     }
 }

@@ -121,38 +121,59 @@ mod tests {
     const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
     #[test]
-    fn a_state_is_valid_once_briefly_and_in_one_browser() {
+    fn a_state_holds_the_return_path_but_no_secret() {
+        let issued = States::new().unwrap().issue("mine", "/share?lang=sv", NOW).unwrap();
+
+        assert_eq!(return_to(&issued.state).as_deref(), Some("/share?lang=sv"));
+        assert!(!issued.state.contains(&issued.nonce));
+        assert!(!issued.state.contains(&issued.pkce_verifier));
+    }
+
+    #[test]
+    fn an_altered_state_is_unknown() {
         let states = States::new().unwrap();
         let issued = states.issue("mine", "/share?lang=sv", NOW).unwrap();
-        let state = issued.state.as_str();
-        assert_eq!(return_to(state).as_deref(), Some("/share?lang=sv"));
-        assert!(!state.contains(&issued.nonce) && !state.contains(&issued.pkce_verifier));
-        let error = |browser: &str, state: &str, now| states.redeem(browser, state, now).err();
-        assert_eq!(error("other", state, NOW), Some(SignInError::UnknownState));
-        assert_eq!(error("", state, NOW), Some(SignInError::UnknownState));
-        assert_eq!(error("mine", &format!("0{state}"), NOW), Some(SignInError::UnknownState));
-        assert_eq!(error("mine", "", NOW), Some(SignInError::UnknownState));
-        assert_eq!(
-            error("mine", state, NOW.after(STATE_LIFETIME)),
-            Some(SignInError::ExpiredState)
-        );
-        let redeemed = states.redeem("mine", state, NOW).unwrap();
-        assert_eq!(
-            (&redeemed.nonce, &redeemed.pkce_verifier),
-            (&issued.nonce, &issued.pkce_verifier)
-        );
-        assert_eq!(error("mine", state, NOW), Some(SignInError::UsedState));
+
+        for altered in [&format!("0{}", issued.state), ""] {
+            let refused = states.redeem("mine", altered, NOW);
+            assert_eq!(refused.err(), Some(SignInError::UnknownState));
+        }
+    }
+
+    #[test]
+    fn a_state_is_valid_once_briefly_and_in_one_browser() {
+        let states = States::new().unwrap();
+        let browser = "mine";
+        let issued = states.issue(browser, "/share?lang=sv", NOW).unwrap();
+
+        for other_browser in ["other", ""] {
+            let refused = states.redeem(other_browser, &issued.state, NOW);
+            assert_eq!(refused.err(), Some(SignInError::UnknownState));
+        }
+
+        let too_late = states.redeem(browser, &issued.state, NOW.after(STATE_LIFETIME));
+        assert_eq!(too_late.err(), Some(SignInError::ExpiredState));
+
+        let redeemed = states.redeem(browser, &issued.state, NOW).unwrap();
+        assert_eq!(redeemed.nonce, issued.nonce);
+        assert_eq!(redeemed.pkce_verifier, issued.pkce_verifier);
+
+        let replayed = states.redeem(browser, &issued.state, NOW);
+        assert_eq!(replayed.err(), Some(SignInError::UsedState));
     }
 
     #[test]
     fn strangers_neither_fill_memory_nor_push_out_a_pending_sign_in() {
         let states = States::new().unwrap();
-        let mine = states.issue("mine", "", NOW).unwrap();
+        let return_path = "";
+        let pending = states.issue("mine", return_path, NOW).unwrap();
+
         for _ in 0..=USED_MAX {
-            let other = states.issue("stranger", "", NOW).unwrap();
-            assert!(states.redeem("stranger", &other.state, NOW).is_ok());
+            let other = states.issue("stranger", return_path, NOW).unwrap();
+            states.redeem("stranger", &other.state, NOW).unwrap();
         }
+
         assert_eq!(states.used.lock().len(), USED_MAX);
-        assert!(states.redeem("mine", &mine.state, NOW).is_ok());
+        assert!(states.redeem("mine", &pending.state, NOW).is_ok());
     }
 }

@@ -155,35 +155,43 @@ mod tests {
 
     #[test]
     fn an_alert_keeps_its_start_time_and_clears_when_it_ends() {
-        let well = Findings {
+        let hours = Duration::from_hours;
+        let healthy = Findings {
             reflection: Reflection { clock: Some(Clock::Ahead(Duration::ZERO)), is_double: false },
             room: DiskSpace::Ample,
             turned_away: TurnedAway::default(),
         };
-        let hours = |hours: u64| Duration::from_secs(hours * 60 * 60);
-        let reflection = |clock| Reflection { clock: Some(clock), ..well.reflection };
-        let ill = Findings {
-            reflection: Reflection { is_double: true, ..reflection(Clock::Ahead(hours(26))) },
+        let troubled = Findings {
+            reflection: Reflection { clock: Some(Clock::Ahead(hours(26))), is_double: true },
             room: DiskSpace::Short { free: 1, wanted: 2 },
+            // This alert ends by itself within two hours.
             turned_away: TurnedAway { times: 3, last_at: Some(NOW) },
         };
-        let mut troubles = Alerts::default();
-        troubles.update(&well, NOW);
-        assert_eq!(troubles.list(), []);
-        troubles.update(&ill, NOW);
-        troubles.update(&ill, NOW.after(hours(2)));
-        let kinds: Vec<_> = troubles.list().iter().map(|it| (it.kind, it.since)).collect();
-        let lasting = [TroubleKind::Clock, TroubleKind::Disk, TroubleKind::Identity];
-        assert_eq!(kinds, lasting.map(|kind| (kind, NOW)), "agencies are let in again");
-        troubles.update(&well, NOW.after(hours(3)));
-        assert_eq!(troubles.list(), []);
+        let mut alerts = Alerts::default();
 
-        assert!(
-            refusal(&ill.reflection).is_some_and(|why| why.contains("26 hours ahead of those"))
+        alerts.update(&healthy, NOW);
+        assert_eq!(alerts.list(), []);
+
+        alerts.update(&troubled, NOW);
+        alerts.update(&troubled, NOW.after(hours(2)));
+        let started: Vec<_> = alerts.list().iter().map(|alert| (alert.kind, alert.since)).collect();
+        assert_eq!(
+            started,
+            [(TroubleKind::Clock, NOW), (TroubleKind::Disk, NOW), (TroubleKind::Identity, NOW)]
         );
-        // A clock that is behind makes this node reject its peers' records, but does not stop it
-        // from publishing.
-        assert_eq!(refusal(&reflection(Clock::Behind(hours(26)))), None);
-        assert_eq!(refusal(&reflection(Clock::Ahead(hours(20)))), None);
+
+        alerts.update(&healthy, NOW.after(hours(3)));
+        assert_eq!(alerts.list(), []);
+    }
+
+    #[test]
+    fn only_a_clock_that_is_a_day_ahead_stops_publishing() {
+        let refusal_with = |clock| refusal(&Reflection { clock: Some(clock), is_double: false });
+
+        let reason = refusal_with(Clock::Ahead(Duration::from_hours(26))).unwrap();
+        assert!(reason.contains("26 hours ahead of those"), "{reason}");
+
+        assert_eq!(refusal_with(Clock::Ahead(Duration::from_hours(20))), None);
+        assert_eq!(refusal_with(Clock::Behind(Duration::from_hours(26))), None);
     }
 }

@@ -263,7 +263,7 @@ mod tests {
     use super::*;
 
     /// Writes a file, and returns the space that it takes.
-    fn write(path: &Path) -> u64 {
+    fn write_and_measure(path: &Path) -> u64 {
         dela_os::atomic_file::replace(path, &vec![7; 100_000]).unwrap();
         let bytes = path.metadata().unwrap().blocks() * BLOCK_BYTES;
         assert!(bytes > 0);
@@ -271,31 +271,46 @@ mod tests {
     }
 
     #[test]
-    fn each_file_counts_once_under_its_kind_also_on_a_linked_volume() {
+    fn each_file_counts_once_under_its_kind() {
         let folder = tempfile::tempdir().unwrap();
-        let data = folder.path().join("data");
-        let own = write(&data.join("files/a")) + write(&data.join("held/b/c"));
-        let replica = write(&data.join("replicas/d"));
+        let data = folder.path();
+        let shared_bytes = write_and_measure(&data.join("files/a"));
+        let held_bytes = write_and_measure(&data.join("held/b/c"));
+        let replica_bytes = write_and_measure(&data.join("replicas/d"));
         fs::create_dir(data.join("copies")).unwrap();
         fs::hard_link(data.join("replicas/d"), data.join("copies/d")).unwrap();
-        let store = write(&folder.path().join("volume/db"));
-        symlink(folder.path().join("volume"), data.join("store")).unwrap();
-        symlink("..", data.join("backups")).unwrap();
 
-        let usage = measure(&data);
-        let kinds = [Content::Files, Content::Replicas, Content::Cache, Content::Store];
-        assert_eq!(kinds.map(|kind| usage.bytes[&kind]), [own, replica, 0, store]);
-        assert!(usage.bytes[&Content::Other] < store, "{usage:?}");
+        let usage = measure(data);
+
+        assert_eq!(usage.bytes[&Content::Files], shared_bytes + held_bytes);
+        assert_eq!(usage.bytes[&Content::Replicas], replica_bytes);
+        assert_eq!(usage.bytes[&Content::Cache], 0, "its only file is a hard link");
         assert_eq!(usage.failure, None);
     }
 
     #[test]
-    fn a_measurement_is_reused_until_a_person_asks() {
+    fn a_linked_volume_counts_once_even_if_another_link_leads_to_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let data = folder.path().join("data");
+        fs::create_dir(&data).unwrap();
+        let store_bytes = write_and_measure(&folder.path().join("volume/db"));
+        symlink(folder.path().join("volume"), data.join("store")).unwrap();
+        symlink("..", data.join("backups")).unwrap();
+
+        let usage = measure(&data);
+
+        assert_eq!(usage.bytes[&Content::Store], store_bytes);
+        assert!(usage.bytes[&Content::Other] < store_bytes, "{usage:?}");
+        assert_eq!(usage.failure, None);
+    }
+
+    #[test]
+    fn a_measurement_is_reused_until_a_fresh_one_is_requested() {
         let data = tempfile::tempdir().unwrap();
         let meter = DiskMeter::new(data.path(), DiskLimits::default());
         assert_eq!(meter.recent().total_bytes(), 0);
 
-        let bytes = write(&data.path().join("trash/a/b"));
+        let bytes = write_and_measure(&data.path().join("trash/a/b"));
         assert_eq!(meter.recent().total_bytes(), 0);
         assert_eq!(meter.fresh().total_bytes(), bytes);
         assert_eq!(meter.recent().total_bytes(), bytes);
@@ -304,7 +319,8 @@ mod tests {
     #[test]
     fn a_part_that_cannot_be_read_is_named_and_the_rest_is_counted() {
         let data = tempfile::tempdir().unwrap();
-        let bytes = write(&data.path().join("files/a"));
+        let bytes = write_and_measure(&data.path().join("files/a"));
+        // A link to itself cannot be read.
         symlink("replicas", data.path().join("replicas")).unwrap();
 
         let usage = measure(data.path());

@@ -228,27 +228,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_check_has_the_state_of_its_worst_problem_and_advice_is_not_listed() {
+    fn a_check_has_the_state_of_its_worst_problem() {
         let mut survey = Survey::default();
         survey.observe("clock", Observation::Good("Correct.".into(), None));
         survey.observe("backup", Observation::Good("Made today.".into(), None));
+        let backup_problem =
+            Problem::new(problems::backup::KIND, "key", "Old key.".into(), "Back up.".into());
+        survey.found.push(backup_problem.urgent());
+
+        let [clock, backup] = survey.checks().try_into().unwrap();
+
+        assert_eq!(clock.state, HealthState::Good);
+        assert_eq!(clock.message, "Correct.");
+        assert_eq!(backup.state, HealthState::Bad);
+        assert_eq!(backup.message, "Old key.");
+        assert_eq!(survey.found[0].view().id, "backup-key");
+    }
+
+    #[test]
+    fn advice_is_shown_as_a_warning_but_is_not_listed_as_a_problem() {
+        let mut survey = Survey::default();
         survey.observe("keys", Observation::Advice("No recovery.".into(), "Add one.".into()));
         survey.observe("disk", Observation::Warning("Low.".into(), "Free some.".into()));
-        let old_key =
-            Problem::new(problems::backup::KIND, "key", "Old key.".into(), "Back up.".into());
-        survey.found.push(old_key.urgent());
 
         let checks = survey.checks();
         let shown: Vec<_> = checks.iter().map(|check| (check.state, &*check.message)).collect();
-        let expected = [
-            (HealthState::Good, "Correct."),
-            (HealthState::Bad, "Old key."),
-            (HealthState::Warning, "No recovery."),
-            (HealthState::Warning, "Low."),
-        ];
-        assert_eq!(shown, expected);
+        assert_eq!(shown, [(HealthState::Warning, "No recovery."), (HealthState::Warning, "Low.")]);
+
         let listed: Vec<_> = survey.found.iter().map(|problem| &problem.view().id).collect();
-        assert_eq!(listed, ["health-disk", "backup-key"]);
+        assert_eq!(listed, ["health-disk"]);
     }
 
     #[test]

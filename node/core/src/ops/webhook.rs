@@ -506,26 +506,35 @@ mod tests {
         assert_eq!(for_chat(name), "＠all (!channel) (Ekby)(https://evil.example)");
     }
 
+    fn valid_settings() -> WebhookSettings {
+        let url = Some("https://hook.example/x".to_owned());
+        WebhookSettings { url, ..WebhookSettings::default() }
+    }
+
+    #[test]
+    fn a_webhook_is_on_only_if_it_has_a_url() {
+        let folder = tempfile::tempdir().unwrap();
+        let without_url = WebhookSettings { url: None, ..valid_settings() };
+
+        assert!(Webhook::read(&valid_settings(), folder.path()).unwrap().is_some());
+        assert!(Webhook::read(&without_url, folder.path()).unwrap().is_none());
+    }
+
     #[test]
     fn an_invalid_setting_is_named() {
         let folder = tempfile::tempdir().unwrap();
-        let read = |change: &dyn Fn(&mut WebhookSettings)| {
-            let url = Some("https://hook.example/x".to_owned());
-            let mut settings = WebhookSettings { url, ..WebhookSettings::default() };
-            change(&mut settings);
-            Webhook::read(&settings, folder.path()).map_err(|error| error.to_string())
-        };
-        assert!(read(&|_| {}).unwrap().is_some());
-        assert!(read(&|it| it.url = None).unwrap().is_none());
-        let wrong = |change: &dyn Fn(&mut WebhookSettings), setting: &str| {
-            let error = read(change).unwrap_err();
-            assert!(error.starts_with(&format!("`webhook.{setting}`")), "{error}");
-        };
-        wrong(&|it| it.url = Some("ftp://hook.example".to_owned()), "url");
-        wrong(&|it| it.networks = vec!["inside".to_owned()], "networks");
-        wrong(&|it| it.language = Some("fi".to_owned()), "language");
-        wrong(&|it| it.secret_file = Some("none".into()), "secret_file");
         key_file::write(&folder.path().join("short"), b"aGVq", 0o600).unwrap();
-        wrong(&|it| it.secret_file = Some("short".into()), "secret_file");
+        let valid = valid_settings;
+
+        for (name, settings) in [
+            ("url", WebhookSettings { url: Some("ftp://hook.example".to_owned()), ..valid() }),
+            ("networks", WebhookSettings { networks: vec!["inside".to_owned()], ..valid() }),
+            ("language", WebhookSettings { language: Some("fi".to_owned()), ..valid() }),
+            ("secret_file", WebhookSettings { secret_file: Some("none".into()), ..valid() }),
+            ("secret_file", WebhookSettings { secret_file: Some("short".into()), ..valid() }),
+        ] {
+            let error = Webhook::read(&settings, folder.path()).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("`webhook.{name}`")), "{error}");
+        }
     }
 }

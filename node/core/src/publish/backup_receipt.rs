@@ -261,31 +261,34 @@ pub fn spool(
 mod tests {
     use super::*;
 
+    /// Returns the receipt after backups at these hours, the latest first.
+    fn receipt_after_backups_at(backup_hours: &[u32]) -> BackupReceipt {
+        let mut times = backup_hours.iter().map(|hour| Timestamp::default().after(hours(*hour)));
+        BackupReceipt {
+            made_at: times.next().unwrap(),
+            key: String::new(),
+            federation: None,
+            earlier: times.collect(),
+            every_hours: None,
+            kept: Vec::new(),
+            ahead: Vec::new(),
+        }
+    }
+
     #[test]
-    fn only_regular_backups_have_an_interval() {
-        for (times, interval) in [
-            (&[48, 24, 0][..], Some(24)),
-            (&[120, 48, 24, 0], Some(72)),
-            (&[24, 0], None),
-            (&[100, 30, 0], None),
-            (&[0, 0, 0], None),
+    fn only_regular_backups_have_an_interval_unless_one_is_stated() {
+        for (case, backup_hours, interval_hours) in [
+            ("daily", vec![48, 24, 0], Some(24)),
+            ("daily except at the weekend", vec![120, 48, 24, 0], Some(72)),
+            ("too few", vec![24, 0], None),
+            ("irregular", vec![100, 30, 0], None),
+            ("all at once", vec![0, 0, 0], None),
         ] {
-            let mut earlier: Vec<_> =
-                times.iter().map(|it| Timestamp::default().after(hours(*it))).collect();
-            let made_at = earlier.remove(0);
-            let key = String::new();
-            let kept = Vec::new();
-            let receipt = BackupReceipt {
-                made_at,
-                key,
-                federation: None,
-                earlier,
-                every_hours: None,
-                kept,
-                ahead: Vec::new(),
-            };
-            assert_eq!(receipt.interval(), interval.map(hours), "{times:?}");
-            assert_eq!(receipt.every(Some(6)).interval(), Some(hours(6)));
+            let receipt = receipt_after_backups_at(&backup_hours);
+            assert_eq!(receipt.interval(), interval_hours.map(hours), "{case}");
+
+            let stated_six_hourly = receipt.every(Some(6));
+            assert_eq!(stated_six_hourly.interval(), Some(hours(6)), "{case}");
         }
     }
 }

@@ -423,18 +423,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_organisation_number_needs_a_valid_check_digit() {
-        let found = |iri: &str| organisation_number(iri);
-        let known = found("http://dataportal.se/organisation/SE2021005489");
-        assert_eq!(known.as_deref(), Some("2021005489"));
-        for iri in [
-            "http://dataportal.se/organisation/SE2021005488",
-            "http://dataportal.se/organisation/SE20210054",
-            "http://dataportal.se/organisation/SEabcdefghij",
-            "https://example.org/2021005489",
-            "",
+    fn an_organisation_number_is_read_from_a_dataportal_iri() {
+        let number = organisation_number("http://dataportal.se/organisation/SE2021005489");
+        assert_eq!(number.as_deref(), Some("2021005489"));
+    }
+
+    #[test]
+    fn other_iris_have_no_organisation_number() {
+        for (case, iri) in [
+            ("a wrong check digit", "http://dataportal.se/organisation/SE2021005488"),
+            ("too short", "http://dataportal.se/organisation/SE20210054"),
+            ("letters", "http://dataportal.se/organisation/SEabcdefghij"),
+            ("another site", "https://example.org/2021005489"),
+            ("empty", ""),
         ] {
-            assert_eq!(found(iri), None, "{iri}");
+            assert_eq!(organisation_number(iri), None, "{case}");
         }
     }
 }

@@ -256,27 +256,28 @@ pub fn parse_period(text: &str) -> Option<DayRange> {
 mod tests {
     use super::*;
 
-    /// Each part is a period, which `>` and the days that its rows cover may follow. `!` confirms it.
-    fn states(length: PeriodLength, parts: &[&str]) -> Vec<String> {
-        let part = |text: &&str| {
-            let plain = text.trim_end_matches('!');
-            let (period, covered) = plain.split_once('>').unwrap_or((plain, plain));
-            DatedPart {
-                file: (*text).to_owned(),
-                period: parse_period(period).unwrap(),
-                covered: parse_period(covered).unwrap(),
-                is_confirmed: text.ends_with('!'),
-            }
-        };
+    /// Returns a part whose rows cover its whole period.
+    fn part(period: &str) -> DatedPart {
+        let days = parse_period(period).unwrap();
+        DatedPart { file: period.to_owned(), period: days, covered: days, is_confirmed: false }
+    }
+
+    /// Returns the label and the state of each period.
+    fn states(length: PeriodLength, parts: &[DatedPart]) -> Vec<String> {
         let mut calendar = Calendar::new(length, false, []);
-        calendar.parts = parts.iter().map(part).collect();
-        let periods = calendar.periods();
-        periods.iter().map(|it| format!("{} {}", period_label(it.days), it.state.name())).collect()
+        calendar.parts = parts.to_vec();
+        let periods = calendar.periods().into_iter();
+        periods
+            .map(|period| format!("{} {}", period_label(period.days), period.state.name()))
+            .collect()
     }
 
     #[test]
     fn each_month_is_whole_partial_missing_or_doubled() {
-        let parts = ["2024-11", "2024-12>2024-12-01/2024-12-12", "2025-02", "2025-02"];
+        let covered = parse_period("2024-12-01/2024-12-12").unwrap();
+        let short_december = DatedPart { covered, ..part("2024-12") };
+        let parts = [part("2024-11"), short_december, part("2025-02"), part("2025-02")];
+
         assert_eq!(
             states(PeriodLength::Month, &parts),
             ["2024-11 whole", "2024-12 partial", "2025-01 missing", "2025-02 doubled"]
@@ -285,7 +286,7 @@ mod tests {
 
     #[test]
     fn parts_may_be_longer_or_shorter_than_a_period() {
-        let parts = ["2025-Q1", "2025-04-01/2025-04-15", "2025-04-16/2025-04-30"];
+        let parts = ["2025-Q1", "2025-04-01/2025-04-15", "2025-04-16/2025-04-30"].map(part);
         assert_eq!(
             states(PeriodLength::Month, &parts),
             ["2025-01 whole", "2025-02 whole", "2025-03 whole", "2025-04 whole"]
@@ -294,22 +295,24 @@ mod tests {
 
     #[test]
     fn a_confirmed_addition_does_not_double_its_period() {
-        assert_eq!(states(PeriodLength::Month, &["2025-02", "2025-02!"]), ["2025-02 whole"]);
+        let addition = DatedPart { is_confirmed: true, ..part("2025-02") };
+        assert_eq!(states(PeriodLength::Month, &[part("2025-02"), addition]), ["2025-02 whole"]);
     }
 
     #[test]
     fn years_begin_in_the_month_of_the_parts() {
         assert_eq!(
-            states(PeriodLength::Year, &["2021/22", "2023/24"]),
+            states(PeriodLength::Year, &[part("2021/22"), part("2023/24")]),
             ["2021-07/2022-06 whole", "2022-07/2023-06 missing", "2023-07/2024-06 whole"]
         );
     }
 
     #[test]
     fn centuries_of_days_give_a_limited_list() {
-        let all = states(PeriodLength::Day, &["1700-01-01", "2200-12-31"]);
+        let all = states(PeriodLength::Day, &[part("1700-01-01"), part("2200-12-31")]);
         assert_eq!(all.len(), PERIODS_MAX);
-        assert!(all[0].starts_with("1700-01-01/") && all[0].ends_with("partial"));
+        assert!(all[0].starts_with("1700-01-01/"));
+        assert!(all[0].ends_with("partial"));
     }
 
     #[test]

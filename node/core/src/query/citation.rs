@@ -213,7 +213,7 @@ mod tests {
         "columns": [{"name": "belopp", "kind": "number", "unit": "kr", "decimal_comma": true}]}"#;
 
     /// Cites a file on its own, and as the only part of a table.
-    fn cite(schema: &str) -> [String; 2] {
+    fn cite_as_file_and_as_part(schema: &str) -> [String; 2] {
         let schema: TableSchema = serde_json::from_str(schema).unwrap();
         let layout = Layout::of(&[vec![SignedTable::new(schema.clone(), 1)]], &[]);
         let instructions = &Instructions::Signed(vec![schema]);
@@ -234,7 +234,7 @@ mod tests {
     #[test]
     fn the_text_and_the_hash_are_fixed() {
         assert_eq!(
-            cite(SCHEMA),
+            cite_as_file_and_as_part(SCHEMA),
             [
                 "20240501T100000.25Z-5ed16b621f8900717a36682a19f609e97fc33f0345549945",
                 "20240501T100000.25Z-0c1873d140fb007581c864ae874ae30a1393623f0f8bc7e4"
@@ -243,13 +243,24 @@ mod tests {
     }
 
     #[test]
-    fn only_a_schema_that_reads_other_cells_changes_the_hash() {
+    fn a_description_of_a_column_does_not_change_the_hash() {
         let described = SCHEMA.replace(r#""unit""#, r#""description": "Utan moms", "unit""#);
-        assert_eq!(cite(&described), cite(SCHEMA));
+        assert_eq!(cite_as_file_and_as_part(&described), cite_as_file_and_as_part(SCHEMA));
+    }
 
-        for (old, new) in [("number", "code"), ("kr", "tkr"), ("true", "false"), (";", ",")] {
-            let corrected = cite(&SCHEMA.replace(old, new));
-            assert!(corrected.iter().zip(cite(SCHEMA)).all(|(new, old)| *new != old), "{new}");
+    #[test]
+    fn a_schema_that_reads_cells_differently_changes_the_hash() {
+        let [as_file, as_part] = cite_as_file_and_as_part(SCHEMA);
+
+        for (field, old, new) in [
+            ("kind", "number", "code"),
+            ("unit", "kr", "tkr"),
+            ("decimal_comma", "true", "false"),
+            ("delimiter", ";", ","),
+        ] {
+            let [new_as_file, new_as_part] = cite_as_file_and_as_part(&SCHEMA.replace(old, new));
+            assert_ne!(new_as_file, as_file, "{field}");
+            assert_ne!(new_as_part, as_part, "{field}");
         }
     }
 
@@ -261,9 +272,13 @@ mod tests {
             let citation = hash.cite(Timestamp::from_millis(millis), uses_file_names);
             assert_eq!(citation.to_string().parse(), Ok(citation));
         }
+    }
 
-        let [text, _] = cite(SCHEMA);
-        for invalid in ["", "-", &text[1..], &text[..text.len() - 1], &text.replace('T', "å")] {
+    #[test]
+    fn a_damaged_citation_is_rejected() {
+        let [valid, _] = cite_as_file_and_as_part(SCHEMA);
+        for invalid in ["", "-", &valid[1..], &valid[..valid.len() - 1], &valid.replace('T', "å")]
+        {
             assert_eq!(invalid.parse::<Citation>(), Err(InvalidCitation), "{invalid}");
         }
     }

@@ -77,29 +77,47 @@ mod tests {
         }
     }
 
-    fn get(cache: &DatasetCache<u8, usize>, version: u8, dataset: u8, value: usize) -> usize {
-        let dataset = EntityId::from_bytes([dataset; _]);
+    const FIRST: EntityId = EntityId::from_bytes([1; _]);
+    const SECOND: EntityId = EntityId::from_bytes([2; _]);
+    const THIRD: EntityId = EntityId::from_bytes([3; _]);
+
+    #[derive(Clone, PartialEq, Eq)]
+    struct Version(u8);
+
+    /// Returns the cached value, or else caches and returns `value`, which is also its own size.
+    fn cached_or(
+        cache: &DatasetCache<Version, usize>,
+        dataset: EntityId,
+        version: Version,
+        value: usize,
+    ) -> usize {
         cache.get(version, dataset, || Ok::<_, ()>(value)).unwrap()
     }
 
     #[test]
     fn a_new_version_of_one_dataset_keeps_the_values_of_others() {
         let cache = DatasetCache::default();
-        assert_eq!([get(&cache, 1, 1, 10), get(&cache, 1, 2, 20)], [10, 20]);
-        assert_eq!([get(&cache, 2, 1, 11), get(&cache, 1, 2, 21)], [11, 20]);
+        assert_eq!(cached_or(&cache, FIRST, Version(1), 10), 10);
+        assert_eq!(cached_or(&cache, SECOND, Version(1), 20), 20);
+
+        assert_eq!(cached_or(&cache, FIRST, Version(2), 11), 11);
+        assert_eq!(cached_or(&cache, SECOND, Version(1), 21), 20);
     }
 
     #[test]
     fn only_current_values_count_towards_the_limit() {
         let cache = DatasetCache::default();
-        get(&cache, 1, 1, 10);
-        for version in 0..5 {
-            get(&cache, version, 2, BYTES_MAX / 2);
-        }
-        assert_eq!(get(&cache, 1, 1, 11), 10);
+        // A value is also its own size in bytes.
+        let half_the_cache = BYTES_MAX / 2;
+        cached_or(&cache, FIRST, Version(1), 10);
 
-        assert_eq!(get(&cache, 1, 3, BYTES_MAX / 2), BYTES_MAX / 2);
-        assert_eq!(get(&cache, 1, 1, 12), 12);
+        for version in 0..5 {
+            cached_or(&cache, SECOND, Version(version), half_the_cache);
+        }
+        assert_eq!(cached_or(&cache, FIRST, Version(1), 11), 10, "it is still cached");
+
+        assert_eq!(cached_or(&cache, THIRD, Version(1), half_the_cache), half_the_cache);
+        assert_eq!(cached_or(&cache, FIRST, Version(1), 12), 12, "the full cache was cleared");
         assert_eq!(cache.0.lock().values.len(), 1);
     }
 }

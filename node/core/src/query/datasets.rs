@@ -721,16 +721,23 @@ mod tests {
 
     #[test]
     fn a_name_is_an_id_an_id_prefix_or_an_iri() {
+        let parse = |text: &str| text.parse::<DatasetName>().unwrap();
         let id = EntityId::from_bytes([0xab; 16]);
-        assert_eq!(id.to_string().parse::<DatasetName>().unwrap(), DatasetName::Id(id));
-        assert_eq!(
-            "ABABABAB".parse::<DatasetName>().unwrap(),
-            DatasetName::Prefix("abababab".to_owned())
-        );
+
+        assert_eq!(parse(&id.to_string()), DatasetName::Id(id));
+        assert_eq!(parse("ABABABAB"), DatasetName::Prefix("abababab".to_owned()));
+        assert_eq!(parse("urn:x"), DatasetName::Iri("urn:x".to_owned()));
+    }
+
+    #[test]
+    fn the_names_that_ckan_clients_use_are_accepted() {
         for name in ["abababab-abab-abab-abab-abababababab", "luft-i-stan-abababababababab"] {
-            assert!(name.parse::<DatasetName>().is_ok(), "{name}, as CKAN's clients say");
+            assert!(name.parse::<DatasetName>().is_ok(), "{name}");
         }
-        assert_eq!("urn:x".parse::<DatasetName>().unwrap(), DatasetName::Iri("urn:x".to_owned()));
+    }
+
+    #[test]
+    fn other_text_is_not_a_name() {
         for bad in ["", "abababa", "kattskott", &"ab".repeat(17)] {
             assert!(bad.parse::<DatasetName>().is_err(), "{bad}");
         }

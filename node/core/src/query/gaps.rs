@@ -368,41 +368,50 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
 mod tests {
     use super::*;
 
-    fn gap(reason: GapReason, seq: u64) -> (Gap, Option<Position>) {
+    fn gap_at_sequence(reason: GapReason, seq: u64) -> (Gap, Option<Position>) {
         let agency = Some(AgencyId::from_bytes([1; 32]));
         (Gap { agency, reason }, Some(Position { epoch: 0, seq }))
     }
 
     #[test]
-    fn records_in_flight_are_a_gap_only_when_they_are_late() {
+    fn records_in_flight_are_a_gap_only_after_ten_seconds_without_progress() {
         let mut arrivals = Arrivals::default();
         let start = Instant::now();
-        let mut reported = |found: &[_], seconds| {
-            let now = start + Duration::from_secs(seconds);
-            arrivals.update(found, Comparison::Same, now).len()
+        let mut reported_at_second = |second, gaps: &[_]| {
+            arrivals.update(gaps, Comparison::Same, start + Duration::from_secs(second)).len()
         };
-        assert_eq!(reported(&[], 0), 0);
-        let waiting = [gap(GapReason::CatchingUp, 1)];
-        assert_eq!([1, 10, 11].map(|seconds| reported(&waiting, seconds)), [0, 0, 1]);
-        // An agency that publishes without a pause is not late while its catalogues arrive.
-        for step in 2..10 {
-            assert_eq!(reported(&[gap(GapReason::CatchingUp, step)], step * 9), 0);
+        assert_eq!(reported_at_second(0, &[]), 0);
+
+        let stalled = [gap_at_sequence(GapReason::CatchingUp, 1)];
+        assert_eq!(reported_at_second(1, &stalled), 0);
+        assert_eq!(reported_at_second(10, &stalled), 0);
+        assert_eq!(reported_at_second(11, &stalled), 1);
+
+        for sequence in 2..10 {
+            let advancing = [gap_at_sequence(GapReason::CatchingUp, sequence)];
+            assert_eq!(reported_at_second(sequence * 9, &advancing), 0);
         }
-        assert_eq!(reported(&[gap(GapReason::LowDisk, 10)], 90), 1);
+
+        let not_in_flight = [gap_at_sequence(GapReason::LowDisk, 10)];
+        assert_eq!(reported_at_second(90, &not_in_flight), 1);
     }
 
     #[test]
-    fn a_node_that_has_not_caught_up_reports_every_gap_at_once() {
+    fn a_node_reports_every_gap_at_once_until_it_has_caught_up() {
         let mut arrivals = Arrivals::default();
         let start = Instant::now();
-        let mut reported = |reason, comparison, seconds| {
-            let now = start + Duration::from_secs(seconds);
-            arrivals.update(&[gap(reason, 1)], comparison, now).len()
-        };
-        assert_eq!(reported(GapReason::NotReceived, Comparison::NotMade, 60), 1);
-        assert_eq!(reported(GapReason::NotReceived, Comparison::Different, 61), 1);
-        assert_eq!(reported(GapReason::CatchingUp, Comparison::Same, 62), 1);
-        assert_eq!(reported(GapReason::NotReceived, Comparison::Different, 71), 0);
-        assert_eq!(reported(GapReason::NotReceived, Comparison::NotMade, 72), 0);
+
+        for (second, reason, comparison, reported_count) in [
+            (60, GapReason::NotReceived, Comparison::NotMade, 1),
+            (61, GapReason::NotReceived, Comparison::Different, 1),
+            (62, GapReason::CatchingUp, Comparison::Same, 1),
+            // Ten seconds after its first comparison, with nothing in flight, it has caught up.
+            (71, GapReason::NotReceived, Comparison::Different, 0),
+            (72, GapReason::NotReceived, Comparison::NotMade, 0),
+        ] {
+            let now = start + Duration::from_secs(second);
+            let reported = arrivals.update(&[gap_at_sequence(reason, 1)], comparison, now);
+            assert_eq!(reported.len(), reported_count, "at second {second}");
+        }
     }
 }

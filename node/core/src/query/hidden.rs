@@ -90,9 +90,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_list_survives_a_restart_and_an_invalid_file_is_an_error() {
+    fn nothing_is_hidden_at_first() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(Hidden::open(folder.path()).unwrap().list(), HiddenList::default());
+    }
+
+    #[test]
+    fn a_stored_entry_is_found_by_its_id_or_iri() {
+        let folder = tempfile::tempdir().unwrap();
         let entry = HiddenEntry {
             id: EntityId::from_bytes([7; 16]),
             agency: AgencyId::from_bytes([8; 32]),
@@ -101,13 +106,22 @@ mod tests {
             reason: "Personuppgifter".to_owned(),
             at: Timestamp::default(),
         };
-        let list = HiddenList { hidden: vec![entry.clone()] };
-        Hidden::write(folder.path(), &list).unwrap();
+        Hidden::write(folder.path(), &HiddenList { hidden: vec![entry.clone()] }).unwrap();
+
         let hidden = Hidden::open(folder.path()).unwrap();
+
         assert_eq!(hidden.of(&entry.id), Some(entry.clone()));
         assert_eq!(hidden.named(&DatasetName::Iri(entry.iri.clone())), [entry]);
+    }
+
+    #[test]
+    fn an_invalid_file_is_named_with_a_remedy() {
+        let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join(FILE_NAME), "{\"hidden\": 7}").unwrap();
+
         let error = Hidden::open(folder.path()).unwrap_err().to_string();
-        assert!(error.contains("hidden.json") && error.contains("remove it"), "{error}");
+
+        assert!(error.contains("hidden.json"), "{error}");
+        assert!(error.contains("remove it"), "{error}");
     }
 }

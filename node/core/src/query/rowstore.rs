@@ -170,17 +170,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_distribution_is_matched_by_the_id_in_its_url() {
-        let form = |address: &str| Distribution {
-            access_url: vec![address.to_owned()],
+    fn a_distribution_is_matched_by_the_whole_id_in_its_rowstore_url() {
+        let distribution_at = |url: &str| Distribution {
+            access_url: vec![url.to_owned()],
             ..Distribution::default()
         };
         let id = "0f1d2c3b-0000-4000-8000-000000000001";
-        for end in ["", "/json", "/json?_limit=5", "?a=b"] {
-            assert!(is_at(&form(&format!("https://a.example/rowstore/dataset/{id}{end}")), id));
+        let rowstore_url = format!("https://a.example/rowstore/dataset/{id}");
+        let other_url = format!("https://a.example/dataset/{id}");
+
+        for suffix in ["", "/json", "/json?_limit=5", "?a=b"] {
+            assert!(is_at(&distribution_at(&format!("{rowstore_url}{suffix}")), id));
         }
-        assert!(!is_at(&form(&format!("https://a.example/dataset/{id}")), id));
-        assert!(!is_at(&form(&format!("https://a.example/rowstore/dataset/{id}")), "0f1d2c3b"));
+        assert!(!is_at(&distribution_at(&other_url), id));
+        assert!(!is_at(&distribution_at(&rowstore_url), "0f1d2c3b"));
     }
 
     #[test]

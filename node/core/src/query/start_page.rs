@@ -272,23 +272,28 @@ mod tests {
         assert_eq!(scan_from(30), (34, (0..10).map(|number| (agency(number), 3)).collect()));
     }
 
+    fn dataset(number: u8) -> EntityId {
+        EntityId::from_bytes([number; 16])
+    }
+
+    fn change(agency: AgencyId, latest: EntityId, day: &str) -> AgencyNews {
+        let on = Day::parse(day).unwrap();
+        AgencyNews { agency, name: String::new(), datasets: 1, latest, title: Vec::new(), on }
+    }
+
     #[test]
-    fn changes_of_seven_days_are_joined_by_agency() {
-        let one = AgencyId::from_bytes([1; 32]);
-        let two = AgencyId::from_bytes([2; 32]);
-        let changed = |agency, number, on| {
-            let latest = EntityId::from_bytes([number; 16]);
-            let on = Day::parse(on).unwrap();
-            AgencyNews { agency, name: String::new(), datasets: 1, latest, title: Vec::new(), on }
-        };
-        let found = by_agency(vec![
-            changed(one, 1, "2026-11-20"),
-            changed(two, 2, "2026-10-05"),
-            changed(one, 3, "2026-11-26"),
-            changed(one, 4, "2026-11-19"),
+    fn an_agency_counts_the_changes_in_the_seven_days_up_to_its_latest() {
+        let (busy, quiet) = (agency(1), agency(2));
+
+        let news = by_agency(vec![
+            change(busy, dataset(1), "2026-11-20"),
+            change(quiet, dataset(2), "2026-10-05"),
+            change(busy, dataset(3), "2026-11-26"),
+            change(busy, dataset(4), "2026-11-19"),
         ]);
-        let one = &found[&one];
-        assert_eq!((one.datasets, one.latest), (2, EntityId::from_bytes([3; 16])));
-        assert_eq!(found[&two].datasets, 1);
+
+        assert_eq!(news[&busy].latest, dataset(3));
+        assert_eq!(news[&busy].datasets, 2, "19 November is too long before the 26th");
+        assert_eq!(news[&quiet].datasets, 1);
     }
 }

@@ -50,11 +50,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_lasts_until_the_version_changes_and_an_error_is_not_cached() {
+    fn a_value_lasts_until_the_version_changes() {
+        let cache = VersionedCache::default();
+        let cached_or =
+            |version, key, value| cache.get(version, key, || Ok::<_, ()>(value)).unwrap();
+
+        assert_eq!(cached_or(1, "a", 10), 10);
+        assert_eq!(cached_or(1, "b", 11), 11);
+        assert_eq!(cached_or(1, "a", 12), 10);
+
+        assert_eq!(cached_or(2, "a", 13), 13);
+        assert_eq!(cached_or(2, "b", 14), 14);
+    }
+
+    #[test]
+    fn an_error_is_not_cached() {
         let cache = VersionedCache::default();
         assert_eq!(cache.get(1, "a", || Err("failed")), Err("failed"));
-        let get = |version, key, value| cache.get(version, key, || Ok::<_, ()>(value)).unwrap();
-        assert_eq!([get(1, "a", 10), get(1, "b", 11), get(1, "a", 12)], [10, 11, 10]);
-        assert_eq!([get(2, "a", 13), get(2, "b", 14)], [13, 14]);
+        assert_eq!(cache.get(1, "a", || Ok::<_, ()>(10)), Ok(10));
     }
 }

@@ -350,9 +350,11 @@ mod tests {
 
     const OWN: AgencyId = AgencyId::from_bytes([1; 32]);
     const HOLDER: AgencyId = AgencyId::from_bytes([2; 32]);
+    const DATASET: EntityId = EntityId::from_bytes([1; 16]);
+    const OTHER_DATASET: EntityId = EntityId::from_bytes([2; 16]);
     const START: Timestamp = Timestamp::from_millis(1_790_000_000_000);
 
-    fn share(ledger: &mut Ledger, dataset: u8, files: impl IntoIterator<Item = usize>) {
+    fn set_files(ledger: &mut Ledger, dataset: EntityId, files: impl IntoIterator<Item = usize>) {
         let edition = |number: usize| SharedEdition {
             file: FileId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes()),
             name: format!("{number}.csv"),
@@ -360,33 +362,36 @@ mod tests {
             issued_at: START,
         };
         let editions = files.into_iter().map(edition).collect();
-        let datasets = vec![(EntityId::from_bytes([dataset; 16]), editions)];
+        let datasets = vec![(dataset, editions)];
         ledger.update(datasets, None, Position::START, START);
         ledger.set_agencies([HOLDER].into_iter(), |_| false);
     }
 
     fn removals(ledger: &Ledger) -> Vec<Removal> {
-        ledger.summaries().iter().map(|it| ledger.removal(&it.file).unwrap()).collect()
+        ledger.summaries().iter().map(|summary| ledger.removal(&summary.file).unwrap()).collect()
     }
 
-    fn names(ledger: &Ledger) -> Vec<String> {
+    fn removed_names(ledger: &Ledger) -> Vec<String> {
         removals(ledger).into_iter().map(|removal| removal.name).collect()
     }
 
-    fn reply(ledger: &mut Ledger, replies: &[Reply], now: Timestamp) -> bool {
+    /// Records the holder's replies to its next question, and returns whether all were final.
+    fn record_replies(ledger: &mut Ledger, replies: &[Reply], now: Timestamp) -> bool {
         let (_, numbers) = ledger.question(OWN, &HOLDER, 0).unwrap();
         ledger.record(&HOLDER, &numbers, replies, now)
     }
 
     #[test]
-    fn a_file_is_removed_with_its_last_dataset_and_forgotten_when_it_returns() {
+    fn a_file_counts_as_removed_only_while_no_dataset_has_it() {
         let mut ledger = Ledger::default();
-        share(&mut ledger, 1, [1, 2]);
-        share(&mut ledger, 2, [2]);
-        share(&mut ledger, 1, []);
-        assert_eq!(names(&ledger), ["1.csv"]);
-        share(&mut ledger, 2, [1]);
-        assert_eq!(names(&ledger), ["2.csv"]);
+        set_files(&mut ledger, DATASET, [1, 2]);
+        set_files(&mut ledger, OTHER_DATASET, [2]);
+
+        set_files(&mut ledger, DATASET, []);
+        assert_eq!(removed_names(&ledger), ["1.csv"]);
+
+        set_files(&mut ledger, OTHER_DATASET, [1]);
+        assert_eq!(removed_names(&ledger), ["2.csv"]);
     }
 
     #[test]
@@ -394,44 +399,60 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("removals");
         let mut ledger = Ledger::default();
-        share(&mut ledger, 1, [1, 2]);
-        share(&mut ledger, 1, [2]);
-        assert!(reply(&mut ledger, &[Reply::Kept], START));
+        set_files(&mut ledger, DATASET, [1, 2]);
+        set_files(&mut ledger, DATASET, [2]);
+        let is_final = record_replies(&mut ledger, &[Reply::Kept], START);
+        assert!(is_final);
         LEDGER.write(&path, &ledger).unwrap();
 
-        let mut ledger = Ledger::read(&path).unwrap();
-        share(&mut ledger, 1, []);
-        let waiting: Vec<_> = ledger.summaries().iter().map(|it| it.is_waiting).collect();
-        assert_eq!(waiting, [true, false]);
-        let removals = removals(&ledger);
-        assert_eq!(removals[0].waiting, [HOLDER]);
-        assert_eq!(removals[1].kept, [HOLDER]);
+        // File 2 was removed after the ledger was last written.
+        let mut restarted = Ledger::read(&path).unwrap();
+        set_files(&mut restarted, DATASET, []);
+
+        let [file_2, file_1] = removals(&restarted).try_into().unwrap();
+        assert_eq!(file_2.waiting, [HOLDER]);
+        assert_eq!(file_1.kept, [HOLDER]);
+        let summaries = restarted.summaries();
+        let is_waiting: Vec<_> = summaries.iter().map(|summary| summary.is_waiting).collect();
+        assert_eq!(is_waiting, [true, false]);
     }
 
     #[test]
     fn an_agency_is_asked_until_it_confirms_and_then_the_removal_expires() {
+        use Reply::{Kept, Removed, Unlisted};
         let mut ledger = Ledger::default();
-        share(&mut ledger, 1, [1, 2, 3]);
-        share(&mut ledger, 1, []);
-        assert!(!reply(&mut ledger, &[Reply::Removed, Reply::Unlisted, Reply::Removed], START));
-        let later = START.after(CONFIRMED_FOR * 6);
-        ledger.expire(later);
+        set_files(&mut ledger, DATASET, [1, 2, 3]);
+        set_files(&mut ledger, DATASET, []);
+
+        // Only the replies before an `Unlisted` count, so two removals stay unconfirmed.
+        let is_final = record_replies(&mut ledger, &[Removed, Unlisted, Removed], START);
+        assert!(!is_final);
+        let much_later = START.after(CONFIRMED_FOR * 6);
+        ledger.expire(much_later);
         assert_eq!(ledger.summaries().len(), 2, "unconfirmed removals stay");
 
-        assert!(reply(&mut ledger, &[Reply::Kept, Reply::Removed], later));
-        assert_eq!(ledger.outstanding(&HOLDER), (false, true));
-        assert!(reply(&mut ledger, &[Reply::Removed], later));
-        assert!(removals(&ledger).iter().all(|removal| removal.confirmed == [(HOLDER, later)]));
+        let is_final = record_replies(&mut ledger, &[Kept, Removed], much_later);
+        assert!(is_final);
+        let (has_unanswered, keeps_a_file) = ledger.outstanding(&HOLDER);
+        assert!(!has_unanswered);
+        assert!(keeps_a_file);
+
+        let is_final = record_replies(&mut ledger, &[Removed], much_later);
+        assert!(is_final);
         assert!(ledger.question(OWN, &HOLDER, 0).is_none());
-        ledger.expire(later.after(CONFIRMED_FOR));
+        for removal in removals(&ledger) {
+            assert_eq!(removal.confirmed, [(HOLDER, much_later)]);
+        }
+
+        ledger.expire(much_later.after(CONFIRMED_FOR));
         assert_eq!(ledger.summaries().len(), 0);
     }
 
     #[test]
     fn the_list_is_bounded() {
         let mut ledger = Ledger::default();
-        share(&mut ledger, 1, 0..=REMOVALS_MAX);
-        share(&mut ledger, 1, []);
+        set_files(&mut ledger, DATASET, 0..=REMOVALS_MAX);
+        set_files(&mut ledger, DATASET, []);
         assert_eq!(ledger.summaries().len(), REMOVALS_MAX);
         assert_eq!(ledger.question(OWN, &HOLDER, 0).unwrap().1.len(), CHALLENGES_MAX);
     }

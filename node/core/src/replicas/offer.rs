@@ -147,18 +147,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_offer_that_keeps_being_replaced_is_signed_about_once_a_day() {
+    fn an_offer_that_keeps_being_replaced_is_signed_about_once_a_day_until_it_changes() {
+        let node = NodeId::from_bytes([1; 32]);
+        let (room_bytes, is_for_everyone) = (1, true);
+        let offer = Offer::new(node, room_bytes, is_for_everyone);
         let start = Instant::now();
-        let offer = Offer::new(NodeId::from_bytes([1; 32]), 1, true);
+        let thirty_days_later = start + Duration::from_hours(30 * 24);
+
         let mut signed = Signed::after(None, offer.clone(), start);
-        let mut count = 1;
-        while signed.retry_at < start + RETRY_MAX * 30 {
-            let at = signed.retry_at;
-            signed = Signed::after(Some(signed), offer.clone(), at);
-            count += 1;
+        let mut signatures = 1;
+        while signed.retry_at < thirty_days_later {
+            let retry_at = signed.retry_at;
+            signed = Signed::after(Some(signed), offer.clone(), retry_at);
+            signatures += 1;
         }
-        assert_eq!(count, 36);
-        let changed = Offer::new(offer.node, 2, true);
-        assert_eq!(Signed::after(Some(signed), changed, start).backoff, RETRY_MIN);
+        assert_eq!(signatures, 30 + 6, "six more come on the first day, while the backoff grows");
+
+        let larger_offer = Offer::new(node, room_bytes + 1, is_for_everyone);
+        assert_eq!(Signed::after(Some(signed), larger_offer, start).backoff, RETRY_MIN);
     }
 }

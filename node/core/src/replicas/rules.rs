@@ -88,22 +88,35 @@ mod tests {
     }
 
     #[test]
-    fn rules_are_stored_and_a_damaged_file_is_an_error() {
+    fn a_new_rule_replaces_the_one_for_the_same_scope_and_is_stored() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("replica-rules");
         let mut rules = read(&path).unwrap();
+
         set(&mut rules, Scope::Agency(AgencyId::from_bytes([1; 32])), Some(Rule::Pin)).unwrap();
         set(&mut rules, dataset(1), Some(Rule::Pin)).unwrap();
         set(&mut rules, dataset(1), Some(Rule::Exclude)).unwrap();
-        assert_eq!((rules.pins.len(), rules.exclusions.len()), (1, 1));
+        assert_eq!(rules.pins.len(), 1);
+        assert_eq!(rules.exclusions.len(), 1);
+
         write(&path, &rules).unwrap();
         assert_eq!(read(&path).unwrap(), rules);
+    }
 
-        let text = std::fs::read_to_string(&path).unwrap();
-        for damaged in [text.replace("exclude", "pin"), String::new()] {
+    #[test]
+    fn a_damaged_file_is_named_with_a_remedy() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("replica-rules");
+        let mut rules = Rules::default();
+        set(&mut rules, dataset(1), Some(Rule::Exclude)).unwrap();
+        write(&path, &rules).unwrap();
+        let intact = std::fs::read_to_string(&path).unwrap();
+
+        for damaged in [intact.replace("exclude", "pin"), String::new()] {
             std::fs::write(&path, damaged).unwrap();
             let error = read(&path).unwrap_err().to_string();
-            assert!(error.contains("replica-rules") && error.contains("remove it"), "{error}");
+            assert!(error.contains("replica-rules"), "{error}");
+            assert!(error.contains("remove it"), "{error}");
         }
     }
 
@@ -113,9 +126,13 @@ mod tests {
         for number in 0..REPLICA_RULES_MAX {
             set(&mut rules, dataset(number), Some(Rule::Pin)).unwrap();
         }
-        assert!(set(&mut rules, dataset(0), Some(Rule::Pin)).is_ok(), "it is not a new one");
-        let over = dataset(REPLICA_RULES_MAX);
-        assert!(set(&mut rules, over, Some(Rule::Pin)).is_err());
-        assert!(set(&mut rules, over, Some(Rule::Exclude)).is_ok());
+
+        let repeated_pin = set(&mut rules, dataset(0), Some(Rule::Pin));
+        let new_pin = set(&mut rules, dataset(REPLICA_RULES_MAX), Some(Rule::Pin));
+        let new_exclusion = set(&mut rules, dataset(REPLICA_RULES_MAX), Some(Rule::Exclude));
+
+        assert!(repeated_pin.is_ok());
+        assert!(new_pin.is_err());
+        assert!(new_exclusion.is_ok());
     }
 }

@@ -373,16 +373,19 @@ mod tests {
         let budgets = AuditBudgets::default();
         let now = Timestamp::from_millis(1_000_000);
         let [greedy, other] = [1, 2].map(|byte| NodeId::from_bytes([byte; 32]));
-        let audit = 64 * PIECE_BYTES;
+        // A budget holds four such audits, and regains one each second.
+        let audit_bytes = 64 * PIECE_BYTES;
+        let delay_of_audit = |peer, time| budgets.charge(peer, audit_bytes, time);
+
         for _ in 0..4 {
-            assert_eq!(budgets.charge(greedy, audit, now), Some(Duration::ZERO));
+            assert_eq!(delay_of_audit(greedy, now), Some(Duration::ZERO));
         }
-        assert_eq!(budgets.charge(greedy, audit, now), Some(Duration::from_secs(1)));
-        assert_eq!(budgets.charge(greedy, audit, now), None);
-        assert_eq!(budgets.charge(other, audit, now), Some(Duration::ZERO));
+        assert_eq!(delay_of_audit(greedy, now), Some(Duration::from_secs(1)));
+        assert_eq!(delay_of_audit(greedy, now), None, "it is refused");
+        assert_eq!(delay_of_audit(other, now), Some(Duration::ZERO));
 
         let later = now.after(BUDGET_PERIOD * 2);
-        assert_eq!(budgets.charge(greedy, audit, later), Some(Duration::ZERO));
-        assert_eq!(budgets.0.lock().len(), 1);
+        assert_eq!(delay_of_audit(greedy, later), Some(Duration::ZERO));
+        assert_eq!(budgets.0.lock().len(), 1, "the idle peer is forgotten");
     }
 }

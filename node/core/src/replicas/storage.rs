@@ -258,66 +258,110 @@ mod tests {
         position: Position { epoch: 1, seq: 5 },
     };
 
-    fn key(agency: u8) -> FileKey {
+    fn abc_of_agency(agency: u8) -> FileKey {
         let file = FileId::from_bytes(*blake3::hash(b"abc").as_bytes());
         FileKey { file, agency: AgencyId::from_bytes([agency; 32]) }
     }
 
-    fn open(data: &Path) -> ReplicaStorage {
+    fn open_storage(data: &Path) -> ReplicaStorage {
         ReplicaStorage::new(Files::replicas(data).unwrap())
+    }
+
+    /// Returns the node's own files, where the file with the hash of "abc" has this content.
+    fn own_files_with_abc(data: &Path, content: &str) -> Files {
+        let own = Files::own(data).unwrap();
+        fs::write(own.folder().join(abc_of_agency(1).file.to_string()), content).unwrap();
+        own
+    }
+
+    #[test]
+    fn a_file_whose_size_is_understated_is_not_held() {
+        let folder = tempfile::tempdir().unwrap();
+        let storage = open_storage(folder.path());
+        let own = own_files_with_abc(folder.path(), "abc");
+        let link_with_size = |bytes| storage.link(&abc_of_agency(1), bytes, HOLDING, &own).unwrap();
+        let share_with_size = |bytes| storage.share(&abc_of_agency(2), bytes, HOLDING).unwrap();
+
+        assert!(!link_with_size(2));
+        assert!(link_with_size(3));
+
+        assert!(!share_with_size(1));
+        assert!(share_with_size(3));
     }
 
     #[test]
     fn shared_bytes_stay_until_the_last_agency_releases_them() {
         let folder = tempfile::tempdir().unwrap();
-        let storage = open(folder.path());
-        let own = Files::own(folder.path()).unwrap();
-        fs::write(own.folder().join(key(1).file.to_string()), "abc").unwrap();
-        assert!(!storage.link(&key(1), 2, HOLDING, &own).unwrap(), "the size is understated");
-        assert!(storage.link(&key(1), 3, HOLDING, &own).unwrap());
-        assert!(!storage.share(&key(2), 1, HOLDING).unwrap(), "the size is understated");
-        assert!(storage.share(&key(2), 3, HOLDING).unwrap());
-        storage.reassign(&key(2), Role::Pinned).unwrap();
+        let storage = open_storage(folder.path());
+        let own = own_files_with_abc(folder.path(), "abc");
+        let (first, second, bytes) = (abc_of_agency(1), abc_of_agency(2), 3);
+        storage.link(&first, bytes, HOLDING, &own).unwrap();
+        storage.share(&second, bytes, HOLDING).unwrap();
+        storage.reassign(&second, Role::Pinned).unwrap();
 
-        let storage = open(folder.path());
-        assert_eq!(
-            storage.load().unwrap(),
-            [(key(1), 3, Role::Replica), (key(2), 3, Role::Pinned)]
-        );
-        assert!(storage.is_ahead_of(&key(1).agency, Position { epoch: 1, seq: 4 }));
-        assert!(!storage.is_ahead_of(&key(1).agency, HOLDING.position));
-        assert!(!storage.is_ahead_of(&key(3).agency, Position::START));
-        assert!(!storage.release(&key(1)).unwrap());
-        assert!(storage.release(&key(2)).unwrap());
-        assert_eq!(fs::read_dir(storage.files.folder()).unwrap().count(), 0);
+        let restarted = open_storage(folder.path());
+        let held = restarted.load().unwrap();
+        assert_eq!(held, [(first, bytes, Role::Replica), (second, bytes, Role::Pinned)]);
+
+        let deleted_by_first = restarted.release(&first).unwrap();
+        let deleted_by_second = restarted.release(&second).unwrap();
+        assert!(!deleted_by_first);
+        assert!(deleted_by_second);
+        assert_eq!(fs::read_dir(restarted.files.folder()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn the_catalogue_position_of_a_replica_survives_a_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let own = own_files_with_abc(folder.path(), "abc");
+        let (held, not_held) = (abc_of_agency(1), abc_of_agency(3));
+        let holding = Holding { position: Position { epoch: 1, seq: 5 }, ..HOLDING };
+        open_storage(folder.path()).link(&held, 3, holding, &own).unwrap();
+
+        let restarted = open_storage(folder.path());
+        restarted.load().unwrap();
+
+        assert!(restarted.is_ahead_of(&held.agency, Position { epoch: 1, seq: 4 }));
+        assert!(!restarted.is_ahead_of(&held.agency, Position { epoch: 1, seq: 5 }));
+        assert!(!restarted.is_ahead_of(&not_held.agency, Position::START));
     }
 
     #[test]
     fn a_damaged_source_is_not_linked() {
         let folder = tempfile::tempdir().unwrap();
-        let storage = open(folder.path());
-        let own = Files::own(folder.path()).unwrap();
-        fs::write(own.folder().join(key(1).file.to_string()), "abx").unwrap();
-        assert!(!storage.link(&key(1), 3, HOLDING, &own).unwrap());
+        let storage = open_storage(folder.path());
+        let damaged = own_files_with_abc(folder.path(), "abx");
+
+        let is_linked = storage.link(&abc_of_agency(1), 3, HOLDING, &damaged).unwrap();
+
+        assert!(!is_linked);
         assert!(storage.load().unwrap().is_empty());
     }
 
     #[test]
     fn interrupted_downloads_survive_a_restart_within_limits() {
         let folder = tempfile::tempdir().unwrap();
-        let storage = open(folder.path());
+        let storage = open_storage(folder.path());
         storage.prepare_download().unwrap();
         for agency in 1..=12 {
-            fs::write(storage.partial_path(&key(agency)), "ab").unwrap();
+            fs::write(storage.partial_path(&abc_of_agency(agency)), "ab").unwrap();
         }
-        let storage = open(folder.path());
-        let running = BTreeSet::from([key(1)]);
-        let count = || storage.partials().unwrap().len();
-        storage.tidy_partials(&running, u64::MAX, |_| true).unwrap();
-        assert_eq!(count(), PARTIALS_MAX + 1);
-        storage.tidy_partials(&running, 5, |_| true).unwrap();
-        assert_eq!(count(), 3);
-        assert!(!storage.tidy_partials(&BTreeSet::new(), u64::MAX, |_| false).unwrap());
-        assert_eq!(count(), 0);
+
+        let restarted = open_storage(folder.path());
+        let partial_count = || restarted.partials().unwrap().len();
+        let running = BTreeSet::from([abc_of_agency(1)]);
+        let (ample_room, room_for_two) = (u64::MAX, 5);
+        let (all_wanted, none_wanted) = (|_: &FileKey| true, |_: &FileKey| false);
+
+        restarted.tidy_partials(&running, ample_room, all_wanted).unwrap();
+        assert_eq!(partial_count(), PARTIALS_MAX + running.len());
+
+        restarted.tidy_partials(&running, room_for_two, all_wanted).unwrap();
+        assert_eq!(partial_count(), 2 + running.len());
+
+        let any_remain =
+            restarted.tidy_partials(&BTreeSet::new(), ample_room, none_wanted).unwrap();
+        assert!(!any_remain);
+        assert_eq!(partial_count(), 0);
     }
 }

@@ -143,10 +143,14 @@ fn row(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Ro
 mod tests {
     use super::*;
 
-    fn point(date: &str, datasets: u64, created: Option<u64>) -> HistoryPoint {
+    /// Returns a day with a number of datasets, of which some were created on it if that is known.
+    fn point(date: &str, Datasets(datasets): Datasets, Created(created): Created) -> HistoryPoint {
         let records = created.map(|_| datasets);
         HistoryPoint { date: date.to_owned(), datasets, created, records, ..Default::default() }
     }
+
+    struct Datasets(u64);
+    struct Created(Option<u64>);
 
     fn day(text: &str) -> Day {
         Day::parse(text).unwrap()
@@ -154,32 +158,49 @@ mod tests {
 
     #[test]
     fn days_without_a_line_repeat_the_previous_day() {
-        let history = [point("2026-11-01", 5, None), point("2026-11-03", 7, Some(2))];
+        let history = [
+            point("2026-11-01", Datasets(5), Created(None)),
+            point("2026-11-03", Datasets(7), Created(Some(2))),
+        ];
+
         let trend = Trend::from_history(&history, day("2026-11-05"));
-        let seen: Vec<_> = trend.rows.iter().map(|row| (row.state.datasets, row.created)).collect();
-        assert_eq!(
-            seen,
-            [(5, None), (5, None), (7, Some(2)), (7, Some(0)), (7, Some(0))],
-            "{trend:?}"
-        );
+
+        let datasets: Vec<_> = trend.rows.iter().map(|row| row.state.datasets).collect();
+        let created: Vec<_> = trend.rows.iter().map(|row| row.created).collect();
+        assert_eq!(datasets, [5, 5, 7, 7, 7]);
+        assert_eq!(created, [None, None, Some(2), Some(0), Some(0)]);
         assert_eq!(trend.labels(Language::Swedish).last().unwrap(), "5 nov");
     }
 
     #[test]
-    fn a_long_history_has_longer_rows_and_no_more_of_them() {
-        let history = [point("2019-03-02", 1, Some(0)), point("2026-11-01", 9, Some(8))];
-        for (today, period) in [
-            ("2019-04-01", Period::Month),
-            ("2026-11-26", Period::Month),
-            ("9999-12-31", Period::Month),
-        ] {
+    fn a_history_of_years_has_at_most_sixty_monthly_rows() {
+        let history = [
+            point("2019-03-02", Datasets(1), Created(Some(0))),
+            point("2026-11-01", Datasets(9), Created(Some(8))),
+        ];
+
+        // The first of these days is from a clock that is behind the history.
+        for today in ["2019-04-01", "2026-11-26", "9999-12-31"] {
             let trend = Trend::from_history(&history, day(today));
-            assert_eq!(trend.period, period, "{today}");
-            assert!(trend.rows.len() <= 60 && trend.rows.last().unwrap().state.datasets == 9);
+            assert_eq!(trend.period, Period::Month, "{today}");
+            assert!(trend.rows.len() <= 60, "{today}");
+            assert_eq!(trend.rows.last().unwrap().state.datasets, 9, "{today}");
         }
-        let short = Trend::from_history(&history[1..], day("2027-06-01"));
-        assert_eq!(short.period, Period::Week);
-        assert_eq!(short.rows.iter().filter_map(|row| row.created).sum::<u64>(), 8);
+    }
+
+    #[test]
+    fn a_history_of_months_has_weekly_rows() {
+        let history = [point("2026-11-01", Datasets(9), Created(Some(8)))];
+
+        let trend = Trend::from_history(&history, day("2027-06-01"));
+
+        assert_eq!(trend.period, Period::Week);
+        let created: u64 = trend.rows.iter().filter_map(|row| row.created).sum();
+        assert_eq!(created, 8);
+    }
+
+    #[test]
+    fn an_empty_history_has_no_rows() {
         assert!(Trend::from_history(&[], day("2026-11-26")).rows.is_empty());
     }
 }

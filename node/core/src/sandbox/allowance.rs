@@ -97,7 +97,7 @@ mod tests {
 
     use super::*;
 
-    fn allowance(beginning: &[u8], length: u64) -> Allowance {
+    fn allowance_for_file(beginning: &[u8], length: u64) -> Allowance {
         let mut file = tempfile::tempfile().unwrap();
         file.write_all(beginning).unwrap();
         file.set_len(length).unwrap();
@@ -114,24 +114,34 @@ mod tests {
 
     #[test]
     fn the_limits_grow_with_the_unpacked_size_as_documented() {
-        let stated = |allowance: Allowance| {
-            let Limits { memory_bytes, processor_seconds } = allowance.limits();
-            (memory_bytes / MIB, processor_seconds, allowance.output_bytes() / MIB)
-        };
-        assert_eq!(stated(allowance(b"Ort;", 100)), (1_536, 60, 640));
-        assert_eq!(stated(allowance(b"Ort;", SHARED_FILE_BYTES_MAX)), (8_704, 572, 5_120));
-        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB)), (8_704, 572, 5_120));
-        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB).unasked()), (1_536, 60, 640));
+        let small_csv = allowance_for_file(b"Ort;", 100);
+        let largest_csv = allowance_for_file(b"Ort;", SHARED_FILE_BYTES_MAX);
+        let large_zip = allowance_for_file(b"PK\x03\x04", 100 * MIB);
+
+        for (allowance, memory_mib, processor_seconds, output_mib) in [
+            (small_csv, 1_536, 60, 640),
+            (largest_csv, 8_704, 572, 5_120),
+            (large_zip, 8_704, 572, 5_120),
+            // A file that no user has requested gets the smallest allowance.
+            (large_zip.unasked(), 1_536, 60, 640),
+        ] {
+            assert_eq!(allowance.limits().memory_bytes / MIB, memory_mib);
+            assert_eq!(allowance.limits().processor_seconds, processor_seconds);
+            assert_eq!(allowance.output_bytes() / MIB, output_mib);
+        }
     }
 
     #[test]
     fn a_large_file_waits_for_another_and_a_small_one_does_not() {
         let turns = Turns::default();
-        let large = allowance(b"Ort;", SMALL_FILE_BYTES_MAX + 1);
-        let first = turns.wait(large).now_or_never().unwrap();
-        assert!(turns.wait(large).now_or_never().is_none());
-        assert!(turns.wait(Allowance::SMALL).now_or_never().is_some());
-        drop(first);
-        assert!(turns.wait(large).now_or_never().is_some());
+        let large = allowance_for_file(b"Ort;", SMALL_FILE_BYTES_MAX + 1);
+        let try_turn = |allowance| turns.wait(allowance).now_or_never();
+
+        let running = try_turn(large).unwrap();
+        assert!(try_turn(large).is_none());
+        assert!(try_turn(Allowance::SMALL).is_some());
+
+        drop(running);
+        assert!(try_turn(large).is_some());
     }
 }

@@ -354,7 +354,7 @@ mod tests {
     use super::super::outline::{FIRST_ROWS, OUTLINE_BYTES_MAX, bytes_of};
     use super::*;
 
-    fn contents(file: &[u8], name: &str) -> Contents {
+    fn contents_of(file: &[u8], name: &str) -> Contents {
         let mut written = Vec::new();
         read((&file, file.len() as u64), (name, ""), &Instructions::INFER, &mut written).unwrap();
         Contents::read(&mut written.as_slice()).unwrap()
@@ -363,39 +363,50 @@ mod tests {
     #[test]
     fn a_table_is_outlined_with_its_columns_and_first_rows() {
         let rows: Vec<String> = (0..40).map(|n| format!("0{n:03};{n},5;Åviken\n")).collect();
-        let file = format!("Kod;Halt;Plats\n{}", rows.concat());
-        let contents = contents(file.as_bytes(), "prover.csv");
+        let csv = format!("Kod;Halt;Plats\n{}", rows.concat());
+
+        let contents = contents_of(csv.as_bytes(), "prover.csv");
+
         let [table] = contents.tables.as_slice() else { panic!("{contents:?}") };
-        assert_eq!((table.rows, table.first_rows.len()), (40, FIRST_ROWS));
+        assert_eq!(table.rows, 40);
+        assert_eq!(table.first_rows.len(), FIRST_ROWS);
         assert_eq!(table.first_rows[1], ["0001", "1,5", "Åviken"]);
-        let kinds: Vec<&str> = table.columns.iter().map(|one| one.kind.as_str()).collect();
+        let kinds: Vec<&str> = table.columns.iter().map(|column| column.kind.as_str()).collect();
         assert_eq!(kinds, ["code", "number", "text"]);
     }
 
     #[test]
     fn a_file_without_a_table_says_why() {
-        let contents = contents(b"%PDF-1.7 \x00\x01", "rapport.pdf");
-        assert!(contents.tables.is_empty() && contents.refusal.is_some(), "{contents:?}");
+        let contents = contents_of(b"%PDF-1.7 \x00\x01", "rapport.pdf");
+        assert!(contents.tables.is_empty(), "{contents:?}");
+        assert!(contents.refusal.is_some(), "{contents:?}");
     }
 
     #[test]
     fn a_signed_edition_is_read_again_only_if_the_system_killed_its_worker() {
-        let is_retried = |death, how: &Instructions| {
-            after_death(death, Allowance::SMALL, "a.csv", how).is_interrupted
+        let is_retried = |exit, instructions: &Instructions| {
+            after_death(exit, Allowance::SMALL, "a.csv", instructions).is_interrupted
         };
-        for how in [Instructions::Signed(Vec::new()), Instructions::Outlined(Vec::new())] {
-            assert!(is_retried(WorkerExit::Killed, &how));
-            assert!(!is_retried(WorkerExit::Memory, &how));
+
+        for signed in [Instructions::Signed(Vec::new()), Instructions::Outlined(Vec::new())] {
+            assert!(is_retried(WorkerExit::Killed, &signed));
+            assert!(!is_retried(WorkerExit::Memory, &signed));
         }
-        assert!(!is_retried(WorkerExit::Killed, &Instructions::INFER));
+
+        let unsigned = Instructions::INFER;
+        assert!(!is_retried(WorkerExit::Killed, &unsigned));
     }
 
     #[test]
     fn the_outline_of_the_widest_table_is_bounded() {
         let names: Vec<String> = (0..2_000).map(|n| format!("En ganska lång kolumn {n}")).collect();
-        let cells = vec!["x".repeat(5_000); 2_000].join(";");
-        let contents = contents(format!("{}\n{cells}\n", names.join(";")).as_bytes(), "bred.csv");
+        let long_cells = vec!["x".repeat(5_000); 2_000];
+        let csv = format!("{}\n{}\n", names.join(";"), long_cells.join(";"));
+
+        let contents = contents_of(csv.as_bytes(), "bred.csv");
+
         let [table] = contents.tables.as_slice() else { panic!("{contents:?}") };
-        assert!(bytes_of(table) <= OUTLINE_BYTES_MAX && table.columns.len() > 10);
+        assert!(bytes_of(table) <= OUTLINE_BYTES_MAX);
+        assert!(table.columns.len() > 10);
     }
 }

@@ -241,21 +241,43 @@ fn explain(death: WorkerExit, said: &str, limits: Limits) -> SqlFailure {
 mod tests {
     use super::*;
 
+    /// Returns the output of a worker up to the end of its result, which is this table.
+    fn output_with_result(csv: &str) -> Vec<u8> {
+        let tables = dela_tables::read(csv.as_bytes(), dela_tables::Hint::default()).unwrap();
+        let table = tables[0].encode();
+        let head = serde_json::to_vec(&Head::Ok((Report::default(), table.len() as u64))).unwrap();
+        [&head[..], b"\n", &table].concat()
+    }
+
+    #[test]
+    fn a_complete_output_has_no_extra_warning() {
+        let no_join_warnings = b"[]".to_vec();
+        let output = [output_with_result("Ort;Antal\nAby;1\n"), no_join_warnings].concat();
+
+        let (_, report) = read_output(output).unwrap().unwrap();
+
+        assert_eq!(report.warnings, []);
+    }
+
     #[test]
     fn a_result_survives_a_worker_that_ends_while_it_checks_joins() {
-        let table = dela_tables::read(b"Ort;Antal\nAby;1\n", dela_tables::Hint::default()).unwrap()
-            [0]
-        .encode();
-        let head = serde_json::to_vec(&Head::Ok((Report::default(), table.len() as u64))).unwrap();
-        let output = [&head[..], b"\n", &table, b"[]"].concat();
-        let without = |bytes: usize| read_output(output[..output.len() - bytes].to_vec()).unwrap();
+        // The result is followed by a JSON list of the warnings about joins.
+        for unfinished_list in ["", "["] {
+            let output =
+                [output_with_result("Ort;Antal\nAby;1\n"), unfinished_list.into()].concat();
 
-        assert_eq!(without(0).unwrap().1.warnings, []);
-        for bytes in [1, 2] {
-            let (table, report) = without(bytes).unwrap();
+            let (table, report) = read_output(output).unwrap().unwrap();
+
             assert_eq!(table.rows(), 1);
             assert_eq!(report.warnings, [(None, joins_not_checked())]);
         }
-        assert!((3..=output.len()).all(|bytes| without(bytes).is_none()));
+    }
+
+    #[test]
+    fn an_output_that_ends_within_the_result_has_none() {
+        let output = output_with_result("Ort;Antal\nAby;1\n");
+        for length in 0..output.len() {
+            assert!(read_output(output[..length].to_vec()).unwrap().is_none(), "{length}");
+        }
     }
 }

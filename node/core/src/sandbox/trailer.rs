@@ -47,13 +47,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_trailer_is_found_after_the_content_and_has_a_limit() {
+    fn a_trailer_is_read_back_unless_it_exceeds_the_limit() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let mut writer = ChecksumWriter::new(file.as_file());
         writer.write_all(b"rows").unwrap();
         write(&"summary", writer).unwrap();
-        let file = CheckedFile::open(file.path()).unwrap();
-        assert_eq!(read::<String>(&file, 9).unwrap(), ("summary".to_owned(), 4));
-        assert_eq!(read::<String>(&file, 8).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+        let written = CheckedFile::open(file.path()).unwrap();
+        let trailer_bytes = 9; // The text and its two quotes.
+
+        let (trailer, content_bytes) = read::<String>(&written, trailer_bytes).unwrap();
+        assert_eq!(trailer, "summary");
+        assert_eq!(content_bytes, 4);
+
+        let error = read::<String>(&written, trailer_bytes - 1).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::FileTooLarge);
     }
 }

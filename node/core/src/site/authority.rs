@@ -117,35 +117,75 @@ mod tests {
 
     const URL: &str = "https://tillsyn.example/klaga";
 
-    fn read(texts: [&str; 4]) -> Result<Authority, String> {
-        let [authority, authority_en, complaints, updated] = texts.map(|it| Some(it.to_owned()));
-        Authority::read(&AccessibilitySettings { authority, authority_en, complaints, updated })
+    /// Reads the settings with these values. The others are set, but empty.
+    fn read_authority(values: &[(&str, &str)]) -> Result<Authority, String> {
+        let value = |key: &str| {
+            let given = values.iter().find(|(name, _)| *name == key);
+            Some(given.map_or("", |(_, value)| value).to_owned())
+        };
+        Authority::read(&AccessibilitySettings {
+            authority: value("authority"),
+            authority_en: value("authority_en"),
+            complaints: value("complaints"),
+            updated: value("updated"),
+        })
     }
 
     #[test]
-    fn the_default_is_digg_and_another_authority_replaces_it_in_both_languages() {
-        assert_eq!(read(["", " ", "", ""]), Ok(Authority::default()));
-        let moved = read(["", "", URL, ""]).unwrap();
-        assert!(moved.name(Language::English).contains("Digg") && moved.complaints() == URL);
-        let other = read([" Provverket ", "", URL, "2027-01-15"]).unwrap();
-        assert_eq!(other.name(Language::English), "Provverket");
-        assert_eq!(other.updated(), Day::parse("2027-01-15"));
-        let both = read(["Provverket", "The Test Agency", URL, ""]).unwrap();
-        assert_eq!(both.name(Language::Swedish), "Provverket");
-        assert_eq!(both.name(Language::English), "The Test Agency");
+    fn blank_settings_give_the_default_authority() {
+        assert_eq!(read_authority(&[("authority_en", " ")]), Ok(Authority::default()));
+    }
+
+    #[test]
+    fn a_complaints_url_alone_keeps_digg_as_the_authority() {
+        let authority = read_authority(&[("complaints", URL)]).unwrap();
+        assert!(authority.name(Language::English).contains("Digg"));
+        assert_eq!(authority.complaints(), URL);
+    }
+
+    #[test]
+    fn an_authority_without_an_english_name_has_its_swedish_one() {
+        let settings =
+            [("authority", " Provverket "), ("complaints", URL), ("updated", "2027-01-15")];
+
+        let authority = read_authority(&settings).unwrap();
+
+        assert_eq!(authority.name(Language::English), "Provverket");
+        assert_eq!(authority.updated(), Day::parse("2027-01-15"));
+    }
+
+    #[test]
+    fn an_authority_may_have_a_name_in_each_language() {
+        let settings =
+            [("authority", "Provverket"), ("authority_en", "The Test Agency"), ("complaints", URL)];
+
+        let authority = read_authority(&settings).unwrap();
+
+        assert_eq!(authority.name(Language::Swedish), "Provverket");
+        assert_eq!(authority.name(Language::English), "The Test Agency");
     }
 
     #[test]
     fn an_incomplete_or_invalid_setting_is_rejected_by_name() {
-        let long = "ö".repeat(SETTING_CHARS_MAX + 1);
-        for (texts, expected) in [
-            (["Provverket", "", "", ""], "needs `accessibility.complaints`"),
-            (["", "The Test Agency", URL, ""], "needs `accessibility.authority`"),
-            (["", "", "tillsyn.example", ""], "`accessibility.complaints` is tillsyn.example"),
-            (["", "", "", "2027-02-30"], "`accessibility.updated` is 2027-02-30"),
-            ([long.as_str(), "", URL, ""], "`accessibility.authority` is longer"),
+        let too_long = "ö".repeat(SETTING_CHARS_MAX + 1);
+
+        for (settings, expected) in [
+            (vec![("authority", "Provverket")], "needs `accessibility.complaints`"),
+            (
+                vec![("authority_en", "The Test Agency"), ("complaints", URL)],
+                "needs `accessibility.authority`",
+            ),
+            (
+                vec![("complaints", "tillsyn.example")],
+                "`accessibility.complaints` is tillsyn.example",
+            ),
+            (vec![("updated", "2027-02-30")], "`accessibility.updated` is 2027-02-30"),
+            (
+                vec![("authority", too_long.as_str()), ("complaints", URL)],
+                "`accessibility.authority` is longer",
+            ),
         ] {
-            let error = read(texts).unwrap_err();
+            let error = read_authority(&settings).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
     }

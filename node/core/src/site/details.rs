@@ -360,19 +360,25 @@ mod tests {
         }
     }
 
+    fn implied_kind(name: &str, organisation_number: Option<&str>) -> Option<&'static str> {
+        let mut details = Details::default();
+        details.set(Field::Name, Some(name.to_owned()));
+        details.set(Field::OrganisationNumber, organisation_number.map(str::to_owned));
+        details.implied_kind()
+    }
+
     #[test]
-    fn the_number_decides_the_type_before_the_name() {
-        let kind = |name: &str, number: Option<&str>| {
-            let mut details = Details::default();
-            details.set(Field::Name, Some(name.to_owned()));
-            details.set(Field::OrganisationNumber, number.map(str::to_owned));
-            details.implied_kind()
-        };
-        assert_eq!(kind("Havsviks Kommun", None), Some("LocalAuthority"));
-        assert_eq!(kind("Region Havsvik", None), Some("RegionalAuthority"));
-        assert_eq!(kind("Region Havsvik", Some("212000-0142")), Some("LocalAuthority"));
-        assert_eq!(kind("Havsviks kommun", Some("999999-9999")), None);
-        assert_eq!(kind("Havsvik AB", None), None);
+    fn without_an_organisation_number_the_name_implies_the_kind() {
+        assert_eq!(implied_kind("Havsviks Kommun", None), Some("LocalAuthority"));
+        assert_eq!(implied_kind("Region Havsvik", None), Some("RegionalAuthority"));
+        assert_eq!(implied_kind("Havsvik AB", None), None);
+    }
+
+    #[test]
+    fn the_organisation_number_overrides_the_name() {
+        let (municipal, other) = (Some("212000-0142"), Some("999999-9999"));
+        assert_eq!(implied_kind("Region Havsvik", municipal), Some("LocalAuthority"));
+        assert_eq!(implied_kind("Havsviks kommun", other), None);
     }
 
     #[test]
@@ -382,6 +388,7 @@ mod tests {
         details.set(Field::Name, Some("Havsviks kommun".to_owned()));
         details.save(folder.path()).unwrap();
         assert_eq!(Details::load(folder.path()), details);
+
         std::fs::write(folder.path().join(data_folder::AGENCY_DETAILS), "damaged").unwrap();
         assert_eq!(Details::load(folder.path()), Details::default());
     }

@@ -194,10 +194,14 @@ mod tests {
     }
 
     #[test]
-    fn a_template_gives_one_origin_and_the_urls_of_its_tiles() {
+    fn there_are_no_tiles_by_default() {
         assert_eq!(MapSettings::default().validate(), Ok(None));
-        let tiles = validate("https://t.example:8443/w?z={z}&row={y}&col={x}", "© T").unwrap();
-        let tiles = tiles.unwrap();
+    }
+
+    #[test]
+    fn a_template_gives_one_origin_and_the_urls_of_its_tiles() {
+        let template = "https://t.example:8443/w?z={z}&row={y}&col={x}";
+        let tiles = validate(template, "© T").unwrap().unwrap();
         assert_eq!(tiles.origin(), "https://t.example:8443");
         assert_eq!(tiles.url(9, 284, 137), "https://t.example:8443/w?z=9&row=137&col=284");
     }
@@ -211,7 +215,8 @@ mod tests {
     }
 
     #[test]
-    fn a_template_that_would_not_work_or_would_widen_the_policy_is_refused() {
+    fn an_incomplete_or_unsafe_template_is_refused() {
+        let attribution = "© T";
         for template in [
             "t.example/{z}/{x}/{y}.png",
             "https://t.example/{z}/{x}.png",
@@ -221,12 +226,14 @@ mod tests {
             "https://anna:secret@t.example/{z}/{x}/{y}.png",
             "https://t.example/{z}/{x}/{y}{r}.png",
         ] {
-            let error = validate(template, "© T").unwrap_err();
-            assert!(
-                error.starts_with("`map.tiles` must be") && !error.contains("secret"),
-                "{error}"
-            );
+            let error = validate(template, attribution).unwrap_err();
+            assert!(error.starts_with("`map.tiles` must be"), "{error}");
+            assert!(!error.contains("secret"), "{error}");
         }
+    }
+
+    #[test]
+    fn a_template_and_an_attribution_need_each_other() {
         assert!(validate("https://t.example/{z}/{x}/{y}.png", " ").unwrap_err().contains("credit"));
         assert!(validate("", "© T").unwrap_err().contains("set both"));
     }

@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn a_released_module_path_selects_the_moved_module() {
-        for (old, selected, other) in [
+        for (old_path, selected, not_selected) in [
             ("network", "dela_p2p::dialler", "dela_store"),
             ("network::hush", "dela_p2p::mute", "dela_p2p::dialler"),
             ("network::book::file", "dela_p2p::address_book::file", "dela_p2p::address_book"),
@@ -100,14 +100,15 @@ mod tests {
             ("http::page", "dela_web::admin::auth", "dela_http::api::rows"),
             ("daemon", "dela_node::daemon::backup", "dela_core::driver"),
         ] {
-            let filter = format!("info,dela_node::{old}=debug");
+            let filter = format!("info,dela_node::{old_path}=debug");
             assert!(logs_debug(&filter, selected), "{filter} must select {selected}");
-            assert!(!logs_debug(&filter, other), "{filter} must not select {other}");
+            assert!(!logs_debug(&filter, not_selected), "{filter} must not select {not_selected}");
         }
     }
 
     #[test]
-    fn the_crate_name_selects_every_crate_and_a_longer_target_wins() {
+    fn the_old_crate_name_selects_every_crate_unless_a_longer_target_overrides_it() {
+        // `dela_node::network` has become the crate `dela_p2p`.
         for filter in
             ["dela_node=debug,dela_node::network=warn", "dela_node::network=warn,dela_node=debug"]
         {
@@ -115,12 +116,16 @@ mod tests {
             assert!(!logs_debug(filter, "dela_p2p::dialler"), "{filter}");
         }
         assert!(!logs_debug("dela_node=debug,dela_store=warn", "dela_store::commit"));
+    }
+
+    #[test]
+    fn a_filter_for_a_library_is_unchanged() {
         assert_eq!(with_current_paths("info,libp2p_swarm=warn"), "info,libp2p_swarm=warn");
     }
 
     #[test]
-    fn a_filter_follows_modules_within_the_core() {
-        for (target, selected, other) in [
+    fn an_old_path_selects_a_module_that_has_moved_within_the_core() {
+        for (old_path, selected, not_selected) in [
             ("core::harvest", "links::checker::fetch", "links::entry"),
             ("core::publish::held", "publish::review::held", "publish::review::contracts"),
             (
@@ -130,24 +135,28 @@ mod tests {
             ),
             ("node::publish::plan", "publish::descriptions::plan", "publish::editions"),
         ] {
-            let filter = format!("info,dela_{target}=debug");
+            let filter = format!("info,dela_{old_path}=debug");
             assert!(logs_debug(&filter, &format!("dela_core::{selected}")), "{filter}");
-            assert!(!logs_debug(&filter, &format!("dela_core::{other}")), "{filter}");
+            assert!(!logs_debug(&filter, &format!("dela_core::{not_selected}")), "{filter}");
         }
     }
 
-    #[test]
-    fn every_current_path_is_a_module() {
+    /// Returns the source file of a module such as `dela_core::links::checker`.
+    fn source_file(module_path: &str) -> std::path::PathBuf {
+        let (crate_name, module) = module_path.split_once("::").unwrap_or((module_path, "lib"));
+        let folder = crate_name.trim_start_matches("dela_").replace("node", ".");
         let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        node.join(folder).join("src").join(module.replace("::", "/") + ".rs")
+    }
+
+    #[test]
+    fn every_moved_module_exists_at_its_new_path() {
         for (old, new) in MOVED_IN_CORE {
-            let file = node.join("core/src").join(new.replace("::", "/") + ".rs");
+            let file = source_file(&format!("dela_core::{new}"));
             assert!(file.is_file(), "{old} has moved again: {new} does not exist");
         }
         for (old, new) in MOVED_MODULES {
-            let (name, module) = new.split_once("::").unwrap_or((new, "lib"));
-            let folder = name.trim_start_matches("dela_").replace("node", ".");
-            let file = node.join(folder).join("src").join(module.replace("::", "/") + ".rs");
-            assert!(file.is_file(), "{old} has moved again: {new} does not exist");
+            assert!(source_file(new).is_file(), "{old} has moved again: {new} does not exist");
         }
     }
 }

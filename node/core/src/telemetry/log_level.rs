@@ -46,16 +46,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_filter_silences_errors_by_accident() {
-        for (filter, unknown, applied) in [
-            ("warning", Some("warning"), "warn,warning"),
-            ("dela_p2p=debug,verbose", Some("verbose"), "info,dela_p2p=debug,verbose"),
-            ("dela_p2p=debug", None, "error,dela_p2p=debug"),
-            ("dela_node", None, "error,dela_node"),
-            ("INFO,hyper", None, "INFO,hyper"),
-            ("off", None, "off"),
+    fn a_misspelt_level_is_detected_and_does_not_silence_the_log() {
+        for (filter, misspelt, applied) in [
+            ("warning", "warning", "warn,warning"),
+            ("dela_p2p=debug,verbose", "verbose", "info,dela_p2p=debug,verbose"),
         ] {
-            assert_eq!(unknown_level(filter), unknown, "{filter}");
+            assert_eq!(unknown_level(filter), Some(misspelt));
+            assert_eq!(with_level(filter), applied);
+        }
+    }
+
+    #[test]
+    fn a_valid_filter_gets_the_error_level_unless_it_has_a_general_one() {
+        for (filter, applied) in [
+            ("dela_p2p=debug", "error,dela_p2p=debug"),
+            ("dela_node", "error,dela_node"),
+            ("INFO,hyper", "INFO,hyper"),
+            ("off", "off"),
+        ] {
+            assert_eq!(unknown_level(filter), None, "{filter}");
             assert_eq!(with_level(filter), applied);
         }
     }

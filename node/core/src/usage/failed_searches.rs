@@ -120,22 +120,31 @@ mod tests {
         Day::of_number(Day::parse("2026-12-01").unwrap().number() + number - 1).unwrap()
     }
 
+    fn search_by_two_visitors(searches: &mut FailedSearches, words: &str, day: Day) {
+        searches.record(words, day);
+        searches.record(words, day);
+    }
+
     #[test]
     fn search_terms_are_kept_when_several_visitors_use_them_on_five_days() {
         let mut searches = FailedSearches::default();
+
         for number in 1..=31 {
             searches.record("anna provsson", day(number));
         }
-        assert_eq!(searches.named(), [], "one who asks every day may ask for herself");
+        assert_eq!(searches.named(), [], "one visitor a day may be searching for herself");
+
         for number in [3, 4, 9, 30] {
-            searches.record("elpriser", day(number));
-            searches.record("elpriser", day(number));
+            search_by_two_visitors(&mut searches, "elpriser", day(number));
         }
-        assert_eq!(searches.named(), []);
-        searches.record("elpriser", day(31));
-        searches.record("elpriser", day(31));
+        assert_eq!(searches.named(), [], "four days are too few");
+
+        search_by_two_visitors(&mut searches, "elpriser", day(31));
         assert_eq!(searches.named(), [SearchCount { words: "elpriser".to_owned(), days: 5 }]);
-        assert!(searches.discard_pending() && searches.waiting.is_empty());
+
+        let had_pending = searches.discard_pending();
+        assert!(had_pending);
+        assert!(searches.waiting.is_empty());
     }
 
     #[test]
@@ -153,6 +162,10 @@ mod tests {
         ] {
             assert_eq!(normalise_query(typed), None, "{typed}");
         }
+    }
+
+    #[test]
+    fn a_search_is_counted_in_lower_case_with_single_spaces() {
         assert_eq!(normalise_query(" Valresultat  2026 "), Some("valresultat 2026".to_owned()));
     }
 
@@ -162,12 +175,14 @@ mod tests {
         for number in 1..=4 {
             searches.record("elpriser", day(number));
         }
+
         for number in 0..PENDING_MAX + 100 {
             searches.record(&format!("skräp {number}"), day(5));
         }
         assert_eq!(searches.waiting.len(), PENDING_MAX);
-        searches.record("elpriser", day(6));
-        searches.record("elpriser", day(6));
+
+        // The real term has kept its four days, so a fifth is enough to name it.
+        search_by_two_visitors(&mut searches, "elpriser", day(6));
         assert_eq!(searches.named().len(), 1);
     }
 }

@@ -74,16 +74,21 @@ mod tests {
 
     #[test]
     fn one_network_counts_as_one_visitor() {
-        let mut visitors = Visitors::new(2).unwrap();
-        let mut is_new =
-            |address: &str, subject: &[u8]| visitors.is_new(address.parse().unwrap(), subject);
-        assert!(is_new("2001:db8:7::1", b"a"));
-        assert!(!is_new("2001:db8:7:ffff::2", b"a"));
-        assert!(is_new("2001:db8:7::3", b"b"));
-        assert!(!is_new("2001:db8:7::3", b"c"), "it has had its share");
-        assert!(is_new("2001:db8:8::1", b"a"));
-        assert!(is_new("192.0.2.1", b"a"));
-        assert!(!is_new("::ffff:192.0.2.1", b"a"));
+        let visits_per_visitor = 2;
+        let mut visitors = Visitors::new(visits_per_visitor).unwrap();
+
+        for (case, address, page, is_counted) in [
+            ("a first visit", "2001:db8:7::1", b"a", true),
+            ("the same network and page", "2001:db8:7:ffff::2", b"a", false),
+            ("its second page", "2001:db8:7::3", b"b", true),
+            ("its third page", "2001:db8:7::3", b"c", false),
+            ("another network", "2001:db8:8::1", b"a", true),
+            ("an IPv4 address", "192.0.2.1", b"a", true),
+            ("the same, mapped to IPv6", "::ffff:192.0.2.1", b"a", false),
+        ] {
+            let is_new = visitors.is_new(address.parse().unwrap(), page);
+            assert_eq!(is_new, is_counted, "{case}");
+        }
     }
 
     #[test]

@@ -389,148 +389,230 @@ mod tests {
 
     use super::*;
 
-    fn open(folder: &TempDir, budget_bytes: u64) -> Ledger {
+    fn open_ledger(folder: &TempDir, budget_bytes: u64) -> Ledger {
         let search = Search::open(&folder.path().join("search")).unwrap();
         Ledger::new(folder.path().join("values"), search, budget_bytes)
     }
 
-    fn source(agency: u8, dataset: u8) -> Source {
-        let agency = AgencyId::from_bytes([agency; 32]);
-        let edition = FileId::from_bytes([1; 32]);
-        let named = DatasetRef { agency, dataset: EntityId::from_bytes([dataset; 16]) };
+    const AMPLE_BUDGET: u64 = 1 << 20;
+    const AGENCY: AgencyId = AgencyId::from_bytes([1; 32]);
+    const OTHER_AGENCY: AgencyId = AgencyId::from_bytes([2; 32]);
+
+    /// Returns a file in a dataset of its own, whose id follows from the file's size.
+    fn file_of_size(agency: AgencyId, bytes: u8) -> Source {
         Source {
-            named,
+            named: DatasetRef { agency, dataset: EntityId::from_bytes([bytes; 16]) },
             is_listed: false,
             name: "a.csv".to_owned(),
-            edition,
-            bytes: dataset.into(),
+            edition: FileId::from_bytes([1; 32]),
+            bytes: bytes.into(),
             key: String::new(),
         }
     }
 
-    fn list(ledger: &mut Ledger, sources: &[Source]) {
+    fn list_only(ledger: &mut Ledger, sources: &[Source]) {
         for source in sources {
             ledger.list(source.named, core::slice::from_ref(source));
         }
         ledger.remove_unlisted(|_| true);
     }
 
-    fn columns() -> Vec<ColumnValues> {
+    fn sample_values() -> Vec<ColumnValues> {
         let tables = read(b"Plats;Halt\nEkudden;1\nSandviken;2\n", Hint::default()).unwrap();
         searchable::values(&[TableFile::of(&tables[0])], 1_000).unwrap()
+    }
+
+    fn store_values(ledger: &mut Ledger, file: &Source) {
+        ledger.keep(file, &sample_values(), false);
+    }
+
+    fn remove_dataset_of(ledger: &mut Ledger, file: &Source) {
+        ledger.list(file.named, &[]);
+    }
+
+    fn stored_file_count(folder: &TempDir) -> usize {
+        fs::read_dir(folder.path().join("values")).unwrap().count()
     }
 
     #[test]
     fn values_survive_a_restart_but_not_their_file() {
         let folder = tempfile::tempdir().unwrap();
-        let files = [source(1, 1), source(1, 2)];
-        let stored = || fs::read_dir(folder.path().join("values")).unwrap().count();
-        let mut ledger = open(&folder, 1 << 20);
-        list(&mut ledger, &files);
-        for file in &files {
-            ledger.keep(file, &columns(), false);
-        }
-        assert_eq!(ledger.next(Instant::now()), Err(None));
+        let (staying, leaving) = (file_of_size(AGENCY, 1), file_of_size(AGENCY, 2));
+        let mut ledger = open_ledger(&folder, AMPLE_BUDGET);
+        list_only(&mut ledger, &[staying.clone(), leaving.clone()]);
+        store_values(&mut ledger, &staying);
+        store_values(&mut ledger, &leaving);
+        assert_eq!(ledger.next(Instant::now()), Err(None), "nothing is left to read");
         drop(ledger);
 
-        let mut ledger = open(&folder, 1 << 20);
-        list(&mut ledger, &files[..1]);
-        assert_eq!((stored(), ledger.stored(&files[0])), (1, Some(columns())));
-        ledger.list(files[0].named, &[]);
-        ledger.keep(&files[0], &columns(), false);
-        assert_eq!(stored(), 0, "the file was removed while it was read");
+        let mut restarted = open_ledger(&folder, AMPLE_BUDGET);
+        list_only(&mut restarted, core::slice::from_ref(&staying));
+        assert_eq!(stored_file_count(&folder), 1);
+        assert_eq!(restarted.stored(&staying), Some(sample_values()));
+
+        remove_dataset_of(&mut restarted, &staying);
+        store_values(&mut restarted, &staying);
+        assert_eq!(stored_file_count(&folder), 0, "the file was removed while it was read");
     }
 
-    #[test]
-    fn a_leaf_keeps_earlier_values_for_a_week_and_a_quiet_one_has_a_budget() {
-        let folder = tempfile::tempdir().unwrap();
+    /// Returns a ledger that has the values of the first of three editions of a file, each of
+    /// eight megabytes. The editions are returned too, newest first.
+    fn ledger_with_values_of_first_edition(folder: &TempDir) -> (Ledger, [Source; 3]) {
         let edition = |number| Source {
             edition: FileId::from_bytes([number; 32]),
             bytes: 8_000_000,
-            ..source(1, 1)
+            ..file_of_size(AGENCY, 1)
         };
         let editions = [3, 2, 1].map(edition);
-        let [newest, _, first] = &editions;
-        let mut ledger = open(&folder, 1 << 20);
-        list(&mut ledger, &editions[2..]);
-        ledger.keep(first, &columns(), false);
+        let first = &editions[2];
+
+        let mut ledger = open_ledger(folder, AMPLE_BUDGET);
+        list_only(&mut ledger, &editions[2..]);
+        store_values(&mut ledger, first);
         ledger.list(first.named, &editions[1..]);
         ledger.list(first.named, &editions);
-        assert_eq!(ledger.next(Instant::now()).as_ref(), Ok(newest));
-        let allowed = |ledger: &Ledger| {
-            [Thrift::Hub, Thrift::Leaf, Thrift::QuietLeaf]
-                .map(|thrift| ledger.may_download(newest, thrift))
-        };
-        assert_eq!(allowed(&ledger), [true, false, false]);
+        (ledger, editions)
+    }
 
-        let stored = fs::File::open(ledger.folder.join(first.file_name())).unwrap();
+    fn backdate_values_by_a_week(ledger: &Ledger, file: &Source) {
+        let stored = fs::File::open(ledger.folder.join(file.file_name())).unwrap();
         stored.set_modified(std::time::SystemTime::now() - REFRESHED_AFTER).unwrap();
-        for download in &editions {
-            assert_eq!(allowed(&ledger), [true; 3]);
-            ledger.count_download(download);
-        }
-        assert_eq!(allowed(&ledger), [true, true, false]);
+    }
 
-        ledger.keep(newest, &columns(), false);
-        assert_eq!(ledger.stored(first), None);
-        assert_eq!(ledger.accounts[&first.account()].cost_bytes, FILE_BYTES_MIN);
+    #[test]
+    fn only_a_hub_downloads_a_new_edition_within_a_week() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut ledger, [newest, _, _]) = ledger_with_values_of_first_edition(&folder);
+
+        assert_eq!(ledger.next(Instant::now()).as_ref(), Ok(&newest));
+        assert!(ledger.may_download(&newest, Thrift::Hub));
+        assert!(!ledger.may_download(&newest, Thrift::Leaf));
+        assert!(!ledger.may_download(&newest, Thrift::QuietLeaf));
+    }
+
+    #[test]
+    fn after_a_week_only_the_daily_budget_of_a_quiet_leaf_stops_a_download() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut ledger, editions) = ledger_with_values_of_first_edition(&folder);
+        let [newest, _, first] = &editions;
+        backdate_values_by_a_week(&ledger, first);
+
+        // Three editions of 8 MB use up the 24 MiB that a quiet leaf downloads in a day.
+        for edition in &editions {
+            for thrift in [Thrift::Hub, Thrift::Leaf, Thrift::QuietLeaf] {
+                assert!(ledger.may_download(newest, thrift));
+            }
+            ledger.count_download(edition);
+        }
+
+        assert!(ledger.may_download(newest, Thrift::Hub));
+        assert!(ledger.may_download(newest, Thrift::Leaf));
+        assert!(!ledger.may_download(newest, Thrift::QuietLeaf));
+    }
+
+    #[test]
+    fn the_values_of_a_new_edition_replace_the_old_ones() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut ledger, [newest, _, first]) = ledger_with_values_of_first_edition(&folder);
+
+        store_values(&mut ledger, &newest);
+
+        assert_eq!(ledger.stored(&first), None);
+        let cost_bytes = ledger.accounts[&first.account()].cost_bytes;
+        assert_eq!(cost_bytes, FILE_BYTES_MIN, "only one small file is charged");
     }
 
     #[test]
     fn an_agency_that_has_used_its_budget_leaves_the_others_theirs() {
         let folder = tempfile::tempdir().unwrap();
-        let mut ledger = open(&folder, 2 * AGENCY_PARTS * FILE_BYTES_MIN);
-        let files = [source(1, 1), source(1, 2), source(2, 3)];
-        list(&mut ledger, &files);
-        for file in &files[..2] {
-            assert_eq!(ledger.file_budget_bytes(file.account()), Some(FILE_BYTES_MIN));
-            ledger.keep(file, &columns(), false);
-        }
-        assert_eq!(ledger.file_budget_bytes(files[0].account()), None);
-        assert_eq!(ledger.file_budget_bytes(files[2].account()), Some(FILE_BYTES_MIN));
-        ledger.list(files[0].named, &[]);
-        assert_eq!(ledger.file_budget_bytes(files[0].account()), Some(FILE_BYTES_MIN));
+        let two_files_per_agency = 2 * FILE_BYTES_MIN * AGENCY_PARTS;
+        let mut ledger = open_ledger(&folder, two_files_per_agency);
+        let files =
+            [file_of_size(AGENCY, 1), file_of_size(AGENCY, 2), file_of_size(OTHER_AGENCY, 3)];
+        list_only(&mut ledger, &files);
+        let [first, second, of_other_agency] = &files;
 
-        let large = Source { bytes: DAILY_BYTES_OF_AGENCY, ..source(1, 4) };
-        assert!(ledger.may_download(&large, Thrift::Hub));
-        ledger.count_download(&large);
-        assert!(
-            !ledger.may_download(&files[1], Thrift::Hub)
-                && ledger.may_download(&files[2], Thrift::Hub)
-        );
+        for file in [first, second] {
+            assert_eq!(ledger.file_budget_bytes(file.account()), Some(FILE_BYTES_MIN));
+            store_values(&mut ledger, file);
+        }
+        assert_eq!(ledger.file_budget_bytes(first.account()), None);
+        assert_eq!(ledger.file_budget_bytes(of_other_agency.account()), Some(FILE_BYTES_MIN));
+
+        remove_dataset_of(&mut ledger, first);
+        assert_eq!(ledger.file_budget_bytes(first.account()), Some(FILE_BYTES_MIN));
     }
 
     #[test]
-    fn a_failing_agency_yields_to_the_others_and_is_retried_ever_more_rarely() {
+    fn each_agency_has_its_own_daily_download_limit() {
         let folder = tempfile::tempdir().unwrap();
-        let mut ledger = open(&folder, 1 << 20);
-        let files = [source(1, 1), source(1, 2), source(2, 3)];
-        list(&mut ledger, &files);
+        let mut ledger = open_ledger(&folder, AMPLE_BUDGET);
+        let (of_same_agency, of_other_agency) =
+            (file_of_size(AGENCY, 2), file_of_size(OTHER_AGENCY, 3));
+        list_only(&mut ledger, &[of_same_agency.clone(), of_other_agency.clone()]);
+
+        let large = Source { bytes: DAILY_BYTES_OF_AGENCY, ..file_of_size(AGENCY, 4) };
+        assert!(ledger.may_download(&large, Thrift::Hub));
+        ledger.count_download(&large);
+
+        assert!(!ledger.may_download(&of_same_agency, Thrift::Hub));
+        assert!(ledger.may_download(&of_other_agency, Thrift::Hub));
+    }
+
+    #[test]
+    fn an_agency_whose_file_failed_slowly_yields_to_the_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut ledger = open_ledger(&folder, AMPLE_BUDGET);
+        let files =
+            [file_of_size(AGENCY, 1), file_of_size(AGENCY, 2), file_of_size(OTHER_AGENCY, 3)];
+        list_only(&mut ledger, &files);
+        let [smallest, of_same_agency, of_other_agency] = &files;
         let began = Instant::now();
-        assert_eq!(ledger.next(began).as_ref(), Ok(&files[0]), "the smallest first");
+        assert_eq!(ledger.next(began).as_ref(), Ok(smallest));
+
+        // The attempt ends without values.
         let now = began + Duration::from_secs(30);
-        ledger.finish(&files[0], began, now);
-        for file in [&files[2], &files[1]] {
+        ledger.finish(smallest, began, now);
+
+        for file in [of_other_agency, of_same_agency] {
             assert_eq!(ledger.next(now).as_ref(), Ok(file));
-            ledger.keep(file, &columns(), false);
+            store_values(&mut ledger, file);
         }
-        assert_eq!(ledger.next(now), Err(Some(now + RETRY_FIRST)));
-        ledger.finish(&files[0], now, now);
-        assert_eq!(ledger.next(now), Err(Some(now + 2 * RETRY_FIRST)));
-        for _ in 0..40 {
-            ledger.finish(&files[0], now, now);
+        let retry_at = ledger.next(now).unwrap_err();
+        assert_eq!(retry_at, Some(now + RETRY_FIRST));
+    }
+
+    #[test]
+    fn a_failing_file_is_retried_with_exponential_backoff() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut ledger = open_ledger(&folder, AMPLE_BUDGET);
+        let file = file_of_size(AGENCY, 1);
+        list_only(&mut ledger, core::slice::from_ref(&file));
+        let now = Instant::now();
+
+        let mut waits = Vec::new();
+        for _ in 0..42 {
+            ledger.finish(&file, now, now);
+            let retry_at = ledger.next(now).unwrap_err().unwrap();
+            waits.push(retry_at - now);
         }
-        assert_eq!(ledger.next(now), Err(Some(now + RETRY_MAX)));
+
+        assert_eq!(waits[..2], [RETRY_FIRST, 2 * RETRY_FIRST]);
+        assert_eq!(waits.last(), Some(&RETRY_MAX));
     }
 
     #[test]
     fn a_failure_to_delete_values_is_passed_on() {
         let folder = TempDir::new().unwrap();
-        let mut ledger = open(&folder, 1 << 20);
-        list(&mut ledger, &[source(1, 1)]);
-        ledger.take_failure().unwrap();
+        let mut ledger = open_ledger(&folder, AMPLE_BUDGET);
+        let file = file_of_size(AGENCY, 1);
+        list_only(&mut ledger, core::slice::from_ref(&file));
+        ledger.take_failure().expect("nothing has failed yet");
+
         fs::write(folder.path().join("values"), "not a folder").unwrap();
-        ledger.list(source(1, 1).named, &[]);
-        assert_eq!(ledger.take_failure().unwrap_err().kind(), io::ErrorKind::NotADirectory);
+        remove_dataset_of(&mut ledger, &file);
+
+        let error = ledger.take_failure().unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::NotADirectory);
     }
 }

@@ -47,32 +47,53 @@ impl TxtResolver for FakeResolver {
     }
 }
 
-/// Checks a site that returns a final URL and a body, or fails with an HTTP status.
-fn by_web(site: Result<(&'static str, String), u16>) -> DomainAnswer {
-    check_web(&FakeSite(site), &well_known("ekby.example"), AGENCY)
+/// Checks a site that returns `body` from `final_url`, after any redirects.
+fn check_document(final_url: &'static str, body: &str) -> DomainAnswer {
+    check_web(&FakeSite(Ok((final_url, body.to_owned()))), &well_known("ekby.example"), AGENCY)
 }
 
-const HERE: &str = "https://ekby.example/.well-known/dela.json";
+fn check_failing_site(status: u16) -> DomainAnswer {
+    check_web(&FakeSite(Err(status)), &well_known("ekby.example"), AGENCY)
+}
+
+const WELL_KNOWN_URL: &str = "https://ekby.example/.well-known/dela.json";
 
 #[test]
 fn a_document_that_names_the_agency_confirms_it() {
     let proof = serde_json::to_string(&proof(AGENCY)).unwrap();
-    assert_eq!(by_web(Ok((HERE, proof.clone()))).outcome, DomainOutcome::Confirmed);
-    let www = "https://www.ekby.example/.well-known/dela.json";
-    assert_eq!(by_web(Ok((www, proof.clone()))).outcome, DomainOutcome::Confirmed);
-    let plain = by_web(Ok(("http://ekby.example/", proof)));
-    assert_eq!(plain.outcome, DomainOutcome::Failed);
-    assert!(plain.detail.contains("forged"), "{}", plain.detail);
+
+    for final_url in [WELL_KNOWN_URL, "https://www.ekby.example/.well-known/dela.json"] {
+        assert_eq!(check_document(final_url, &proof).outcome, DomainOutcome::Confirmed);
+    }
+}
+
+#[test]
+fn a_document_that_came_over_plain_http_is_not_trusted() {
+    let proof = serde_json::to_string(&proof(AGENCY)).unwrap();
+
+    let answer = check_document("http://ekby.example/", &proof);
+
+    assert_eq!(answer.outcome, DomainOutcome::Failed);
+    assert!(answer.detail.contains("forged"), "{}", answer.detail);
 }
 
 #[test]
 fn a_document_with_other_contents_does_not_verify_the_domain() {
-    let other = format!(r#"{{"agencies": ["{}"]}}"#, AgencyId::from_bytes([8; 32]));
-    assert_eq!(by_web(Ok((HERE, other))).outcome, DomainOutcome::Other);
-    assert_eq!(by_web(Ok((HERE, r#"{"agencies": []}"#.to_owned()))).outcome, DomainOutcome::Other);
-    assert_eq!(by_web(Ok((HERE, "<html>".to_owned()))).outcome, DomainOutcome::Failed);
-    assert_eq!(by_web(Err(404)).outcome, DomainOutcome::Missing);
-    assert_eq!(by_web(Err(503)).outcome, DomainOutcome::Failed);
+    let other_agency = format!(r#"{{"agencies": ["{}"]}}"#, AgencyId::from_bytes([8; 32]));
+
+    for (body, expected) in [
+        (other_agency.as_str(), DomainOutcome::Other),
+        (r#"{"agencies": []}"#, DomainOutcome::Other),
+        ("<html>", DomainOutcome::Failed),
+    ] {
+        assert_eq!(check_document(WELL_KNOWN_URL, body).outcome, expected, "{body}");
+    }
+}
+
+#[test]
+fn a_missing_document_is_distinguished_from_a_failing_site() {
+    assert_eq!(check_failing_site(404).outcome, DomainOutcome::Missing);
+    assert_eq!(check_failing_site(503).outcome, DomainOutcome::Failed);
 }
 
 #[test]
@@ -98,24 +119,25 @@ fn only_domain_names_are_accepted() {
 #[test]
 fn a_stored_check_applies_only_to_its_domain() {
     let folder = tempfile::tempdir().unwrap();
-    let open = || {
-        let stop = CancellationToken::new();
-        Domains::open(folder.path(), Networks::default(), None, stop)
-    };
+    let open_domains =
+        || Domains::open(folder.path(), Networks::default(), None, CancellationToken::new());
     let check = DomainCheck {
         domain: "ekby.example".to_owned(),
         at: Timestamp::from_millis(5),
         web: answer(DomainOutcome::Confirmed, ""),
         dns: answer(DomainOutcome::Missing, "nothing"),
     };
-    open().store(AGENCY, check.clone());
     assert!(check.holds());
-    assert_eq!(open().last(&AGENCY, "ekby.example"), Some(check));
-    assert_eq!(open().last(&AGENCY, "annan.example"), None);
+
+    open_domains().store(AGENCY, check.clone());
+
+    let reopened = open_domains();
+    assert_eq!(reopened.last(&AGENCY, "ekby.example"), Some(check));
+    assert_eq!(reopened.last(&AGENCY, "annan.example"), None);
 }
 
 /// Starts a name server on loopback, and returns a resolver for it.
-fn name_server(texts: &'static [&'static str]) -> TokioResolver {
+fn resolver_with_txt_records(texts: &'static [&'static str]) -> TokioResolver {
     let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
     let place = socket.local_addr().unwrap();
     thread::spawn(move || {
@@ -156,7 +178,8 @@ fn resolver_at(place: SocketAddr) -> TokioResolver {
 #[test]
 fn the_parts_of_a_txt_record_are_joined() {
     let within = Duration::from_secs(10);
-    let asked = |texts| dns::texts(&name_server(texts), "_dela.ekby.example.", within);
+    let asked =
+        |texts| dns::texts(&resolver_with_txt_records(texts), "_dela.ekby.example.", within);
     assert_eq!(asked(&["dela-agency=0707", "v=spf1"]).unwrap(), ["dela-agency=0707", "v=spf1"]);
     assert_eq!(asked(&[]).unwrap(), Vec::<String>::new());
 }

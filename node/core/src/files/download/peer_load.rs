@@ -56,32 +56,50 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_peer_that_has_just_served_much_is_waited_for() {
+    fn only_a_peer_that_has_served_many_responses_may_be_rate_limited() {
         let load = PeerLoad::default();
-        let node = NodeId::from_bytes([1; 32]);
+        let busy_peer = NodeId::from_bytes([1; 32]);
+        let other_peer = NodeId::from_bytes([2; 32]);
         let now = Instant::now();
+
         for _ in 0..BUSY_FROM {
-            assert!(!load.may_be_limited(&node, now));
-            load.count(node, now);
+            assert!(!load.may_be_limited(&busy_peer, now));
+            load.count(busy_peer, now);
         }
-        assert!(load.may_be_limited(&node, now + Duration::from_secs(60)));
-        assert!(!load.may_be_limited(&NodeId::from_bytes([2; 32]), now));
-        let later = now + REMEMBERED_FOR;
-        assert!(!load.may_be_limited(&node, later));
-        load.count(node, later);
-        assert!(!load.may_be_limited(&node, later), "the count starts again");
+
+        assert!(load.may_be_limited(&busy_peer, now + Duration::from_secs(60)));
+        assert!(!load.may_be_limited(&other_peer, now));
     }
 
     #[test]
-    fn a_peer_is_busy_until_a_counted_response_is_a_minute_old() {
+    fn old_responses_are_forgotten() {
         let load = PeerLoad::default();
-        let node = NodeId::from_bytes([1; 32]);
+        let peer = NodeId::from_bytes([1; 32]);
         let now = Instant::now();
-        let later = now + Duration::from_secs(10);
-        load.count(node, now);
-        assert_eq!(load.busy_until(&node, 2, later), None);
-        load.count(node, later);
-        assert_eq!(load.busy_until(&node, 2, later), Some(now + PERIOD));
-        assert_eq!(load.busy_until(&node, 2, now + PERIOD), None);
+        for _ in 0..BUSY_FROM {
+            load.count(peer, now);
+        }
+
+        let later = now + REMEMBERED_FOR;
+        assert!(!load.may_be_limited(&peer, later));
+
+        load.count(peer, later);
+        assert!(!load.may_be_limited(&peer, later), "the count starts again");
+    }
+
+    #[test]
+    fn a_peer_at_its_limit_is_busy_until_its_oldest_response_leaves_the_period() {
+        let load = PeerLoad::default();
+        let peer = NodeId::from_bytes([1; 32]);
+        let limit = 2;
+        let first_at = Instant::now();
+        let second_at = first_at + Duration::from_secs(10);
+
+        load.count(peer, first_at);
+        assert_eq!(load.busy_until(&peer, limit, second_at), None);
+
+        load.count(peer, second_at);
+        assert_eq!(load.busy_until(&peer, limit, second_at), Some(first_at + PERIOD));
+        assert_eq!(load.busy_until(&peer, limit, first_at + PERIOD), None);
     }
 }

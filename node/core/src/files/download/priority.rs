@@ -87,25 +87,36 @@ mod tests {
     #[test]
     fn background_downloads_trickle_while_a_visitor_waits() {
         let throttle = Throttle::default();
+        let (is_behind, last_change) = (false, 1);
+        let allowance_at = |time| throttle.allowance(is_behind, last_change, time);
         let now = Instant::now();
-        assert_eq!(throttle.allowance(false, 1, now), Allowance::Unlimited);
+        assert_eq!(allowance_at(now), Allowance::Unlimited);
+
         let visit = throttle.visit();
-        assert_eq!(throttle.allowance(false, 1, now), Allowance::OnePiece);
+        assert_eq!(allowance_at(now), Allowance::OnePiece);
+
         throttle.charge(YIELDING_BYTES_PER_SECOND, now);
-        assert_eq!(throttle.allowance(false, 1, now), Allowance::Nothing);
-        assert_eq!(throttle.allowance(false, 1, now + Duration::from_secs(1)), Allowance::OnePiece);
+        assert_eq!(allowance_at(now), Allowance::Nothing);
+        assert_eq!(allowance_at(now + Duration::from_secs(1)), Allowance::OnePiece);
+
         drop(visit);
-        assert_eq!(throttle.allowance(false, 1, now), Allowance::Unlimited);
+        assert_eq!(allowance_at(now), Allowance::Unlimited);
     }
 
     #[test]
-    fn only_catch_up_that_makes_progress_is_yielded_to() {
+    fn downloads_yield_to_catch_up_only_while_it_makes_progress() {
         let throttle = Throttle::default();
         let now = Instant::now();
         let later = now + CATCH_UP_IDLE_AFTER;
-        assert_eq!(throttle.allowance(true, 1, now), Allowance::OnePiece);
-        assert_eq!(throttle.allowance(true, 1, later), Allowance::Unlimited);
-        assert_eq!(throttle.allowance(true, 2, later), Allowance::OnePiece);
-        assert_eq!(throttle.allowance(false, 3, later), Allowance::Unlimited);
+
+        for (case, is_behind, last_change, time, expected) in [
+            ("catching up", true, 1, now, Allowance::OnePiece),
+            ("stalled", true, 1, later, Allowance::Unlimited),
+            ("moving again", true, 2, later, Allowance::OnePiece),
+            ("caught up", false, 3, later, Allowance::Unlimited),
+        ] {
+            let allowance = throttle.allowance(is_behind, last_change, time);
+            assert_eq!(allowance, expected, "{case}");
+        }
     }
 }

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     const HOUR: Duration = Duration::from_secs(60 * 60);
-    const GRACE: Duration = Duration::from_secs(72 * 60 * 60);
+    const GRACE_OF_72_HOURS: Duration = Duration::from_secs(72 * 60 * 60);
 
     /// A source whose entries follow the guard's verdicts.
     struct SimulatedSource {
@@ -247,18 +247,22 @@ mod tests {
     }
 
     impl SimulatedSource {
-        fn new(numbers: impl IntoIterator<Item = u16>) -> Self {
+        fn with_entries(numbers: impl IntoIterator<Item = u16>) -> Self {
             let now = Timestamp::from_millis(1_000_000_000_000);
             Self { kept: entries(numbers), memory: GuardState::default(), now }
         }
 
         /// Judges a response, and then advances the clock by `pass`.
-        fn answer(&mut self, numbers: impl IntoIterator<Item = u16>, pass: Duration) -> Verdict {
+        fn harvest_then_wait(
+            &mut self,
+            numbers: impl IntoIterator<Item = u16>,
+            pass: Duration,
+        ) -> Verdict {
             let entries = entries(numbers);
             let new = entries.keys().filter(|id| !self.kept.contains_key(id)).count();
             let answer =
                 HarvestedEntries { kept: &self.kept, entries: &entries, new_datasets: new as u64 };
-            let verdict = judge(&answer, &self.memory, GRACE, self.now);
+            let verdict = judge(&answer, &self.memory, GRACE_OF_72_HOURS, self.now);
             self.memory = verdict.memory.clone();
             self.kept.retain(|id, _| !verdict.withdraw.contains(id));
             if !verdict.hold_new {
@@ -270,90 +274,104 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_entry_is_withdrawn_after_the_grace_period() {
-        let mut source = SimulatedSource::new(0..100);
-        for _ in 0..9 {
-            let verdict = source.answer(1..100, 8 * HOUR);
+    fn a_missing_entry_is_withdrawn_after_72_hours() {
+        let mut source = SimulatedSource::with_entries(0..100);
+        let all_but_one = 1..100;
+
+        for _ in 0..72 / 8 {
+            let verdict = source.harvest_then_wait(all_but_one.clone(), 8 * HOUR);
             assert!(verdict.withdraw.is_empty());
             let waiting = verdict.waiting.unwrap();
-            assert_eq!((waiting.records, waiting.suspicion), (1, None));
+            assert_eq!(waiting.records, 1);
+            assert_eq!(waiting.suspicion, None);
         }
-        let verdict = source.answer(1..100, HOUR);
+
+        let verdict = source.harvest_then_wait(all_but_one, HOUR);
         assert_eq!(verdict.withdraw.len(), 1);
-        assert_eq!((verdict.waiting, verdict.memory), (None, GuardState::default()));
+        assert_eq!(verdict.waiting, None);
+        assert_eq!(verdict.memory, GuardState::default());
     }
 
     #[test]
     fn a_withdrawal_needs_several_responses_however_long_they_span() {
-        let mut source = SimulatedSource::new(0..100);
+        let mut source = SimulatedSource::with_entries(0..100);
         for _ in 0..2 {
-            assert!(source.answer(1..100, 100 * HOUR).withdraw.is_empty());
+            assert!(source.harvest_then_wait(1..100, 100 * HOUR).withdraw.is_empty());
         }
-        assert_eq!(source.answer(1..100, HOUR).withdraw.len(), 1);
+        assert_eq!(source.harvest_then_wait(1..100, HOUR).withdraw.len(), 1);
     }
 
     #[test]
     fn an_entry_that_keeps_reappearing_is_never_withdrawn() {
-        let mut source = SimulatedSource::new(0..100);
+        let mut source = SimulatedSource::with_entries(0..100);
         for _ in 0..50 {
-            assert!(source.answer(1..100, 71 * HOUR).withdraw.is_empty());
-            assert_eq!(source.answer(0..100, HOUR).waiting, None);
+            assert!(source.harvest_then_wait(1..100, 71 * HOUR).withdraw.is_empty());
+            assert_eq!(source.harvest_then_wait(0..100, HOUR).waiting, None);
         }
     }
 
     #[test]
-    fn a_suspicious_loss_must_stay_the_same_for_a_week() {
-        let mut source = SimulatedSource::new(0..100);
-        for _ in 0..7 {
-            let verdict = source.answer(0..50, 24 * HOUR);
+    fn losing_half_of_the_entries_withdraws_them_only_after_a_week() {
+        let mut source = SimulatedSource::with_entries(0..100);
+
+        for _day in 0..7 {
+            let verdict = source.harvest_then_wait(0..50, 24 * HOUR);
             assert!(verdict.withdraw.is_empty());
             assert_eq!(verdict.waiting.unwrap().suspicion, Some(Suspicion::Shrunk));
         }
-        assert_eq!(source.answer(0..50, HOUR).withdraw.len(), 50);
+
+        let after_a_week = source.harvest_then_wait(0..50, HOUR);
+        assert_eq!(after_a_week.withdraw.len(), 50);
     }
 
     #[test]
     fn a_suspicious_loss_that_keeps_changing_withdraws_nothing() {
-        let mut source = SimulatedSource::new(0..100);
+        let mut source = SimulatedSource::with_entries(0..100);
         for round in 0..100_u16 {
             let from = round % 40;
-            assert!(source.answer(from..from + 50, 24 * HOUR).withdraw.is_empty());
+            assert!(source.harvest_then_wait(from..from + 50, 24 * HOUR).withdraw.is_empty());
         }
         assert_eq!(source.kept.len(), 100);
     }
 
     #[test]
     fn an_empty_response_withdraws_nothing_until_it_is_accepted() {
-        let mut source = SimulatedSource::new(0..3);
-        for _ in 0..100 {
-            let verdict = source.answer([], 24 * HOUR);
+        let mut source = SimulatedSource::with_entries(0..3);
+
+        for _day in 0..100 {
+            let verdict = source.harvest_then_wait([], 24 * HOUR);
             assert!(verdict.withdraw.is_empty());
             let waiting = verdict.waiting.unwrap();
             assert_eq!(waiting.suspicion, Some(Suspicion::Emptied));
             assert_eq!(waiting.withdrawn_after, None);
         }
+
         source.memory.agree();
-        assert_eq!(source.answer([], HOUR).withdraw.len(), 3);
+        let accepted = source.harvest_then_wait([], HOUR);
+        assert_eq!(accepted.withdraw.len(), 3);
     }
 
     #[test]
-    fn another_catalogue_of_the_same_size_is_not_published_beside_the_first() {
-        let mut source = SimulatedSource::new(0..100);
-        let verdict = source.answer(1000..1100, HOUR);
-        assert!(verdict.hold_new && verdict.withdraw.is_empty());
-        assert_eq!(verdict.waiting.unwrap().suspicion, Some(Suspicion::Replaced));
+    fn a_catalogue_of_entirely_other_entries_is_held_until_it_is_accepted() {
+        let mut source = SimulatedSource::with_entries(0..100);
+
+        let held = source.harvest_then_wait(1000..1100, HOUR);
+        assert!(held.hold_new);
+        assert!(held.withdraw.is_empty());
+        assert_eq!(held.waiting.unwrap().suspicion, Some(Suspicion::Replaced));
+
         source.memory.agree();
-        let verdict = source.answer(1000..1100, HOUR);
-        assert!(!verdict.hold_new);
-        assert_eq!(verdict.withdraw.len(), 100);
+        let accepted = source.harvest_then_wait(1000..1100, HOUR);
+        assert!(!accepted.hold_new);
+        assert_eq!(accepted.withdraw.len(), 100);
     }
 
     #[test]
     fn acceptance_covers_only_the_entries_that_were_missing_then() {
-        let mut source = SimulatedSource::new(0..100);
-        source.answer(0..50, HOUR);
+        let mut source = SimulatedSource::with_entries(0..100);
+        source.harvest_then_wait(0..50, HOUR);
         source.memory.agree();
-        let verdict = source.answer(0..10, HOUR);
+        let verdict = source.harvest_then_wait(0..10, HOUR);
         assert_eq!(verdict.withdraw.len(), 50, "those agreed to, and not the other forty");
         assert_eq!(verdict.waiting.unwrap().suspicion, Some(Suspicion::Shrunk));
     }
@@ -361,33 +379,33 @@ mod tests {
     #[test]
     fn without_a_grace_period_only_a_small_loss_is_withdrawn_at_once() {
         let kept = entries(0..100);
-        let few = entries(1..100);
-        let half = entries(0..50);
-        for (entries, withdrawn) in [(&few, 1), (&half, 0)] {
-            let answer = HarvestedEntries { kept: &kept, entries, new_datasets: 0 };
-            let now = Timestamp::from_millis(1);
-            let verdict = judge(&answer, &GuardState::default(), Duration::ZERO, now);
-            assert_eq!(verdict.withdraw.len(), withdrawn);
+        let grace = Duration::ZERO;
+        let now = Timestamp::from_millis(1);
+
+        for (harvested, withdrawn_count) in [(entries(1..100), 1), (entries(0..50), 0)] {
+            let response = HarvestedEntries { kept: &kept, entries: &harvested, new_datasets: 0 };
+            let verdict = judge(&response, &GuardState::default(), grace, now);
+            assert_eq!(verdict.withdraw.len(), withdrawn_count);
         }
     }
 
     #[test]
     fn a_clock_that_is_wrong_in_either_direction_shortens_no_grace_period() {
-        let day = |number: u64| Timestamp::from_millis(number * 24 * 60 * 60 * 1_000);
-        let datasets = |count: u8| -> BTreeMap<EntityId, RecordKind> {
-            (0..count).map(|byte| (EntityId::from_bytes([byte; 16]), RecordKind::Dataset)).collect()
-        };
-        let kept = datasets(100);
-        let entries = datasets(99);
-        let answer = HarvestedEntries { kept: &kept, entries: &entries, new_datasets: 0 };
+        let day = |number: u32| Timestamp::default().after(24 * HOUR * number);
+        let one_missing =
+            HarvestedEntries { kept: &entries(0..100), entries: &entries(0..99), new_datasets: 0 };
         let mut memory = GuardState::default();
-        // Behind, then right, then ahead, and then right after the grace period.
-        for (earliest, latest, withdrawn) in
-            [(10, 100, 0), (100, 100, 0), (101, 101, 0), (101, 500, 0), (103, 103, 1)]
-        {
-            let grace = day(3).since(day(0));
-            let verdict = judge_between(&answer, &memory, grace, day(earliest), day(latest));
-            assert_eq!(verdict.withdraw.len(), withdrawn, "{earliest} to {latest}");
+
+        // The entry goes missing on day 100. The real time is between `earliest` and `latest`.
+        for (case, earliest, latest, withdrawn_count) in [
+            ("the clock is behind", day(10), day(100), 0),
+            ("it is corrected", day(100), day(100), 0),
+            ("a day has passed", day(101), day(101), 0),
+            ("the clock is ahead", day(101), day(500), 0),
+            ("three days have passed", day(103), day(103), 1),
+        ] {
+            let verdict = judge_between(&one_missing, &memory, GRACE_OF_72_HOURS, earliest, latest);
+            assert_eq!(verdict.withdraw.len(), withdrawn_count, "{case}");
             memory = verdict.memory;
         }
     }

@@ -161,60 +161,68 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
 mod tests {
     use super::*;
 
-    fn set() -> FileSet {
-        let mut set = FileSet::default();
-        set.add_secret("one.key", b"new one");
-        set.add("two.cose", b"new two");
-        set.remove("three.cose");
-        set
-    }
-
-    fn text(folder: &Path, name: &str) -> Option<String> {
+    fn read_text(folder: &Path, name: &str) -> Option<String> {
         fs::read_to_string(folder.join(name)).ok()
     }
 
     #[test]
     fn files_are_replaced_together() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
         fs::write(folder.join("three.cose"), "old three").unwrap();
-        set().keeping_what_they_replace(folder).unwrap().put(folder).unwrap();
-        assert_eq!(text(folder, "one.key").as_deref(), Some("new one"));
-        assert_eq!(text(folder, "two.cose").as_deref(), Some("new two"));
-        assert_eq!(text(folder, "three.cose"), None);
-        assert_eq!(text(folder, "one.key.replaced"), None);
-        assert_eq!(text(folder, "three.cose.replaced").as_deref(), Some("old three"));
-        assert!(!folder.join(COMING).exists() && !folder.join(PARTIAL).exists());
+        let mut changes = FileSet::default();
+        changes.add_secret("one.key", b"new one");
+        changes.add("two.cose", b"new two");
+        changes.remove("three.cose");
+
+        changes.keeping_what_they_replace(folder).unwrap().put(folder).unwrap();
+
+        assert_eq!(read_text(folder, "one.key").as_deref(), Some("new one"));
+        assert_eq!(read_text(folder, "two.cose").as_deref(), Some("new two"));
+        assert_eq!(read_text(folder, "three.cose"), None);
+        assert_eq!(read_text(folder, "three.cose.replaced").as_deref(), Some("old three"));
+        assert_eq!(read_text(folder, "one.key.replaced"), None, "an old secret is not kept");
+        assert!(!folder.join(COMING).exists());
+        assert!(!folder.join(PARTIAL).exists());
     }
 
     #[test]
     fn a_replacement_interrupted_before_its_commit_is_discarded() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
         fs::create_dir(folder.join(PARTIAL)).unwrap();
         fs::write(folder.join(PARTIAL).join("one.key"), "half").unwrap();
+
         finish(folder).unwrap();
         assert!(!folder.join(PARTIAL).exists(), "half of it may be a key in the clear");
-        assert_eq!(text(folder, "one.key").as_deref(), Some("old one"));
-        set().put(folder).unwrap();
-        assert_eq!(text(folder, "one.key").as_deref(), Some("new one"));
+        assert_eq!(read_text(folder, "one.key").as_deref(), Some("old one"));
+
+        let mut retry = FileSet::default();
+        retry.add_secret("one.key", b"new one");
+        retry.add("two.cose", b"new two");
+        retry.remove("three.cose");
+        retry.put(folder).unwrap();
+        assert_eq!(read_text(folder, "one.key").as_deref(), Some("new one"));
     }
 
     #[test]
     fn a_replacement_interrupted_after_its_commit_is_completed() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path();
         fs::write(folder.join("one.key"), "old one").unwrap();
         fs::write(folder.join("three.cose"), "old three").unwrap();
-        // One file has been moved into place, and the others have not.
-        fs::create_dir(folder.join(COMING)).unwrap();
-        fs::write(folder.join(COMING).join("two.cose"), "new two").unwrap();
-        fs::write(folder.join(COMING).join("three.cose"), "").unwrap();
+        // Two committed files are still to be moved into place. An empty one stands for a removal.
+        let committed = folder.join(COMING);
+        fs::create_dir(&committed).unwrap();
+        fs::write(committed.join("two.cose"), "new two").unwrap();
+        fs::write(committed.join("three.cose"), "").unwrap();
+
         finish(folder).unwrap();
-        assert_eq!(text(folder, "two.cose").as_deref(), Some("new two"));
-        assert_eq!(text(folder, "three.cose"), None);
-        finish(folder).unwrap();
+
+        assert_eq!(read_text(folder, "two.cose").as_deref(), Some("new two"));
+        assert_eq!(read_text(folder, "three.cose"), None);
+        finish(folder).expect("finishing again is harmless");
     }
 }

@@ -279,7 +279,7 @@ mod tests {
         survey.checks().try_into().unwrap()
     }
 
-    fn own(offers: u64, shortfalls: &[(Shortfall, u64)]) -> HealthCheck {
+    fn check_of_nine_own_files(offers: u64, shortfalls: &[(Shortfall, u64)]) -> HealthCheck {
         let shortfalls = shortfalls.to_vec();
         let figures =
             ReplicaFigures { offers, own_files: 9, shortfalls, ..ReplicaFigures::default() };
@@ -287,23 +287,42 @@ mod tests {
     }
 
     #[test]
-    fn a_shortfall_is_a_warning_only_if_the_target_could_be_met() {
+    fn a_shortfall_is_no_warning_while_too_few_agencies_offer_space() {
+        let offers = 2;
         for shortfall in Shortfall::ALL {
-            let small = own(2, &[(shortfall, 4)]);
-            let large = own(3, &[(shortfall, 4)]);
-            assert!(small.state < HealthState::Warning, "{small:?}");
-            let is_expected = matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
-            assert_eq!(large.state == HealthState::Warning, !is_expected, "{large:?}");
-            assert_eq!(remedy(shortfall).is_none(), shortfall == Shortfall::InProgress);
-            assert!(small.message.contains("4 of 9"), "{small:?}");
-            assert!(small.message.ends_with(reason(shortfall).english), "{small:?}");
+            let check = check_of_nine_own_files(offers, &[(shortfall, 4)]);
+
+            assert!(check.state < HealthState::Warning, "{check:?}");
+            assert!(check.message.contains("4 of 9"), "{check:?}");
+            assert!(check.message.ends_with(reason(shortfall).english), "{check:?}");
         }
-        assert_eq!(own(3, &[]).state, HealthState::Good);
+    }
+
+    #[test]
+    fn with_enough_offers_an_unexpected_shortfall_is_a_warning() {
+        let offers = 3;
+        assert_eq!(check_of_nine_own_files(offers, &[]).state, HealthState::Good);
+
+        for shortfall in Shortfall::ALL {
+            let check = check_of_nine_own_files(offers, &[(shortfall, 4)]);
+
+            let is_expected = matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
+            let is_warning = check.state == HealthState::Warning;
+            assert_eq!(is_warning, !is_expected, "{check:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_replication_in_progress_has_no_remedy() {
+        for shortfall in Shortfall::ALL {
+            assert_eq!(remedy(shortfall).is_none(), shortfall == Shortfall::InProgress);
+        }
     }
 
     #[test]
     fn each_reason_is_counted_and_has_its_remedy() {
-        let check = own(5, &[(Shortfall::InProgress, 1), (Shortfall::NoRoom, 2)]);
+        let check =
+            check_of_nine_own_files(5, &[(Shortfall::InProgress, 1), (Shortfall::NoRoom, 2)]);
         assert_eq!(check.state, HealthState::Warning);
         assert!(check.message.contains("progress (1). Other agencies"), "{check:?}");
         assert!(check.message.ends_with("free space (2)."), "{check:?}");
@@ -319,15 +338,27 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_an_exceeded_limit_and_an_overdue_removal_are_warnings() {
-        use HealthState::{Good, Unknown, Warning};
-        let states = |figures| checks(&figures).map(|check| check.state);
-        let calm = ReplicaFigures { room_bytes: 9, leaving: 1, ..ReplicaFigures::default() };
-        assert_eq!(states(calm.clone()), [Good; 3]);
-        assert_eq!(states(ReplicaFigures { is_disk_full: true, ..calm.clone() })[1], Warning);
-        assert_eq!(states(ReplicaFigures { used_bytes: 10, ..calm.clone() })[1], Warning);
-        let recent = ReplicaFigures { unconfirmed_removals: 1, ..calm };
-        assert_eq!(states(recent.clone())[2], Unknown);
-        assert_eq!(states(ReplicaFigures { overdue_removals: 1, ..recent })[2], Warning);
+    fn a_full_disk_or_an_exceeded_quota_is_a_warning() {
+        let healthy = ReplicaFigures { room_bytes: 9, leaving: 1, ..ReplicaFigures::default() };
+        let full_disk = ReplicaFigures { is_disk_full: true, ..healthy.clone() };
+        let over_quota = ReplicaFigures { used_bytes: 10, ..healthy.clone() };
+
+        assert_eq!(checks(&healthy).map(|check| check.state), [HealthState::Good; 3]);
+        for figures in [full_disk, over_quota] {
+            let [_, storage, _] = checks(&figures);
+            assert_eq!(storage.state, HealthState::Warning);
+        }
+    }
+
+    #[test]
+    fn an_unconfirmed_removal_is_a_warning_only_once_it_is_overdue() {
+        let recent = ReplicaFigures { unconfirmed_removals: 1, ..ReplicaFigures::default() };
+        let overdue = ReplicaFigures { overdue_removals: 1, ..recent.clone() };
+
+        for (figures, expected) in [(recent, HealthState::Unknown), (overdue, HealthState::Warning)]
+        {
+            let [_, _, removals] = checks(&figures);
+            assert_eq!(removals.state, expected);
+        }
     }
 }

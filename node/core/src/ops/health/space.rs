@@ -80,7 +80,7 @@ mod tests {
     use super::*;
     use crate::ops::disk_usage::{Content, DiskLimits};
 
-    fn observed(budget_bytes: Option<u64>, failure: Option<&str>) -> Observation {
+    fn observe_110_mb(budget_bytes: Option<u64>, failure: Option<&str>) -> Observation {
         let bytes =
             [(Content::Files, 20_000_000), (Content::Trash, 0), (Content::Replicas, 90_000_000)];
         let usage = DiskUsage {
@@ -92,19 +92,24 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_kind_comes_first_and_only_an_exceeded_budget_is_a_problem() {
-        let Observation::Good(text, _) = observed(None, None) else { panic!("not good") };
+    fn the_largest_kind_comes_first() {
+        let Observation::Good(text, _) = observe_110_mb(None, None) else { panic!("not good") };
         assert_eq!(
             text,
             "The data folder takes 110 MB. Replicas: 90 MB of 95 MB. Own files: 20 MB."
         );
-        assert!(matches!(observed(Some(110_000_000), None), Observation::Good(..)));
-        assert!(matches!(observed(Some(109_999_999), None), Observation::Warning(..)));
+    }
+
+    #[test]
+    fn only_an_exceeded_budget_is_a_problem() {
+        let with_budget = |bytes| observe_110_mb(Some(bytes), None);
+        assert!(matches!(with_budget(110_000_000), Observation::Good(..)));
+        assert!(matches!(with_budget(109_999_999), Observation::Warning(..)));
     }
 
     #[test]
     fn an_incomplete_measurement_is_never_good() {
-        assert!(matches!(observed(None, Some("store")), Observation::Unknown(..)));
-        assert!(matches!(observed(Some(1), Some("store")), Observation::Warning(..)));
+        assert!(matches!(observe_110_mb(None, Some("store")), Observation::Unknown(..)));
+        assert!(matches!(observe_110_mb(Some(1), Some("store")), Observation::Warning(..)));
     }
 }

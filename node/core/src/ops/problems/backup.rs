@@ -234,43 +234,54 @@ mod tests {
 
     use super::*;
 
+    const ENGLISH: Localiser = Localiser(Language::English);
+
+    fn record_success(data: &Path, destination: &str, at: Timestamp, every_hours: Option<u32>) {
+        let destination = Destination::open(data, Path::new(destination));
+        destination.save_success(data, at, every_hours, true).unwrap();
+    }
+
+    fn causes_at(data: &Path, now: Timestamp) -> Vec<String> {
+        let found = of_destinations(data, now, ENGLISH);
+        found.iter().map(|problem| problem.view().cause.clone()).collect()
+    }
+
     #[test]
-    fn a_scheduled_backup_is_missed_within_two_intervals() {
+    fn a_daily_backup_is_missed_within_two_days() {
         let data = tempfile::tempdir().unwrap();
         let made_at = now();
-        let own = identity::Identity::open(data.path(), false, None, made_at).unwrap();
-        let receipt = BackupReceipt::new(data.path(), &own.agency, made_at).every(Some(24));
+        let agency = identity::Identity::open(data.path(), false, None, made_at).unwrap().agency;
+        let receipt = BackupReceipt::new(data.path(), &agency, made_at).every(Some(24));
         receipt.save(data.path()).unwrap();
-        for (hours, problems) in [(30, 0), (47, 1)] {
-            let time = made_at.after(Duration::from_secs(hours * 60 * 60));
-            assert_eq!(find(data.path(), None, time, Localiser(Language::English)).len(), problems);
-        }
+
+        let problems_after_hours =
+            |hours| find(data.path(), None, made_at.after(Duration::from_hours(hours)), ENGLISH);
+
+        assert_eq!(problems_after_hours(30).len(), 0);
+        assert_eq!(problems_after_hours(47).len(), 1);
     }
 
     #[test]
     fn a_good_destination_hides_neither_a_failing_nor_a_silent_one() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path();
-        let open = |path: &str| Destination::open(data, Path::new(path));
+        let destination = |path: &str| Destination::open(data, Path::new(path));
+        let (daily, unscheduled) = (Some(24), None);
         let first_night = now();
-        let third_night = first_night.after(Duration::from_secs(48 * 60 * 60));
-        let causes = || {
-            let found = of_destinations(data, third_night, Localiser(Language::English));
-            found.iter().map(|problem| problem.view().cause.clone()).collect::<Vec<_>>()
-        };
-
+        let third_night = first_night.after(Duration::from_hours(48));
         for path in ["/local", "/share/", "/tape"] {
-            open(path).save_success(data, first_night, Some(24), true).unwrap();
+            record_success(data, path, first_night, daily);
         }
-        open("/share").save_failure(data, third_night, "not mounted").unwrap();
-        open("/local").save_success(data, third_night, Some(24), true).unwrap();
-        let [share, tape] = causes().try_into().unwrap();
-        assert!(share.contains("backup to /share failed"), "{share}");
-        assert!(tape.starts_with("The latest backup to /tape was made"), "{tape}");
 
-        open("/share").save_success(data, third_night, None, true).unwrap();
-        open("/tape").forget(data).unwrap();
-        assert_eq!(causes(), [""; 0]);
+        destination("/share").save_failure(data, third_night, "not mounted").unwrap();
+        record_success(data, "/local", third_night, daily);
+        let [failing, silent] = causes_at(data, third_night).try_into().unwrap();
+        assert!(failing.contains("backup to /share failed"), "{failing}");
+        assert!(silent.starts_with("The latest backup to /tape was made"), "{silent}");
+
+        record_success(data, "/share", third_night, unscheduled);
+        destination("/tape").forget(data).unwrap();
+        assert!(causes_at(data, third_night).is_empty());
     }
 
     #[test]
@@ -278,8 +289,9 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         let made_at = now().after(AGE_MAX * 3);
         std::fs::write(data.path().join("backed-up"), made_at.to_string()).unwrap();
+
         for time in [now(), made_at] {
-            let found = find(data.path(), None, time, Localiser(Language::English));
+            let found = find(data.path(), None, time, ENGLISH);
             assert_eq!(found[0].view().id, "backup-future");
         }
     }

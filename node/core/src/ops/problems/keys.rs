@@ -110,16 +110,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_recovery_into_an_empty_folder_is_named_until_the_first_backup() {
+    fn a_recovered_folder_is_a_problem_until_its_first_backup() {
         let folder = tempfile::tempdir().unwrap();
-        let is_named = || {
-            recovered(folder.path(), Localiser(dela_catalogue::language::Language::English))
-                .is_some()
-        };
-        assert!(!is_named());
+        let english = Localiser(dela_catalogue::language::Language::English);
+        let has_problem = || recovered(folder.path(), english).is_some();
+        assert!(!has_problem());
+
         fs::write(folder.path().join(data_folder::RECOVERED), "").unwrap();
-        assert!(is_named());
+        assert!(has_problem());
+
         fs::write(folder.path().join(data_folder::BACKED_UP), "").unwrap();
-        assert!(!is_named());
+        assert!(!has_problem());
     }
 }

@@ -52,80 +52,84 @@ mod tests {
 
     const MINUTE: Duration = Duration::from_secs(60);
 
-    static WORK: Work = Work {
+    static SWEEPING: Work = Work {
         id: "sweeping",
         what: words("sopa", "sweep"),
         backoff: Backoff::new(MINUTE, Duration::from_secs(10 * 60)),
     };
 
-    #[tokio::test(start_paused = true)]
-    async fn only_lasting_failures_are_a_problem_and_a_success_ends_it() {
-        let tasks = Tasks::default();
+    fn survey_of(monitor: &TaskMonitor) -> Survey {
+        let mut found = Survey::default();
+        survey(monitor, &mut found, Localiser(Language::English));
+        found
+    }
+
+    /// Starts the work, which fails with `error` for as long as the returned flag is set.
+    fn start_failing_sweeper(tasks: &Tasks, error: &'static str) -> Arc<AtomicBool> {
         let is_broken = Arc::new(AtomicBool::new(true));
         let switch = Arc::clone(&is_broken);
-        let step =
-            move || if switch.load(Ordering::Relaxed) { Err("no broom") } else { Ok(MINUTE) };
+        let step = move || if switch.load(Ordering::Relaxed) { Err(error) } else { Ok(MINUTE) };
         let stop = tasks.token();
-        tasks.spawn("sweeper", async move { WORK.repeat(&stop, step).await });
-        let examine = || {
-            let mut found = Survey::default();
-            survey(tasks.monitor(), &mut found, Localiser(Language::English));
-            found
-        };
+        tasks.spawn("sweeper", async move { SWEEPING.repeat(&stop, step).await });
+        is_broken
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failing_task_grows_into_a_problem_until_it_succeeds() {
+        let tasks = Tasks::default();
+        let is_broken = start_failing_sweeper(&tasks, "no broom");
 
         sleep(4 * MINUTE).await;
-        assert!(examine().found.is_empty());
-        assert_eq!(examine().unchecked, ["task-sweeping"]);
+        let at_first = survey_of(tasks.monitor());
+        assert!(at_first.found.is_empty());
+        assert_eq!(at_first.unchecked, ["task-sweeping"]);
 
         sleep(2 * MINUTE).await;
-        let problem = examine().found[0].view().clone();
-        assert_eq!(
-            (&*problem.cause, problem.state),
-            ("The node cannot sweep.", HealthState::Warning)
-        );
+        let problem = survey_of(tasks.monitor()).found[0].view().clone();
+        assert_eq!(problem.state, HealthState::Warning);
+        assert_eq!(problem.cause, "The node cannot sweep.");
         assert_eq!(problem.detail.unwrap(), "no broom (3 failures in a row)");
 
         sleep(60 * MINUTE).await;
-        assert_eq!(examine().found[0].view().state, HealthState::Bad);
+        assert_eq!(survey_of(tasks.monitor()).found[0].view().state, HealthState::Bad);
 
         is_broken.store(false, Ordering::Relaxed);
         sleep(11 * MINUTE).await;
-        assert!(examine().found.is_empty() && examine().unchecked.is_empty());
+        let after_success = survey_of(tasks.monitor());
+        assert!(after_success.found.is_empty());
+        assert!(after_success.unchecked.is_empty());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_failing_subject_is_a_problem_beside_working_ones_until_it_is_gone() {
         let monitor = TaskMonitor::default();
-        let details = || {
-            let mut found = Survey::default();
-            survey(&monitor, &mut found, Localiser(Language::English));
-            found
-                .found
-                .iter()
-                .filter_map(|problem| problem.view().detail.clone())
-                .collect::<String>()
-        };
-        let reporter = monitor.reporter(&WORK);
+        let reporter = monitor.reporter(&SWEEPING);
+
         for _ in 0..3 {
-            sleep(reporter.about("attic").failed(&"locked")).await;
+            let backoff = reporter.about("attic").failed(&"locked");
+            sleep(backoff).await;
             reporter.about("hall").succeeded();
         }
-        assert!(details().starts_with("attic: locked (3 failures"), "{}", details());
+        let detail = survey_of(&monitor).found[0].view().detail.clone().unwrap();
+        assert!(detail.starts_with("attic: locked (3 failures"), "{detail}");
 
+        // A subject that is no longer reported is forgotten after half an hour.
         sleep(31 * MINUTE).await;
-        assert_eq!(details(), "");
+        assert!(survey_of(&monitor).found.is_empty());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_check_that_keeps_failing_is_a_problem() {
         let monitor = TaskMonitor::default();
-        let mut found = Survey::default();
+        let mut results = Survey::default();
+
         for _ in 0..3 {
-            let unreadable = std::io::Error::other("unreadable");
-            found.add("edition", Err::<Vec<Problem>, _>(unreadable), &monitor);
+            let failed_check: Result<Vec<Problem>, _> = Err(std::io::Error::other("unreadable"));
+            results.add("edition", failed_check, &monitor);
             sleep(5 * MINUTE).await;
         }
-        survey(&monitor, &mut found, Localiser(Language::English));
-        assert_eq!(found.found[0].view().id, "task-problem-checks");
+
+        survey(&monitor, &mut results, Localiser(Language::English));
+        assert_eq!(results.found[0].view().id, "task-problem-checks");
     }
 }

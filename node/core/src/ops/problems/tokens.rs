@@ -74,55 +74,70 @@ mod tests {
         Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap()
     }
 
-    fn add(tokens: &Tokens, dataset: Option<EntityId>, until: Option<&str>) -> blake3::Hash {
+    fn add_token(tokens: &Tokens, dataset: Option<EntityId>, until: Option<&str>) -> blake3::Hash {
         let until = until.map(str::to_owned);
         let new = NewToken { name: "natt".to_owned(), role: Role::Publish, until };
         let made = tokens.add_for(dataset, new, Actor::Operator, on("2027-01-01")).unwrap();
         blake3::hash(made.token.as_bytes())
     }
 
-    fn states(tokens: &Tokens, day: &str) -> Vec<HealthState> {
+    fn problems_on(tokens: &Tokens, day: &str) -> Vec<HealthState> {
         let found = find(tokens, on(day), Localiser(Language::English));
         assert!(found.iter().all(|problem| problem.view().cause.contains("“natt”")));
         found.iter().map(|problem| problem.view().state).collect()
     }
 
+    const ALL_DATASETS: Option<EntityId> = None;
+
     #[test]
-    fn a_token_in_use_is_a_problem_four_weeks_ahead_and_urgent_once_it_is_refused() {
+    fn a_token_in_use_is_a_warning_for_its_last_four_weeks() {
         let folder = tempfile::tempdir().unwrap();
-        let reopen = || Tokens::open(folder.path()).unwrap();
-        let secret = add(&reopen(), None, Some("2027-06-30"));
-        assert_eq!(states(&reopen(), "2027-06-29"), [], "it has never been used");
+        let tokens = || Tokens::open(folder.path()).unwrap();
+        let secret = add_token(&tokens(), ALL_DATASETS, Some("2027-06-30"));
+        assert_eq!(problems_on(&tokens(), "2027-06-29"), [], "it has never been used");
 
-        assert!(reopen().holder(&secret, on("2027-04-01")).is_some());
-        assert_eq!(states(&reopen(), "2027-06-01"), []);
-        assert_eq!(states(&reopen(), "2027-06-02"), [HealthState::Warning]);
-        assert_eq!(states(&reopen(), "2027-06-30"), [HealthState::Warning]);
-        assert_eq!(states(&reopen(), "2027-07-01"), [], "nobody has tried it since");
+        tokens().holder(&secret, on("2027-04-01")).expect("the token is accepted");
 
-        assert!(reopen().holder(&secret, on("2027-07-01")).is_none());
-        assert_eq!(states(&reopen(), "2027-07-01"), [HealthState::Bad]);
+        assert_eq!(problems_on(&tokens(), "2027-06-01"), []);
+        assert_eq!(problems_on(&tokens(), "2027-06-02"), [HealthState::Warning]);
+        assert_eq!(problems_on(&tokens(), "2027-06-30"), [HealthState::Warning]);
+        assert_eq!(problems_on(&tokens(), "2027-07-01"), [], "nobody has tried it since");
+    }
 
-        reopen().revoke("natt", on("2027-07-01")).unwrap();
-        add(&reopen(), None, Some("2027-07-10"));
-        assert_eq!(states(&reopen(), "2027-07-01"), [], "a new token with the name is unused");
+    #[test]
+    fn an_expired_token_that_is_still_tried_is_urgent_until_it_is_replaced() {
+        let folder = tempfile::tempdir().unwrap();
+        let tokens = || Tokens::open(folder.path()).unwrap();
+        let secret = add_token(&tokens(), ALL_DATASETS, Some("2027-06-30"));
+        tokens().holder(&secret, on("2027-04-01")).expect("the token is accepted");
+
+        let holder_after_expiry = tokens().holder(&secret, on("2027-07-01"));
+        assert!(holder_after_expiry.is_none());
+        assert_eq!(problems_on(&tokens(), "2027-07-01"), [HealthState::Bad]);
+
+        tokens().revoke("natt", on("2027-07-01")).unwrap();
+        add_token(&tokens(), ALL_DATASETS, Some("2027-07-10"));
+        assert_eq!(problems_on(&tokens(), "2027-07-01"), [], "a new token with the name is unused");
     }
 
     #[test]
     fn a_token_for_one_dataset_counts_until_it_is_no_longer_used() {
         let tokens = Tokens::default();
-        let secret =
-            add(&tokens, Some(EntityId::from_bytes([1; EntityId::BYTES])), Some("2027-06-30"));
+        let secret = add_token(
+            &tokens,
+            Some(EntityId::from_bytes([1; EntityId::BYTES])),
+            Some("2027-06-30"),
+        );
         assert!(tokens.dataset_token(&secret, on("2027-03-01")).is_some());
-        assert_eq!(states(&tokens, "2027-06-05"), [HealthState::Warning]);
-        assert_eq!(states(&tokens, "2027-06-15"), []);
+        assert_eq!(problems_on(&tokens, "2027-06-05"), [HealthState::Warning]);
+        assert_eq!(problems_on(&tokens, "2027-06-15"), []);
     }
 
     #[test]
     fn a_token_without_an_end_is_no_problem() {
         let tokens = Tokens::default();
-        let secret = add(&tokens, None, None);
+        let secret = add_token(&tokens, ALL_DATASETS, None);
         assert!(tokens.holder(&secret, on("2027-03-01")).is_some());
-        assert_eq!(states(&tokens, "2027-03-01"), []);
+        assert_eq!(problems_on(&tokens, "2027-03-01"), []);
     }
 }

@@ -191,24 +191,29 @@ mod tests {
 
     use super::*;
 
+    fn english_cause(folder: &tempfile::TempDir) -> String {
+        let [cause, _] = describe(&WentBack::read(folder.path()).unwrap(), Language::English);
+        cause
+    }
+
     #[test]
-    fn the_problem_says_that_a_retired_key_signed_what_came_back() {
+    fn the_cause_mentions_a_retired_key_once_one_is_noted() {
         let folder = tempfile::tempdir().unwrap();
-        let cause = || {
-            let [cause, _] = describe(&WentBack::read(folder.path()).unwrap(), Language::English);
-            cause
-        };
+
         went_back::set(folder.path(), None).unwrap();
-        assert!(!cause().contains("retired key"));
+        assert!(!english_cause(&folder).contains("retired key"));
+
         went_back::note_retired_key(folder.path()).unwrap();
-        assert!(cause().contains("A retired key signed what came back"));
+        assert!(english_cause(&folder).contains("A retired key signed what came back"));
     }
 
     #[test]
     fn a_retired_key_alone_does_not_prove_that_the_folder_is_an_old_copy() {
         let folder = tempfile::tempdir().unwrap();
         went_back::note_retired_key(folder.path()).unwrap();
-        let [cause, _] = describe(&WentBack::read(folder.path()).unwrap(), Language::English);
+
+        let cause = english_cause(&folder);
+
         assert!(
             cause.starts_with("The node's data folder was empty, or an older copy."),
             "{cause}"

@@ -500,11 +500,11 @@ fn eviction_candidate<'a>(letters: impl Iterator<Item = &'a Received>) -> Option
 mod tests {
     use super::*;
 
-    fn at(seconds: u64) -> Timestamp {
+    fn at_second(seconds: u64) -> Timestamp {
         Timestamp::from_millis(1_800_000_000_000 + seconds * 1_000)
     }
 
-    fn letter(title: &str) -> Submission {
+    fn question_titled(title: &str) -> Submission {
         Submission {
             kind: NoteKind::Question,
             title: title.to_owned(),
@@ -517,139 +517,201 @@ mod tests {
     }
 
     /// Fetches a form and submits it a minute later.
-    fn send(
+    fn submit_form(
         inbox: &Inbox,
         from: [u8; 4],
         title: &str,
         seconds: u64,
     ) -> Result<LetterId, InboxError> {
         let from = IpAddr::from(from);
-        let form = inbox.form(from, at(seconds));
-        inbox.receive(letter(title), &form, from, at(seconds + 60))
+        let form = inbox.form(from, at_second(seconds));
+        inbox.receive(question_titled(title), &form, from, at_second(seconds + 60))
     }
 
     /// Returns a title of letters that is unique to the number.
-    fn title(number: u64) -> String {
+    fn unique_title(number: u64) -> String {
         number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
     }
 
+    fn open_inbox(data: &tempfile::TempDir) -> Inbox {
+        Inbox::open(data.path().join("inbox")).unwrap()
+    }
+
+    const VISITOR: [u8; 4] = [192, 0, 2, 1];
+
     #[test]
-    fn a_submission_survives_restarts_and_is_pending_until_handled() {
-        let folder = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
-        let id = send(&inbox, [192, 0, 2, 1], "Badvatten", 0).unwrap();
-        let again = Inbox::open(folder.path().join("inbox")).unwrap();
-        assert_eq!(again.waiting(), inbox.waiting());
-        again.settle(&id, Outcome::PassedOver("Finns redan".to_owned()), at(100)).unwrap();
-        let settled = Inbox::open(folder.path().join("inbox")).unwrap().find(&id).unwrap();
-        assert_eq!(settled.outcome, Some(Outcome::PassedOver("Finns redan".to_owned())));
-        assert_eq!(settled.letter.text, "Hur ofta uppdateras proverna?");
-        assert_eq!(settled.from, Origin::default());
-        assert!(again.waiting().is_empty());
-        again.delete(&id);
-        assert_eq!(Inbox::open(folder.path().join("inbox")).unwrap().find(&id), None);
+    fn a_waiting_submission_survives_a_restart() {
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+        submit_form(&inbox, VISITOR, "Badvatten", 0).unwrap();
+
+        assert_eq!(open_inbox(&data).waiting(), inbox.waiting());
+    }
+
+    #[test]
+    fn a_handled_submission_is_kept_without_its_origin() {
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+        let id = submit_form(&inbox, VISITOR, "Badvatten", 0).unwrap();
+        let outcome = Outcome::PassedOver("Finns redan".to_owned());
+
+        inbox.settle(&id, outcome.clone(), at_second(100)).unwrap();
+
+        assert!(inbox.waiting().is_empty());
+        let stored = open_inbox(&data).find(&id).unwrap();
+        assert_eq!(stored.outcome, Some(outcome));
+        assert_eq!(stored.letter.text, question_titled("Badvatten").text);
+        assert_eq!(stored.from, Origin::default());
+    }
+
+    #[test]
+    fn a_deleted_submission_stays_deleted_after_a_restart() {
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+        let id = submit_form(&inbox, VISITOR, "Badvatten", 0).unwrap();
+        inbox.settle(&id, Outcome::PassedOver("Finns redan".to_owned()), at_second(100)).unwrap();
+
+        inbox.delete(&id);
+
+        assert_eq!(open_inbox(&data).find(&id), None);
     }
 
     #[test]
     fn a_form_is_accepted_once_and_only_from_the_client_that_got_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
-        let one = IpAddr::from([192, 0, 2, 1]);
-        let other = IpAddr::from([198, 51, 100, 1]);
-        let form = inbox.form(one, at(0));
-        for (form, from, seconds) in
-            [("", one, 60), ("1800000000-0-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
-        {
-            let sent = inbox.receive(letter("Skräp"), form, from, at(seconds));
-            assert!(matches!(sent, Err(InboxError::Form)), "{form} {from} {seconds}");
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+        let client = IpAddr::from([192, 0, 2, 1]);
+        let other_client = IpAddr::from([198, 51, 100, 1]);
+        let form = inbox.form(client, at_second(0));
+
+        for (case, form, from, time) in [
+            ("no form", "", client, at_second(60)),
+            ("a forged form", "1800000000-0-0", client, at_second(60)),
+            ("another client", &form, other_client, at_second(60)),
+            ("an expired form", &form, client, at_second(90_000)),
+        ] {
+            let refused = inbox.receive(question_titled("Skräp"), form, from, time);
+            assert!(matches!(refused, Err(InboxError::Form)), "{case}");
         }
-        let first = inbox.receive(letter("Badvatten"), &form, one, at(60)).unwrap();
-        assert_eq!(inbox.receive(letter("Badvatten"), &form, one, at(61)).unwrap(), first);
+
+        let submit_at = |time| inbox.receive(question_titled("Badvatten"), &form, client, time);
+        let first_id = submit_at(at_second(60)).unwrap();
+        let repeated_id = submit_at(at_second(61)).unwrap();
+        assert_eq!(repeated_id, first_id);
         assert_eq!(inbox.waiting().len(), 1);
     }
 
     #[test]
     fn two_visitors_behind_one_address_get_separate_submissions() {
-        let folder = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
         let school = IpAddr::from([192, 0, 2, 1]);
-        let first = inbox.form(school, at(0));
-        let second = inbox.form(school, at(0));
-        // The same text in two forms of the same millisecond, and two texts in one form.
-        let ids = [(&first, "Skolmat"), (&second, "Skolmat"), (&first, "Färdtjänst")]
-            .map(|(form, title)| inbox.receive(letter(title), form, school, at(60)).unwrap());
+        let first_form = inbox.form(school, at_second(0));
+        let second_form = inbox.form(school, at_second(0));
+        let submit = |form, title| {
+            inbox.receive(question_titled(title), form, school, at_second(60)).unwrap()
+        };
+
+        let ids = [
+            submit(&first_form, "Skolmat"),
+            submit(&second_form, "Skolmat"),
+            submit(&first_form, "Färdtjänst"),
+        ];
+
         let titles = ids.each_ref().map(|id| inbox.find(id).unwrap().letter.title);
         assert_eq!(titles, ["Skolmat", "Skolmat", "Färdtjänst"]);
         assert_eq!(BTreeSet::from(ids).len(), 3);
     }
 
+    /// Submits a form at second `number`, from a network that is unique to that number.
+    fn submit_from_network(inbox: &Inbox, number: u64, title: &str) {
+        let [.., high, low] = number.to_be_bytes();
+        drop(submit_form(inbox, [10 + high, low, 1, 1], title, number));
+    }
+
     #[test]
     fn rubbish_from_many_networks_neither_fills_the_inbox_nor_keeps_a_question_out() {
-        let folder = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
-        let early = send(&inbox, [203, 0, 113, 9], "Varför saknas juli?", 0).unwrap();
-        let flood = |from: core::ops::Range<u64>, text: fn(u64) -> String| {
-            for number in from {
-                let [.., high, low] = number.to_be_bytes();
-                drop(send(&inbox, [10 + high, low, 1, 1], &text(number), number));
-            }
-        };
-        flood(0..300, |_| "Köp nu".to_owned());
-        let late = send(&inbox, [203, 0, 113, 77], "Finns sjödjup?", 300).unwrap();
-        flood(300..600, |number| format!("Se www.{}.example", title(number)));
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+
+        let early_question =
+            submit_form(&inbox, [203, 0, 113, 9], "Varför saknas juli?", 0).unwrap();
+        for network in 0..300 {
+            submit_from_network(&inbox, network, "Köp nu");
+        }
+        let late_question = submit_form(&inbox, [203, 0, 113, 77], "Finns sjödjup?", 300).unwrap();
+        for network in 300..600 {
+            submit_from_network(
+                &inbox,
+                network,
+                &format!("Se www.{}.example", unique_title(network)),
+            );
+        }
+
         let waiting = inbox.waiting();
         assert_eq!(waiting.len(), WAITING_MAX);
-        let files = fs::read_dir(folder.path().join("inbox")).unwrap().count();
-        assert_eq!(files, WAITING_MAX + 1, "the letters and the key");
+        let file_count = fs::read_dir(data.path().join("inbox")).unwrap().count();
+        assert_eq!(file_count, WAITING_MAX + 1, "the letters and the key");
+
         // The third is the first spam submission, which had no sign of spam yet.
-        let first: Vec<_> = waiting.iter().take(3).map(|one| &one.id).collect();
-        assert!(first.contains(&&early) && first.contains(&&late), "{waiting:?}");
+        let top_three: Vec<_> = waiting[..3].iter().map(|entry| entry.id.clone()).collect();
+        assert!(top_three.contains(&early_question), "{waiting:?}");
+        assert!(top_three.contains(&late_question), "{waiting:?}");
     }
 
     #[test]
     fn a_damaged_submission_is_reported_and_the_others_are_kept() {
         let data = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(data.path().join("inbox")).unwrap();
-        let ids =
-            ["Badvatten", "Skolmat"].map(|title| send(&inbox, [192, 0, 2, 1], title, 0).unwrap());
-        fs::write(inbox.path(&ids[0]), "{").unwrap();
-        let again = Inbox::open(data.path().join("inbox")).unwrap();
-        assert_eq!(again.waiting(), [inbox.find(&ids[1]).unwrap()]);
+        let inbox = open_inbox(&data);
+        let damaged = submit_form(&inbox, VISITOR, "Badvatten", 0).unwrap();
+        let intact = submit_form(&inbox, VISITOR, "Skolmat", 0).unwrap();
+        fs::write(inbox.path(&damaged), "{").unwrap();
+
+        let restarted = open_inbox(&data);
+
+        assert_eq!(restarted.waiting(), [inbox.find(&intact).unwrap()]);
         assert_eq!(dela_os::data_folder::damage::find(data.path()).len(), 1);
+    }
+
+    fn restart_and_submit(data: &tempfile::TempDir, title: &str, now: Timestamp) {
+        let inbox = open_inbox(data);
+        let from = IpAddr::from(VISITOR);
+        inbox.receive(question_titled(title), &inbox.form(from, now), from, now).unwrap();
     }
 
     #[test]
     fn a_wrong_clock_deletes_no_submission() {
-        let system = clock::now();
-        let from = IpAddr::from([192, 0, 2, 1]);
-        let days = Duration::from_secs(400 * DAY);
-        let long_ago = Timestamp::from_millis(system.as_millis() - 400 * DAY * 1_000);
-        let receive = |inbox: &Inbox, title, now| {
-            inbox.receive(letter(title), &inbox.form(from, now), from, now).unwrap()
-        };
-        // The system clock is 400 days ahead of the real time, and then as far behind it.
-        for real in [long_ago, system.after(days)] {
-            let folder = tempfile::tempdir().unwrap();
-            let open = || Inbox::open(folder.path().join("inbox")).unwrap();
-            receive(&open(), "Före", real);
-            let wrong = SteadyClock::open(folder.path(), Some(real));
-            receive(&open(), "Under", system);
-            drop(wrong);
-            receive(&open(), "Efter", real);
-            assert_eq!(open().waiting().len(), 3);
+        let system_time = clock::now();
+        let much_earlier = Timestamp::from_millis(system_time.as_millis() - 400 * DAY * 1_000);
+        let much_later = system_time.after(Duration::from_secs(400 * DAY));
+
+        for real_time in [much_earlier, much_later] {
+            let data = tempfile::tempdir().unwrap();
+            restart_and_submit(&data, "Före", real_time);
+
+            // The node last ran at the real time, and now finds the system clock 400 days off.
+            let jumped_clock = SteadyClock::open(data.path(), Some(real_time));
+            restart_and_submit(&data, "Under", system_time);
+            drop(jumped_clock);
+
+            restart_and_submit(&data, "Efter", real_time);
+            assert_eq!(open_inbox(&data).waiting().len(), 3);
         }
     }
 
     #[test]
     fn each_network_has_a_quota_that_expired_submissions_free() {
-        let folder = tempfile::tempdir().unwrap();
-        let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
-        for (_, number) in (0..OF_NETWORK_MAX).zip(0..) {
-            send(&inbox, [192, 0, 2, 1], &title(number), number).unwrap();
+        let data = tempfile::tempdir().unwrap();
+        let inbox = open_inbox(&data);
+        let (visitor, neighbour) = ([192, 0, 2, 1], [192, 0, 2, 200]);
+        for second in 0..OF_NETWORK_MAX as u64 {
+            submit_form(&inbox, visitor, &unique_title(second), second).unwrap();
         }
-        let more = send(&inbox, [192, 0, 2, 200], "En till", 10);
-        assert!(matches!(more, Err(InboxError::TooMany)));
-        send(&inbox, [192, 0, 2, 1], "Efter nittio dagar", 91 * DAY).unwrap();
+
+        let over_quota = submit_form(&inbox, neighbour, "En till", 10);
+        assert!(matches!(over_quota, Err(InboxError::TooMany)));
+
+        submit_form(&inbox, visitor, "Efter nittio dagar", 91 * DAY).unwrap();
         assert_eq!(inbox.waiting().len(), 1);
     }
 }

@@ -310,21 +310,30 @@ fn follow_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
 mod tests {
     use super::*;
 
+    fn withdrawal_requested_at(asked_at: Timestamp) -> Postponed {
+        Postponed {
+            id: EntityId::from_bytes([1; 16]),
+            title: String::new(),
+            reason: String::new(),
+            asked_at,
+            state: PostponedState::Due(asked_at.after(UNDO_WITHIN)),
+        }
+    }
+
     #[test]
     fn a_jump_of_the_clock_neither_shortens_nor_prolongs_the_undo_period() {
-        for before in [Timestamp::from_millis(1_000), now().after(Duration::from_secs(86_400))] {
-            let start = now();
-            let mut waiting = [Postponed {
-                id: EntityId::from_bytes([1; 16]),
-                title: String::new(),
-                reason: String::new(),
-                asked_at: before,
-                state: PostponedState::Due(before.after(UNDO_WITHIN)),
-            }];
-            follow_jump(&mut waiting, &mut JumpDetector::new(before));
-            let expected =
-                start.after(UNDO_WITHIN)..=now().after(UNDO_WITHIN + Duration::from_secs(1));
-            assert!(matches!(waiting[0].state, PostponedState::Due(at) if expected.contains(&at)));
+        let long_ago = Timestamp::from_millis(1_000);
+        let tomorrow = now().after(Duration::from_hours(24));
+
+        for time_before_jump in [long_ago, tomorrow] {
+            let mut waiting = [withdrawal_requested_at(time_before_jump)];
+            let earliest = now().after(UNDO_WITHIN);
+
+            follow_jump(&mut waiting, &mut JumpDetector::new(time_before_jump));
+
+            let latest = now().after(UNDO_WITHIN + Duration::from_secs(1));
+            let PostponedState::Due(due_at) = waiting[0].state else { panic!("it is not due") };
+            assert!((earliest..=latest).contains(&due_at));
         }
     }
 }

@@ -172,23 +172,46 @@ impl SourceEntities {
 mod tests {
     use super::*;
 
-    fn set(numbers: &[u8]) -> Arc<BTreeSet<EntityId>> {
-        Arc::new(numbers.iter().map(|n| EntityId::from_bytes([*n; 16])).collect())
+    fn entity(number: u8) -> EntityId {
+        EntityId::from_bytes([number; 16])
+    }
+
+    fn entities(numbers: &[u8]) -> Arc<BTreeSet<EntityId>> {
+        Arc::new(numbers.iter().copied().map(entity).collect())
     }
 
     #[test]
-    fn the_older_source_describes_an_entity_that_two_have() {
+    fn the_older_source_takes_precedence_for_an_entity_that_two_have() {
         let shares = Shares::default();
-        shares.set("b", set(&[1, 2]));
-        shares.set("a", set(&[2, 3]));
-        let entity = |n| EntityId::from_bytes([n; 16]);
-        assert_eq!(shares.keeper(&entity(2)).as_deref(), Some("b"));
-        assert!(shares.before("a").contains(&entity(2)));
-        assert!(!shares.before("b").contains(&entity(2)));
-        assert!(shares.beside("b").contains(&entity(2)));
-        assert!(shares.all().contains(&entity(3)) && !shares.all().contains(&entity(4)));
-        shares.remove("b");
-        assert_eq!(shares.keeper(&entity(2)).as_deref(), Some("a"));
+        shares.set("older", entities(&[1, 2]));
+        shares.set("newer", entities(&[2, 3]));
+        let in_both = entity(2);
+
+        assert_eq!(shares.keeper(&in_both).as_deref(), Some("older"));
+        assert!(shares.before("newer").contains(&in_both));
+        assert!(!shares.before("older").contains(&in_both));
+        assert!(shares.beside("older").contains(&in_both));
+    }
+
+    #[test]
+    fn all_covers_the_entities_of_every_source() {
+        let shares = Shares::default();
+        shares.set("older", entities(&[1, 2]));
+        shares.set("newer", entities(&[2, 3]));
+
+        assert!(shares.all().contains(&entity(3)));
+        assert!(!shares.all().contains(&entity(4)));
+    }
+
+    #[test]
+    fn the_newer_source_takes_over_when_the_older_is_removed() {
+        let shares = Shares::default();
+        shares.set("older", entities(&[1, 2]));
+        shares.set("newer", entities(&[2, 3]));
+
+        shares.remove("older");
+
+        assert_eq!(shares.keeper(&entity(2)).as_deref(), Some("newer"));
         assert_eq!(shares.keeper(&entity(1)), None);
     }
 }

@@ -79,16 +79,23 @@ mod tests {
     use super::next_title;
 
     #[test]
-    fn a_title_keeps_its_subject_and_names_no_wrong_period() {
-        for (title, of_files, expected) in [
+    fn a_title_loses_the_period_that_the_file_names_no_longer_give() {
+        for (title, title_from_files, expected) in [
             ("Grades in year 9 2025", "Grades 2026", "Grades in year 9"),
-            ("Agenda 2030 indicators", "New indicators", "Agenda 2030 indicators"),
             ("Permits spring 2026", "Permits autumn 2026", "Permits 2026"),
             ("Pupils 2025 corrected", "Pupils 2026", "Pupils corrected"),
             ("Trips quarter 1 2026", "Export", "Trips"),
             ("Visits 2025 04", "Export", "Visits"),
         ] {
-            assert_eq!(next_title(title, of_files), expected);
+            assert_eq!(next_title(title, title_from_files), expected);
         }
+    }
+
+    #[test]
+    fn a_year_that_is_part_of_the_subject_stays() {
+        assert_eq!(
+            next_title("Agenda 2030 indicators", "New indicators"),
+            "Agenda 2030 indicators"
+        );
     }
 }

@@ -168,7 +168,11 @@ mod tests {
 
     use super::*;
 
-    fn batches_of(origin: &Origin, entries: u32) -> BTreeMap<u8, MarkBatch> {
+    fn batches_for(entries: u32) -> BTreeMap<u8, MarkBatch> {
+        let mut origin = Origin::default();
+        origin.publisher = Party::named("Sifferverket");
+        origin.owner = Party::named("Sifferverket");
+
         let mut group = MarkGroup::default();
         for number in 0..entries {
             let entry = EntityId::from_bytes(
@@ -176,21 +180,24 @@ mod tests {
             );
             group.entries.push(Mark::new(entry, Timestamp::from_millis(1_800_000_000_000), true));
         }
-        into_batches(BTreeMap::from([(origin, group)]))
+        into_batches(BTreeMap::from([(&origin, group)]))
     }
 
     #[test]
-    fn a_new_entry_changes_one_batch_and_the_most_entries_fit() {
-        let mut origin = Origin::default();
-        origin.publisher = Party::named("Sifferverket");
-        origin.owner = Party::named("Sifferverket");
-
-        let before = batches_of(&origin, 5_920);
-        let after = batches_of(&origin, 5_921);
+    fn a_new_entry_changes_only_one_batch() {
+        let before = batches_for(5_920);
         assert_eq!(before.len(), 8);
-        assert_eq!(after.iter().filter(|(slot, batch)| before[slot] != **batch).count(), 1);
 
-        let largest = batches_of(&origin, u32::try_from(LISTED_ENTRIES_MAX).unwrap());
-        assert!(largest.values().all(|batch| MarkBatch::decode(&batch.statement().body).is_some()));
+        let after = batches_for(5_921);
+
+        let changed = after.iter().filter(|(slot, batch)| before[slot] != **batch);
+        assert_eq!(changed.count(), 1);
+    }
+
+    #[test]
+    fn the_batches_of_the_largest_listing_can_be_decoded() {
+        for batch in batches_for(u32::try_from(LISTED_ENTRIES_MAX).unwrap()).values() {
+            assert!(MarkBatch::decode(&batch.statement().body).is_some());
+        }
     }
 }

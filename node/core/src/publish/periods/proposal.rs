@@ -394,7 +394,7 @@ mod tests {
     use crate::query::calendar::{parse_period, period_label};
 
     /// Returns a file from 1 June 2030, with so many rows on each day of some periods.
-    fn file(name: &str, rows: &[(&str, u64)]) -> Evidence {
+    fn file_with_rows_per_day(name: &str, rows: &[(&str, u64)]) -> Evidence {
         let mut column = DatedRows::new();
         for (period, count) in rows {
             let days = parse_period(period).unwrap();
@@ -407,77 +407,100 @@ mod tests {
         Evidence { name: name.to_owned(), dates, day, is_updated: false }
     }
 
-    fn period(file: &Evidence, length: PeriodLength) -> Option<String> {
+    fn proposed_period(file: &Evidence, length: PeriodLength) -> Option<String> {
         file.period(&Calendar::new(length, false, [])).map(period_label)
     }
 
-    fn covered(file: &Evidence, month: &str, neighbours: &[(&str, Evidence)]) -> String {
+    fn covered_days(file: &Evidence, month: &str, neighbours: &[(&str, Evidence)]) -> String {
         let neighbours: Vec<_> =
             neighbours.iter().map(|(days, it)| (parse_period(days).unwrap(), it.clone())).collect();
         period_label(file.covered(parse_period(month).unwrap(), &neighbours))
     }
 
+    fn rows_per_day(rows: &[(&str, u64)]) -> Evidence {
+        file_with_rows_per_day("", rows)
+    }
+
+    fn file_without_dates(name: &str) -> Evidence {
+        file_with_rows_per_day(name, &[])
+    }
+
     #[test]
-    fn clear_dates_decide_and_the_name_settles_doubts() {
-        for (file, expected) in [
-            (file("export.csv", &[("2025-03", 10), ("2025-04-01", 2)]), Some("2025-03")),
-            (file("2025-04.csv", &[("2025-03", 10)]), Some("2025-03")),
-            (file("2025-04.csv", &[("2025-03", 10), ("2025-04", 9)]), Some("2025-04")),
-            (file("2025-04.csv", &[]), Some("2025-04")),
-            (file("export.csv", &[("2025-Q1", 10)]), Some("2025-Q1")),
-            (file("fakturor 2025 nr 3.csv", &[]), None),
+    fn clear_dates_decide_the_period_whatever_the_name() {
+        for (name, rows_per_day, expected) in [
+            ("export.csv", vec![("2025-03", 10), ("2025-04-01", 2)], "2025-03"),
+            ("2025-04.csv", vec![("2025-03", 10)], "2025-03"),
+            ("export.csv", vec![("2025-Q1", 10)], "2025-Q1"),
         ] {
-            assert_eq!(period(&file, PeriodLength::Month).as_deref(), expected, "{}", file.name);
+            let file = file_with_rows_per_day(name, &rows_per_day);
+            assert_eq!(proposed_period(&file, PeriodLength::Month).unwrap(), expected, "{name}");
         }
-        let financial = file("2023-24.csv", &[("2023-04/2024-03", 1)]);
-        assert_eq!(period(&financial, PeriodLength::Year).unwrap(), "2023-04/2024-03");
+    }
+
+    #[test]
+    fn the_name_decides_the_period_when_the_dates_do_not() {
+        let two_months = file_with_rows_per_day("2025-04.csv", &[("2025-03", 10), ("2025-04", 9)]);
+        let undated = file_without_dates("2025-04.csv");
+        let undated_and_unclear = file_without_dates("fakturor 2025 nr 3.csv");
+
+        assert_eq!(proposed_period(&two_months, PeriodLength::Month).unwrap(), "2025-04");
+        assert_eq!(proposed_period(&undated, PeriodLength::Month).unwrap(), "2025-04");
+        assert_eq!(proposed_period(&undated_and_unclear, PeriodLength::Month), None);
+    }
+
+    #[test]
+    fn a_financial_year_may_span_two_calendar_years() {
+        let file = file_with_rows_per_day("2023-24.csv", &[("2023-04/2024-03", 1)]);
+        assert_eq!(proposed_period(&file, PeriodLength::Year).unwrap(), "2023-04/2024-03");
     }
 
     #[test]
     fn half_a_month_is_short_despite_stray_rows() {
-        let usual = [("2025-08", file("", &[("2025-08", 20)]))];
-        let half = file("", &[("2025-09-01/2025-09-12", 20), ("2025-09-30", 2)]);
-        assert_eq!(covered(&half, "2025-09", &usual), "2025-09-01/2025-09-12");
-        assert_eq!(covered(&half, "2025-09", &[]), "2025-09-01/2025-09-12");
-        let late = file("", &[("2025-09-16/2025-09-30", 40)]);
-        assert_eq!(covered(&late, "2025-09", &usual), "2025-09-16/2025-09-30");
+        let usual = [("2025-08", rows_per_day(&[("2025-08", 20)]))];
+        let half = rows_per_day(&[("2025-09-01/2025-09-12", 20), ("2025-09-30", 2)]);
+        assert_eq!(covered_days(&half, "2025-09", &usual), "2025-09-01/2025-09-12");
+        assert_eq!(covered_days(&half, "2025-09", &[]), "2025-09-01/2025-09-12");
+        let late = rows_per_day(&[("2025-09-16/2025-09-30", 40)]);
+        assert_eq!(covered_days(&late, "2025-09", &usual), "2025-09-16/2025-09-30");
     }
 
     #[test]
-    fn christmas_and_early_payment_runs_are_whole() {
-        let usual = [("2025-11", file("", &[("2025-11", 20)]))];
-        let december = file("", &[("2025-12-01/2025-12-19", 30)]);
-        assert_eq!(covered(&december, "2025-12", &usual), "2025-12");
+    fn a_december_that_ends_before_christmas_is_whole() {
+        let neighbours = [("2025-11", rows_per_day(&[("2025-11", 20)]))];
+        let december = rows_per_day(&[("2025-12-01/2025-12-19", 30)]);
+        assert_eq!(covered_days(&december, "2025-12", &neighbours), "2025-12");
+    }
 
-        let runs =
-            |month: &str| file("", &[(&format!("{month}-05"), 50), (&format!("{month}-15"), 50)]);
-        assert_eq!(
-            covered(&runs("2025-09"), "2025-09", &[("2025-08", runs("2025-08"))]),
-            "2025-09"
-        );
+    #[test]
+    fn a_month_that_ends_as_early_as_its_neighbour_is_whole() {
+        let august = rows_per_day(&[("2025-08-05", 50), ("2025-08-15", 50)]);
+        let september = rows_per_day(&[("2025-09-05", 50), ("2025-09-15", 50)]);
+        assert_eq!(covered_days(&september, "2025-09", &[("2025-08", august)]), "2025-09");
     }
 
     #[test]
     fn a_running_period_is_covered_until_the_day_of_its_edition() {
-        let mut year_to_date = file("reskontra.csv", &[("2030-01-01/2030-06-01", 10)]);
+        let mut year_to_date =
+            file_with_rows_per_day("reskontra.csv", &[("2030-01-01/2030-06-01", 10)]);
         year_to_date.is_updated = true;
-        assert_eq!(period(&year_to_date, PeriodLength::Month).unwrap(), "2030-01/2030-06");
-        assert_eq!(covered(&year_to_date, "2030", &[]), "2030-01-01/2030-06-01");
+        assert_eq!(proposed_period(&year_to_date, PeriodLength::Month).unwrap(), "2030-01/2030-06");
+        assert_eq!(covered_days(&year_to_date, "2030", &[]), "2030-01-01/2030-06-01");
     }
 
     #[test]
     fn the_length_is_the_shortest_that_the_files_fill() {
-        let length = |files: &[Evidence]| PeriodLength::ALL.into_iter().find(|it| fits(*it, files));
-        let dated = |periods: &[&str]| -> Vec<_> {
-            periods.iter().map(|period| file("a.csv", &[(period, 5)])).collect()
-        };
-        assert_eq!(length(&dated(&["2024-12", "2025-01"])), Some(PeriodLength::Month));
-        assert_eq!(length(&dated(&["2025-01-25", "2025-02-25"])), Some(PeriodLength::Month));
-        assert_eq!(length(&dated(&["2025-Q1", "2025-Q2"])), Some(PeriodLength::Quarter));
-        assert_eq!(
-            length(&[file("2023.csv", &[]), file("2024.csv", &[])]),
-            Some(PeriodLength::Year)
-        );
-        assert_eq!(length(&dated(&["2025-01", "2025-01", "2025-02", "2025-02"])), None);
+        let dated = |period| file_with_rows_per_day("a.csv", &[(period, 5)]);
+
+        for (files, expected) in [
+            (vec![dated("2024-12"), dated("2025-01")], Some(PeriodLength::Month)),
+            (vec![dated("2025-01-25"), dated("2025-02-25")], Some(PeriodLength::Month)),
+            (vec![dated("2025-Q1"), dated("2025-Q2")], Some(PeriodLength::Quarter)),
+            (["2023.csv", "2024.csv"].map(file_without_dates).to_vec(), Some(PeriodLength::Year)),
+            // Two files for each month fit no length.
+            (["2025-01", "2025-01", "2025-02", "2025-02"].map(dated).to_vec(), None),
+        ] {
+            let shortest = PeriodLength::ALL.into_iter().find(|length| fits(*length, &files));
+            assert_eq!(shortest, expected);
+        }
     }
 }

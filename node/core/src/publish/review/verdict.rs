@@ -292,18 +292,27 @@ impl EditionPlan {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_reference_has_the_same_table() {
-        let page = include_str!("../../../../../docs/reference/editions.md");
-        let (_, section) = page.split_once("## Verdicts").unwrap();
+    /// Returns the cells of each row in the first table after a heading.
+    fn table_after<'a>(page: &'a str, heading: &str) -> Vec<Vec<&'a str>> {
+        let (_, section) = page.split_once(heading).unwrap();
         let rows = section.lines().skip_while(|line| !line.starts_with("| ---")).skip(1);
-        let documented: Vec<String> = rows
-            .take_while(|line| line.starts_with('|'))
-            .map(|line| line.split('|').skip(2).map(str::trim).collect::<Vec<_>>().join(" "))
-            .collect();
+        let rows = rows.take_while(|line| line.starts_with('|'));
+        rows.map(|row| row.trim_matches('|').split('|').map(str::trim).collect()).collect()
+    }
 
-        let actual = VERDICTS.map(|(_, actions)| actions.map(|it| format!("{it:?} ")).concat());
+    #[test]
+    fn the_reference_documents_the_actions_for_each_doubt() {
+        let page = include_str!("../../../../../docs/reference/editions.md");
+        let rows = table_after(page, "## Verdicts");
+
+        // The first column describes the doubt.
+        let documented: Vec<_> = rows.iter().map(|cells| &cells[1..]).collect();
+        let actual = VERDICTS.map(|(_, actions)| actions.map(|action| format!("{action:?}")));
         assert_eq!(documented, actual);
+    }
+
+    #[test]
+    fn the_verdicts_are_sorted_by_doubt() {
         assert!(VERDICTS.is_sorted_by_key(|(doubt, _)| *doubt));
     }
 }

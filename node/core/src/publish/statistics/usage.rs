@@ -71,6 +71,8 @@ mod tests {
     #[test]
     fn counts_stay_for_two_years() {
         let gone: Vec<String> = older("2026-11").collect();
-        assert_eq!((gone.len(), &*gone[0], &*gone[11]), (12, "2024-11", "2023-12"));
+        assert_eq!(gone.len(), 12);
+        assert_eq!(gone[0], "2024-11");
+        assert_eq!(gone[11], "2023-12");
     }
 }

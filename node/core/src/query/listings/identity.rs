@@ -198,59 +198,98 @@ mod tests {
 
     use super::*;
 
-    /// Each dataset is its catalogue, its title, and words: identifiers begin with `#`, and the others are URLs.
-    fn alike(datasets: &[&str]) -> Vec<String> {
-        let read = |text: &&str| {
-            let mut words = text.split(' ');
-            let catalogue = words.next().unwrap().to_owned();
-            let state = |subject: &str, property: &str, value: &str| {
-                (Node::Iri(subject.to_owned()), property.to_owned(), Object::Iri(value.to_owned()))
-            };
-            let mut triples = vec![state(
-                "urn:d",
-                term::DCTERMS_TITLE,
-                &format!("urn:{}", words.next().unwrap()),
-            )];
-            for word in words {
-                if let Some(identifier) = word.strip_prefix('#') {
-                    triples.push(state(
-                        "urn:d",
-                        term::DCTERMS_IDENTIFIER,
-                        &format!("urn:{identifier}"),
-                    ));
-                } else {
-                    triples.push(state("urn:d", term::DCAT_DISTRIBUTION, "urn:file"));
-                    triples.push(state(
-                        "urn:file",
-                        term::DCAT_DOWNLOAD_URL,
-                        &format!("https://a.example/{word}"),
-                    ));
-                }
-            }
-            (catalogue, DatasetKeys::of(&Description::new("urn:d", triples).unwrap()))
+    /// Returns a dataset's catalogue and keys. `files` are the last segments of its download URLs.
+    fn dataset(
+        catalogue: &'static str,
+        title: &str,
+        identifier: Option<&str>,
+        files: &[&str],
+    ) -> (&'static str, DatasetKeys) {
+        let triple = |subject: &str, property: &str, value: String| {
+            (Node::Iri(subject.to_owned()), property.to_owned(), Object::Iri(value))
         };
-        let datasets: Vec<_> = datasets.iter().map(read).collect();
+        let mut triples = vec![triple("urn:d", term::DCTERMS_TITLE, format!("urn:{title}"))];
+        if let Some(identifier) = identifier {
+            triples.push(triple("urn:d", term::DCTERMS_IDENTIFIER, format!("urn:{identifier}")));
+        }
+        for file in files {
+            let url = format!("https://a.example/{file}");
+            triples.push(triple("urn:d", term::DCAT_DISTRIBUTION, "urn:file".to_owned()));
+            triples.push(triple("urn:file", term::DCAT_DOWNLOAD_URL, url));
+        }
+        (catalogue, DatasetKeys::of(&Description::new("urn:d", triples).unwrap()))
+    }
+
+    fn with_files(
+        catalogue: &'static str,
+        title: &str,
+        files: &[&str],
+    ) -> (&'static str, DatasetKeys) {
+        dataset(catalogue, title, None, files)
+    }
+
+    /// Returns the positions and the likeness of each pair of similar datasets.
+    fn similar_pairs(datasets: &[(&str, DatasetKeys)]) -> Vec<(usize, usize, Likeness)> {
         let datasets: Vec<_> = datasets.iter().map(|(catalogue, keys)| (catalogue, keys)).collect();
-        pairs(&datasets)
-            .iter()
-            .map(|it| format!("{} {} {:?}", it.first, it.second, it.likeness))
-            .collect()
+        pairs(&datasets).iter().map(|pair| (pair.first, pair.second, pair.likeness)).collect()
     }
 
     #[test]
-    fn an_identifier_or_the_same_files_make_one_dataset() {
-        assert_eq!(alike(&["a Bad #x one", "b Vatten #x two"]), ["0 1 Same"]);
-        assert_eq!(alike(&["a Bad #x", "a Vatten #x"]), ["0 1 Same"]);
-        assert_eq!(alike(&["a Bad one", "b Vatten one", "c Prov one"]).len(), 3);
-        assert_eq!(alike(&["a Bad one", "b Bad one two"]), ["0 1 Continued"]);
-        assert_eq!(alike(&["a Bad one two", "b Bad one"]), ["0 1 Overlapping"]);
+    fn the_same_identifier_makes_one_dataset() {
+        let identifier = Some("x");
+        let in_two_catalogues = [
+            dataset("a", "Bad", identifier, &["one"]),
+            dataset("b", "Vatten", identifier, &["two"]),
+        ];
+        let in_one_catalogue =
+            [dataset("a", "Bad", identifier, &[]), dataset("a", "Vatten", identifier, &[])];
+
+        assert_eq!(similar_pairs(&in_two_catalogues), [(0, 1, Likeness::Same)]);
+        assert_eq!(similar_pairs(&in_one_catalogue), [(0, 1, Likeness::Same)]);
     }
 
     #[test]
-    fn a_shared_code_list_or_archive_makes_none() {
-        assert_eq!(alike(&["a Bad one codes", "a Skolor two codes"]), ["0 1 Overlapping"]);
-        assert_eq!(alike(&["a Vägar zip", "a Broar zip"]), ["0 1 Overlapping"]);
-        assert_eq!(alike(&["a Bad codes", "a Skolor codes", "b Bad codes"]), ["0 1 Overlapping"]);
-        assert!(alike(&["a Bad #saknas", "a Skolor #saknas", "a Parker #saknas"]).is_empty());
+    fn the_same_file_in_three_catalogues_makes_three_pairs() {
+        let datasets = [
+            with_files("a", "Bad", &["one"]),
+            with_files("b", "Vatten", &["one"]),
+            with_files("c", "Prov", &["one"]),
+        ];
+        assert_eq!(similar_pairs(&datasets).len(), 3);
+    }
+
+    #[test]
+    fn a_later_dataset_continues_another_only_if_it_has_all_its_files() {
+        let grown = [with_files("a", "Bad", &["one"]), with_files("b", "Bad", &["one", "two"])];
+        let shrunk = [with_files("a", "Bad", &["one", "two"]), with_files("b", "Bad", &["one"])];
+
+        assert_eq!(similar_pairs(&grown), [(0, 1, Likeness::Continued)]);
+        assert_eq!(similar_pairs(&shrunk), [(0, 1, Likeness::Overlapping)]);
+    }
+
+    #[test]
+    fn datasets_of_one_catalogue_that_share_a_file_only_overlap() {
+        let code_list = [
+            with_files("a", "Bad", &["one", "codes"]),
+            with_files("a", "Skolor", &["two", "codes"]),
+        ];
+        let archive = [with_files("a", "Vägar", &["zip"]), with_files("a", "Broar", &["zip"])];
+        let also_in_another_catalogue = [
+            with_files("a", "Bad", &["codes"]),
+            with_files("a", "Skolor", &["codes"]),
+            with_files("b", "Bad", &["codes"]),
+        ];
+
+        let first_two_overlap = [(0, 1, Likeness::Overlapping)];
+        assert_eq!(similar_pairs(&code_list), first_two_overlap);
+        assert_eq!(similar_pairs(&archive), first_two_overlap);
+        assert_eq!(similar_pairs(&also_in_another_catalogue), first_two_overlap);
+    }
+
+    #[test]
+    fn an_identifier_that_many_datasets_share_is_ignored() {
+        let datasets =
+            ["Bad", "Skolor", "Parker"].map(|title| dataset("a", title, Some("saknas"), &[]));
+        assert!(similar_pairs(&datasets).is_empty());
     }
 }

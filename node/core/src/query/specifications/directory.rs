@@ -157,22 +157,35 @@ fn decode(record: &Record) -> Option<Arc<Specification>> {
 mod tests {
     use super::*;
 
-    fn agency(number: u8, count: u8, bytes: usize) -> (AgencyId, BTreeMap<EntityId, Label>) {
-        let label = Label { record: RecordId::of(b""), bytes };
-        let records = (0..count).map(|id| (EntityId::from_bytes([id; EntityId::BYTES]), label));
-        (AgencyId::from_bytes([number; AgencyId::BYTES]), records.collect())
+    const FLOODER: AgencyId = AgencyId::from_bytes([1; AgencyId::BYTES]);
+    const MODEST: AgencyId = AgencyId::from_bytes([2; AgencyId::BYTES]);
+
+    fn specifications(count: u8, bytes_each: usize) -> BTreeMap<EntityId, Label> {
+        let label = Label { record: RecordId::of(b""), bytes: bytes_each };
+        (0..count).map(|id| (EntityId::from_bytes([id; EntityId::BYTES]), label)).collect()
+    }
+
+    fn selected_count(
+        records: &BTreeMap<AgencyId, BTreeMap<EntityId, Label>>,
+        agency: AgencyId,
+    ) -> usize {
+        select(records, |_, _| true).iter().filter(|(owner, ..)| *owner == agency).count()
     }
 
     #[test]
     fn an_agency_with_many_specifications_displaces_only_its_own() {
-        let count = |records, number: u8| {
-            let selected = select(records, |_, _| true);
-            selected.iter().filter(|(of, ..)| *of == agency(number, 0, 0).0).count()
-        };
-        let many = BTreeMap::from([agency(1, 200, 10), agency(2, 3, 10)]);
-        assert_eq!((count(&many, 1), count(&many, 2)), (SPECIFICATIONS_PER_AGENCY_MAX, 3));
-        let large =
-            BTreeMap::from([agency(1, 100, SPECIFICATIONS_BYTES_MAX / 64), agency(2, 3, 9)]);
-        assert_eq!((count(&large, 1), count(&large, 2)), (63, 3));
+        let small = 10;
+        let too_many = BTreeMap::from([
+            (FLOODER, specifications(200, small)),
+            (MODEST, specifications(3, small)),
+        ]);
+        assert_eq!(selected_count(&too_many, FLOODER), SPECIFICATIONS_PER_AGENCY_MAX);
+        assert_eq!(selected_count(&too_many, MODEST), 3);
+
+        let large = SPECIFICATIONS_BYTES_MAX / 64;
+        let too_large =
+            BTreeMap::from([(FLOODER, specifications(100, large)), (MODEST, specifications(3, 9))]);
+        assert_eq!(selected_count(&too_large, FLOODER), 63, "the small ones leave no room for 64");
+        assert_eq!(selected_count(&too_large, MODEST), 3);
     }
 }

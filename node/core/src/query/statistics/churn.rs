@@ -148,29 +148,37 @@ fn with_churn(point: HistoryPoint, churn: Option<Churn>) -> HistoryPoint {
 mod tests {
     use super::*;
 
-    fn churn(before: u64, after: u64, live: u64, withdrawn: u64) -> (u64, u64, u64) {
-        let Churn { created, changed, withdrawn } =
-            churn_of(before, after, AgencyChurn { live, withdrawn });
-        (created, changed, withdrawn)
+    #[test]
+    fn an_untouched_catalogue_has_no_churn() {
+        let churn = churn_of(10, 10, AgencyChurn { live: 0, withdrawn: 0 });
+        assert_eq!(churn, Churn { created: 0, changed: 0, withdrawn: 0 });
     }
 
     #[test]
     fn growth_counts_as_created_and_the_rest_as_changed() {
-        assert_eq!(churn(10, 10, 0, 0), (0, 0, 0));
-        assert_eq!(churn(10, 13, 5, 0), (3, 2, 0));
-        assert_eq!(churn(10, 8, 1, 2), (0, 1, 2));
-        // Two were created and two withdrawn.
-        assert_eq!(churn(10, 10, 2, 2), (2, 0, 2));
+        let grown = churn_of(10, 13, AgencyChurn { live: 5, withdrawn: 0 });
+        assert_eq!(grown, Churn { created: 3, changed: 2, withdrawn: 0 });
+
+        let shrunk = churn_of(10, 8, AgencyChurn { live: 1, withdrawn: 2 });
+        assert_eq!(shrunk, Churn { created: 0, changed: 1, withdrawn: 2 });
+    }
+
+    #[test]
+    fn records_that_make_up_for_withdrawals_count_as_created() {
+        let churn = churn_of(10, 10, AgencyChurn { live: 2, withdrawn: 2 });
+        assert_eq!(churn, Churn { created: 2, changed: 0, withdrawn: 2 });
     }
 
     #[test]
     fn a_record_created_and_withdrawn_between_counts_is_both() {
-        assert_eq!(churn(10, 10, 0, 1), (1, 0, 1));
+        let churn = churn_of(10, 10, AgencyChurn { live: 0, withdrawn: 1 });
+        assert_eq!(churn, Churn { created: 1, changed: 0, withdrawn: 1 });
     }
 
     #[test]
     fn a_loss_without_withdrawals_counts_as_withdrawn() {
         // An agency started a new epoch and republished three of its ten records.
-        assert_eq!(churn(10, 3, 3, 0), (0, 3, 7));
+        let churn = churn_of(10, 3, AgencyChurn { live: 3, withdrawn: 0 });
+        assert_eq!(churn, Churn { created: 0, changed: 3, withdrawn: 7 });
     }
 }

@@ -344,7 +344,7 @@ mod tests {
 
     use super::*;
 
-    fn point(date: &str, datasets: u64) -> HistoryPoint {
+    fn day_with_datasets(date: &str, datasets: u64) -> HistoryPoint {
         HistoryPoint {
             date: date.to_owned(),
             datasets,
@@ -359,88 +359,119 @@ mod tests {
         AgencyId::from_bytes([7; 32])
     }
 
-    fn counted(through: u64) -> LogPosition {
+    fn log_position(through: u64) -> LogPosition {
         LogPosition { origin: 9, through }
     }
 
-    fn today(points: Vec<(Option<AgencyId>, HistoryPoint)>) -> Today {
-        Today { counted: counted(1), points }
+    fn measurement(points: Vec<(Option<AgencyId>, HistoryPoint)>) -> Today {
+        Today { counted: log_position(1), points }
     }
 
     /// Returns a day on which `created` records were new.
-    fn created(date: &str, records: u64, created: u64) -> HistoryPoint {
+    fn day_with_new_records(date: &str, records: u64, created: u64) -> HistoryPoint {
         let records = Some(records);
         let created = Some(created);
         let changed = Some(0);
         let withdrawn = Some(0);
-        HistoryPoint { records, created, changed, withdrawn, ..point(date, 1) }
+        HistoryPoint { records, created, changed, withdrawn, ..day_with_datasets(date, 1) }
     }
+
+    /// The key of the whole federation's days.
+    const FEDERATION: Option<AgencyId> = None;
 
     #[test]
     fn a_day_is_stored_once_and_only_if_something_changed() {
         let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join(HISTORY);
-        let history = History::open(&file);
+        let history = History::open(&folder.path().join(HISTORY));
+
         for (date, datasets) in
             [("2026-05-30", 1), ("2026-05-31", 1), ("2026-06-01", 2), ("2026-06-01", 3)]
         {
-            let points = vec![(None, point(date, datasets)), (Some(agency()), point(date, 9))];
-            history.record(today(points)).unwrap();
+            let growing = (FEDERATION, day_with_datasets(date, datasets));
+            let unchanging = (Some(agency()), day_with_datasets(date, 9));
+            history.record(measurement(vec![growing, unchanging])).unwrap();
         }
-        let expected = vec![point("2026-05-30", 1), point("2026-06-01", 3)];
-        assert_eq!(history.of(None), expected);
-        assert_eq!(history.of(Some(&agency())), [point("2026-05-30", 9)]);
-        // A crash truncated the last line.
-        let mut text = fs::read_to_string(&file).unwrap();
-        text.push_str("{\"date\":\"2026-06-");
-        fs::write(&file, text).unwrap();
-        assert_eq!(History::open(&file).of(None), expected);
+
+        let federation_days = history.of(None);
+        assert_eq!(
+            federation_days,
+            [day_with_datasets("2026-05-30", 1), day_with_datasets("2026-06-01", 3)]
+        );
+        assert_eq!(history.of(Some(&agency())), [day_with_datasets("2026-05-30", 9)]);
+    }
+
+    #[test]
+    fn a_line_that_a_crash_cut_short_is_ignored() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let history = History::open(&file);
+        for (date, datasets) in [("2026-05-30", 1), ("2026-06-01", 2), ("2026-06-01", 3)] {
+            history
+                .record(measurement(vec![(FEDERATION, day_with_datasets(date, datasets))]))
+                .unwrap();
+        }
+
+        let whole_lines = fs::read_to_string(&file).unwrap();
+        fs::write(&file, whole_lines + "{\"date\":\"2026-06-").unwrap();
+
+        let days = History::open(&file).of(None);
+        assert_eq!(days, [day_with_datasets("2026-05-30", 1), day_with_datasets("2026-06-01", 3)]);
     }
 
     #[test]
     fn changes_are_summed_within_a_day_and_across_days() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(HISTORY);
-        let history = History::open(&file);
-        let looks = [
-            ("2026-05-30", 10, 0),
-            ("2026-05-31", 12, 2),
-            ("2026-05-31", 15, 3),
-            ("2026-06-01", 15, 0),
-            ("2026-06-02", 16, 1),
-        ];
-        for (through, (date, records, new)) in (1..).zip(looks) {
-            let points = vec![
-                (None, created(date, records, new)),
-                (Some(agency()), created(date, records, new)),
-            ];
-            history.record(Today { counted: counted(through), points }).unwrap();
+        let running = History::open(&file);
+
+        for (position, date, records, created) in [
+            (1, "2026-05-30", 10, 0),
+            (2, "2026-05-31", 12, 2),
+            (3, "2026-05-31", 15, 3),
+            (4, "2026-06-01", 15, 0),
+            (5, "2026-06-02", 16, 1),
+        ] {
+            let day = day_with_new_records(date, records, created);
+            let points = vec![(FEDERATION, day.clone()), (Some(agency()), day)];
+            running.record(Today { counted: log_position(position), points }).unwrap();
         }
-        for history in [history, History::open(&file)] {
-            let of = history.of(Some(&agency()));
-            let seen: Vec<_> = of.iter().map(|day| (&*day.date, day.created.unwrap())).collect();
-            // On the first of June nothing changed, so it has no line.
-            assert_eq!(seen, [("2026-05-30", 0), ("2026-05-31", 5), ("2026-06-02", 1)]);
-            assert_eq!(history.churn_since("2026-05-31")[&None].created, 6);
+
+        let restarted = History::open(&file);
+        for history in [running, restarted] {
+            let days = history.of(Some(&agency()));
+            let created: Vec<_> =
+                days.iter().map(|day| (&*day.date, day.created.unwrap())).collect();
+            assert_eq!(created, [("2026-05-30", 0), ("2026-05-31", 2 + 3), ("2026-06-02", 1)]);
+            assert_eq!(history.churn_since("2026-05-31")[&FEDERATION].created, 2 + 3 + 1);
             assert_eq!(history.churn_since("2026-06-01")[&Some(agency())].created, 1);
             assert_eq!(history.counted_since(None).as_deref(), Some("2026-05-30"));
-            assert_eq!(history.counted(), (Some(counted(5)), BTreeMap::from([(agency(), 16)])));
+
+            let (last_position, last_records) = history.counted();
+            assert_eq!(last_position, Some(log_position(5)));
+            assert_eq!(last_records, BTreeMap::from([(agency(), 16)]));
         }
     }
 
     #[test]
-    fn a_day_from_a_fast_clock_is_hidden_and_costs_no_other_day() {
+    fn a_day_in_the_future_is_ignored() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(HISTORY);
-        let history = History::open(&file);
-        for (date, records) in [("2026-05-30", 1), ("2999-01-01", 2), ("2026-05-31", 3)] {
-            history.record(today(vec![(Some(agency()), created(date, records, 1))])).unwrap();
+        let running = History::open(&file);
+        let created = 1;
+        let before = day_with_new_records("2026-05-30", 1, created);
+        let from_fast_clock = day_with_new_records("2999-01-01", 2, created);
+        let after = day_with_new_records("2026-05-31", 3, created);
+
+        for day in [&before, &from_fast_clock, &after] {
+            running.record(measurement(vec![(Some(agency()), day.clone())])).unwrap();
         }
-        for history in [history, History::open(&file)] {
-            let expected = [created("2026-05-30", 1, 1), created("2026-05-31", 3, 1)];
-            assert_eq!(history.of(Some(&agency())), expected);
-            assert_eq!(history.counted().1[&agency()], 3);
-            assert_eq!(history.churn_since("2026-05-31")[&Some(agency())].created, 1);
+
+        let restarted = History::open(&file);
+        for history in [running, restarted] {
+            assert_eq!(history.of(Some(&agency())), [before.clone(), after.clone()]);
+            assert_eq!(history.churn_since("2026-05-31")[&Some(agency())].created, created);
+            let (_, last_records) = history.counted();
+            assert_eq!(last_records[&agency()], 3);
         }
     }
 
@@ -451,18 +482,24 @@ mod tests {
         let line = "{\"date\":\"2026-05-30\",\"datasets\":1,\"distributions\":2,\"points\":187.5,\
                     \"high_value\":0,\"open_licence\":1}\n";
         fs::write(&file, line).unwrap();
+
         let history = History::open(&file);
-        assert_eq!(history.of(None), [point("2026-05-30", 1)]);
+        assert_eq!(history.of(None), [day_with_datasets("2026-05-30", 1)]);
+
         // The line has no log position, so counting restarts.
         assert_eq!(history.counted(), (None, BTreeMap::new()));
         assert_eq!(history.counted_since(None), None);
-        history.record(today(vec![(None, created("2026-05-31", 3, 2))])).unwrap();
+
+        history
+            .record(measurement(vec![(FEDERATION, day_with_new_records("2026-05-31", 3, 2))]))
+            .unwrap();
         assert_eq!(History::open(&file).of(None).len(), 2);
     }
 
     #[test]
     fn the_oldest_days_are_dropped_first() {
-        let own: Vec<_> = (0..ROWS_MAX + 10).map(|day| point(&format!("{day:08}"), 1)).collect();
+        let own: Vec<_> =
+            (0..ROWS_MAX + 10).map(|day| day_with_datasets(&format!("{day:08}"), 1)).collect();
         let mut days = Days::from([(None, own)]);
         drop_oldest(&mut days);
         assert_eq!(days[&None].len(), ROWS_MAX);
@@ -470,19 +507,23 @@ mod tests {
     }
 
     #[test]
-    fn the_file_stays_small_however_long_the_node_runs() {
+    fn the_file_stays_small_however_often_a_day_is_updated() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(HISTORY);
         let history = History::open(&file);
-        for datasets in 0..2_500 {
-            let points = vec![(None, point("2026-05-31", datasets))];
-            history.record(Today { counted: counted(datasets), points }).unwrap();
+
+        for count in 0..=2_499 {
+            let points = vec![(FEDERATION, day_with_datasets("2026-05-31", count))];
+            history.record(Today { counted: log_position(count), points }).unwrap();
         }
+
         let lines = fs::read_to_string(&file).unwrap().lines().count();
         assert!(lines <= REPLACED_MIN + 2, "{lines} lines for one day");
-        let again = History::open(&file);
-        assert_eq!(again.of(None), [point("2026-05-31", 2_499)]);
-        assert_eq!(again.counted().0, Some(counted(2_499)));
+
+        let restarted = History::open(&file);
+        let (last_position, _) = restarted.counted();
+        assert_eq!(restarted.of(None), [day_with_datasets("2026-05-31", 2_499)]);
+        assert_eq!(last_position, Some(log_position(2_499)));
     }
 
     #[test]
@@ -490,10 +531,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("not-there-yet").join(HISTORY);
         let history = History::open(&file);
-        let now = today(vec![(None, point("2026-05-31", 1))]);
-        assert!(history.record(now.clone()).is_err());
+        let today = measurement(vec![(FEDERATION, day_with_datasets("2026-05-31", 1))]);
+
+        let without_folder = history.record(today.clone());
+        assert!(without_folder.is_err());
+
         fs::create_dir(file.parent().unwrap()).unwrap();
-        history.record(now).unwrap();
-        assert_eq!(History::open(&file).of(None), [point("2026-05-31", 1)]);
+        history.record(today).unwrap();
+        assert_eq!(History::open(&file).of(None), [day_with_datasets("2026-05-31", 1)]);
     }
 }

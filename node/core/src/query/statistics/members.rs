@@ -230,7 +230,7 @@ mod tests {
     use super::*;
 
     /// Returns the months of 2026 at whose end an agency with these steps was a member.
-    fn months_of(steps: &[(u32, Step)], has_left: bool) -> Vec<u32> {
+    fn member_months(steps: &[(u32, Step)], has_left: bool) -> Vec<u32> {
         let month = |number: u32| Month::parse(&format!("2026-{number}")).unwrap();
         let steps = steps.iter().map(|(number, step)| (month(*number).before(1).end(), *step));
         let member = Member {
@@ -241,20 +241,26 @@ mod tests {
         (1..=12).filter(|number| member.belonged_in(month(*number))).collect()
     }
 
+    const HAS_LEFT: bool = true;
+    const IS_MEMBER: bool = false;
+
     #[test]
     fn a_member_that_returns_was_no_member_in_between() {
         let steps = [(1, Joins), (3, Leaves), (11, Joins)];
-        assert_eq!(months_of(&steps, false), [1, 2, 11, 12]);
+        assert_eq!(member_months(&steps, IS_MEMBER), [1, 2, 11, 12]);
     }
 
     #[test]
     fn a_revocation_after_a_resignation_does_not_move_the_departure() {
-        assert_eq!(months_of(&[(1, Joins), (3, Leaves), (6, Leaves)], true), [1, 2]);
+        assert_eq!(member_months(&[(1, Joins), (3, Leaves), (6, Leaves)], HAS_LEFT), [1, 2]);
     }
 
     #[test]
     fn the_present_standing_holds_whatever_the_clocks_showed() {
-        assert!(months_of(&[(5, Joins), (2, Leaves)], true).is_empty());
-        assert_eq!(months_of(&[(9, Joins), (10, Joins), (11, Leaves)], false), [9, 10, 11, 12]);
+        assert!(member_months(&[(5, Joins), (2, Leaves)], HAS_LEFT).is_empty());
+        assert_eq!(
+            member_months(&[(9, Joins), (10, Joins), (11, Leaves)], IS_MEMBER),
+            [9, 10, 11, 12]
+        );
     }
 }

@@ -94,12 +94,17 @@ mod tests {
 
     #[test]
     fn paging_continues_after_an_item_that_was_deleted() {
-        let request = PageRequest { after: None, limit: 2 };
-        let first = request.page(vec![5, 3, 1, 4], |number| cursor(*number));
-        assert_eq!((first.total, first.items), (4, vec![1, 3]));
-        let after = Some(first.next.unwrap().parse().unwrap());
-        let second = PageRequest { after, limit: 2 }.page(vec![5, 4], |number| cursor(*number));
-        assert_eq!((second.items, second.next), (vec![4, 5], None));
+        let page_of =
+            |items, after| PageRequest { after, limit: 2 }.page(items, |item: &u8| cursor(*item));
+
+        let first = page_of(vec![5, 3, 1, 4], None);
+        assert_eq!(first.total, 4);
+        assert_eq!(first.items, [1, 3]);
+
+        let after_first = Some(first.next.unwrap().parse().unwrap());
+        let second = page_of(vec![5, 4], after_first);
+        assert_eq!(second.items, [4, 5]);
+        assert_eq!(second.next, None);
     }
 
     #[test]

@@ -37,18 +37,31 @@ pub(super) fn set(folder: &DataFolder, id: &str, is_dismissed: bool) -> io::Resu
 mod tests {
     use super::*;
 
+    fn dismiss(folder: &DataFolder, id: &str) {
+        set(folder, id, true).unwrap();
+    }
+
     #[test]
-    fn a_damaged_list_starts_again_and_a_full_one_forgets_the_oldest() {
+    fn a_damaged_list_starts_again() {
         let data = tempfile::tempdir().unwrap();
         let folder = DataFolder::new(data.path());
-        let file = data.path().join(FILE_NAME);
-        std::fs::write(&file, "cut o").unwrap();
-        set(&folder, "a", true).unwrap();
-        assert_eq!(read(&folder).unwrap(), ["a"]);
+        std::fs::write(data.path().join(FILE_NAME), "cut o").unwrap();
 
+        dismiss(&folder, "a");
+
+        assert_eq!(read(&folder).unwrap(), ["a"]);
+    }
+
+    #[test]
+    fn a_full_list_forgets_the_oldest() {
+        let data = tempfile::tempdir().unwrap();
+        let folder = DataFolder::new(data.path());
         let ids: Vec<_> = (0..=IDS_MAX).map(|number| number.to_string()).collect();
-        DISMISSED.write(&file, &ids[..IDS_MAX].to_vec()).unwrap();
-        set(&folder, &ids[IDS_MAX], true).unwrap();
+        let (newest, full_list) = ids.split_last().unwrap();
+        DISMISSED.write(&data.path().join(FILE_NAME), &full_list.to_vec()).unwrap();
+
+        dismiss(&folder, newest);
+
         assert_eq!(read(&folder).unwrap(), ids[1..]);
     }
 }

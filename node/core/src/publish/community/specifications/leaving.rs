@@ -80,25 +80,29 @@ fn without(
 mod tests {
     use super::*;
 
+    fn description_of(triples: &[(&str, &str, &str)]) -> Description {
+        let triples = triples.iter().map(|(subject, property, object)| {
+            let object = Object::Iri((*object).to_owned());
+            (Node::Iri((*subject).to_owned()), (*property).to_owned(), object)
+        });
+        Description::new("urn:d", triples).unwrap()
+    }
+
     #[test]
     fn only_the_links_to_the_specification_are_removed() {
-        let describe = |triples: &[(&str, &str, &str)]| {
-            let triples = triples.iter().map(|(subject, property, object)| {
-                let object = Object::Iri((*object).to_owned());
-                (Node::Iri((*subject).to_owned()), (*property).to_owned(), object)
-            });
-            Description::new("urn:d", triples).unwrap()
-        };
-        let kept = [
+        let unrelated = [
             ("urn:d", term::DCAT_DISTRIBUTION, "urn:file"),
             ("urn:file", term::DCTERMS_CONFORMS_TO, "urn:grid"),
         ];
-        let removed = [
+        let about_the_specification = [
             ("urn:d", term::DCTERMS_CONFORMS_TO, "urn:spec"),
             ("urn:file", term::DCTERMS_CONFORMS_TO, "urn:spec"),
             ("urn:spec", term::FOAF_PAGE, "urn:page"),
         ];
-        let all = describe(&[&kept[..], &removed[..]].concat());
-        assert_eq!(without(&all, |iri| iri == "urn:spec").unwrap(), describe(&kept));
+        let whole = description_of(&[&unrelated[..], &about_the_specification[..]].concat());
+
+        let remaining = without(&whole, |iri| iri == "urn:spec").unwrap();
+
+        assert_eq!(remaining, description_of(&unrelated));
     }
 }

@@ -258,14 +258,19 @@ mod tests {
         let stored = serde_json::json!({
             "id": "1", "definition": NewJob::default(), "title": "", "is_paused": false,
             "dataset": EntityId::from_bytes([0; EntityId::BYTES]),
-            "known_removal": at, "next_at": at, "requests": 0, "held": file,
+            "next_at": at, "requests": 0,
+            "known_removal": at,
+            "held": file,
             "delivered": { "file": file, "digest": u64::MAX, "validators": validators, "fetched_at": at },
             "runs": [{ "started_at": at, "ended_at": at, "outcome": "held" }],
         });
+
         let job = convert_job(PathBuf::new(), stored).unwrap();
-        let [(_, state)] = &job.targets[..] else { panic!("{job:?}") };
+
         assert_eq!(job.converted["last_fetch"]["digest"], u64::MAX);
-        assert_eq!(state.held, Some(file));
-        assert_eq!([state.held_at, state.known_removal], [Some(at); 2]);
+        let [(_, file_state)] = &job.targets[..] else { panic!("not one file: {job:?}") };
+        assert_eq!(file_state.held, Some(file));
+        assert_eq!(file_state.held_at, Some(at));
+        assert_eq!(file_state.known_removal, Some(at));
     }
 }

@@ -327,62 +327,92 @@ mod tests {
     use crate::publish::state::StateStore;
     use crate::publish::state::import::import_old_stores;
 
-    #[test]
-    fn a_copy_of_a_removed_file_is_not_its_successor() {
-        let dataset = EntityId::from_bytes([1; 16]);
-        let edition = Edition {
+    const DATASET: EntityId = EntityId::from_bytes([1; 16]);
+
+    fn any_edition() -> Edition {
+        Edition {
             file: FileId::from_bytes([2; 32]),
             issued_at: Timestamp::from_millis(1),
             sha256: Sha256::from_bytes([0; 32]),
             bytes: 1,
             media_type: "text/csv".to_owned(),
             tables: Vec::new(),
-        };
-        let removal = Removal::new(dataset, "aktuell.csv", &edition, Timestamp::from_millis(2));
-
-        for (removed, expected) in [(None, "arkiv.csv"), (Some(&removal), "aktuell.csv")] {
-            let mut removals = Removals::new(dataset, None);
-            removals.extend(removed, None);
-            let mut state = State::default();
-            let copy = state.ensure_file("arkiv.csv", None);
-            state.files[copy].editions = vec![OwnEdition::new(&edition, Supplier::Unknown)];
-
-            let contracts = BTreeMap::new();
-            let mut import = Import { state: &mut state, removals: &removals, contracts };
-            let found = import.file_or_successor("aktuell.csv", &[edition.file]);
-            assert_eq!(state.files[found].name, expected);
         }
+    }
+
+    fn state_with_file(name: &str, edition: &Edition) -> State {
+        let mut state = State::default();
+        let position = state.ensure_file(name, None);
+        state.files[position].editions = vec![OwnEdition::new(edition, Supplier::Unknown)];
+        state
+    }
+
+    /// Returns the name of the file that an import takes for the one that had `name` and `edition`.
+    fn resolve(
+        mut state: State,
+        removal: Option<&Removal>,
+        name: &str,
+        edition: &Edition,
+    ) -> String {
+        let mut removals = Removals::new(DATASET, None);
+        removals.extend(removal, None);
+        let mut import =
+            Import { state: &mut state, removals: &removals, contracts: BTreeMap::new() };
+        let found = import.file_or_successor(name, &[edition.file]);
+        state.files[found].name.clone()
+    }
+
+    #[test]
+    fn a_file_with_the_same_edition_is_a_successor_unless_the_original_was_removed() {
+        let edition = any_edition();
+        let with_copy = || state_with_file("arkiv.csv", &edition);
+        let removal = Removal::new(DATASET, "aktuell.csv", &edition, Timestamp::from_millis(2));
+
+        assert_eq!(resolve(with_copy(), None, "aktuell.csv", &edition), "arkiv.csv");
+        assert_eq!(resolve(with_copy(), Some(&removal), "aktuell.csv", &edition), "aktuell.csv");
+    }
+
+    /// Returns where release 0.4 stored the rules of a file.
+    fn old_rules_path(data: &tempfile::TempDir, file: &str) -> std::path::PathBuf {
+        data.path().join(format!("redactions/{DATASET}-{}", name_hash(file)))
+    }
+
+    fn write_old_rules_that_drop(data: &tempfile::TempDir, file: &str, columns: &[&str]) {
+        let drop_column = |name: &&str| Rule::new(Action::DropColumns, vec![(*name).to_owned()]);
+        let mut redaction = Redaction::default();
+        redaction.rules = columns.iter().map(drop_column).collect();
+        let old = serde_json::json!({ "redaction": redaction });
+        state_file::write(&old_rules_path(data, file), "dela redaction 1", &old).unwrap();
+    }
+
+    fn dropped_columns<'a>(state: &'a State, file: &str) -> Vec<&'a str> {
+        let rules = state.rules.rules_of(state.file(file).unwrap().key);
+        let mut columns: Vec<_> = rules.map(|(rule, _)| &*rule.columns[0]).collect();
+        columns.sort_unstable();
+        columns
     }
 
     #[test]
     fn the_rules_of_release_0_4_keep_their_files_and_lost_ones_stay_lost() {
         let data = tempfile::tempdir().unwrap();
-        let dataset = EntityId::from_bytes([1; 16]);
-        let path = |name| data.path().join(format!("redactions/{dataset}-{}", name_hash(name)));
-        let files = [("jan.csv", vec!["a"]), ("feb.csv", vec!["a", "b"]), ("*", vec!["c"])];
-        for (name, columns) in &files {
-            let drop_column =
-                |name: &&str| Rule::new(Action::DropColumns, vec![(*name).to_owned()]);
-            let mut redaction = Redaction::default();
-            redaction.rules = columns.iter().map(drop_column).collect();
-            let old = serde_json::json!({ "redaction": redaction });
-            state_file::write(&path(name), "dela redaction 1", &old).unwrap();
-        }
-        std::fs::write(path("mar.csv"), "trasig").unwrap();
+        write_old_rules_that_drop(&data, "jan.csv", &["a"]);
+        write_old_rules_that_drop(&data, "feb.csv", &["a", "b"]);
+        write_old_rules_that_drop(&data, "*", &["c"]);
+        std::fs::write(old_rules_path(&data, "mar.csv"), "trasig").unwrap();
 
+        // A second import changes nothing.
         for _ in 0..2 {
             import_old_stores(data.path(), None).unwrap();
-            let state = StateStore::new(data.path()).read(dataset);
-            let listed = serde_json::to_value(&state.rules).unwrap();
-            assert_eq!(listed["rules"].as_array().unwrap().len(), 3, "each rule is listed once");
-            for (name, columns) in &files {
-                let rules = state.rules.rules_of(state.file(name).unwrap().key);
-                let mut rules: Vec<_> = rules.map(|(rule, _)| &*rule.columns[0]).collect();
-                rules.sort_unstable();
-                assert_eq!(rules, *columns, "{name}");
-            }
+
+            let state = StateStore::new(data.path()).read(DATASET);
+            assert_eq!(dropped_columns(&state, "jan.csv"), ["a"]);
+            assert_eq!(dropped_columns(&state, "feb.csv"), ["a", "b"]);
+            assert_eq!(dropped_columns(&state, "*"), ["c"]);
             assert!(state.rules_of("mar.csv").unwrap().is_lost);
-            assert!(!path("jan.csv").exists());
+
+            let stored = serde_json::to_value(&state.rules).unwrap();
+            assert_eq!(stored["rules"].as_array().unwrap().len(), 3, "each rule is listed once");
+            assert!(!old_rules_path(&data, "jan.csv").exists());
         }
     }
 }

@@ -105,23 +105,37 @@ mod tests {
 
     use super::*;
 
+    const FILE: FileId = FileId::from_bytes([1; 32]);
+
+    /// Reports damage to a file, and returns whether that raises the alarm.
+    fn report_raises_alarm(watch: &DamageWatch, file: FileId) -> bool {
+        watch.report(&file);
+        watch.alarm().now_or_never().is_some()
+    }
+
     #[test]
-    fn only_an_expected_file_raises_the_alarm_and_only_once() {
+    fn damage_raises_the_alarm_once_until_the_file_is_recovered() {
         let watch = DamageWatch::default();
-        let [own, foreign] = [1, 2].map(|byte| FileId::from_bytes([byte; 32]));
-        let raises = |file: &FileId| {
-            watch.report(file);
-            watch.alarm().now_or_never().is_some()
-        };
-        watch.track([own]);
-        assert!(!raises(&foreign));
-        assert!(raises(&own));
-        assert!(!raises(&own));
-        watch.record(own, None);
-        assert!(raises(&own), "it was recovered, and is damaged again");
-        watch.track([own]);
-        watch.untrack(&BTreeSet::from([own]));
-        assert!(!raises(&own));
+        watch.track([FILE]);
+
+        assert!(report_raises_alarm(&watch, FILE));
+        assert!(!report_raises_alarm(&watch, FILE));
+
+        let no_failure = None;
+        watch.record(FILE, no_failure);
+        assert!(report_raises_alarm(&watch, FILE), "it was recovered, and is damaged again");
+    }
+
+    #[test]
+    fn only_a_tracked_file_raises_the_alarm() {
+        let watch = DamageWatch::default();
+        let other_file = FileId::from_bytes([2; 32]);
+
+        watch.track([FILE]);
+        assert!(!report_raises_alarm(&watch, other_file));
+
+        watch.untrack(&BTreeSet::from([FILE]));
+        assert!(!report_raises_alarm(&watch, FILE));
     }
 
     #[test]
@@ -129,10 +143,13 @@ mod tests {
         let watch = DamageWatch::default();
         let file = FileId::from_bytes([1; 32]);
         assert_eq!(watch.recovery_of(&file), RecoveryState::Off);
+
         watch.start_recovery();
         assert_eq!(watch.recovery_of(&file), RecoveryState::InProgress);
+
         watch.record(file, Some(RecoveryFailure::NoSource));
         assert_eq!(watch.recovery_of(&file), RecoveryState::Failed(RecoveryFailure::NoSource));
+
         watch.start_recovery();
         assert_eq!(watch.recovery_of(&file), RecoveryState::InProgress);
     }
