@@ -308,12 +308,24 @@ pub fn lacks(holder: &TokenHolder, role: Role) -> ApiError {
 mod tests {
     use super::*;
 
-    fn access() -> Access {
-        Access::new("hemlig", PathBuf::from("token"), vec!["Data.Example.org".to_owned()])
+    fn access_with(token: &str, host_name: &str) -> Access {
+        Access::new(token, PathBuf::from("token"), vec![host_name.to_owned()])
+    }
+
+    /// Returns the name of the holder who may govern with this header, or the error's status.
+    fn authorise(access: &Access, authorization: Option<&str>) -> Result<String, u16> {
+        let mut headers = HeaderMap::new();
+        if let Some(value) = authorization {
+            headers.insert(AUTHORIZATION, value.parse().unwrap());
+        }
+        let holder = access.authorise(&headers, Role::Govern);
+        holder.map(|holder| holder.name).map_err(|refusal| refusal.problem.status)
     }
 
     #[test]
     fn only_ip_addresses_and_configured_names_are_accepted_hosts() {
+        let access = access_with("hemlig", "Data.Example.org");
+
         for host in [
             "localhost",
             "LOCALHOST:4800",
@@ -324,27 +336,22 @@ mod tests {
             "data.example.org",
             "data.example.org.:80",
         ] {
-            assert!(access().is_known_host(host), "{host}");
+            assert!(access.is_known_host(host), "{host}");
         }
         for host in ["example.org", "localhost.example.org", "", "127.0.0.1.example.org:4800"] {
-            assert!(!access().is_known_host(host), "{host}");
+            assert!(!access.is_known_host(host), "{host}");
         }
     }
 
     #[test]
     fn only_the_exact_token_allows_writing() {
-        let status = |value: Option<&str>| {
-            let mut headers = HeaderMap::new();
-            if let Some(value) = value {
-                headers.insert(AUTHORIZATION, value.parse().unwrap());
-            }
-            let holder = access().authorise(&headers, Role::Govern);
-            holder.map(|holder| holder.name).map_err(|refusal| refusal.problem.status)
-        };
-        assert_eq!(status(Some("Bearer hemlig")).unwrap(), OPERATOR);
-        assert_eq!(status(Some("bearer  hemlig")).unwrap(), OPERATOR);
-        assert_eq!(status(Some("Bearer hemligt")), Err(403));
-        assert_eq!(status(Some("Basic aGVtbGln")), Err(401));
-        assert_eq!(status(None), Err(401));
+        let token = "hemlig";
+        let access = access_with(token, "Data.Example.org");
+
+        assert_eq!(authorise(&access, Some("Bearer hemlig")).unwrap(), OPERATOR);
+        assert_eq!(authorise(&access, Some("bearer  hemlig")).unwrap(), OPERATOR);
+        assert_eq!(authorise(&access, Some("Bearer hemligt")), Err(403));
+        assert_eq!(authorise(&access, Some("Basic aGVtbGln")), Err(401));
+        assert_eq!(authorise(&access, None), Err(401));
     }
 }

@@ -400,38 +400,43 @@ mod tests {
 
     use super::*;
 
-    fn activity(address: &str) -> Arc<Activity> {
+    fn connection_from(address: &str) -> Arc<Activity> {
         Arc::new(Activity::new(Client::at(address.parse().unwrap())))
+    }
+
+    /// Adds a connection a millisecond after the previous one, and returns whether it was admitted.
+    async fn add_later(open: &mut OpenConnections, connection: &Arc<Activity>) -> bool {
+        tokio::time::advance(Duration::from_millis(1)).await;
+        open.add(connection).is_some()
     }
 
     #[tokio::test(start_paused = true)]
     async fn the_longest_idle_connection_is_closed_and_busy_ones_stay() {
         let mut open = OpenConnections::default();
-        let busy = activity("192.0.2.1");
-        let work = busy.work();
+        let busy = connection_from("192.0.2.1");
+        let _request = busy.work();
         open.add(&busy).unwrap();
+
+        // With the busy one, the client has eleven connections too many.
         let idle: Vec<_> =
-            (0..CONNECTIONS_PER_CLIENT_MAX + 10).map(|_| activity("192.0.2.1")).collect();
-        for one in &idle {
-            tokio::time::advance(Duration::from_millis(1)).await;
-            open.add(one).unwrap();
+            (0..CONNECTIONS_PER_CLIENT_MAX + 10).map(|_| connection_from("192.0.2.1")).collect();
+        for connection in &idle {
+            assert!(add_later(&mut open, connection).await);
         }
         assert_eq!(open.connections.len(), CONNECTIONS_PER_CLIENT_MAX);
+        let oldest_closed = idle.iter().take_while(|connection| connection.end.is_cancelled());
+        assert_eq!(oldest_closed.count(), 11);
         assert!(!busy.end.is_cancelled());
-        let ended = idle.iter().take_while(|connection| connection.end.is_cancelled()).count();
-        assert_eq!(ended, 11, "the oldest gave way");
-        // Other clients are unaffected, and are admitted however many there are.
-        let other = activity("192.0.2.2");
-        open.add(&other).unwrap();
-        for number in 0..2_000_u32 {
-            tokio::time::advance(Duration::from_millis(1)).await;
-            open.add(&Arc::new(Activity::new(Client::at(
-                core::net::Ipv4Addr::from(number).into(),
-            ))));
+
+        // Other clients are admitted, up to the total limit.
+        let of_other_client = connection_from("192.0.2.2");
+        open.add(&of_other_client).unwrap();
+        for number in 0..2_000 {
+            let address = core::net::Ipv4Addr::from_bits(number).to_string();
+            add_later(&mut open, &connection_from(&address)).await;
         }
         assert_eq!(open.connections.len(), CONNECTIONS_MAX);
         assert!(!busy.end.is_cancelled());
-        drop(work);
     }
 
     #[tokio::test(start_paused = true)]
@@ -440,43 +445,56 @@ mod tests {
         let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let mut server =
             LimitedListener { listener, open: Arc::default(), stop: CancellationToken::new() };
+
         server.stop.cancel();
-        assert!(tokio::time::timeout(STOP_WITHIN, server.accept()).await.is_err());
-        let (_, queued) = server.listener.accept().await.unwrap();
-        assert_eq!(queued, client.local_addr().unwrap());
+        let accepted = tokio::time::timeout(STOP_WITHIN, server.accept()).await;
+        assert!(accepted.is_err());
+
+        let (_, queued_peer) = server.listener.accept().await.unwrap();
+        assert_eq!(queued_peer, client.local_addr().unwrap());
+    }
+
+    /// Returns after how many reads a client is disconnected that starts with a gibibyte at once.
+    /// Each further read takes 30 seconds, and the node then needs 50 to produce more.
+    fn reads_until_closed_after_fast_start(bytes_per_read: usize) -> Option<usize> {
+        let mut lag = Lag::default();
+        let mut now = Instant::now();
+        lag.advance(1 << 30, now);
+        (0..100).position(|_| {
+            let is_closed = lag.block(now);
+            lag.advance(bytes_per_read, now + Duration::from_secs(30));
+            now += Duration::from_secs(80);
+            is_closed
+        })
     }
 
     #[test]
     fn a_client_below_the_minimum_rate_falls_behind_even_after_a_fast_start() {
-        // The client reads `bytes` every 30 seconds, and the node needs 50 seconds to produce more.
-        let rounds_until_closed = |bytes: usize| {
-            let mut lag = Lag::default();
-            let mut now = Instant::now();
-            lag.advance(1 << 30, now);
-            (0..100).position(|_| {
-                let is_closed = lag.block(now);
-                lag.advance(bytes, now + Duration::from_secs(30));
-                now += Duration::from_secs(80);
-                is_closed
-            })
-        };
-        assert_eq!(rounds_until_closed(1), Some(3));
-        assert_eq!(rounds_until_closed(30 * 16 * 1024), Some(5));
-        assert_eq!(rounds_until_closed(30 * 32 * 1024), None);
+        // A read takes 30 seconds, and a client may be up to 60 seconds behind.
+        let (half_rate, minimum_rate) = (16 * 1024, 32 * 1024);
+
+        assert_eq!(reads_until_closed_after_fast_start(1), Some(3));
+        assert_eq!(reads_until_closed_after_fast_start(30 * half_rate), Some(5));
+        assert_eq!(reads_until_closed_after_fast_start(30 * minimum_rate), None);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_connection_is_idle_while_its_request_waits_for_the_client() {
-        let activity = activity("192.0.2.1");
-        assert!(activity.idle_since().is_some());
-        let work = activity.work();
-        assert!(activity.idle_since().is_none());
-        let wait = activity.wait();
-        assert!(activity.idle_since().is_some());
-        drop(wait);
-        assert!(activity.idle_since().is_none());
+    async fn a_connection_is_idle_unless_the_node_is_working_on_its_request() {
+        let connection = connection_from("192.0.2.1");
+        let is_idle = || connection.idle_since().is_some();
+        assert!(is_idle());
+
+        let request = connection.work();
+        assert!(!is_idle());
+
+        let waiting_for_client = connection.wait();
+        assert!(is_idle());
+        drop(waiting_for_client);
+        assert!(!is_idle());
+
         tokio::time::advance(Duration::from_secs(5)).await;
-        drop(work);
-        assert!(activity.idle_since().unwrap().elapsed() < Duration::from_millis(2));
+        drop(request);
+        let idle_for = connection.idle_since().unwrap().elapsed();
+        assert!(idle_for < Duration::from_millis(2), "it counts from the end of the request");
     }
 }

@@ -273,45 +273,51 @@ mod tests {
 
     #[tokio::test]
     async fn a_client_that_uses_its_share_leaves_the_others_theirs() {
-        let limit = ConcurrencyLimit::new(4, 2);
-        let greedy = client("192.0.2.1");
-        let other = client("192.0.2.2");
-        let held = [limit.take(greedy, 1).unwrap(), limit.take(greedy, 1).unwrap()];
+        let (total, per_client) = (4, 2);
+        let limit = ConcurrencyLimit::new(total, per_client);
+        let [greedy, second, third] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"].map(client);
+
+        let greedy_permits = [limit.take(greedy, 1).unwrap(), limit.take(greedy, 1).unwrap()];
         assert!(limit.take(greedy, 1).is_none());
-        // A request above the client's limit takes the whole limit. Otherwise a very large response
-        // could never be sent.
-        let all = limit.take(other, 100).unwrap();
-        assert!(limit.take(client("192.0.2.3"), 1).is_none(), "there is no more");
+
+        // A request above the client's limit takes its whole share, so that it can still be served.
+        let _second_share = limit.take(second, 100).unwrap();
+        assert!(limit.take(third, 1).is_none(), "there is no more");
         assert!(limit.take(Client::Agency, 1).is_some(), "the agency has its own");
-        drop(held);
+
+        drop(greedy_permits);
         assert!(limit.wait(greedy).await.is_some());
-        drop(all);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_client_gets_two_pictures_a_second_and_delays_nobody_else() {
         let limits = Arc::new(Limits::default());
+        let (eager, other) = (client("192.0.2.1"), client("192.0.2.2"));
         let start = tokio::time::Instant::now();
-        for (address, millis) in
-            [("192.0.2.1", 0), ("192.0.2.2", 0), ("192.0.2.1", 500), ("192.0.2.1", 1_000)]
-        {
-            let context = RequestContext { client: client(address), limits: Arc::clone(&limits) };
+
+        for (client, served_at_millis) in [(eager, 0), (other, 0), (eager, 500), (eager, 1_000)] {
+            let context = RequestContext { client, limits: Arc::clone(&limits) };
             context.serve(crate::request::blocking_picture(|| Ok(()))).await.unwrap();
-            assert_eq!(start.elapsed().as_millis(), millis, "{address}");
+            assert_eq!(start.elapsed().as_millis(), served_at_millis, "{client:?}");
         }
     }
 
     #[test]
     fn clients_that_hold_nothing_are_forgotten() {
-        let limit = ConcurrencyLimit::new(4, 2);
-        let held = limit.take(client("198.51.100.1"), 1);
-        for number in 0..5_000_u32 {
-            drop(limit.take(Client::at(core::net::Ipv4Addr::from(number).into()), 1));
+        let (total, per_client) = (4, 2);
+        let limit = ConcurrencyLimit::new(total, per_client);
+        let first_permit = limit.take(client("198.51.100.1"), 1);
+
+        for number in 0..5_000 {
+            let passer_by = Client::at(core::net::Ipv4Addr::from_bits(number).into());
+            drop(limit.take(passer_by, 1));
         }
-        let all = limit.take(client("198.51.100.2"), 2);
-        assert!(limit.take(client("198.51.100.3"), 2).is_none());
+        let second_permit = limit.take(client("198.51.100.2"), 2);
+        let refused = limit.take(client("198.51.100.3"), 2);
+        assert!(refused.is_none());
         assert_eq!(limit.clients.lock().len(), 2);
-        drop((held, all));
+
+        drop((first_permit, second_permit));
         assert!(limit.clients.lock().is_empty());
     }
 }

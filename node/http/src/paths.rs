@@ -119,28 +119,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unlisted_path_needs_the_highest_role() {
-        let get = Method::GET;
-        let post = Method::POST;
+    fn each_staff_page_needs_the_role_for_its_work() {
         for (method, path, role) in [
-            (&get, "/share", Role::Read),
-            (&get, "/share/sources", Role::Read),
-            (&post, "/share/sign-out", Role::Read),
-            (&get, "/share/sign-in/link", Role::Read),
-            (&post, "/share/setup", Role::Govern),
-            (&post, "/share/sources", Role::Publish),
-            (&post, "/share/import/do", Role::Publish),
-            (&get, "/share/dataset", Role::Publish),
-            (&post, "/share/datasets", Role::Govern),
-            (&get, "/share/federation", Role::Govern),
-            (&get, "/share/specifications", Role::Read),
-            (&get, "/share/specifications/draft", Role::Publish),
-            (&get, "/share/replicas", Role::Read),
-            (&post, "/share/replicas/rule", Role::Govern),
-            (&post, "/share/access/add", Role::Govern),
-            (&get, "/share/linksandmore", Role::Govern),
+            (Method::GET, "/share", Role::Read),
+            (Method::GET, "/share/sources", Role::Read),
+            (Method::POST, "/share/sign-out", Role::Read),
+            (Method::GET, "/share/sign-in/link", Role::Read),
+            (Method::GET, "/share/specifications", Role::Read),
+            (Method::GET, "/share/replicas", Role::Read),
+            (Method::POST, "/share/sources", Role::Publish),
+            (Method::POST, "/share/import/do", Role::Publish),
+            (Method::GET, "/share/dataset", Role::Publish),
+            (Method::GET, "/share/specifications/draft", Role::Publish),
+            (Method::POST, "/share/setup", Role::Govern),
+            (Method::GET, "/share/federation", Role::Govern),
+            (Method::POST, "/share/replicas/rule", Role::Govern),
+            (Method::POST, "/share/access/add", Role::Govern),
         ] {
-            assert_eq!(required_role(method, path), role, "{method} {path}");
+            assert_eq!(required_role(&method, path), role, "{method} {path}");
         }
+    }
+
+    #[test]
+    fn an_unlisted_path_needs_the_highest_role() {
+        assert_eq!(required_role(&Method::POST, "/share/datasets"), Role::Govern);
+        assert_eq!(required_role(&Method::GET, "/share/linksandmore"), Role::Govern);
     }
 }

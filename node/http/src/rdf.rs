@@ -205,29 +205,35 @@ pub fn chosen(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<(Fo
 mod tests {
     use super::*;
 
-    fn wanted(accept: &str, anything: Option<Format>) -> Result<Option<Format>, u16> {
+    fn negotiate_accept(accept: &str, anything: Option<Format>) -> Result<Option<Format>, u16> {
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, accept.parse().unwrap());
         negotiate(&headers, anything).map_err(|refusal| refusal.problem.status)
     }
 
+    /// The outcome of a negotiation that chooses no RDF format.
+    const WEB_PAGE: Option<Format> = None;
+
     #[test]
     fn a_browser_gets_the_page_and_a_program_what_it_names() {
+        let default = WEB_PAGE;
         let browser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
-        assert_eq!(wanted(browser, None), Ok(None));
-        assert_eq!(wanted("*/*", None), Ok(None));
-        assert_eq!(wanted("text/turtle", None), Ok(Some(Format::Turtle)));
-        assert_eq!(
-            wanted("application/rdf+xml;q=0.5, application/ld+json", None),
-            Ok(Some(Format::JsonLd))
-        );
-        assert_eq!(wanted("image/png", None), Err(406));
-        assert_eq!(wanted("text/turtle;q=0", None), Err(406));
+
+        for (accept, expected) in [
+            (browser, Ok(WEB_PAGE)),
+            ("*/*", Ok(WEB_PAGE)),
+            ("text/turtle", Ok(Some(Format::Turtle))),
+            ("application/rdf+xml;q=0.5, application/ld+json", Ok(Some(Format::JsonLd))),
+            ("image/png", Err(406)),
+            ("text/turtle;q=0", Err(406)),
+        ] {
+            assert_eq!(negotiate_accept(accept, default), expected, "{accept}");
+        }
     }
 
     #[test]
     fn a_catalogue_without_preference_is_rdf_xml() {
-        assert_eq!(wanted("*/*", Some(Format::RdfXml)), Ok(Some(Format::RdfXml)));
+        assert_eq!(negotiate_accept("*/*", Some(Format::RdfXml)), Ok(Some(Format::RdfXml)));
         assert_eq!(
             negotiate(&HeaderMap::new(), Some(Format::RdfXml)).unwrap(),
             Some(Format::RdfXml)

@@ -491,32 +491,37 @@ mod tests {
 
     #[test]
     fn a_moment_is_read_as_harvesters_write_it() {
-        let expected = Timestamp::parse_rfc3339("2026-01-31T08:00:00Z").unwrap();
+        let read_moment = |text| moment("x", text);
+        let eight_o_clock = Timestamp::parse_rfc3339("2026-01-31T08:00:00Z").unwrap();
+
         for text in [
             "2026-01-31T08:00:00Z",
             "2026-01-31T08:00:00",
             "2026-01-31 08:00:00",
             "2026-01-31T08:00:00.000",
             "2026-01-31T09:00:00+01:00",
+            // An unescaped plus in a query arrives as a space.
             "2026-01-31T09:00:00 01:00",
         ] {
-            assert_eq!(moment("x", text).unwrap(), expected, "{text}");
+            assert_eq!(read_moment(text).unwrap(), eight_o_clock, "{text}");
         }
-        assert!(moment("x", "2026-01-31").unwrap() < expected);
-        assert!(moment("x", "i går").is_err());
+        assert!(read_moment("2026-01-31").unwrap() < eight_o_clock);
+        assert!(read_moment("i går").is_err());
     }
 
     #[test]
-    fn errors_of_limits_and_flags_state_the_expected_value() {
-        let mut query = Parameters::read("limit=0&dry_run&allow_shrink=maybe").unwrap();
+    fn a_flag_needs_no_value_but_rejects_a_wrong_one() {
+        let mut query = Parameters::read("dry_run&allow_shrink=maybe").unwrap();
         assert!(query.flag("dry_run").unwrap());
-        assert_eq!(
-            query.flag("allow_shrink").unwrap_err().problem.hint.as_deref(),
-            Some("expected true or false")
-        );
-        assert_eq!(
-            query.limit(20, 100).unwrap_err().problem.hint.as_deref(),
-            Some("expected a number from 1 to 100")
-        );
+
+        let error = query.flag("allow_shrink").unwrap_err();
+        assert_eq!(error.problem.hint.as_deref(), Some("expected true or false"));
+    }
+
+    #[test]
+    fn a_limit_out_of_range_gets_a_hint_with_the_range() {
+        let (default, most) = (20, 100);
+        let error = Parameters::read("limit=0").unwrap().limit(default, most).unwrap_err();
+        assert_eq!(error.problem.hint.as_deref(), Some("expected a number from 1 to 100"));
     }
 }

@@ -346,96 +346,124 @@ mod tests {
     const TOKEN: Credential = Credential::Token(blake3::Hash::from_bytes([7; 32]));
 
     /// Returns a time that is `seconds` after an arbitrary start.
-    fn at(seconds: u64) -> Timestamp {
+    fn at_second(seconds: u64) -> Timestamp {
         Timestamp::from_millis(1_700_000_000_000).after(Duration::from_secs(seconds))
     }
 
+    fn is_open(sessions: &Sessions<()>, secret: &Secret, now: Timestamp) -> bool {
+        sessions.find(secret.reveal(), now).is_some()
+    }
+
     #[test]
-    fn a_session_is_found_by_its_secret_until_it_ends() {
-        let sessions = Sessions::<Vec<u8>>::default();
-        let secret = sessions.begin(TOKEN, at(0)).unwrap();
+    fn a_session_is_found_only_by_its_own_secret() {
+        let sessions = Sessions::<()>::default();
+        let secret = sessions.begin(TOKEN, at_second(0)).unwrap();
         assert_eq!(secret.reveal().len(), 64);
-        let (key, form, _) = sessions.find(secret.reveal(), at(1)).unwrap();
-        assert!(form.is(form.reveal()) && !form.is(secret.reveal()) && !form.is(""));
-        assert!(sessions.find("", at(1)).is_none());
-        assert!(sessions.find(form.reveal(), at(1)).is_none());
+
+        let (_, csrf_token, _) = sessions.find(secret.reveal(), at_second(1)).unwrap();
+
+        assert!(sessions.find("", at_second(1)).is_none());
+        assert!(sessions.find(csrf_token.reveal(), at_second(1)).is_none());
+    }
+
+    #[test]
+    fn a_csrf_token_matches_only_itself() {
+        let sessions = Sessions::<()>::default();
+        let secret = sessions.begin(TOKEN, at_second(0)).unwrap();
+
+        let (_, csrf_token, _) = sessions.find(secret.reveal(), at_second(1)).unwrap();
+
+        assert!(csrf_token.is(csrf_token.reveal()));
+        assert!(!csrf_token.is(secret.reveal()));
+        assert!(!csrf_token.is(""));
+    }
+
+    #[test]
+    fn a_session_keeps_its_workspace_until_it_ends() {
+        let sessions = Sessions::<Vec<u8>>::default();
+        let secret = sessions.begin(TOKEN, at_second(0)).unwrap();
+        let (key, _, _) = sessions.find(secret.reveal(), at_second(1)).unwrap();
+        let workspace = || sessions.with_workspace(&key, |workspace| workspace.clone());
+
         sessions.with_workspace(&key, |workspace| workspace.push(7)).unwrap();
-        assert_eq!(sessions.with_workspace(&key, |workspace| workspace.clone()), Some(vec![7]));
+        assert_eq!(workspace(), Some(vec![7]));
+
         sessions.end(&key);
-        assert!(sessions.find(secret.reveal(), at(1)).is_none());
-        assert_eq!(sessions.with_workspace(&key, |_| ()), None);
+        assert!(sessions.find(secret.reveal(), at_second(1)).is_none());
+        assert_eq!(workspace(), None);
     }
 
     #[test]
     fn an_idle_session_ends_and_an_active_one_does_not() {
         let sessions = Sessions::<()>::default();
-        let hours = IDLE_MAX.as_secs();
-        let (idle, used) = [(); 2].map(|()| sessions.begin(TOKEN, at(0)).unwrap()).into();
-        assert!(sessions.find(used.reveal(), at(hours - 1)).is_some());
-        assert!(sessions.find(idle.reveal(), at(hours)).is_none());
-        assert!(sessions.find(used.reveal(), at(hours)).is_some());
-        // Setting the clock back ends no session.
-        assert!(sessions.find(used.reveal(), at(5)).is_some());
+        let timeout = IDLE_MAX.as_secs();
+        let idle = sessions.begin(TOKEN, at_second(0)).unwrap();
+        let active = sessions.begin(TOKEN, at_second(0)).unwrap();
+
+        // Finding a session counts as activity.
+        sessions.find(active.reveal(), at_second(timeout - 1)).unwrap();
+
+        assert!(!is_open(&sessions, &idle, at_second(timeout)));
+        assert!(is_open(&sessions, &active, at_second(timeout)));
+        assert!(is_open(&sessions, &active, at_second(5)), "also if the clock is set back");
     }
 
     #[test]
     fn one_session_too_many_ends_the_one_idle_longest() {
         let sessions = Sessions::<()>::default();
         let count = u64::try_from(SESSIONS_MAX).unwrap();
-        let all: Vec<Secret> = (0..=count).map(|n| sessions.begin(TOKEN, at(n)).unwrap()).collect();
-        let open = all.iter().filter(|one| sessions.find(one.reveal(), at(count)).is_some());
+        let all: Vec<Secret> =
+            (0..=count).map(|n| sessions.begin(TOKEN, at_second(n)).unwrap()).collect();
+        let open = all.iter().filter(|one| sessions.find(one.reveal(), at_second(count)).is_some());
         assert_eq!(open.count(), SESSIONS_MAX);
-        assert!(sessions.find(all[0].reveal(), at(count)).is_none());
+        assert!(sessions.find(all[0].reveal(), at_second(count)).is_none());
     }
 
     #[test]
     fn a_granted_session_ends_on_time_and_no_other_user_pushes_it_out() {
         let sessions = Sessions::<()>::default();
-        let holder = TokenHolder { name: "a".to_owned(), role: Role::Publish };
-        let granted = sessions.begin(Credential::Grant { holder, ends_at: at(60) }, at(0)).unwrap();
+        let grant_for_a_minute = |name: String, role| Credential::Grant {
+            holder: TokenHolder { name, role },
+            ends_at: at_second(60),
+        };
+        let publisher = grant_for_a_minute("a".to_owned(), Role::Publish);
+        let secret = sessions.begin(publisher, at_second(0)).unwrap();
+
         for number in 0..2 * SESSIONS_MAX {
-            let holder = TokenHolder { name: number.to_string(), role: Role::Read };
-            sessions.begin(Credential::Grant { holder, ends_at: at(60) }, at(1)).unwrap();
+            let reader = grant_for_a_minute(number.to_string(), Role::Read);
+            sessions.begin(reader, at_second(1)).unwrap();
         }
         for _ in 0..2 * SESSIONS_MAX {
-            sessions.begin(TOKEN, at(1)).unwrap();
+            sessions.begin(TOKEN, at_second(1)).unwrap();
         }
-        assert!(sessions.find(granted.reveal(), at(59)).is_some());
-        assert!(sessions.find(granted.reveal(), at(60)).is_none());
+
+        assert!(is_open(&sessions, &secret, at_second(59)));
+        assert!(!is_open(&sessions, &secret, at_second(60)));
     }
 
     #[test]
     fn failed_sign_ins_are_limited_per_client_and_the_limit_recovers() {
         let sessions = Sessions::<()>::default();
-        let client = |text: &str| Some(text.parse().unwrap());
+        let client = |address: &str| Some(address.parse().unwrap());
+        let guesser = client("2001:db8::1");
+        let may_try_token =
+            |client, second| sessions.check_rate_limit(Attempt::Token, client, at_second(second));
+
         for _ in 0..FAILURES_MAX {
-            assert_eq!(
-                sessions.check_rate_limit(Attempt::Token, client("2001:db8::1"), at(0)),
-                Ok(())
-            );
-            sessions.record_failure(Attempt::Token, client("2001:db8::1"), at(0));
+            assert_eq!(may_try_token(guesser, 0), Ok(()));
+            sessions.record_failure(Attempt::Token, guesser, at_second(0));
         }
-        assert_eq!(
-            sessions.check_rate_limit(Attempt::Token, client("2001:db8::1"), at(60)),
-            Err(FAILURE_WINDOW.saturating_sub(Duration::from_secs(60)))
-        );
-        assert!(sessions.check_rate_limit(Attempt::SignOn, client("2001:db8::1"), at(60)).is_ok());
-        // Another address in the same network is the same client.
-        assert!(sessions.check_rate_limit(Attempt::Token, client("2001:db8::2"), at(60)).is_err());
-        assert!(
-            sessions.check_rate_limit(Attempt::Token, client("2001:db8:0:1::1"), at(60)).is_ok()
-        );
-        assert!(sessions.check_rate_limit(Attempt::Token, client("192.0.2.1"), at(60)).is_ok());
-        assert!(sessions.check_rate_limit(Attempt::Token, None, at(60)).is_ok());
-        assert!(
-            sessions
-                .check_rate_limit(
-                    Attempt::Token,
-                    client("2001:db8::1"),
-                    at(FAILURE_WINDOW.as_secs())
-                )
-                .is_ok()
-        );
+
+        let remaining_wait = FAILURE_WINDOW.saturating_sub(Duration::from_secs(60));
+        assert_eq!(may_try_token(guesser, 60), Err(remaining_wait));
+        assert!(may_try_token(client("2001:db8::2"), 60).is_err(), "it is in the same network");
+
+        for other_client in [client("2001:db8:0:1::1"), client("192.0.2.1"), None] {
+            assert_eq!(may_try_token(other_client, 60), Ok(()), "{other_client:?}");
+        }
+        assert_eq!(sessions.check_rate_limit(Attempt::SignOn, guesser, at_second(60)), Ok(()));
+
+        assert_eq!(may_try_token(guesser, FAILURE_WINDOW.as_secs()), Ok(()));
     }
 
     #[test]
@@ -443,7 +471,11 @@ mod tests {
         let sessions = Sessions::<()>::default();
         for number in 0..u32::try_from(CLIENTS_MAX).unwrap() + 5 {
             let client = core::net::Ipv4Addr::from_bits(number).into();
-            sessions.record_failure(Attempt::Token, Some(client), at(u64::from(number) / 10));
+            sessions.record_failure(
+                Attempt::Token,
+                Some(client),
+                at_second(u64::from(number) / 10),
+            );
         }
         assert!(sessions.state.lock().failures.len() <= CLIENTS_MAX);
     }

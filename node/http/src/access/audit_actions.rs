@@ -618,15 +618,23 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
 mod tests {
     use super::*;
 
+    fn placeholders(text: &str) -> Vec<&str> {
+        text.split(' ').filter(|word| word.starts_with('{')).collect()
+    }
+
     #[test]
-    fn both_languages_have_two_verb_forms_and_the_same_targets() {
-        let targets = |text: &'static str| -> Vec<&str> {
-            text.split(' ').filter(|word| word.starts_with('{')).collect()
-        };
+    fn both_languages_have_the_same_placeholders() {
         for (_, swedish, english) in ACTIONS {
-            assert_eq!(targets(swedish), targets(english));
+            assert_eq!(placeholders(swedish), placeholders(english));
+        }
+    }
+
+    #[test]
+    fn every_action_begins_with_two_forms_of_its_verb() {
+        for (_, swedish, english) in ACTIONS {
             for text in [swedish, english] {
-                assert!(text.split(' ').next().unwrap().contains('|'), "{text}");
+                let (verb, _) = text.split_once(' ').unwrap_or((text, ""));
+                assert!(verb.contains('|'), "{text}");
             }
         }
     }

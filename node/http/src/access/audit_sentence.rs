@@ -241,46 +241,69 @@ pub fn actor(who: &str, language: Language) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
+    /// Returns the English sentence for Eva's stored entry with these fields, without her name.
+    fn sentence_for(mut fields: Value) -> String {
+        fields["number"] = json!(1);
+        fields["at"] = json!("2026-01-01T00:00:00Z");
+        fields["who"] = json!("Eva");
+        fields["method"] = json!("POST");
+        let entry: AuditEntry = serde_json::from_value(fields).unwrap();
+        sentence(&entry, Language::English).strip_prefix("Eva (token) ").unwrap().to_owned()
+    }
+
     #[test]
-    fn stored_entries_of_every_release_read_as_sentences() {
-        let id = "ab".repeat(32);
-        for (fields, expected) in [
-            (
-                format!(r#""path":"/share/withdraw","about":"{id}","status":303"#),
-                "requested the withdrawal of a dataset (id abababab).",
-            ),
-            (
-                r#""path":"/share/withdraw","status":403,"title":"{file}” B""#.to_owned(),
-                "tried to request the withdrawal of the dataset “{file}' B”, but was refused.",
-            ),
-            (
-                r#""path":"/share/dataset/publish","status":303"#.to_owned(),
-                "tried to publish a dataset, but nothing changed.",
-            ),
-            (
-                r#""path":"/share/import/do","status":303"#.to_owned(),
-                "tried to import a catalogue, but this older entry does not show the result.",
-            ),
-            (
-                r#""path":"/api/v1/imports","status":200,"dry_run":true"#.to_owned(),
-                "tried to import a catalogue, as a dry run, so nothing changed.",
-            ),
-            (
-                r#""path":"/share/replicas/rule","about":"undo pin agency A B","status":303"#.to_owned(),
-                "removed the replica rule for the agency “A B”.",
-            ),
-            (
-                r#""path":"/share/federation/{deed}","about":"vote","status":303,"choice":"no","changed":true"#
-                    .to_owned(),
-                "voted against a motion.",
-            ),
-            (r#""path":"/later","status":200"#.to_owned(), "made a change of an unknown kind."),
-        ] {
-            let start = r#""number":1,"at":"2026-01-01T00:00:00Z","who":"Eva","method":"POST""#;
-            let entry: AuditEntry = serde_json::from_str(&format!("{{{start},{fields}}}")).unwrap();
-            assert_eq!(sentence(&entry, Language::English), format!("Eva (token) {expected}"));
-        }
+    fn an_entry_without_a_title_is_named_by_its_short_id() {
+        let entry = json!({"path": "/share/withdraw", "about": "ab".repeat(32), "status": 303});
+        assert_eq!(sentence_for(entry), "requested the withdrawal of a dataset (id abababab).");
+    }
+
+    #[test]
+    fn a_title_can_neither_add_a_placeholder_nor_close_its_quotes() {
+        let entry = json!({"path": "/share/withdraw", "status": 403, "title": "{file}” B"});
+        assert_eq!(
+            sentence_for(entry),
+            "tried to request the withdrawal of the dataset “{file}' B”, but was refused."
+        );
+    }
+
+    #[test]
+    fn an_entry_that_shows_no_change_reads_as_an_attempt() {
+        let unchanged = json!({"path": "/share/dataset/publish", "status": 303});
+        assert_eq!(sentence_for(unchanged), "tried to publish a dataset, but nothing changed.");
+
+        let from_older_release = json!({"path": "/share/import/do", "status": 303});
+        assert_eq!(
+            sentence_for(from_older_release),
+            "tried to import a catalogue, but this older entry does not show the result."
+        );
+
+        let dry_run = json!({"path": "/api/v1/imports", "status": 200, "dry_run": true});
+        assert_eq!(
+            sentence_for(dry_run),
+            "tried to import a catalogue, as a dry run, so nothing changed."
+        );
+    }
+
+    #[test]
+    fn the_details_of_an_entry_choose_among_the_actions_of_its_path() {
+        let rule =
+            json!({"path": "/share/replicas/rule", "about": "undo pin agency A B", "status": 303});
+        assert_eq!(sentence_for(rule), "removed the replica rule for the agency “A B”.");
+
+        let vote = json!({
+            "path": "/share/federation/{deed}", "about": "vote", "choice": "no",
+            "status": 303, "changed": true,
+        });
+        assert_eq!(sentence_for(vote), "voted against a motion.");
+    }
+
+    #[test]
+    fn an_unknown_path_still_reads_as_a_sentence() {
+        let entry = json!({"path": "/later", "status": 200});
+        assert_eq!(sentence_for(entry), "made a change of an unknown kind.");
     }
 }

@@ -120,13 +120,13 @@ mod tests {
 
     use super::*;
 
-    const FOR: &str = "x-forwarded-for";
+    const FORWARDED_FOR: &str = "x-forwarded-for";
 
     fn networks(texts: &[&str]) -> Networks {
         Networks::read(&texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>()).unwrap()
     }
 
-    fn request(headers: &[(&'static str, &str)]) -> Parts {
+    fn request_with(headers: &[(&'static str, &str)]) -> Parts {
         let mut request = Request::new(()).into_parts().0;
         for (name, value) in headers {
             request.headers.append(*name, HeaderValue::from_bytes(value.as_bytes()).unwrap());
@@ -135,11 +135,19 @@ mod tests {
     }
 
     /// The staff networks include the trusted proxies 10.9.0.0/16, and the node is at 203.0.113.5.
-    fn check(peer: &str, request: &Parts) -> Result<(), Outside> {
+    const STAFF_CLIENT: &str = "192.0.2.7";
+    const OUTSIDER: &str = "198.51.100.1";
+    const NODE_ADDRESS: &str = "203.0.113.5";
+    const LOCAL_PROXY: &str = "127.0.0.1";
+    /// A trusted proxy within the staff networks.
+    const STAFF_PROXY: &str = "10.9.0.1";
+
+    fn check_from(peer: &str, request: &Parts) -> Result<(), Outside> {
         let listed = networks(&["192.0.2.0/24", "10.0.0.0/8", "2001:db8::/32"]);
-        let staff = StaffNetworks::new(listed, "203.0.113.5".parse().unwrap());
+        let trusted_proxies = networks(&["127.0.0.0/8", "10.9.0.0/16"]);
+        let staff = StaffNetworks::new(listed, NODE_ADDRESS.parse().unwrap());
         let peer = peer.parse().ok().map(|peer| SocketAddr::new(peer, 50_000).into());
-        staff.check(peer, request, &networks(&["127.0.0.0/8", "10.9.0.0/16"]))
+        staff.check(peer, request, &trusted_proxies)
     }
 
     fn outside(address: &str) -> Result<(), Outside> {
@@ -147,65 +155,97 @@ mod tests {
     }
 
     #[test]
-    fn a_direct_client_is_judged_by_its_address_and_the_own_machine_is_inside() {
-        let direct = request(&[("host", "127.0.0.1:4800")]);
-        for peer in ["127.0.0.1", "::1", "203.0.113.5", "::ffff:192.0.2.7", "10.9.0.1"] {
-            assert_eq!(check(peer, &direct), Ok(()), "{peer}");
+    fn the_own_machine_is_inside() {
+        let request = request_with(&[("host", "127.0.0.1:4800")]);
+        for peer in ["127.0.0.1", "::1", NODE_ADDRESS] {
+            assert_eq!(check_from(peer, &request), Ok(()), "{peer}");
         }
-        assert_eq!(check("192.0.2.7", &request(&[("host", "data.example")])), Ok(()));
-        assert_eq!(check("198.51.100.1", &direct), outside("198.51.100.1"));
-        assert_eq!(check("unknown", &direct), Err(Outside::Unreported));
     }
 
     #[test]
-    fn behind_trusted_proxies_only_the_address_that_they_report_counts() {
-        for (reported, expected) in [
-            ("192.0.2.7", Ok(())),
-            ("192.0.2.7:50000", Ok(())),
-            ("[2001:db8::7]:50000", Ok(())),
-            ("192.0.2.7, 10.9.0.1", Ok(())),
-            ("10.9.0.2", Ok(())),
-            ("127.0.0.1", outside("127.0.0.1")),
-            ("198.51.100.1, 10.9.0.1", outside("198.51.100.1")),
-            ("192.0.2.7, 198.51.100.1", outside("198.51.100.1")),
-            ("192.0.2.7, unknown, 10.9.0.1", Err(Outside::Unreported)),
-            ("", Err(Outside::Unreported)),
+    fn a_direct_client_is_judged_by_its_address() {
+        let by_address = request_with(&[("host", "127.0.0.1:4800")]);
+        let by_name = request_with(&[("host", "data.example")]);
+
+        assert_eq!(check_from(STAFF_CLIENT, &by_name), Ok(()));
+        assert_eq!(check_from(&format!("::ffff:{STAFF_CLIENT}"), &by_address), Ok(()));
+        assert_eq!(check_from(STAFF_PROXY, &by_address), Ok(()));
+        assert_eq!(check_from(OUTSIDER, &by_address), outside(OUTSIDER));
+        assert_eq!(check_from("unknown", &by_address), Err(Outside::Unreported));
+    }
+
+    #[test]
+    fn a_staff_address_that_a_trusted_proxy_reports_is_inside() {
+        // The staff networks include 192.0.2.0/24, 10.0.0.0/8 and 2001:db8::/32.
+        for reported in ["192.0.2.7", "192.0.2.7:50000", "[2001:db8::7]:50000", "10.9.0.2"] {
+            let request = request_with(&[(FORWARDED_FOR, reported)]);
+            assert_eq!(check_from(LOCAL_PROXY, &request), Ok(()), "{reported}");
+        }
+    }
+
+    #[test]
+    fn behind_trusted_proxies_only_the_last_address_before_them_counts() {
+        for (chain, expected) in [
+            (vec![STAFF_CLIENT, STAFF_PROXY], Ok(())),
+            (vec![OUTSIDER, STAFF_PROXY], outside(OUTSIDER)),
+            (vec![STAFF_CLIENT, OUTSIDER], outside(OUTSIDER)),
+            (vec![LOCAL_PROXY], outside(LOCAL_PROXY)),
+            (vec![STAFF_CLIENT, "unknown", STAFF_PROXY], Err(Outside::Unreported)),
+            (vec![], Err(Outside::Unreported)),
         ] {
-            assert_eq!(check("127.0.0.1", &request(&[(FOR, reported)])), expected, "{reported}");
+            let request = request_with(&[(FORWARDED_FOR, &chain.join(", "))]);
+            assert_eq!(check_from(LOCAL_PROXY, &request), expected, "{chain:?}");
         }
-        let two_lines = request(&[(FOR, "192.0.2.7"), (FOR, "å, 198.51.100.1")]);
-        assert_eq!(check("127.0.0.1", &two_lines), outside("198.51.100.1"));
     }
 
     #[test]
-    fn a_socket_is_a_trusted_proxy_and_only_the_operator_connects_directly() {
+    fn a_header_line_that_is_not_ascii_still_reports_its_last_address() {
+        let last_line = format!("å, {OUTSIDER}");
+        let request = request_with(&[(FORWARDED_FOR, STAFF_CLIENT), (FORWARDED_FOR, &last_line)]);
+        assert_eq!(check_from(LOCAL_PROXY, &request), outside(OUTSIDER));
+    }
+
+    /// Checks a request with one header that arrives on the Unix socket.
+    fn check_on_socket(is_operator: bool, header: (&'static str, &str)) -> Result<(), Outside> {
         let staff = StaffNetworks::new(networks(&["0.0.0.0/1"]), SOCKET_PEER);
-        let check = |is_operator, headers: &[(&'static str, &str)]| {
-            let remote = Remote { address: SocketAddr::new(SOCKET_PEER, 0), is_operator };
-            staff.check(Some(remote), &request(headers), &Networks::default())
-        };
-        for is_operator in [false, true] {
-            assert_eq!(check(is_operator, &[(FOR, "10.0.0.7")]), Ok(()));
-            assert_eq!(check(is_operator, &[(FOR, "198.51.100.1")]), outside("198.51.100.1"));
-            assert_eq!(check(is_operator, &[("host", "data.example")]), Err(Outside::Unreported));
-        }
-        assert_eq!(check(false, &[("host", "localhost")]), Err(Outside::Unreported));
-        assert_eq!(check(true, &[("host", "localhost")]), Ok(()));
+        let remote = Remote { address: SocketAddr::new(SOCKET_PEER, 0), is_operator };
+        staff.check(Some(remote), &request_with(&[header]), &Networks::default())
     }
 
     #[test]
-    fn a_proxy_that_is_set_up_wrongly_lets_nobody_in() {
-        assert_eq!(
-            check("10.1.0.1", &request(&[(FOR, "192.0.2.7")])),
-            Err(Outside::UntrustedProxy)
-        );
+    fn a_socket_is_a_trusted_proxy() {
+        let staff_address = "10.0.0.7";
+        for is_operator in [false, true] {
+            let check = |header| check_on_socket(is_operator, header);
+            assert_eq!(check((FORWARDED_FOR, staff_address)), Ok(()));
+            assert_eq!(check((FORWARDED_FOR, OUTSIDER)), outside(OUTSIDER));
+            assert_eq!(check(("host", "data.example")), Err(Outside::Unreported));
+        }
+    }
 
-        let mut bare_nginx = request(&[("host", "127.0.0.1:4800")]);
-        bare_nginx.version = Version::HTTP_10;
-        let others = [request(&[("host", "data.example")]), request(&[("x-real-ip", "192.0.2.7")])];
-        for request in others.iter().chain([&bare_nginx]) {
-            assert_eq!(check("127.0.0.1", request), Err(Outside::Unreported), "{request:?}");
-            assert_eq!(check("10.9.0.1", request), Err(Outside::Unreported), "{request:?}");
+    #[test]
+    fn only_the_operator_uses_the_socket_directly() {
+        for (is_operator, expected) in [(true, Ok(())), (false, Err(Outside::Unreported))] {
+            assert_eq!(check_on_socket(is_operator, ("host", "localhost")), expected);
+        }
+    }
+
+    #[test]
+    fn an_untrusted_proxy_in_the_staff_networks_lets_nobody_in() {
+        let request = request_with(&[(FORWARDED_FOR, STAFF_CLIENT)]);
+        assert_eq!(check_from("10.1.0.1", &request), Err(Outside::UntrustedProxy));
+    }
+
+    #[test]
+    fn a_trusted_proxy_that_reports_no_address_lets_nobody_in() {
+        let only_host = request_with(&[("host", "data.example")]);
+        let wrong_header = request_with(&[("x-real-ip", STAFF_CLIENT)]);
+        let mut default_nginx = request_with(&[("host", "127.0.0.1:4800")]);
+        default_nginx.version = Version::HTTP_10;
+
+        for request in [only_host, wrong_header, default_nginx] {
+            assert_eq!(check_from(LOCAL_PROXY, &request), Err(Outside::Unreported), "{request:?}");
+            assert_eq!(check_from(STAFF_PROXY, &request), Err(Outside::Unreported), "{request:?}");
         }
     }
 }

@@ -242,15 +242,19 @@ mod tests {
 
     #[test]
     fn a_cell_has_as_many_whole_urls_as_a_spreadsheet_holds() {
-        let form = |number: usize| Distribution {
-            access_url: vec![format!("https://data.provby.example/{number:04}")],
-            ..Distribution::default()
-        };
-        let distribution = (0..8_760).map(|number| form(number / 2)).collect();
+        let url = |number: usize| format!("https://data.provby.example/{number:04}");
+        let distribution_at =
+            |url| Distribution { access_url: vec![url], ..Distribution::default() };
+        // Each URL occurs twice.
+        let distribution = (0..8_760).map(|number| distribution_at(url(number / 2))).collect();
+
         let cell = files(&Resource { distribution, ..Resource::default() });
+
         assert!(cell.len() <= CELL_CHARS_MAX);
-        let addresses: Vec<&str> = cell.split(' ').collect();
-        assert!(addresses.len() > 900);
-        assert!(addresses.iter().all(|address| address.len() == 32), "{:?}", addresses.last());
+        let listed: Vec<&str> = cell.split(' ').collect();
+        assert!(listed.len() > 900);
+        for listed_url in listed {
+            assert_eq!(listed_url.len(), url(0).len(), "{listed_url} is cut");
+        }
     }
 }

@@ -133,7 +133,7 @@ pub(crate) fn fuzz(text: &str) {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Option<String> {
+    fn evaluate(text: &str) -> Option<String> {
         let now = Timestamp::parse_rfc3339("2026-03-31T10:20:30Z").unwrap();
         moment(text, now).ok().map(|at| at.to_string())
     }
@@ -153,12 +153,12 @@ mod tests {
             ("1900-06-01T00:00:00Z+100YEARS", "2000-06-01T00:00:00Z"),
             ("NOW-100YEARS", "1970-01-01T00:00:00Z"),
         ] {
-            assert_eq!(read(text).as_deref(), Some(expected), "{text}");
+            assert_eq!(evaluate(text).as_deref(), Some(expected), "{text}");
         }
     }
 
     #[test]
-    fn anything_else_is_rejected() {
+    fn an_invalid_or_out_of_range_expression_is_rejected() {
         for bad in [
             "",
             "2026-01-01",
@@ -174,7 +174,7 @@ mod tests {
             "NOW-3000YEARS",
             "igår",
         ] {
-            assert_eq!(read(bad), None, "{bad}");
+            assert_eq!(evaluate(bad), None, "{bad}");
         }
     }
 }

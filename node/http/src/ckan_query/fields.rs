@@ -430,11 +430,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sort_order_is_parsed_or_rejected() {
-        let two = order("score desc, metadata_modified desc").unwrap();
-        assert_eq!(two.len(), 2);
-        assert_eq!(order("id asc").unwrap(), [(SortKey::Basic(Key::Id), false)]);
+    fn a_sort_order_is_a_list_of_fields_with_directions() {
+        let descends = false;
+        assert_eq!(order("id asc").unwrap(), [(SortKey::Basic(Key::Id), descends)]);
+        assert_eq!(order("score desc, metadata_modified desc").unwrap().len(), 2);
         assert_eq!(order(" ").unwrap(), []);
+    }
+
+    #[test]
+    fn an_invalid_sort_order_is_rejected() {
         for bad in ["name", "name up", "views_recent desc", "name asc asc"] {
             assert!(order(bad).is_err(), "{bad}");
         }

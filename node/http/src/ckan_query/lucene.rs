@@ -397,8 +397,9 @@ mod tests {
     use super::*;
 
     /// Formats an expression as an S-expression.
-    fn shown(expression: &Expression) -> String {
-        let list = |list: &[Expression]| list.iter().map(shown).collect::<Vec<_>>().join(" ");
+    fn s_expression(expression: &Expression) -> String {
+        let list =
+            |list: &[Expression]| list.iter().map(s_expression).collect::<Vec<_>>().join(" ");
         match expression {
             Expression::Everything => "*".to_owned(),
             Expression::Term(field, value) => {
@@ -420,23 +421,31 @@ mod tests {
             }
             Expression::All(all) => format!("(and {})", list(all)),
             Expression::Any(any) => format!("(or {})", list(any)),
-            Expression::Not(not) => format!("(not {})", shown(not)),
+            Expression::Not(not) => format!("(not {})", s_expression(not)),
         }
     }
 
-    fn read(text: &str) -> String {
-        shown(&parse(text).unwrap().unwrap())
+    fn parse_to_s_expression(text: &str) -> String {
+        s_expression(&parse(text).unwrap().unwrap())
     }
 
     #[test]
-    fn queries_from_real_clients_are_parsed() {
-        for (text, tree) in [
-            ("*:*", "*"),
-            ("*", "*"),
+    fn boolean_operators_are_parsed() {
+        for (query, tree) in [
             ("luft vatten", "(and luft vatten)"),
             ("luft AND vatten OR mark", "(or (and luft vatten) mark)"),
             ("luft && (vatten || mark)", "(and luft (or vatten mark))"),
-            ("\"luft i stad\" title:mark*", "(and 'luft i stad' title=mark…)"),
+            ("NOT luft", "(not luft)"),
+            ("!luft", "(not luft)"),
+            ("- -luft", "luft"),
+        ] {
+            assert_eq!(parse_to_s_expression(query), tree, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_field_applies_to_the_term_or_group_after_it() {
+        for (query, tree) in [
             ("(groups:a OR groups:b)", "(or groups=a groups=b)"),
             (
                 "groups:(a OR b) -organization:x",
@@ -446,28 +455,52 @@ mod tests {
                 "+capacity:public +state:(active OR draft)",
                 "(and capacity=public (or state=active state=draft))",
             ),
-            ("NOT luft", "(not luft)"),
-            ("!luft", "(not luft)"),
-            ("- -luft", "luft"),
             ("tags: \"x y\"", "tags='x y'"),
-            ("tags:\"x \\\" y\"", "tags='x \" y'"),
             ("tags:-x", "(not tags=x)"),
-            ("tags:a\\:b", "tags=a:b"),
             ("title:(luft -vatten)", "(and title=luft (not title=vatten))"),
-            ("luft^4 vatten^0.5", "(and luft vatten)"),
+        ] {
+            assert_eq!(parse_to_s_expression(query), tree, "{query}");
+        }
+    }
+
+    #[test]
+    fn wildcards_and_ranges_are_parsed() {
+        for (query, tree) in [
+            ("*:*", "*"),
+            ("*", "*"),
             ("tags:*", "tags=…"),
+            ("\"luft i stad\" title:mark*", "(and 'luft i stad' title=mark…)"),
             ("tags:[* TO *]", "tags=[..]"),
             (
                 "metadata_modified:[2026-01-01T00:00:00Z TO *]",
                 "metadata_modified=[2026-01-01T00:00:00Z..]",
             ),
             ("m:{NOW-1DAY TO \"2026-01-01T00:00:00Z\"]", "m={NOW-1DAY..2026-01-01T00:00:00Z]"),
+        ] {
+            assert_eq!(parse_to_s_expression(query), tree, "{query}");
+        }
+    }
+
+    #[test]
+    fn text_that_only_looks_like_syntax_is_a_plain_term() {
+        for (query, tree) in [
+            ("tags:\"x \\\" y\"", "tags='x \" y'"),
+            ("tags:a\\:b", "tags=a:b"),
             ("\\AND", "AND"),
             ("and or", "(and and or)"),
             ("gtfs-rt 3-4", "(and gtfs-rt 3-4)"),
         ] {
-            assert_eq!(read(text), tree, "{text}");
+            assert_eq!(parse_to_s_expression(query), tree, "{query}");
         }
+    }
+
+    #[test]
+    fn boosts_are_ignored() {
+        assert_eq!(parse_to_s_expression("luft^4 vatten^0.5"), "(and luft vatten)");
+    }
+
+    #[test]
+    fn a_blank_query_has_no_expression() {
         assert_eq!(parse("  "), Ok(None));
     }
 
@@ -503,6 +536,10 @@ mod tests {
         ] {
             assert!(parse(text).is_err(), "{text}: {:?}", parse(text));
         }
+    }
+
+    #[test]
+    fn the_size_of_a_query_is_limited() {
         assert_eq!(parse(&"(".repeat(100)), Err(LuceneError::TooDeep));
         assert_eq!(parse(&"a ".repeat(TERMS_MAX + 1)), Err(LuceneError::TooManyTerms));
         assert_eq!(parse(&"a".repeat(QUERY_BYTES_MAX + 1)), Err(LuceneError::TooLong));

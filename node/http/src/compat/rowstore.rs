@@ -472,10 +472,16 @@ mod tests {
 
     #[test]
     fn parameters_are_parsed_as_in_rowstore() {
-        let parameters = RowStoreQuery::read("_limit=500&_offset=-1&%C3%85r=+2024&tom").unwrap();
-        assert_eq!((parameters.limit, parameters.offset), (Some(500), 0));
-        let columns = [("år".to_owned(), "2024".to_owned()), ("tom".to_owned(), String::new())];
-        assert_eq!(parameters.columns, columns);
+        let query = RowStoreQuery::read("_limit=500&_offset=-1&%C3%85r=+2024&tom").unwrap();
+
+        assert_eq!(query.limit, Some(500));
+        assert_eq!(query.offset, 0);
+        let filters = [("år".to_owned(), "2024".to_owned()), ("tom".to_owned(), String::new())];
+        assert_eq!(query.columns, filters);
+    }
+
+    #[test]
+    fn a_limit_must_be_a_number_and_zero_means_the_default() {
         assert_eq!(RowStoreQuery::read("_limit=0").unwrap(), RowStoreQuery::default());
         assert!(RowStoreQuery::read("_limit=many").is_err());
     }

@@ -48,32 +48,41 @@ mod tests {
     use super::*;
     use crate::error::ApiError;
 
-    type Failure = fn() -> io::Error;
+    /// The process, and the whole system, has too many open files.
+    const EMFILE: i32 = 24;
+    const ENFILE: i32 = 23;
+
+    /// Asserts that publishing, uploading and caching all give this hint for a disk error.
+    #[track_caller]
+    fn assert_hint_for_disk_error(error: fn() -> io::Error, hint: &str) {
+        let responses: [ApiError; 3] = [
+            PublishError::Disk(error()).into(),
+            UploadError::Disk(error()).into(),
+            CacheError::Disk(error()).into(),
+        ];
+        for response in responses {
+            assert_eq!(response.problem.hint.as_deref(), Some(hint), "{}", error());
+        }
+    }
 
     #[test]
     fn a_parser_that_lacks_file_descriptors_is_not_blamed_on_memory() {
-        let error = ReadError::NotStarted(io::Error::from_raw_os_error(24));
+        let error = ReadError::NotStarted(io::Error::from_raw_os_error(EMFILE));
         let response = ApiError::from(PublishError::from(error));
         assert_eq!(response.problem.hint.as_deref(), Some(HINT_OPEN_FILES));
     }
 
     #[test]
     fn only_a_full_disk_gets_the_hint_to_free_space() {
-        let cases: [(Failure, &str); 4] = [
-            (|| io::ErrorKind::StorageFull.into(), HINT_DISK),
-            (|| io::Error::from_raw_os_error(24), HINT_OPEN_FILES),
-            (|| io::Error::other(io::Error::from_raw_os_error(23)), HINT_OPEN_FILES),
-            (|| io::ErrorKind::PermissionDenied.into(), HINT_OTHER),
-        ];
-        for (error, hint) in cases {
-            let responses: [ApiError; 3] = [
-                PublishError::Disk(error()).into(),
-                UploadError::Disk(error()).into(),
-                CacheError::Disk(error()).into(),
-            ];
-            for response in responses {
-                assert_eq!(response.problem.hint.as_deref(), Some(hint), "{}", error());
-            }
-        }
+        assert_hint_for_disk_error(|| io::ErrorKind::StorageFull.into(), HINT_DISK);
+        assert_hint_for_disk_error(|| io::ErrorKind::PermissionDenied.into(), HINT_OTHER);
+    }
+
+    #[test]
+    fn a_lack_of_file_descriptors_has_its_own_hint() {
+        assert_hint_for_disk_error(|| io::Error::from_raw_os_error(EMFILE), HINT_OPEN_FILES);
+
+        let wrapped = || io::Error::other(io::Error::from_raw_os_error(ENFILE));
+        assert_hint_for_disk_error(wrapped, HINT_OPEN_FILES);
     }
 }

@@ -420,50 +420,64 @@ pub(crate) fn fuzz(name: &str) {
 mod tests {
     use super::*;
 
-    fn reach(first: u64, last: u64) -> Reach {
+    fn log_with_changes(first: u64, last: u64) -> Reach {
         Reach { origin: 0xab, first, last }
     }
 
-    fn named(part: &str, reach: &Reach) -> Result<FeedNode, u16> {
+    fn find_node(part: &str, reach: &Reach) -> Result<FeedNode, u16> {
         let name = format!("{}.{part}", origin_of(reach));
         FeedNode::named(&name, reach).map_err(|refusal| refusal.problem.status)
     }
 
     #[test]
     fn node_names_round_trip() {
-        let reach = reach(1, 25_000);
+        let log = log_with_changes(1, 25_000);
         let id = EntityId::from_bytes([7; 16]);
-        for part in [
+
+        for node in [
             FeedNode::Range(2),
             FeedNode::Page(249),
             FeedNode::Page(0),
             FeedNode::Before(None),
             FeedNode::Before(Some(id)),
         ] {
-            let name = part.name(&reach);
-            assert_eq!(FeedNode::named(name.trim_start_matches('/'), &reach).unwrap(), part);
-        }
-        for nothing in ["", "x1", "p", "p-1", "p250", "s3", "bb", "é"] {
-            assert_eq!(named(nothing, &reach), Err(404), "{nothing}");
+            let name = node.name(&log);
+            assert_eq!(FeedNode::named(name.trim_start_matches('/'), &log).unwrap(), node);
         }
     }
 
     #[test]
-    fn nodes_of_another_log_or_of_pruned_changes_are_gone() {
-        let reach = reach(20_050, 25_000);
-        assert_eq!(named("p199", &reach), Err(410));
-        assert_eq!(named("p200", &reach), Ok(FeedNode::Page(200)));
-        assert_eq!(named("s1", &reach), Err(410));
-        let other = FeedNode::named("00000000000000cd.p1", &reach).unwrap_err();
-        assert_eq!(other.problem.status, 410);
+    fn a_malformed_or_future_node_is_not_found() {
+        // These changes fill the pages p0 to p249, in the ranges s0 to s2.
+        let log = log_with_changes(1, 25_000);
+        for name in ["", "x1", "p", "p-1", "p250", "s3", "bb", "é"] {
+            assert_eq!(find_node(name, &log), Err(404), "{name}");
+        }
+    }
+
+    #[test]
+    fn nodes_of_pruned_changes_are_gone() {
+        // Page p199 and range s1 both end with change 20,000.
+        let log = log_with_changes(20_050, 25_000);
+
+        assert_eq!(find_node("p199", &log), Err(410));
+        assert_eq!(find_node("s1", &log), Err(410));
+        assert_eq!(find_node("p200", &log), Ok(FeedNode::Page(200)));
+    }
+
+    #[test]
+    fn nodes_of_another_log_are_gone() {
+        let log = Reach { origin: 0xab, first: 20_050, last: 25_000 };
+        let error = FeedNode::named("00000000000000cd.p1", &log).unwrap_err();
+        assert_eq!(error.problem.status, 410);
     }
 
     #[test]
     fn a_page_is_full_when_its_last_change_has_happened() {
         assert_eq!(FeedNode::Page(0).changes(), (1, 100));
         assert_eq!(FeedNode::Range(1).changes(), (10_001, 20_000));
-        assert!(!FeedNode::Page(0).is_full(&reach(1, 99)));
-        assert!(FeedNode::Page(0).is_full(&reach(1, 100)));
-        assert!(!FeedNode::Root.is_full(&reach(1, u64::MAX - 1)));
+        assert!(!FeedNode::Page(0).is_full(&log_with_changes(1, 99)));
+        assert!(FeedNode::Page(0).is_full(&log_with_changes(1, 100)));
+        assert!(!FeedNode::Root.is_full(&log_with_changes(1, u64::MAX - 1)));
     }
 }

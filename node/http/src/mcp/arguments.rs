@@ -139,7 +139,7 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
 mod tests {
     use super::*;
 
-    fn check(given: Value) -> Result<Value, String> {
+    fn conform_to_example_schema(given: Value) -> Result<Value, String> {
         let order = json!({
             "column": { "type": "string" },
             "way": { "type": "string", "enum": ["asc", "desc"] },
@@ -159,10 +159,15 @@ mod tests {
     #[test]
     fn a_value_with_one_reading_is_converted() {
         assert_eq!(
-            check(json!({ "id": 2025, "limit": "20", "all": "true", "sort": "År" })),
+            conform_to_example_schema(
+                json!({ "id": 2025, "limit": "20", "all": "true", "sort": "År" })
+            ),
             Ok(json!({ "id": "2025", "limit": 20, "all": true, "sort": [{ "column": "År" }] }))
         );
-        assert_eq!(check(json!({ "id": "a", "limit": null })), Ok(json!({ "id": "a" })));
+        assert_eq!(
+            conform_to_example_schema(json!({ "id": "a", "limit": null })),
+            Ok(json!({ "id": "a" }))
+        );
     }
 
     #[test]
@@ -182,7 +187,7 @@ mod tests {
             (json!({ "id": "a", "sort": ["a", { "by": "b" }] }), "sort[1].by is not an argument"),
             (json!({ "id": "a", "sort": { "way": "up" } }), "sort[0].way must be one of asc, desc"),
         ] {
-            assert_eq!(check(given), Err(error.to_owned()));
+            assert_eq!(conform_to_example_schema(given), Err(error.to_owned()));
         }
     }
 }

@@ -292,15 +292,19 @@ mod tests {
 
     #[test]
     fn secrets_in_a_url_are_not_logged() {
-        for (name, noted) in [
+        for (name, logged) in [
             ("3fa4b21c", "3fa4b21c"),
             ("https://data.example.org/d/1", "https://data.example.org/d/1"),
             ("https://anna:hemlig@data.example.org/a@b?key=7", "https://data.example.org/a@b"),
             ("https://hemlig@data.example.org", "https://data.example.org"),
             ("ett\nnamn", "ettnamn"),
         ] {
-            assert_eq!(without_secrets(name), noted);
+            assert_eq!(without_secrets(name), logged);
         }
+    }
+
+    #[test]
+    fn a_long_name_is_cut() {
         assert_eq!(without_secrets(&"ö".repeat(1_000)).chars().count(), ABOUT_CHARS_MAX);
     }
 }

@@ -220,43 +220,56 @@ impl<T: Unpin> HttpBody for GuardedBody<T> {
 mod tests {
     use super::*;
 
-    fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {
+    /// Returns the client of a request from `peer` with these `X-Forwarded-For` lines. The trusted
+    /// proxies are 127.0.0.1 and 10.0.0.0/8.
+    fn client_ip(peer: &str, forwarded_for: &[&str]) -> String {
+        let proxies = Networks::read(&["127.0.0.1".to_owned(), "10.0.0.0/8".to_owned()]).unwrap();
         let mut headers = HeaderMap::new();
-        for (name, value) in pairs {
-            headers.append(*name, value.parse().unwrap());
+        for line in forwarded_for {
+            headers.append("x-forwarded-for", line.parse().unwrap());
         }
-        headers
+        forwarded_client_ip(peer.parse().unwrap(), &headers, &proxies).to_string()
     }
 
     #[test]
     fn only_trusted_proxies_can_report_the_client_address() {
-        let proxies = Networks::read(&["127.0.0.1".to_owned(), "10.0.0.0/8".to_owned()]).unwrap();
-        let client = |peer: &str, named: &[(&'static str, &str)]| {
-            forwarded_client_ip(peer.parse().unwrap(), &headers(named), &proxies).to_string()
-        };
-        let name = "x-forwarded-for";
-        assert_eq!(client("127.0.0.1", &[]), "127.0.0.1");
-        assert_eq!(client("127.0.0.1", &[(name, "192.0.2.1")]), "192.0.2.1");
-        // Earlier addresses may be forged by the client, and are ignored.
-        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, 192.0.2.1, 10.1.1.1")]), "192.0.2.1");
-        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1"), (name, "192.0.2.1")]), "192.0.2.1");
-        assert_eq!(client("127.0.0.1", &[(name, "1.1.1.1, nonsense")]), "127.0.0.1");
-        assert_eq!(client("198.51.100.1", &[(name, "192.0.2.1")]), "198.51.100.1");
+        let (trusted_proxy, stranger) = ("127.0.0.1", "198.51.100.1");
+        let unix_socket = crate::connection::SOCKET_PEER.to_string();
+        let forwarded_for = ["192.0.2.1"];
 
-        let socket = crate::connection::SOCKET_PEER.to_string();
-        assert_eq!(client(&socket, &[(name, "192.0.2.1")]), "192.0.2.1");
+        assert_eq!(client_ip(trusted_proxy, &forwarded_for), "192.0.2.1");
+        assert_eq!(client_ip(&unix_socket, &forwarded_for), "192.0.2.1");
+        assert_eq!(client_ip(stranger, &forwarded_for), stranger);
+    }
+
+    #[test]
+    fn addresses_that_the_client_may_have_forged_are_ignored() {
+        // The client put 1.1.1.1 in the header, and 10.1.1.1 is another trusted proxy.
+        let proxy = "127.0.0.1";
+        assert_eq!(client_ip(proxy, &["1.1.1.1, 192.0.2.1, 10.1.1.1"]), "192.0.2.1");
+        assert_eq!(client_ip(proxy, &["1.1.1.1", "192.0.2.1"]), "192.0.2.1");
+    }
+
+    #[test]
+    fn a_proxy_that_reports_no_valid_address_is_the_client() {
+        let proxy = "127.0.0.1";
+        assert_eq!(client_ip(proxy, &[]), proxy);
+        assert_eq!(client_ip(proxy, &["1.1.1.1, nonsense"]), proxy);
     }
 
     #[tokio::test]
     async fn a_large_response_holds_its_memory_until_it_is_sent() {
         let limits = Arc::new(crate::limits::Limits::default());
-        let client = Client::at("192.0.2.1".parse().unwrap());
-        let context = RequestContext { client, limits };
-        let long = || Response::new(Body::from(vec![0; 60 * 1024 * 1024]));
-        let first = metered_response(long(), &context);
-        assert_eq!(first.body().size_hint().exact(), Some(60 * 1024 * 1024));
-        assert_eq!(metered_response(long(), &context).status(), 503);
-        drop(first);
-        assert_eq!(metered_response(long(), &context).status(), 200);
+        let context = RequestContext { client: Client::at("192.0.2.1".parse().unwrap()), limits };
+        // One client has room for only one response of this size.
+        let bytes = 60 * 1024 * 1024;
+        let respond = || metered_response(Response::new(Body::from(vec![0; bytes])), &context);
+
+        let unsent = respond();
+        assert_eq!(unsent.body().size_hint().exact(), Some(bytes as u64));
+        assert_eq!(respond().status(), 503);
+
+        drop(unsent);
+        assert_eq!(respond().status(), 200);
     }
 }

@@ -151,32 +151,47 @@ pub async fn count(State(app): State<App>, request: Request, next: Next) -> Resp
 mod tests {
     use super::*;
 
-    #[test]
-    fn crawlers_prefetches_and_nodes_are_not_counted() {
-        let kind = |name: &str, header: Option<(&'static str, &str)>| {
-            let mut headers = HeaderMap::new();
-            headers.insert(USER_AGENT, name.parse().unwrap());
-            if let Some((name, value)) = header {
-                headers.insert(name, value.parse().unwrap());
-            }
-            Visitor::of(&Method::GET, &headers)
-        };
-        let firefox = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
-        assert_eq!(kind(firefox, None), Visitor::Person);
-        assert_eq!(kind(firefox, Some((TYPING, "1"))), Visitor::Typing);
-        assert_eq!(kind(firefox, Some(("sec-purpose", "prefetch"))), Visitor::Uncounted);
-        assert_eq!(Visitor::of(&Method::HEAD, &HeaderMap::new()), Visitor::Uncounted);
-        for name in ["curl/8.14", "python-requests/2.32", "Microsoft.Data.Mashup", "dela/0.1", ""] {
-            assert_eq!(kind(name, None), Visitor::Program, "{name}");
+    const FIREFOX: &str = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
+
+    fn visitor_with(user_agent: &str, other_headers: &[(&'static str, &str)]) -> Visitor {
+        let mut headers = HeaderMap::new();
+        headers.insert(USER_AGENT, user_agent.parse().unwrap());
+        for (name, value) in other_headers {
+            headers.insert(*name, value.parse().unwrap());
         }
-        for name in [
+        Visitor::of(&Method::GET, &headers)
+    }
+
+    #[test]
+    fn a_browser_is_a_person_who_may_be_typing() {
+        assert_eq!(visitor_with(FIREFOX, &[]), Visitor::Person);
+        assert_eq!(visitor_with(FIREFOX, &[(TYPING, "1")]), Visitor::Typing);
+    }
+
+    #[test]
+    fn prefetches_and_head_requests_are_not_counted() {
+        assert_eq!(visitor_with(FIREFOX, &[("sec-purpose", "prefetch")]), Visitor::Uncounted);
+        assert_eq!(Visitor::of(&Method::HEAD, &HeaderMap::new()), Visitor::Uncounted);
+    }
+
+    #[test]
+    fn scripts_and_tools_count_as_programs() {
+        for agent in ["curl/8.14", "python-requests/2.32", "Microsoft.Data.Mashup", "dela/0.1", ""]
+        {
+            assert_eq!(visitor_with(agent, &[]), Visitor::Program, "{agent}");
+        }
+    }
+
+    #[test]
+    fn crawlers_and_other_nodes_are_not_counted() {
+        for agent in [
             "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)",
             "Mozilla/5.0 AppleWebKit/537.36 (compatible; GPTBot/1.2; +https://openai.com/gptbot)",
             "facebookexternalhit/1.1",
             "ckanext-harvest",
             "Dela/0.1 (+https://data.exempelby.example)",
         ] {
-            assert_eq!(kind(name, None), Visitor::Uncounted, "{name}");
+            assert_eq!(visitor_with(agent, &[]), Visitor::Uncounted, "{agent}");
         }
     }
 }

@@ -179,20 +179,31 @@ mod tests {
 
     #[test]
     fn names_with_a_leading_underscore_are_reserved_and_all_others_are_filters() {
-        let question =
+        let request =
             TableRequest::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
-        assert_eq!((question.file.as_deref(), question.index()), (Some("a.csv"), 1));
-        let query = question.query().unwrap();
-        assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
-        assert_eq!(TableRequest::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);
-        assert_eq!(
-            TableRequest::read("a__groupby&b__sum=&c=").unwrap().non_empty_pairs().count(),
-            2
-        );
-        assert_eq!(
-            TableRequest::read("_table=&_edition=&_file=").unwrap(),
-            TableRequest::default()
-        );
+
+        assert_eq!(request.file.as_deref(), Some("a.csv"));
+        assert_eq!(request.index(), 1);
+        assert_eq!(request.query().unwrap().filters.len(), 2, "an empty field is not a filter");
+    }
+
+    #[test]
+    fn an_operator_that_takes_no_value_counts_although_it_is_empty() {
+        let with_filter = TableRequest::read("Halt__isnull=").unwrap();
+        assert_eq!(with_filter.query().unwrap().filters.len(), 1);
+
+        let with_aggregates = TableRequest::read("a__groupby&b__sum=&c=").unwrap();
+        assert_eq!(with_aggregates.non_empty_pairs().count(), 2);
+    }
+
+    #[test]
+    fn empty_reserved_parameters_are_ignored() {
+        let request = TableRequest::read("_table=&_edition=&_file=").unwrap();
+        assert_eq!(request, TableRequest::default());
+    }
+
+    #[test]
+    fn a_table_index_must_be_a_number() {
         assert!(TableRequest::read("_table=x").is_err());
     }
 }

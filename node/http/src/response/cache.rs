@@ -120,20 +120,23 @@ mod tests {
     async fn a_response_is_built_once_and_its_memory_is_released() {
         let cache = ResponseCache::default();
         let limits = Arc::new(Limits::default());
-        let first = context(&limits, "192.0.2.1");
-        let other = context(&limits, "192.0.2.2");
-        let long = || Ok(vec![1; 50 * 1024 * 1024]);
-        let unwanted = || -> ApiResult<Vec<u8>> { unreachable!("it is cached") };
-        let read = cache.shared("a", Some(&first), long).unwrap();
-        let again = cache.shared("a", Some(&other), unwanted).unwrap();
-        assert_eq!(read.as_ptr(), again.as_ptr());
-        // The first client has reached its limit. The client that only read the cached body has
-        // not.
-        assert_eq!(cache.shared("b", Some(&first), long).unwrap_err().problem.status, 503);
-        let small = cache.shared("c", Some(&other), || Ok(vec![1; 1024])).unwrap();
-        drop((read, again, small));
+        let builder = context(&limits, "192.0.2.1");
+        let reader = context(&limits, "192.0.2.2");
+        let build_large = || Ok(vec![1; 50 * 1024 * 1024]);
+        let never_build = || -> ApiResult<Vec<u8>> { unreachable!("it is cached") };
+
+        let built = cache.shared("a", Some(&builder), build_large).unwrap();
+        let cached = cache.shared("a", Some(&reader), never_build).unwrap();
+        assert_eq!(built.as_ptr(), cached.as_ptr());
+
+        // Only the client that built the body is charged for its memory.
+        let over_limit = cache.shared("b", Some(&builder), build_large).unwrap_err();
+        assert_eq!(over_limit.problem.status, 503);
+        let within_limit = cache.shared("c", Some(&reader), || Ok(vec![1; 1024])).unwrap();
+
+        drop((built, cached, within_limit));
         tokio::time::sleep(3 * IDLE_TIMEOUT).await;
         assert!(cache.cached.lock().is_empty());
-        assert!(cache.shared("b", Some(&first), long).is_ok());
+        assert!(cache.shared("b", Some(&builder), build_large).is_ok());
     }
 }

@@ -218,7 +218,7 @@ pub fn fuzz(headers: &HeaderMap) {
 mod tests {
     use super::*;
 
-    fn request(pairs: &[(axum::http::HeaderName, &str)]) -> ConditionalRequest {
+    fn request_with(pairs: &[(axum::http::HeaderName, &str)]) -> ConditionalRequest {
         let mut headers = HeaderMap::new();
         for (name, value) in pairs {
             headers.append(name.clone(), value.parse().unwrap());
@@ -226,36 +226,77 @@ mod tests {
         ConditionalRequest { path: String::new(), query: String::new(), headers, is_head: false }
     }
 
-    fn status(version: Version, pairs: &[(axum::http::HeaderName, &str)]) -> u16 {
-        let response = version.answer(&request(pairs), "text/plain", || Ok(b"x".to_vec())).unwrap();
+    fn status_for(version: Version, pairs: &[(axum::http::HeaderName, &str)]) -> u16 {
+        let response =
+            version.answer(&request_with(pairs), "text/plain", || Ok(b"x".to_vec())).unwrap();
         response.status().as_u16()
+    }
+
+    const FIRST_SECOND: &str = "Thu, 01 Jan 1970 00:00:01 GMT";
+    const NEXT_SECOND: &str = "Thu, 01 Jan 1970 00:00:02 GMT";
+
+    fn modified_in_first_second() -> Version {
+        Version::of("x").with("a").modified_at(Some(Timestamp::from_millis(1_000)))
+    }
+
+    fn full_response(version: Version) -> Response {
+        version.answer(&request_with(&[]), "text/plain", || Ok(vec![])).unwrap()
+    }
+
+    fn etag_of(version: &Version) -> String {
+        full_response(version.clone()).headers()[ETAG].to_str().unwrap().to_owned()
+    }
+
+    fn never_build_body() -> ApiResult<Vec<u8>> {
+        unreachable!("the body is not needed")
     }
 
     #[test]
     fn the_body_is_not_built_for_a_client_that_has_it() {
-        let version = Version::of("x").with("a").modified_at(Some(Timestamp::from_millis(1_000)));
-        let whole = version.clone().answer(&request(&[]), "text/plain", || Ok(vec![])).unwrap();
-        let tag = whole.headers()[ETAG].to_str().unwrap().to_owned();
-        assert_eq!(whole.headers()[LAST_MODIFIED], "Thu, 01 Jan 1970 00:00:01 GMT");
-        let unwanted = || -> ApiResult<Vec<u8>> { unreachable!("the body is not needed") };
-        let held = request(&[(IF_NONE_MATCH, &format!("\"other\", W/{tag}"))]);
-        let response = version.clone().answer(&held, "text/plain", unwanted).unwrap();
+        let version = modified_in_first_second();
+        let tags = format!("\"other\", W/{}", etag_of(&version));
+        let request = request_with(&[(IF_NONE_MATCH, &tags)]);
+
+        let response = version.answer(&request, "text/plain", never_build_body).unwrap();
+
         assert_eq!(response.status(), StatusCode::NOT_MODIFIED);
-        let head = ConditionalRequest { is_head: true, ..request(&[]) };
-        let response = version.clone().answer(&head, "text/plain", unwanted).unwrap();
-        assert_eq!(
-            (response.status().as_u16(), &response.headers()[ETAG]),
-            (200, &whole.headers()[ETAG])
-        );
-        let since = (IF_MODIFIED_SINCE, "Thu, 01 Jan 1970 00:00:01 GMT");
-        assert_eq!(status(version.clone(), std::slice::from_ref(&since)), 304);
-        let later = (IF_MODIFIED_SINCE, "Thu, 01 Jan 1970 00:00:02 GMT");
-        assert_eq!(status(version.clone(), std::slice::from_ref(&later)), 304);
+    }
+
+    #[test]
+    fn the_body_is_not_built_for_a_head_request() {
+        let version = modified_in_first_second();
+        let etag = etag_of(&version);
+        let head = ConditionalRequest { is_head: true, ..request_with(&[]) };
+
+        let response = version.answer(&head, "text/plain", never_build_body).unwrap();
+
+        assert_eq!(response.status(), 200);
+        assert_eq!(response.headers()[ETAG], etag);
+    }
+
+    #[test]
+    fn a_copy_from_the_time_of_modification_or_later_is_current() {
+        let version = modified_in_first_second();
+        assert_eq!(full_response(version.clone()).headers()[LAST_MODIFIED], FIRST_SECOND);
+
+        for since in [FIRST_SECOND, NEXT_SECOND] {
+            assert_eq!(status_for(version.clone(), &[(IF_MODIFIED_SINCE, since)]), 304);
+        }
+    }
+
+    #[test]
+    fn a_signed_time_must_match_exactly() {
         let signed = Version::of("x").signed_at(Timestamp::from_millis(1_000));
-        assert_eq!(status(signed.clone(), std::slice::from_ref(&since)), 304);
-        assert_eq!(status(signed, &[later]), 200);
-        // The entity tag takes precedence, and it differs.
-        assert_eq!(status(version.with("b"), &[since, (IF_NONE_MATCH, &tag)]), 200);
+        assert_eq!(status_for(signed.clone(), &[(IF_MODIFIED_SINCE, FIRST_SECOND)]), 304);
+        assert_eq!(status_for(signed, &[(IF_MODIFIED_SINCE, NEXT_SECOND)]), 200);
+    }
+
+    #[test]
+    fn the_entity_tag_takes_precedence_over_the_time() {
+        let old_etag = etag_of(&modified_in_first_second());
+        let changed = modified_in_first_second().with("b");
+        let headers = [(IF_MODIFIED_SINCE, FIRST_SECOND), (IF_NONE_MATCH, &old_etag)];
+        assert_eq!(status_for(changed, &headers), 200);
     }
 
     #[test]

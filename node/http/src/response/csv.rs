@@ -131,7 +131,7 @@ mod tests {
         rows
     }
 
-    fn cell(text: &str) -> String {
+    fn write_and_read_cell(text: &str) -> String {
         let mut table = Table::new(&["a", "b"]);
         table.row();
         table.text(text);
@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn cells_round_trip() {
         for text in ["", "CC0 1.0", "a, b", "\"citat\"", "rad\r\nrad", "rad\nrad", "å \u{1f5fa}"] {
-            assert_eq!(cell(text), text);
+            assert_eq!(write_and_read_cell(text), text);
         }
     }
 
@@ -164,11 +164,14 @@ mod tests {
             "  =1",
             "\n=1",
         ] {
-            assert_eq!(cell(text), format!("'{text}"));
+            assert_eq!(write_and_read_cell(text), format!("'{text}"));
         }
-        // A sign inside a text, or before a plain number, is not escaped.
-        assert_eq!(cell("SE-2021"), "SE-2021");
-        assert_eq!(cell("-1"), "-1");
+    }
+
+    #[test]
+    fn a_sign_inside_a_text_or_before_a_plain_number_is_not_escaped() {
+        assert_eq!(write_and_read_cell("SE-2021"), "SE-2021");
+        assert_eq!(write_and_read_cell("-1"), "-1");
     }
 
     #[test]

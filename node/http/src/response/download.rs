@@ -217,20 +217,24 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_failed_chunk_fails_the_body_and_chunks_are_made_on_demand() {
-        let made = Arc::new(Mutex::new(0));
-        let response = chunked(Arc::clone(&made), |made| {
-            let mut made = made.lock();
-            *made += 1;
-            if *made < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
+    async fn chunks_are_made_on_demand_until_one_fails() {
+        let calls = Arc::new(Mutex::new(0));
+        let response = chunked(Arc::clone(&calls), |calls| {
+            let mut count = calls.lock();
+            *count += 1;
+            if *count < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
         });
         assert!(response.extensions().get::<Paced>().is_some());
-        let mut chunks = response.into_body().into_data_stream();
-        for count in 1..3 {
-            assert_eq!(chunks.next().await.unwrap().unwrap(), "a");
-            assert_eq!(*made.lock(), count);
+        let mut body = response.into_body().into_data_stream();
+
+        for chunks_read in [1, 2] {
+            let chunk = body.next().await.unwrap();
+            assert_eq!(chunk.unwrap(), "a");
+            assert_eq!(*calls.lock(), chunks_read);
         }
-        assert!(chunks.next().await.unwrap().is_err());
-        assert_eq!(Arc::strong_count(&made), 1, "the state is dropped");
+
+        let third_chunk = body.next().await.unwrap();
+        assert!(third_chunk.is_err());
+        assert_eq!(Arc::strong_count(&calls), 1, "the state is dropped");
     }
 }

@@ -80,6 +80,7 @@ mod tests {
 
     #[test]
     fn one_range_is_read_and_clamped_to_the_content() {
+        let content_bytes = 10;
         for (text, range) in [
             ("0-0", 0..1),
             ("2-5", 2..6),
@@ -88,11 +89,21 @@ mod tests {
             ("-30", 0..10),
             ("9-18446744073709551615", 9..10),
         ] {
-            assert_eq!(parse(&format!("bytes={text}"), 10), Some(range), "{text}");
+            assert_eq!(parse(&format!("bytes={text}"), content_bytes), Some(range), "{text}");
         }
+    }
+
+    #[test]
+    fn a_malformed_or_unsatisfiable_range_is_rejected() {
+        let content_bytes = 10;
         for text in ["10-", "5-2", "-0", "-", "", "a-b", "0-1,3-4", "+1-2", "1--2"] {
-            assert_eq!(parse(&format!("bytes={text}"), 10), None, "{text}");
+            assert_eq!(parse(&format!("bytes={text}"), content_bytes), None, "{text}");
         }
-        assert!(is_in_bytes("Bytes=0-1") && !is_in_bytes("rows=0-1"));
+    }
+
+    #[test]
+    fn the_unit_must_be_bytes_in_any_case() {
+        assert!(is_in_bytes("Bytes=0-1"));
+        assert!(!is_in_bytes("rows=0-1"));
     }
 }

@@ -155,40 +155,62 @@ mod tests {
     use super::*;
 
     /// Returns the status for a key, given the response that a new computation would have.
-    async fn status(cache: &ResultCache, key: usize, new: Response) -> StatusCode {
+    async fn status_if_computed_as(cache: &ResultCache, key: usize, new: Response) -> StatusCode {
         cache.respond(key.to_string(), &HeaderMap::new(), async { new }.boxed()).await.status()
     }
 
-    fn miss() -> Response {
-        StatusCode::IM_A_TEAPOT.into_response()
+    /// Returns the status of the response that is cached or being computed for a key.
+    async fn cached_status(cache: &ResultCache, key: usize) -> Option<u16> {
+        // An error is not cached, so this one only shows that there was a miss.
+        let miss = StatusCode::IM_A_TEAPOT;
+        let status = status_if_computed_as(cache, key, miss.into_response()).await;
+        (status != miss).then_some(status.as_u16())
     }
 
     #[tokio::test]
     async fn equal_requests_share_a_computation_even_if_the_first_leaves() {
         let cache = ResultCache::default();
+        let key = 1;
         let headers = HeaderMap::new();
         let (finish, result) = tokio::sync::oneshot::channel();
-        let mut first =
-            Box::pin(cache.respond("1".into(), &headers, result.map(Result::unwrap).boxed()));
-        let mut second = Box::pin(status(&cache, 1, miss()));
-        assert!((&mut first).now_or_never().is_none() && (&mut second).now_or_never().is_none());
+        let computation = result.map(Result::unwrap).boxed();
+
+        let mut first = Box::pin(cache.respond(key.to_string(), &headers, computation));
+        let mut second = Box::pin(cached_status(&cache, key));
+        assert!((&mut first).now_or_never().is_none(), "it waits for the computation");
+        assert!((&mut second).now_or_never().is_none(), "it waits for the same one");
+
         drop(first);
         finish.send("figure".into_response()).unwrap();
-        assert_eq!(second.await, 200);
-        assert_eq!(status(&cache, 1, miss()).await, 200);
+
+        assert_eq!(second.await, Some(200));
+        assert_eq!(cached_status(&cache, key).await, Some(200));
     }
 
     #[tokio::test]
-    async fn errors_unsettled_results_and_the_least_used_are_not_kept() {
+    async fn errors_and_unsettled_results_are_not_cached() {
         let cache = ResultCache::default();
-        assert_eq!(status(&cache, 0, StatusCode::SERVICE_UNAVAILABLE.into_response()).await, 503);
-        assert_eq!(status(&cache, 0, axum::Extension(Unsettled).into_response()).await, 200);
-        assert_eq!(status(&cache, 0, miss()).await, 418);
+        let key = 0;
+        let error = StatusCode::SERVICE_UNAVAILABLE.into_response();
+        let unsettled = axum::Extension(Unsettled).into_response();
+
+        assert_eq!(status_if_computed_as(&cache, key, error).await, 503);
+        assert_eq!(status_if_computed_as(&cache, key, unsettled).await, 200);
+        assert_eq!(cached_status(&cache, key).await, None);
+    }
+
+    #[tokio::test]
+    async fn a_full_cache_evicts_the_least_recently_used() {
+        let cache = ResultCache::default();
+        let (popular_key, unused_key) = (0, 1);
+
         for key in 0..40 {
-            status(&cache, key, vec![0_u8; 1 << 20].into_response()).await;
-            assert_eq!(status(&cache, 0, miss()).await, 200);
+            let one_mebibyte = vec![0_u8; 1 << 20].into_response();
+            status_if_computed_as(&cache, key, one_mebibyte).await;
+            assert_eq!(cached_status(&cache, popular_key).await, Some(200));
         }
-        assert_eq!(status(&cache, 1, miss()).await, 418);
-        assert_eq!(cache.0.lock().ready.len(), 31);
+
+        assert_eq!(cached_status(&cache, unused_key).await, None);
+        assert_eq!(cache.0.lock().ready.len(), 31, "with their overhead, these fill 32 MiB");
     }
 }

@@ -328,32 +328,46 @@ mod tests {
 
     use super::*;
 
+    /// Returns the cells that a sheet gets for a CSV column with these values.
+    fn sheet_cells(heading: &str, values: [&'static str; 2]) -> [Cell<'static>; 2] {
+        let [first, second] = values;
+        let csv = format!("Rad;{heading}\nA;{first}\nB;{second}\n");
+        let file = TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0]);
+        values.map(|value| Cell::of(file.field(heading).unwrap(), value))
+    }
+
+    fn text(text: &'static str) -> Cell<'static> {
+        Cell::Text(text.into())
+    }
+
+    #[test]
+    fn codes_and_formulas_stay_text() {
+        assert_eq!(sheet_cells("Kommunkod", ["0164", "1480"]), [text("0164"), text("1480")]);
+        assert_eq!(sheet_cells("Namn", ["=1+1", "Å"]), [text("=1+1"), text("Å")]);
+    }
+
     #[test]
     fn a_value_is_a_number_only_if_a_sheet_keeps_it_unchanged() {
-        let text = |text: &'static str| Cell::Text(text.into());
-        let columns = [
-            ("Kommunkod", [("0164", text("0164")), ("1480", text("1480"))]),
-            ("Namn", [("=1+1", text("=1+1")), ("Å", text("Å"))]),
-            (
-                "Belopp",
-                [
-                    ("1 200,50", Cell::Number(1200.5)),
-                    ("12 345 678 901 234,56", text("12345678901234.56")),
-                ],
-            ),
-            ("Datum", [("1900-03-01", Cell::Number(61.0)), ("1899-12-31", text("1899-12-31"))]),
-            ("Halt", [("2,5", Cell::Number(2.5)), ("..", text(".."))]),
-            ("Öppen", [("ja", Cell::Boolean(true)), ("nej", Cell::Boolean(false))]),
-        ];
-        let header = columns.each_ref().map(|(name, _)| *name).join(";");
-        let [first, second] =
-            [0, 1].map(|row| columns.each_ref().map(|(_, cells)| cells[row].0).join(";"));
-        let csv = format!("{header}\n{first}\n{second}\n");
-        let file = TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0]);
-        for (name, cells) in columns {
-            for (written, expected) in cells {
-                assert_eq!(Cell::of(file.field(name).unwrap(), written), expected, "{name}");
-            }
-        }
+        let [amount, too_many_digits] =
+            sheet_cells("Belopp", ["1 200,50", "12 345 678 901 234,56"]);
+        assert_eq!(amount, Cell::Number(1200.5));
+        assert_eq!(too_many_digits, text("12345678901234.56"));
+
+        assert_eq!(sheet_cells("Halt", ["2,5", ".."]), [Cell::Number(2.5), text("..")]);
+    }
+
+    #[test]
+    fn a_date_is_a_serial_number_unless_it_is_too_early_for_a_sheet() {
+        let [in_1900, in_1899] = sheet_cells("Datum", ["1900-03-01", "1899-12-31"]);
+        assert_eq!(in_1900, Cell::Number(61.0));
+        assert_eq!(in_1899, text("1899-12-31"));
+    }
+
+    #[test]
+    fn yes_and_no_are_booleans() {
+        assert_eq!(
+            sheet_cells("Öppen", ["ja", "nej"]),
+            [Cell::Boolean(true), Cell::Boolean(false)]
+        );
     }
 }

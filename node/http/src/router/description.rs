@@ -154,26 +154,37 @@ mod tests {
     #[test]
     fn every_route_that_changes_state_declares_a_role() {
         let enforced = requirements(api_routes().get_openapi());
-        let description = serde_json::to_value(api_description()).unwrap();
-        let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
-        for (path, item) in description["paths"].as_object().unwrap() {
-            for (method, operation) in item.as_object().unwrap() {
-                let label = format!("{method} {path}");
-                let is_open = ["get", "head"].contains(&method.as_str())
-                    || OPEN.contains(&(path.as_str(), method.as_str()));
-                let Some(security) = operation.get("security") else {
-                    assert!(is_open, "{label} takes no role: name one with `security`");
-                    continue;
-                };
-                let role = security[0]["token"][0].as_str().unwrap_or_default();
-                assert!(roles.contains(&role), "{label}: {role:?} is none of {roles:?}");
-                let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes()).unwrap();
-                assert_eq!(enforced.of(&method, path).unwrap().role.name(), role, "{label}");
-            }
+        let document = serde_json::to_value(api_description()).unwrap();
+        let roles = Role::ALL.map(Role::name);
+
+        for (label, operation) in operations(&document) {
+            let (method, path) = label.split_once(' ').unwrap();
+            let Some(security) = operation.get("security") else {
+                let changes_nothing =
+                    ["get", "head"].contains(&method) || OPEN.contains(&(path, method));
+                assert!(changes_nothing, "{label} takes no role: name one with `security`");
+                continue;
+            };
+
+            let declared = security[0]["token"][0].as_str().unwrap_or_default();
+            assert!(roles.contains(&declared), "{label}: {declared:?} is none of {roles:?}");
+
+            let requirement = enforced.of(&method.to_ascii_uppercase().parse().unwrap(), path);
+            assert_eq!(requirement.unwrap().role.name(), declared, "{label}");
         }
+    }
+
+    #[test]
+    fn the_requirements_of_a_route_follow_its_description() {
+        let enforced = requirements(api_routes().get_openapi());
+
         let health = enforced.of(&Method::HEAD, "/api/v1/health").unwrap();
-        assert_eq!((health.role, health.has_dry_run), (Role::Read, false));
-        assert!(enforced.of(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
-        assert_eq!(enforced.of(&Method::GET, "/api/v1/datasets"), None);
+        assert_eq!(health.role, Role::Read);
+        assert!(!health.has_dry_run);
+
+        let import = enforced.of(&Method::POST, "/api/v1/imports").unwrap();
+        assert!(import.has_dry_run);
+
+        assert_eq!(enforced.of(&Method::GET, "/api/v1/datasets"), None, "it is public");
     }
 }

@@ -190,29 +190,53 @@ mod tests {
         {"name": "water", "type": "string", "constraints": {"enum": ["lake", "sea", "=A1"]}}
     ]}"#;
 
+    /// Enters one row in the template for [`SCHEMA`], and returns the tables of the saved workbook.
+    fn fill_in_template(definition: &Definition, language: Language) -> Vec<dela_tables::Table> {
+        let mut workbook = workbook(definition, "Beaches", language).unwrap();
+        let sheet = workbook.worksheet_from_index(0).unwrap();
+        sheet.write_string(1, 0, "0163").unwrap().write_string(1, 1, "Ekudden").unwrap();
+        // As in a spreadsheet, the cells take the formats of their columns. 46,053 is 2026-01-31.
+        sheet.write_number(1, 2, 2.5).unwrap().write_number(1, 3, 46_053).unwrap();
+        sheet.write_string(1, 4, YES.text(language)).unwrap();
+        sheet.write_string(1, 5, "lake").unwrap();
+        read(&workbook.save_to_buffer().unwrap(), Hint::default()).unwrap()
+    }
+
+    fn has_cell(table: &dela_tables::Table, text: &str) -> bool {
+        (0..table.rows()).any(|row| table.row(row).any(|cell| cell == text))
+    }
+
     #[test]
-    fn a_filled_in_template_conforms_and_only_its_data_sheet_is_used() {
+    fn a_filled_in_template_conforms() {
         let (definition, _) = Definition::import(SCHEMA.as_bytes(), &[]).unwrap();
+        let entered_row = ["0163", "Ekudden", "2.5", "2026-01-31", "true", "lake"];
+
         for language in [Language::Swedish, Language::English] {
-            let mut workbook = workbook(&definition, "Beaches", language).unwrap();
-            let sheet = workbook.worksheet_from_index(0).unwrap();
-            sheet.write_string(1, 0, "0163").unwrap().write_string(1, 1, "Ekudden").unwrap();
-            // As in a spreadsheet, the cells take the formats of their columns.
-            sheet.write_number(1, 2, 2.5).unwrap().write_number(1, 3, 46_053).unwrap();
-            sheet.write_string(1, 4, YES.text(language)).unwrap();
-            sheet.write_string(1, 5, "lake").unwrap();
-            let tables = read(&workbook.save_to_buffer().unwrap(), Hint::default()).unwrap();
-            assert_eq!(findings(&tables), []);
-            let (data, others) = tables.split_first().unwrap();
-            let conformed = definition.conform(&TableFile::of(data)).unwrap();
-            assert_eq!((conformed.report.rows, conformed.report.deviating_rows), (1, 0));
-            let row: Vec<&str> = conformed.part.row(0).take(6).collect();
-            assert_eq!(row, ["0163", "Ekudden", "2.5", "2026-01-31", "true", "lake"]);
-            assert_eq!(others.len(), 2);
-            for (other, text) in others.iter().zip(["=1+1", "=A1"]) {
-                assert!((0..other.rows()).any(|row| other.row(row).any(|cell| cell == text)));
-                let mapping = definition.mapping(TableFile::of(other).schema());
-                assert!(!mapping.is_usable(&definition), "{}", other.source());
+            let sheets = fill_in_template(&definition, language);
+            assert_eq!(findings(&sheets), []);
+
+            let conformed = definition.conform(&TableFile::of(&sheets[0])).unwrap();
+            assert_eq!(conformed.report.rows, 1);
+            assert_eq!(conformed.report.deviating_rows, 0);
+            let row: Vec<&str> = conformed.part.row(0).take(entered_row.len()).collect();
+            assert_eq!(row, entered_row);
+        }
+    }
+
+    #[test]
+    fn the_help_sheets_of_a_template_are_plain_text_and_never_taken_for_data() {
+        let (definition, _) = Definition::import(SCHEMA.as_bytes(), &[]).unwrap();
+
+        for language in [Language::Swedish, Language::English] {
+            let sheets = fill_in_template(&definition, language);
+            let [_data, descriptions, choices] = &sheets[..] else { panic!("not three sheets") };
+
+            // The schema has a description and a choice that look like formulas.
+            assert!(has_cell(descriptions, "=1+1"));
+            assert!(has_cell(choices, "=A1"));
+            for sheet in [descriptions, choices] {
+                let mapping = definition.mapping(TableFile::of(sheet).schema());
+                assert!(!mapping.is_usable(&definition), "{}", sheet.source());
             }
         }
     }

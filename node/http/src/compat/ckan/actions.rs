@@ -644,11 +644,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn actions_that_write_are_denied_and_others_are_not_known() {
-        assert_eq!(Action::named("package_search"), Ok(Action::PackageSearch));
+    fn actions_that_write_or_need_an_account_are_denied() {
         for name in ["package_create", "resource_patch", "dataset_purge", "user_list"] {
             assert!(matches!(Action::named(name), Err(Failure::Denied(_))), "{name}");
         }
+    }
+
+    #[test]
+    fn only_a_known_name_is_an_action() {
+        assert_eq!(Action::named("package_search"), Ok(Action::PackageSearch));
         for name in ["x", "", "datastore_search_sql", "package_show2", "<b>_create"] {
             assert!(matches!(Action::named(name), Err(Failure::BadRequest(_))), "{name}");
         }

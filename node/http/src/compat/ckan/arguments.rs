@@ -217,41 +217,81 @@ mod tests {
         Arguments::read(&headers, query, &body).unwrap()
     }
 
+    const JSON: &str = "application/json";
+    const FORM: &str = "application/x-www-form-urlencoded";
+
+    fn from_body(media_type: &'static str, body: &'static str) -> Arguments {
+        posted(media_type, "", body)
+    }
+
+    /// Returns the field and the message of a validation error.
+    fn validation_error<T: core::fmt::Debug>(result: Result<T, Failure>) -> (String, String) {
+        match result {
+            Err(Failure::Validation(field, message)) => (field.to_owned(), message),
+            other => panic!("{other:?}"),
+        }
+    }
+
     #[test]
-    fn arguments_come_as_a_query_a_form_or_json() {
-        let nothing = Bytes::new();
+    fn arguments_are_read_from_the_query() {
         let query = "q=a+b&fq=x&fq=y&rows=5&facet.field=[\"tags\",\"groups\"]&facet=False";
-        let got = Arguments::read(&HeaderMap::new(), query, &nothing).unwrap();
-        assert_eq!(got.text("q").unwrap().as_deref(), Some("a b"));
-        assert_eq!(got.texts("fq").unwrap(), ["x", "y"]);
-        assert_eq!(got.natural("rows").unwrap(), Some(5));
-        assert_eq!(got.list("facet.field").unwrap(), ["tags", "groups"]);
-        assert!(!got.flag("facet", true).unwrap());
-        let json = posted("application/json", "", r#"{"rows":5,"fq_list":["a"],"x":null}"#);
-        assert_eq!(json.natural("rows").unwrap(), Some(5));
-        assert_eq!(json.texts("fq_list").unwrap(), ["a"]);
-        assert_eq!(json.text("x").unwrap(), None);
-        let form = "application/x-www-form-urlencoded";
-        assert_eq!(posted(form, "", "q=a").text("q").unwrap().as_deref(), Some("a"));
-        assert_eq!(posted(form, "", r#"{"q":"a"}"#).text("q").unwrap().as_deref(), Some("a"));
-        assert_eq!(posted("application/json", "q=a", "").text("q").unwrap().as_deref(), Some("a"));
+
+        let arguments = Arguments::read(&HeaderMap::new(), query, &Bytes::new()).unwrap();
+
+        assert_eq!(arguments.text("q").unwrap().as_deref(), Some("a b"));
+        assert_eq!(arguments.texts("fq").unwrap(), ["x", "y"]);
+        assert_eq!(arguments.natural("rows").unwrap(), Some(5));
+        assert_eq!(arguments.list("facet.field").unwrap(), ["tags", "groups"]);
+        let default = true;
+        assert!(!arguments.flag("facet", default).unwrap());
+    }
+
+    #[test]
+    fn arguments_are_read_from_a_json_body() {
+        let arguments = from_body(JSON, r#"{"rows":5,"fq_list":["a"],"x":null}"#);
+
+        assert_eq!(arguments.natural("rows").unwrap(), Some(5));
+        assert_eq!(arguments.texts("fq_list").unwrap(), ["a"]);
+        assert_eq!(arguments.text("x").unwrap(), None);
+    }
+
+    #[test]
+    fn a_post_may_have_its_arguments_anywhere_whatever_its_media_type() {
+        for (media_type, query, body) in
+            [(FORM, "", "q=a"), (FORM, "", r#"{"q":"a"}"#), (JSON, "q=a", "")]
+        {
+            let arguments = posted(media_type, query, body);
+            assert_eq!(arguments.text("q").unwrap().as_deref(), Some("a"));
+        }
+    }
+
+    #[test]
+    fn an_invalid_number_is_explained() {
+        let arguments = from_body(JSON, r#"{"rows":-1,"start":"x"}"#);
+
+        let (_, negative) = validation_error(arguments.natural("rows"));
+        let (_, not_a_number) = validation_error(arguments.natural("start"));
+
+        assert_eq!(negative, "Must be a natural number");
+        assert_eq!(not_a_number, "Invalid integer: x");
     }
 
     #[test]
     fn an_invalid_argument_is_named_in_the_error() {
-        let got = posted("application/json", "", r#"{"rows":-1,"start":"x","q":{},"facet":"?"}"#);
-        let field = |failure: Failure| match failure {
-            Failure::Validation(field, why) => (field, why),
-            other => panic!("{other:?}"),
-        };
-        assert_eq!(field(got.natural("rows").unwrap_err()).1, "Must be a natural number");
-        assert_eq!(field(got.natural("start").unwrap_err()).1, "Invalid integer: x");
-        assert_eq!(field(got.text("q").unwrap_err()).0, "q");
-        assert_eq!(field(got.flag("facet", true).unwrap_err()).0, "facet");
-        let wrong = |body: &'static str| {
-            Arguments::read(&HeaderMap::new(), "", &Bytes::from_static(body.as_bytes()))
-        };
-        assert!(matches!(wrong("[1]"), Err(Failure::BadRequest(_))));
-        assert!(matches!(wrong("{"), Err(Failure::BadRequest(_))));
+        let arguments = from_body(JSON, r#"{"q":{},"facet":"?"}"#);
+
+        let (text_field, _) = validation_error(arguments.text("q"));
+        let (flag_field, _) = validation_error(arguments.flag("facet", true));
+
+        assert_eq!(text_field, "q");
+        assert_eq!(flag_field, "facet");
+    }
+
+    #[test]
+    fn a_json_body_must_be_an_object() {
+        for body in ["[1]", "{"] {
+            let refused = Arguments::read(&HeaderMap::new(), "", &Bytes::from(body));
+            assert!(matches!(refused, Err(Failure::BadRequest(_))), "{body}");
+        }
     }
 }

@@ -52,15 +52,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_is_json_and_whole_or_an_error() {
-        let mut list = PackageList::new();
+    fn a_list_is_a_json_array() {
         assert_eq!(PackageList::new().finish(), b"[]");
+
+        let mut list = PackageList::new();
         list.push(&"a").unwrap();
         list.push(&1).unwrap();
         assert_eq!(list.finish(), b"[\"a\",1]");
+    }
+
+    #[test]
+    fn a_list_above_the_size_limit_is_an_error() {
         let mut list = PackageList::new();
-        let large = "a".repeat(PAGE_BYTES_MAX / 2);
-        list.push(&large).unwrap();
-        assert!(matches!(list.push(&large), Err(Failure::Server(409, _))));
+        let half_a_page = "a".repeat(PAGE_BYTES_MAX / 2);
+        list.push(&half_a_page).unwrap();
+
+        let too_much = list.push(&half_a_page);
+
+        assert!(matches!(too_much, Err(Failure::Server(409, _))));
     }
 }

@@ -380,19 +380,30 @@ mod tests {
     }
 
     #[test]
-    fn values_that_clients_would_reject_are_left_out() {
-        let mail =
+    fn an_invalid_email_address_is_left_out() {
+        let email_of =
             |text: &str| email(&Contact { email: vec![text.to_owned()], ..Contact::default() });
-        assert!(mail("miljo@provkoping.example").is_some());
+
+        assert!(email_of("miljo@provkoping.example").is_some());
         for bad in ["", "miljo", "a b@c.example", "a@b@c.example", "a@example", "<a@b.example>"] {
-            assert_eq!(mail(bad), None, "{bad}");
+            assert_eq!(email_of(bad), None, "{bad}");
         }
-        let csv = "https://www.iana.org/assignments/media-types/text/csv";
-        assert_eq!(media_type(csv).as_deref(), Some("text/csv"));
+    }
+
+    #[test]
+    fn a_media_type_is_reduced_to_its_name_or_left_out() {
+        let iana_url = "https://www.iana.org/assignments/media-types/text/csv";
+        assert_eq!(media_type(iana_url).as_deref(), Some("text/csv"));
         assert_eq!(media_type("text/csv; charset=utf-8").as_deref(), Some("text/csv"));
         assert_eq!(media_type("CSV"), None);
         assert_eq!(media_type("http://example.org/csv"), None);
-        assert_eq!((size("1234"), size("12.0"), size("stor")), (Some(1234), Some(12), None));
+    }
+
+    #[test]
+    fn a_size_is_a_whole_number_or_left_out() {
+        assert_eq!(size("1234"), Some(1234));
+        assert_eq!(size("12.0"), Some(12));
+        assert_eq!(size("stor"), None);
     }
 
     #[test]

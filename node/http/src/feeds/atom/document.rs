@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn published_text_is_escaped() {
+    fn hostile_values_are_written_as_valid_xml() {
         let hostile = "</title><script>alert('1')</script>\u{0}\u{b}\u{ffff}]]>&amp;\"å";
         let feed = Feed {
             id: "urn:uuid:0".to_owned(),
@@ -176,7 +176,9 @@ mod tests {
             links: vec![Link::new("self", "text/html", format!("http://a.example/?q={hostile}"))],
             entries: Vec::new(),
         };
+
         let written = String::from_utf8(feed.write().unwrap()).unwrap();
+
         assert!(!written.contains("<script"), "{written}");
         assert!(!written.contains(['\u{0}', '\u{b}', '\u{ffff}']), "{written}");
         assert!(written.contains("&amp;amp;&quot;å"), "{written}");
