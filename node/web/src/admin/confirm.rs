@@ -478,15 +478,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dataset_is_named_by_its_id_its_iri_or_the_address_of_its_page() {
+    fn typed_text_names_a_dataset_by_its_id_or_iri() {
         let id = "ab".repeat(16);
-        let by_id = DatasetName::Id(id.parse().unwrap());
-        assert_eq!(names(&format!(" {id} ")), vec![by_id.clone()]);
-        for rest in ["", "?lang=sv", ".ttl", "#main"] {
-            let address = format!("https://nod.example/dataset/{id}{rest}");
-            assert_eq!(names(&address), [DatasetName::Iri(address.clone()), by_id.clone()]);
-        }
+        assert_eq!(names(&format!(" {id} ")), [DatasetName::Id(id.parse().unwrap())]);
         assert_eq!(names("urn:x"), [DatasetName::Iri("urn:x".to_owned())]);
         assert!(names("cyklar").is_empty());
+    }
+
+    #[test]
+    fn the_url_of_a_page_is_tried_as_an_iri_and_then_by_its_id() {
+        let id = "ab".repeat(16);
+        for suffix in ["", "?lang=sv", ".ttl", "#main"] {
+            let url = format!("https://nod.example/dataset/{id}{suffix}");
+            let expected = [DatasetName::Iri(url.clone()), DatasetName::Id(id.parse().unwrap())];
+            assert_eq!(names(&url), expected);
+        }
     }
 }

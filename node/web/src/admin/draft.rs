@@ -332,18 +332,39 @@ pub(super) fn save_draft(
 mod tests {
     use super::*;
 
+    fn draft_with_id(id: &str) -> SavedDraft {
+        SavedDraft { id: id.to_owned(), ..SavedDraft::default() }
+    }
+
     #[test]
-    fn a_session_keeps_the_latest_drafts_and_assigns_their_ids() {
+    fn a_draft_keeps_its_id_only_if_this_session_assigned_it() {
         let mut drafts = SavedDrafts::default();
-        let named = |id: &str| SavedDraft { id: id.to_owned(), ..SavedDraft::default() };
-        let first = drafts.keep(named("of somebody else")).unwrap();
-        assert_ne!(first, "of somebody else");
-        assert_eq!(drafts.keep(named(&first)).unwrap(), first, "what is changed stays the same");
-        let others: Vec<String> =
-            (0..DRAFTS_MAX).map(|_| drafts.keep(named("")).unwrap()).collect();
-        assert!(drafts.find(&first).is_none());
-        assert!(others.iter().all(|id| drafts.find(id).is_some()));
-        drafts.forget(&others[0]);
-        assert!(drafts.find(&others[0]).is_none() && drafts.find("").is_none());
+
+        let assigned_id = drafts.keep(draft_with_id("of somebody else")).unwrap();
+        assert_ne!(assigned_id, "of somebody else");
+
+        let id_after_edit = drafts.keep(draft_with_id(&assigned_id)).unwrap();
+        assert_eq!(id_after_edit, assigned_id);
+    }
+
+    #[test]
+    fn a_session_keeps_only_its_latest_drafts() {
+        let mut drafts = SavedDrafts::default();
+        let mut save_new = || drafts.keep(SavedDraft::default()).unwrap();
+
+        let oldest = save_new();
+        let latest: Vec<String> = (0..DRAFTS_MAX).map(|_| save_new()).collect();
+
+        assert!(drafts.find(&oldest).is_none());
+        assert!(latest.iter().all(|id| drafts.find(id).is_some()));
+        assert!(drafts.find("").is_none());
+    }
+
+    #[test]
+    fn a_forgotten_draft_is_not_found() {
+        let mut drafts = SavedDrafts::default();
+        let id = drafts.keep(SavedDraft::default()).unwrap();
+        drafts.forget(&id);
+        assert!(drafts.find(&id).is_none());
     }
 }

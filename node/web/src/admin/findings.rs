@@ -245,13 +245,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rules_and_indicators_link_to_fields() {
-        let led = INDICATORS.iter().filter(|indicator| Field::of(indicator.name).is_some());
-        assert_eq!(led.count(), 15);
+    fn only_some_indicators_link_to_a_field() {
+        let linked = INDICATORS.iter().filter(|indicator| Field::of(indicator.name).is_some());
+        assert_eq!(linked.count(), 15);
         assert!(Field::of("dcat_ap_compliance").is_none());
+    }
+
+    #[test]
+    fn the_first_letter_is_capitalised() {
         assert_eq!(capitalised("åtgärda det"), "Åtgärda det");
         assert_eq!(capitalised(""), "");
     }
+
     #[test]
     fn findings_that_block_reuse_rank_first() {
         let mut rules =

@@ -523,7 +523,7 @@ pub(crate) const fn drawn(count: u64) -> f64 {
 mod tests {
     use super::*;
 
-    fn chart(places: usize, series: Vec<Series<'static>>) -> Chart<'static> {
+    fn chart_of_days(places: usize, series: Vec<Series<'static>>) -> Chart<'static> {
         let labels: Vec<String> = (1..=places).map(|day| format!("{day} nov")).collect();
         Chart {
             id: "test",
@@ -539,9 +539,29 @@ mod tests {
         Series { label: "alla", values: values.iter().copied().map(Some).collect() }
     }
 
+    /// Returns the left and right edges of a label on an axis that is `width` ems wide.
+    fn label_edges((at, label): (f64, &str), width: f64) -> (f64, f64) {
+        let length = part(label.len(), 1) * CHAR_EMS;
+        let share_before = match anchor(at) {
+            "start" => 0.0,
+            "middle" => 0.5,
+            "end" => 1.0,
+            other => panic!("unknown anchor {other}"),
+        };
+        let left = at * width - length * share_before;
+        (left, left + length)
+    }
+
+    /// Returns the paths of one line, with x from 0 to 10 and each value as its own y.
+    fn paths_of(values: &[Option<f64>], spacing: &Spacing<'_>) -> Paths {
+        let line = Series { label: "alla", values: values.to_vec() };
+        let chart = chart_of_days(values.len(), vec![line]);
+        chart.paths(spacing, |at, value| (at * 10.0, value)).remove(0)
+    }
+
     #[test]
     fn large_amounts_are_rounded_for_reading() {
-        for (value, largest, shown) in [
+        for (value, largest_in_chart, rounded) in [
             (12_345_678.9, 2e7, Some("12,3\u{a0}miljoner")),
             (-1_004_999.0, 2e7, Some("−1,00\u{a0}miljoner")),
             (999_700_000.0, 1e9, Some("1,00\u{a0}miljarder")),
@@ -549,68 +569,107 @@ mod tests {
             (0.4, 2e7, None),
             (1_234.5, 1_234.5, None),
         ] {
-            assert_eq!(for_reading(Language::Swedish, value, largest).as_deref(), shown);
+            assert_eq!(for_reading(Language::Swedish, value, largest_in_chart).as_deref(), rounded);
         }
     }
 
     #[test]
-    fn a_chart_has_a_description_and_no_inline_style() {
-        let drawn = chart(3, vec![series(&[1.0, 12_000.0, 3.0])]).lines().into_string();
-        assert!(drawn.contains("role=\"img\""));
-        assert!(drawn.contains("<title id=\"test-title\">Datamängder</title>"));
-        assert!(drawn.contains("Först 1, sist &lt;3&gt;."));
-        assert!(drawn.contains("3 nov") && drawn.contains("10\u{a0}000"));
-        assert!(!drawn.contains("style=") && !drawn.contains("<style"));
+    fn a_chart_has_an_accessible_title_and_description() {
+        let chart = Chart {
+            id: "test",
+            title: "Datamängder",
+            description: "Först 1, sist <3>.".to_owned(),
+            ..chart_of_days(3, vec![series(&[1.0, 12_000.0, 3.0])])
+        };
+
+        let svg = chart.lines().into_string();
+
+        assert!(svg.contains("role=\"img\""));
+        assert!(svg.contains("<title id=\"test-title\">Datamängder</title>"));
+        assert!(svg.contains("Först 1, sist &lt;3&gt;."));
+    }
+
+    #[test]
+    fn both_axes_have_labels() {
+        let svg = chart_of_days(3, vec![series(&[1.0, 12_000.0, 3.0])]).lines().into_string();
+        assert!(svg.contains("3 nov"));
+        assert!(svg.contains("10\u{a0}000"));
+    }
+
+    #[test]
+    fn a_chart_has_no_inline_style() {
+        let svg = chart_of_days(3, vec![series(&[1.0, 12_000.0, 3.0])]).lines().into_string();
+        assert!(!svg.contains("style="));
+        assert!(!svg.contains("<style"));
     }
 
     #[test]
     fn columns_are_stacked_and_a_third_series_is_below_the_baseline() {
-        let all = vec![series(&[2.0, 0.0]), series(&[3.0, 1.0]), series(&[5.0, 0.0])];
-        let drawn = chart(2, all).columns().into_string();
-        // The axis spans ten units, with the baseline in the middle.
-        for path in ["M120 500v-200h760v200z", "M120 300v-300h760v300z", "M120 500v500h760v-500z"] {
-            assert!(drawn.contains(path), "{path}: {drawn}");
+        let three_series = vec![series(&[2.0, 0.0]), series(&[3.0, 1.0]), series(&[5.0, 0.0])];
+
+        let svg = chart_of_days(2, three_series).columns().into_string();
+
+        // The baseline is at y = 500, and one unit is 100 high.
+        let two_up_from_baseline = "M120 500v-200h760v200z";
+        let three_on_top_of_that = "M120 300v-300h760v300z";
+        let five_down_from_baseline = "M120 500v500h760v-500z";
+        for path in [two_up_from_baseline, three_on_top_of_that, five_down_from_baseline] {
+            assert!(svg.contains(path), "{path}: {svg}");
         }
-        assert!(drawn.contains("class=\"legend\""));
+        assert!(svg.contains("class=\"legend\""));
     }
 
     #[test]
-    fn line_labels_are_at_the_ends_and_do_not_overlap() {
-        let all = vec![series(&[9.0, 0.0]), series(&[3.0, 10.0]), series(&[5.0, 9.9])];
-        let ends = chart(2, all).ends(&Ticks { lowest: 0.0, highest: 10.0, step: 5.0 });
-        assert_eq!(ends, [(1, 0.0), (2, 70.0), (0, 1_000.0)]);
-        let ends = chart(2, vec![series(&[1.0]), series(&[1.0]), series(&[1.0])]).ends(&Ticks {
-            lowest: 1.0,
-            highest: 2.0,
-            step: 1.0,
-        });
-        assert_eq!(ends, [(0, 860.0), (1, 930.0), (2, 1_000.0)]);
+    fn a_line_label_is_at_the_end_of_its_line_unless_that_is_taken() {
+        let lines = vec![series(&[9.0, 0.0]), series(&[3.0, 10.0]), series(&[5.0, 9.9])];
+        let axis = Ticks { lowest: 0.0, highest: 10.0, step: 5.0 };
+        let (top, bottom, label_height) = (0.0, 1_000.0, 70.0);
+
+        let index_and_y = chart_of_days(2, lines).ends(&axis);
+
+        assert_eq!(index_and_y, [(1, top), (2, top + label_height), (0, bottom)]);
+    }
+
+    #[test]
+    fn labels_of_lines_that_end_at_the_bottom_are_stacked_upwards() {
+        let lines = vec![series(&[1.0]), series(&[1.0]), series(&[1.0])];
+        let axis = Ticks { lowest: 1.0, highest: 2.0, step: 1.0 };
+
+        let index_and_y = chart_of_days(2, lines).ends(&axis);
+
+        // The bottom is at y = 1,000, and a label is 70 high.
+        assert_eq!(index_and_y, [(0, 860.0), (1, 930.0), (2, 1_000.0)]);
     }
 
     #[test]
     fn a_drawing_stays_small() {
-        let drawn = chart(400, vec![series(&[3_333.3; 400])]).lines().into_string();
+        let drawn = chart_of_days(400, vec![series(&[3_333.3; 400])]).lines().into_string();
         assert!(drawn.len() < 6_000, "{}", drawn.len());
     }
 
     #[test]
-    fn grid_lines_are_at_round_numbers() {
-        for (least, greatest, is_whole, lowest, highest) in [
-            (0.0, 0.0, true, 0.0, 1.0),
-            (0.0, 3.0, true, 0.0, 3.0),
-            (0.0, 405.0, true, 0.0, 600.0),
-            (0.0, 25_000.0, true, 0.0, 30_000.0),
-            (-7.0, 12.0, false, -10.0, 15.0),
-            (7.1, 7.4, false, 7.1, 7.4),
-            (f64::INFINITY, f64::NEG_INFINITY, true, 0.0, 1.0),
+    fn an_axis_encloses_its_values_between_round_numbers() {
+        let no_values = (f64::INFINITY, f64::NEG_INFINITY);
+
+        for ((least, greatest), are_integers, (axis_start, axis_end)) in [
+            ((0.0, 0.0), true, (0.0, 1.0)),
+            ((0.0, 3.0), true, (0.0, 3.0)),
+            ((0.0, 405.0), true, (0.0, 600.0)),
+            ((0.0, 25_000.0), true, (0.0, 30_000.0)),
+            ((-7.0, 12.0), false, (-10.0, 15.0)),
+            ((7.1, 7.4), false, (7.1, 7.4)),
+            (no_values, true, (0.0, 1.0)),
         ] {
-            let ticks = Ticks::around(least, greatest, is_whole);
-            let near = |one: f64, other: f64| (one - other).abs() < 1e-9;
-            assert!(near(ticks.lowest, lowest) && near(ticks.highest, highest), "{ticks:?}");
+            let ticks = Ticks::around(least, greatest, are_integers);
+            assert!((ticks.lowest - axis_start).abs() < 1e-9, "{ticks:?}");
+            assert!((ticks.highest - axis_end).abs() < 1e-9, "{ticks:?}");
             assert!(ticks.places().count() <= 6);
         }
-        let ticks = Ticks::around(0.0, 0.7, false);
-        assert_eq!(ticks.label(Language::Swedish, 0.2), "0,2");
+    }
+
+    #[test]
+    fn numbers_are_written_in_the_language_of_the_page() {
+        assert_eq!(Ticks::around(0.0, 0.7, false).label(Language::Swedish, 0.2), "0,2");
         assert_eq!(amount(Language::English, -12_345.67, 1), "−12,345.7");
         assert_eq!(amount(Language::English, -0.04, 1), "0.0");
     }
@@ -621,54 +680,60 @@ mod tests {
         assert!(labels(0).is_empty());
         for places in 1..200 {
             let marks = labels(places);
-            assert!(marks.len() <= LABELS_MAX && marks.last().unwrap().0 == places - 1);
+            assert!(marks.len() <= LABELS_MAX);
+            let (last_marked_place, _) = marks.last().unwrap();
+            assert_eq!(*last_marked_place, places - 1);
         }
     }
 
     #[test]
     fn a_missing_value_breaks_the_line() {
         let values = vec![None, Some(1.0), Some(2.0), None, None, Some(3.0)];
-        let drawn = chart(6, vec![Series { label: "alla", values }]).lines().into_string();
+        let drawn = chart_of_days(6, vec![Series { label: "alla", values }]).lines().into_string();
         assert!(drawn.contains(r#"class="s1" d="M400 667L800 333""#), "{drawn}");
         assert!(drawn.contains(r#"class="s1 dots" d="M2000 0h0""#), "{drawn}");
     }
 
     #[test]
     fn an_irregular_line_breaks_only_at_its_gaps() {
-        let values = vec![Some(1.0), None, Some(2.0), None, Some(3.0)];
+        let values = [Some(1.0), None, Some(2.0), None, Some(3.0)];
+        // Of the two missing values, only the one at index 3 is a gap.
         let spacing =
             Spacing::Irregular { positions: &[0, 2, 5, 7, 10], gaps: vec![&[3]], has_sums: false };
-        let chart = chart(5, vec![Series { label: "alla", values }]);
-        let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
-        assert_eq!((&*paths.line, &*paths.dots), ("M0 1L5 2", "M0 1h0M5 2h0M10 3h0"));
+
+        let paths = paths_of(&values, &spacing);
+
+        assert_eq!(paths.line, "M0 1L5 2");
+        assert_eq!(paths.dots, "M0 1h0M5 2h0M10 3h0");
     }
 
     #[test]
     fn a_line_of_sums_does_not_cross_a_period_without_rows() {
+        let values = [1.0, 2.0, 3.0, 4.0].map(Some);
         let spacing =
             Spacing::Irregular { positions: &[0, 1, 5, 10], gaps: Vec::new(), has_sums: true };
-        let chart = chart(4, vec![series(&[1.0, 2.0, 3.0, 4.0])]);
-        let paths = chart.paths(&spacing, |at, value| (at * 10.0, value)).remove(0);
-        assert_eq!((&*paths.line, &*paths.dots), ("M0 1L1 2", "M0 1h0M1 2h0M5 3h0M10 4h0"));
+
+        let paths = paths_of(&values, &spacing);
+
+        assert_eq!(paths.line, "M0 1L1 2", "only the first two positions are adjacent");
+        assert_eq!(paths.dots, "M0 1h0M1 2h0M5 3h0M10 4h0");
     }
 
     #[test]
     fn labels_do_not_overlap_at_any_width() {
-        for (places, width) in (2..60).flat_map(|places| LABEL_WIDTHS.map(|width| (places, width)))
-        {
-            let chart = chart(places, Vec::new());
-            let marks = chart.fitting_marks(width, |place| Spacing::Even(places).at(place));
-            assert_eq!(marks[0].1, format!("{places} nov"));
-            let extent = |(at, label): (f64, &str)| {
-                let length = part(label.len(), 1) * CHAR_EMS;
-                let before = [("start", 0.0), ("middle", 0.5), ("end", 1.0)];
-                let (_, before) = before.into_iter().find(|(name, _)| *name == anchor(at)).unwrap();
-                (at * width - length * before, at * width + length * (1.0 - before))
-            };
-            assert!(
-                marks.windows(2).all(|pair| extent(pair[1]).1 < extent(pair[0]).0),
-                "{marks:?}"
-            );
+        for days in 2..60 {
+            let chart = chart_of_days(days, Vec::new());
+            for width in LABEL_WIDTHS {
+                let right_to_left = chart.fitting_marks(width, |day| Spacing::Even(days).at(day));
+
+                let (_, last_label) = right_to_left[0];
+                assert_eq!(last_label, format!("{days} nov"));
+                for [right, left] in right_to_left.array_windows() {
+                    let (_, end_of_left) = label_edges(*left, width);
+                    let (start_of_right, _) = label_edges(*right, width);
+                    assert!(end_of_left < start_of_right, "{right_to_left:?}");
+                }
+            }
         }
     }
 

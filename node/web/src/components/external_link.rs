@@ -19,14 +19,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_a_link_or_the_text_that_was_written() {
-        let shown = |raw: &str| address(raw).into_string();
-        assert_eq!(shown("http://relative.invalid/se%20bilaga"), "<span>se bilaga</span>");
-        assert_eq!(shown("javascript:alert(1)"), "<span>javascript:alert(1)</span>");
+    fn text_that_is_no_web_address_is_shown_as_it_was_written() {
+        let html = |raw: &str| address(raw).into_string();
+        assert_eq!(html("http://relative.invalid/se%20bilaga"), "<span>se bilaga</span>");
+        assert_eq!(html("javascript:alert(1)"), "<span>javascript:alert(1)</span>");
+    }
+
+    #[test]
+    fn a_bare_host_name_becomes_a_link() {
+        // A relative IRI is stored with the base `http://relative.invalid/`.
         assert_eq!(
-            shown("http://relative.invalid/www.norrvik.example"),
+            address("http://relative.invalid/www.norrvik.example").into_string(),
             "<a href=\"https://www.norrvik.example\" rel=\"external noopener\">\
-             https://www.norrvik.example</a>"
+                https://www.norrvik.example</a>"
         );
     }
 }

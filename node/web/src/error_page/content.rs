@@ -295,42 +295,75 @@ mod tests {
 
     use super::*;
 
-    /// Returns the Swedish page as its part before the technical details, and the rest.
-    fn page(error: ApiError, uri: &'static str, can_repeat: bool) -> (String, String) {
+    /// A Swedish error page.
+    struct Page {
+        /// The part before the technical details.
+        visible: String,
+        details: String,
+    }
+
+    fn page_for(error: ApiError, uri: &'static str, can_repeat: bool) -> Page {
         let language = Language::Swedish;
         let uri = Uri::from_static(uri);
         let failure = Failure { error, language, uri, can_repeat, request_id: None };
-        let page = failure.content(None).1.into_string();
-        let (open, folded) = page.split_once("<details").unwrap_or((&page, ""));
-        (open.to_owned(), folded.to_owned())
+        let html = failure.content(None).1.into_string();
+        let (visible, details) = html.split_once("<details").unwrap_or((&html, ""));
+        Page { visible: visible.to_owned(), details: details.to_owned() }
+    }
+
+    fn page_after_get(uri: &'static str, error: ApiError) -> Page {
+        page_for(error, uri, true)
+    }
+
+    fn page_after_post(uri: &'static str, error: ApiError) -> Page {
+        page_for(error, uri, false)
     }
 
     #[test]
     fn a_temporary_error_offers_a_retry_unless_a_form_was_submitted() {
         for error in [busy("the node is busy"), Kind::of_status(StatusCode::REQUEST_TIMEOUT)] {
-            let (open, folded) = page(error.clone(), "/search?q=bad", true);
-            assert!(open.contains("href=\"/search?q=bad&amp;lang=sv\">Försök igen"), "{open}");
-            assert!(!open.contains("node") && folded.contains("lang=\"en\""), "{open}");
-            assert!(!page(error, "/ask", false).0.contains("href=\"/ask"));
+            let search = page_after_get("/search?q=bad", error.clone()).visible;
+            assert!(search.contains("href=\"/search?q=bad&amp;lang=sv\">Försök igen"), "{search}");
+
+            let form = page_after_post("/ask", error).visible;
+            assert!(!form.contains("href=\"/ask"));
         }
-        let (open, _) = page(busy("busy"), "http://localhost//other.example", true);
-        assert!(open.contains("href=\"/other.example?lang=sv\""), "{open}");
+    }
+
+    #[test]
+    fn the_english_message_is_only_in_the_technical_details() {
+        for error in [busy("the node is busy"), Kind::of_status(StatusCode::REQUEST_TIMEOUT)] {
+            let Page { visible, details } = page_after_get("/search?q=bad", error);
+            assert!(!visible.contains("node"), "{visible}");
+            assert!(details.contains("lang=\"en\""), "{details}");
+        }
+    }
+
+    #[test]
+    fn the_retry_link_cannot_lead_to_another_site() {
+        let visible = page_after_get("http://localhost//other.example", busy("busy")).visible;
+        assert!(visible.contains("href=\"/other.example?lang=sv\""), "{visible}");
     }
 
     #[test]
     fn a_full_disk_and_a_wrong_clock_are_named() {
         let full = ApiError::new(Kind::Unavailable, "no space", HINT_DISK);
-        assert!(page(full, "/share", false).0.contains("Utrymmet kan vara slut"));
+        assert!(page_after_post("/share", full).visible.contains("Utrymmet kan vara slut"));
         let clock = ApiError::from(IndexError::OutOfStep("off".to_owned()));
-        assert!(page(clock, "/", true).0.contains("klocka går fel"));
+        assert!(page_after_get("/", clock).visible.contains("klocka går fel"));
     }
 
     #[test]
     fn a_hidden_entry_has_its_date_and_reason_but_no_identifier() {
-        let at = Timestamp::from_millis(1_714_557_600_000);
+        let at = Timestamp::parse_rfc3339("2024-05-01T10:00:00Z").unwrap();
         let hidden = IndexError::Hidden { iri: "urn:x:a".to_owned(), at, reason: "Fel".to_owned() };
-        let (open, folded) = page(hidden.into(), "/dataset/0badc0de/table", true);
-        assert!(open.contains("1 maj 2024") && open.contains("Orsak: Fel"), "{open}");
-        assert!(!open.contains("urn:") && !open.contains("/dataset/") && folded.is_empty());
+
+        let Page { visible, details } = page_after_get("/dataset/0badc0de/table", hidden.into());
+
+        assert!(visible.contains("1 maj 2024"), "{visible}");
+        assert!(visible.contains("Orsak: Fel"), "{visible}");
+        assert!(!visible.contains("urn:"));
+        assert!(!visible.contains("/dataset/"));
+        assert!(details.is_empty());
     }
 }

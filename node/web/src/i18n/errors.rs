@@ -545,21 +545,25 @@ mod tests {
     ];
 
     #[test]
-    fn every_problem_type_has_its_own_plain_text_in_both_languages() {
+    fn every_problem_type_has_its_own_explanation() {
         let types = include_str!("../../../http/src/error.rs").matches("(\"/problems/").count();
         let explanations: BTreeSet<_> =
             KINDS.iter().map(|kind| of_kind(*kind).explanation.swedish).collect();
         assert_eq!(explanations.len(), types, "a problem type lacks a text, or is not in KINDS");
+    }
+
+    #[test]
+    fn every_error_text_is_translated_and_free_of_jargon() {
         for kind in KINDS {
             let ErrorText { title, explanation, next_step } = of_kind(kind);
             for Words { swedish, english } in [title, explanation, next_step] {
-                assert!(
-                    !swedish.is_empty() && !english.is_empty() && swedish != english,
-                    "{kind:?}"
-                );
-                let both = format!("{swedish} {english}");
-                assert!(!both.contains(|c: char| c.is_ascii_digit() || "/`".contains(c)), "{both}");
-                assert!(!both.contains(" nod"), "{both}");
+                assert_ne!(swedish, english, "{kind:?}");
+                for text in [swedish, english] {
+                    assert!(!text.is_empty(), "{kind:?}");
+                    assert!(!text.contains(|c: char| c.is_ascii_digit()), "a status code: {text}");
+                    assert!(!text.contains(['/', '`']), "a path or a command: {text}");
+                    assert!(!format!(" {text}").contains(" nod"), "the word node: {text}");
+                }
             }
         }
     }

@@ -163,17 +163,21 @@ impl Localised for Language {
 mod tests {
     use super::*;
 
+    fn browser_that_accepts(languages: &str) -> HeaderMap {
+        HeaderMap::from_iter([(ACCEPT_LANGUAGE, languages.parse().unwrap())])
+    }
+
     #[test]
-    fn the_url_overrides_the_browser_and_swedish_is_the_default() {
-        let headers = |accept: &str| {
-            let mut headers = HeaderMap::new();
-            headers.insert(ACCEPT_LANGUAGE, accept.parse().unwrap());
-            headers
-        };
-        let german = headers("de-DE,de;q=0.9");
-        assert_eq!(Language::choose(None, &HeaderMap::new()), Language::Swedish);
-        assert_eq!(Language::choose(None, &headers("sv-SE,en;q=0.5")), Language::Swedish);
-        assert_eq!(Language::choose(None, &german), Language::English);
+    fn a_page_is_in_swedish_unless_the_browser_prefers_another_language() {
+        let language_for = |headers| Language::choose(None, &headers);
+        assert_eq!(language_for(HeaderMap::new()), Language::Swedish);
+        assert_eq!(language_for(browser_that_accepts("sv-SE,en;q=0.5")), Language::Swedish);
+        assert_eq!(language_for(browser_that_accepts("de-DE,de;q=0.9")), Language::English);
+    }
+
+    #[test]
+    fn the_url_overrides_the_browser() {
+        let german = browser_that_accepts("de-DE,de;q=0.9");
         assert_eq!(Language::choose(Some("sv"), &german), Language::Swedish);
     }
 

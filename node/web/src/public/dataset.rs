@@ -509,23 +509,20 @@ mod tests {
 
     #[test]
     fn licences_have_names_and_lead_to_their_text() {
-        let own = "https://norrvik.example/villkor";
-        let resource = Resource {
-            license: ["CC0", "", own, "cc-zero", "Fråga först", "notspecified"]
-                .map(str::to_owned)
-                .into(),
-            ..Resource::default()
-        };
+        let own_terms = "https://norrvik.example/villkor";
+        // "cc-zero" repeats "CC0", and neither "" nor "notspecified" is a licence.
+        let stated = ["CC0", "", own_terms, "cc-zero", "Fråga först", "notspecified"];
+        let resource =
+            Resource { license: stated.map(str::to_owned).into(), ..Resource::default() };
+
         let found = licences(Language::English, &resource);
-        let found: Vec<_> =
-            found.iter().map(|one| (one.label.as_str(), one.address.as_deref())).collect();
+
+        let labels: Vec<_> = found.iter().map(|licence| licence.label.as_str()).collect();
+        let urls: Vec<_> = found.iter().map(|licence| licence.address.as_deref()).collect();
+        assert_eq!(labels, ["CC0 1.0", "Own terms", "Fråga först"]);
         assert_eq!(
-            found,
-            [
-                ("CC0 1.0", Some("http://creativecommons.org/publicdomain/zero/1.0/")),
-                ("Own terms", Some(own)),
-                ("Fråga först", None),
-            ]
+            urls,
+            [Some("http://creativecommons.org/publicdomain/zero/1.0/"), Some(own_terms), None]
         );
     }
 

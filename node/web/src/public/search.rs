@@ -569,16 +569,26 @@ mod tests {
         );
     }
 
+    fn excerpt_for(query: &str, text: &str) -> String {
+        excerpt(text, &mut Highlighter::new(query)).into_string()
+    }
+
     #[test]
-    fn an_excerpt_is_taken_around_the_match() {
-        let text =
-            format!("{} slutligen mäts luften här. {}", "Å ord ".repeat(60), "b ".repeat(90));
-        let shown = excerpt(&text, &mut Highlighter::new("luft")).into_string();
-        assert!(shown.starts_with("… "), "{shown}");
-        assert!(shown.contains("mäts <mark>luften</mark> här."), "{shown}");
-        assert!(shown.ends_with(" …"), "{shown}");
-        let first = excerpt(&text, &mut Highlighter::new("")).into_string();
-        assert!(first.starts_with("Å ord Å"), "{first}");
-        assert_eq!(excerpt("Kort.", &mut Highlighter::new("x")).into_string(), "Kort.");
+    fn an_excerpt_is_taken_around_the_match_or_else_from_the_start() {
+        let (before, after) = ("Å ord ".repeat(60), "b ".repeat(90));
+        let text = format!("{before} slutligen mäts luften här. {after}");
+
+        let with_match = excerpt_for("luft", &text);
+        assert!(with_match.starts_with("… "), "{with_match}");
+        assert!(with_match.contains("mäts <mark>luften</mark> här."), "{with_match}");
+        assert!(with_match.ends_with(" …"), "{with_match}");
+
+        let without_query = excerpt_for("", &text);
+        assert!(without_query.starts_with("Å ord Å"), "{without_query}");
+    }
+
+    #[test]
+    fn a_short_text_is_its_own_excerpt() {
+        assert_eq!(excerpt_for("x", "Kort."), "Kort.");
     }
 }

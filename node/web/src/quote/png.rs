@@ -76,9 +76,13 @@ mod tests {
     }
 
     #[test]
-    fn any_character_is_rendered_and_no_picture_is_too_tall() {
-        let all: String = ('\u{a0}'..'\u{2800}').chain(['漢', '🙂']).collect();
-        assert!(render(&svg(20, &all)).is_some());
+    fn any_character_is_rendered() {
+        let characters: String = ('\u{a0}'..'\u{2800}').chain(['漢', '🙂']).collect();
+        assert!(render(&svg(20, &characters)).is_some());
+    }
+
+    #[test]
+    fn a_picture_that_is_too_tall_is_refused() {
         assert!(render(&svg(HEIGHT_MAX, "")).is_none());
     }
 }

@@ -92,7 +92,10 @@ mod tests {
             status(429),
             status(500),
         ];
-        let explained = errors.iter().map(|error| explanation(&error.to_string()).unwrap().swedish);
-        assert_eq!(explained.collect::<std::collections::BTreeSet<_>>().len(), errors.len());
+
+        let distinct_explanations: std::collections::BTreeSet<_> =
+            errors.iter().map(|error| explanation(&error.to_string()).unwrap().swedish).collect();
+
+        assert_eq!(distinct_explanations.len(), errors.len());
     }
 }

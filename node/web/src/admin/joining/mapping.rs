@@ -228,25 +228,45 @@ mod tests {
         assert_eq!(stored.iter().map(Option::as_deref).collect::<Vec<_>>(), expected);
     }
 
+    const AUTOMATIC: Option<&str> = None;
+    const REJECTED: Option<&str> = Some("");
+
     #[test]
     fn only_choices_that_differ_from_the_automatic_matching_are_stored() {
+        // The form field `t0=1` chooses column 1 for term 0. The terms are id, name and depth.
         let columns = ["ID", "Beach", "Metres"];
-        assert_stored(&columns, &["t0=0&t1=1&t2="], &[None, None, None]);
-        assert_stored(&columns, &["t0=0&t1=1&t2=2"], &[None, None, Some("depth")]);
-        assert_stored(&columns, &["t2=2", "t2="], &[None, None, None]);
-        assert_stored(&columns, &["t0=1&t1=0"], &[Some("name"), Some("id"), None]);
+        let (as_matched, with_depth, swapped) = ("t0=0&t1=1&t2=", "t0=0&t1=1&t2=2", "t0=1&t1=0");
+        let (choose_depth, clear_depth) = ("t2=2", "t2=");
+
+        assert_stored(&columns, &[as_matched], &[AUTOMATIC; 3]);
+        assert_stored(&columns, &[with_depth], &[AUTOMATIC, AUTOMATIC, Some("depth")]);
+        assert_stored(&columns, &[choose_depth, clear_depth], &[AUTOMATIC; 3]);
+        assert_stored(&columns, &[swapped], &[Some("name"), Some("id"), AUTOMATIC]);
     }
 
     #[test]
     fn a_rejected_match_is_not_replaced_by_an_alias() {
-        assert_stored(&["name", "Beach"], &["t1="], &[Some(""), Some("")]);
-        assert_stored(&["name", "Beach"], &["t1=", "t1=1"], &[Some(""), None]);
+        let name_and_its_alias = ["name", "Beach"];
+        let (clear_name, choose_alias) = ("t1=", "t1=1");
+
+        assert_stored(&name_and_its_alias, &[clear_name], &[REJECTED, REJECTED]);
+        assert_stored(&name_and_its_alias, &[clear_name, choose_alias], &[REJECTED, AUTOMATIC]);
     }
 
     #[test]
-    fn a_column_moves_to_its_new_list_but_cannot_be_chosen_twice() {
-        assert_stored(&["id", "x"], &["t0=0&t2=0"], &[Some("depth"), None]);
-        assert_eq!(choose(&["id", "x"], &["t1=1&t2=1"]), None);
-        assert_stored(&["id", "x"], &["t1=99&t2=y"], &[None, None]);
+    fn a_matched_column_moves_to_the_term_that_newly_chooses_it() {
+        let first_column_for_id_and_depth = "t0=0&t2=0";
+        assert_stored(&["id", "x"], &[first_column_for_id_and_depth], &[Some("depth"), AUTOMATIC]);
+    }
+
+    #[test]
+    fn a_column_cannot_be_newly_chosen_for_two_terms() {
+        let second_column_for_name_and_depth = "t1=1&t2=1";
+        assert_eq!(choose(&["id", "x"], &[second_column_for_name_and_depth]), None);
+    }
+
+    #[test]
+    fn a_choice_of_no_existing_column_is_ignored() {
+        assert_stored(&["id", "x"], &["t1=99&t2=y"], &[AUTOMATIC; 2]);
     }
 }

@@ -387,21 +387,26 @@ mod tests {
         );
     }
 
+    fn curl_sample(service: &Samples, url: &str) -> String {
+        filled(service.tools.last().map_or("", |(_, code)| code), url)
+    }
+
     #[test]
-    fn service_samples_replace_the_operation_in_the_url() {
-        let code = |recipe: &Samples, address| {
-            filled(recipe.tools.last().map_or("", |(_, code)| code), address)
-        };
+    fn a_service_sample_requests_the_capabilities_whatever_the_url_requests() {
         assert_eq!(
-            code(&WMS, "https://a.example/wms?service=WMS&request=GetMap"),
+            curl_sample(&WMS, "https://a.example/wms?service=WMS&request=GetMap"),
             "curl -L 'https://a.example/wms?service=WMS&request=GetCapabilities'"
         );
         assert_eq!(
-            code(&WFS, "https://a.example/cgi?map=x.map"),
+            curl_sample(&WFS, "https://a.example/cgi?map=x.map"),
             "curl -L 'https://a.example/cgi?map=x.map&service=WFS&request=GetCapabilities'"
         );
+    }
+
+    #[test]
+    fn a_url_that_contains_the_placeholder_is_not_filled_in_again() {
         assert_eq!(
-            code(&WMS, "https://a.example/URL/wms?map=URL"),
+            curl_sample(&WMS, "https://a.example/URL/wms?map=URL"),
             "curl -L 'https://a.example/URL/wms?map=URL&service=WMS&request=GetCapabilities'"
         );
     }

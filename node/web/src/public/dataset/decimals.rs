@@ -259,24 +259,32 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn without_a_schema_the_first_rows_must_show_the_decimal_mark() {
+    fn outline_of_numbers(names: [&str; 3], rows: [[&str; 3]; 2]) -> TableOutline {
         let column = |name: &str| ColumnOutline {
             name: name.to_owned(),
             kind: "number".to_owned(),
             ..ColumnOutline::default()
         };
-        let rows = [["1.250", "1.250", "2024"], ["22.3", "2.500", "2025"]];
-        let outline = TableOutline {
+        TableOutline {
             title: String::new(),
             rows: 2,
-            columns: vec![column("known"), column("open"), column("year")],
-            first_rows: rows.iter().map(|row| row.map(str::to_owned).to_vec()).collect(),
-        };
+            columns: names.map(column).into(),
+            first_rows: rows.map(|row| row.map(str::to_owned).into()).into(),
+        }
+    }
+
+    #[test]
+    fn without_a_schema_the_first_rows_must_show_the_decimal_mark() {
+        // In "22.3" the point must be a decimal mark, but in "2.500" it may separate thousands.
+        let rows = [["1.250", "1.250", "2024"], ["22.3", "2.500", "2025"]];
+        let outline = outline_of_numbers(["known", "ambiguous", "year"], rows);
+
         let decimals = Decimals::of_outline(Language::Swedish, &outline, None, None);
-        assert_eq!(decimals.show("known", "1.250", false), "1,250");
-        assert_eq!(decimals.show("open", "1.250", false), "1.250");
-        assert_eq!(decimals.show("year", "2024", false), "2024");
+
+        let is_odd = false;
+        assert_eq!(decimals.show("known", "1.250", is_odd), "1,250");
+        assert_eq!(decimals.show("ambiguous", "1.250", is_odd), "1.250");
+        assert_eq!(decimals.show("year", "2024", is_odd), "2024");
     }
 
     #[test]

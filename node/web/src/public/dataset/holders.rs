@@ -93,53 +93,80 @@ mod tests {
         Timestamp::parse_rfc3339(&format!("2026-03-{day:02}T08:00:00Z")).unwrap()
     }
 
-    fn file(replicas: u64, checked_on: u8, shortfall: Option<Shortfall>) -> FileReplicas {
+    const TODAY: u8 = 10;
+
+    /// Returns a file that so many agencies keep, as of a day in March.
+    fn kept_by(agencies: u64, checked_on: u8) -> FileReplicas {
         let dataset = EntityId::from_bytes([1; EntityId::BYTES]);
         let mut file = FileReplicas::new(dataset, FileId::from_bytes([2; 32]), 9);
-        file.replicas = replicas;
+        file.replicas = agencies;
         file.checked_at = Some(at(checked_on));
         file.is_exhaustive = true;
-        file.shortfall = shortfall.map(|it| it.word().to_owned());
-        file.reason = shortfall.map(|it| reason(it).english.to_owned());
         file
     }
 
+    fn with_shortfall(mut file: FileReplicas, shortfall: Shortfall) -> FileReplicas {
+        file.shortfall = Some(shortfall.word().to_owned());
+        file.reason = Some(reason(shortfall).english.to_owned());
+        file
+    }
+
+    fn english_summary(file: &FileReplicas) -> String {
+        summary_on_10_march(Language::English, file)
+    }
+
     /// Returns the summary on 10 March, without tags.
-    fn text(language: Language, file: &FileReplicas) -> String {
-        let markup = summary_on(Day::of(at(10)), language, file).into_string();
+    fn summary_on_10_march(language: Language, file: &FileReplicas) -> String {
+        let markup = summary_on(Day::of(at(TODAY)), language, file).into_string();
         markup.split(['<', '>']).step_by(2).collect()
     }
 
     #[test]
     fn the_count_is_stated_with_the_day_of_its_check() {
-        let english = |file: &FileReplicas| text(Language::English, file);
-        assert_eq!(english(&file(3, 10, None)), "Kept by 3 other agencies, checked today.");
-        assert_eq!(english(&file(4, 8, None)), "Kept by 4 other agencies, checked 2026-03-08.");
-        let mut partial = file(3, 9, None);
-        partial.is_exhaustive = false;
-        assert_eq!(english(&partial), "Kept by at least 3 other agencies, checked yesterday.");
+        let (today, earlier) = (kept_by(3, TODAY), kept_by(4, 8));
+        assert_eq!(english_summary(&today), "Kept by 3 other agencies, checked today.");
+        assert_eq!(english_summary(&earlier), "Kept by 4 other agencies, checked 2026-03-08.");
+    }
+
+    #[test]
+    fn a_count_that_is_not_exhaustive_is_a_minimum() {
+        let mut file = kept_by(3, TODAY - 1);
+        file.is_exhaustive = false;
+
+        assert_eq!(english_summary(&file), "Kept by at least 3 other agencies, checked yesterday.");
         assert_eq!(
-            text(Language::Swedish, &partial),
+            summary_on_10_march(Language::Swedish, &file),
             "Finns hos minst 3 andra organisationer, kontrollerat i går."
         );
     }
 
     #[test]
-    fn a_shortfall_has_its_reason_and_claims_nothing_unverified() {
-        let english = |file: &FileReplicas| text(Language::English, file);
+    fn a_shortfall_is_stated_with_its_reason() {
+        let file = with_shortfall(kept_by(1, TODAY), Shortfall::NoRoom);
         assert_eq!(
-            english(&file(1, 10, Some(Shortfall::NoRoom))),
+            english_summary(&file),
             "Kept by 1 other agency, checked today. The aim is 3. Other agencies do not have \
-             enough free space."
+                enough free space."
         );
+    }
+
+    #[test]
+    fn the_absence_of_copies_is_claimed_only_if_it_is_verified() {
+        let verified = with_shortfall(kept_by(0, TODAY), Shortfall::TooFewOffers);
+        assert_eq!(english_summary(&verified), "No other agency keeps a copy of this file yet.");
+
+        let mut unchecked = verified;
+        unchecked.checked_at = None;
         assert_eq!(
-            english(&file(0, 10, Some(Shortfall::Unreachable))),
-            "No copy at another agency is confirmed (checked today). Some agencies could not be \
-             reached."
+            english_summary(&unchecked),
+            "Copies at other agencies have not been checked yet."
         );
-        let mut lone = file(0, 10, Some(Shortfall::TooFewOffers));
-        assert_eq!(english(&lone), "No other agency keeps a copy of this file yet.");
-        lone.checked_at = None;
-        assert_eq!(english(&lone), "Copies at other agencies have not been checked yet.");
+
+        let unreachable = with_shortfall(kept_by(0, TODAY), Shortfall::Unreachable);
+        assert_eq!(
+            english_summary(&unreachable),
+            "No copy at another agency is confirmed (checked today). Some agencies could not be \
+                reached."
+        );
     }
 }

@@ -410,12 +410,26 @@ fn first_rows(frame: &Frame, outline: &TableOutline, schema: Option<&TableSchema
 mod tests {
     use super::*;
 
+    /// Returns the outline of a table with one row, from the kind and the value of each cell.
+    fn outline_with_row(cells: &[(&str, &str)]) -> TableOutline {
+        let column = |(kind, _): &(&str, &str)| ColumnOutline {
+            kind: (*kind).to_owned(),
+            ..ColumnOutline::default()
+        };
+        TableOutline {
+            title: String::new(),
+            rows: 1,
+            columns: cells.iter().map(column).collect(),
+            first_rows: vec![cells.iter().map(|(_, value)| (*value).to_owned()).collect()],
+        }
+    }
+
     #[test]
-    fn a_preview_prefers_a_name_a_date_and_a_number_and_never_cuts_a_value() {
-        let long = "å".repeat(CELL_CHARS_MAX + 1);
-        let cells = [
+    fn a_preview_shows_the_first_name_number_and_date_that_fit() {
+        let too_long = "å".repeat(CELL_CHARS_MAX + 1);
+        let outline = outline_with_row(&[
             ("code", "0114"),
-            ("text", long.as_str()),
+            ("text", &too_long),
             ("text", ""),
             ("geometry", "POINT(1 2)"),
             ("number", "59.123456789012"),
@@ -423,20 +437,12 @@ mod tests {
             ("text", "Tjänligt"),
             ("number", "137"),
             ("date", "2026-06-01"),
-        ];
-        let column = |(kind, _): (&str, &str)| ColumnOutline {
-            name: String::new(),
-            kind: kind.to_owned(),
-            unit: String::new(),
-            description: String::new(),
-        };
-        let outline = TableOutline {
-            title: String::new(),
-            rows: 1,
-            columns: cells.map(column).into(),
-            first_rows: vec![cells.map(|(_, value)| value.to_owned()).into()],
-        };
-        let places: Vec<usize> = columns(&outline).iter().map(|(place, _)| *place).collect();
-        assert_eq!(places, [5, 7, 8]);
+        ]);
+
+        let chosen = columns(&outline);
+
+        let shown: Vec<_> =
+            chosen.iter().map(|(index, _)| &outline.first_rows[0][*index]).collect();
+        assert_eq!(shown, ["Klippan", "137", "2026-06-01"]);
     }
 }

@@ -139,13 +139,14 @@ impl<'a> Number<'a> {
 mod tests {
     use super::*;
 
-    fn shown(text: &str, mark: char, language: Language) -> Option<String> {
-        Number::parse(text, mark).map(|it| it.show(language, true).replace('\u{a0}', "_"))
+    fn localise(text: &str, mark: char, language: Language) -> Option<String> {
+        Number::parse(text, mark).map(|number| number.show(language, true).replace('\u{a0}', "_"))
     }
 
     #[test]
     fn only_the_marks_of_a_number_change() {
-        for (written, mark, swedish, english) in [
+        // An underscore stands for a no-break space.
+        for (written, decimal_mark, swedish, english) in [
             ("22.30", '.', "22,30", "22.30"),
             ("-0,7", ',', "−0,7", "−0.7"),
             ("1036", '.', "1_036", "1,036"),
@@ -160,12 +161,22 @@ mod tests {
             (",5", ',', ",5", ".5"),
             ("00123", '.', "00123", "00123"),
         ] {
-            assert_eq!(shown(written, mark, Language::Swedish).as_deref(), Some(swedish));
-            assert_eq!(shown(written, mark, Language::English).as_deref(), Some(english));
+            assert_eq!(
+                localise(written, decimal_mark, Language::Swedish).as_deref(),
+                Some(swedish)
+            );
+            assert_eq!(
+                localise(written, decimal_mark, Language::English).as_deref(),
+                Some(english)
+            );
         }
+    }
+
+    #[test]
+    fn text_that_is_no_number_with_a_decimal_point_is_not_localised() {
         for other in ["", "..", "<0.5", "1,5", "1.2.2024", "1.234,5", "ca. 1.5", "2024-05", "0,123"]
         {
-            assert_eq!(shown(other, '.', Language::Swedish), None, "{other}");
+            assert_eq!(localise(other, '.', Language::Swedish), None, "{other}");
         }
     }
 
