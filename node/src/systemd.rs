@@ -117,20 +117,32 @@ mod tests {
 
     use super::*;
 
+    fn receive_text(socket: &UnixDatagram) -> std::io::Result<String> {
+        let mut buffer = [0; 64];
+        let length = socket.recv(&mut buffer)?;
+        Ok(String::from_utf8_lossy(&buffer[..length]).into_owned())
+    }
+
     #[test]
-    fn notifications_reach_a_path_or_an_abstract_socket() {
+    fn notifications_reach_a_socket_at_a_path() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("notify");
+        let systemd = UnixDatagram::bind(&path).unwrap();
+
+        Supervisor { socket: Some(path.into()), watchdog: None }.report_status("works");
+
+        assert_eq!(receive_text(&systemd).unwrap(), "WATCHDOG=1\nSTATUS=works");
+    }
+
+    #[test]
+    fn notifications_reach_an_abstract_socket() {
         let name = format!("dela-test-{}", std::process::id());
-        let abstract_address = SocketAddr::from_abstract_name(&name).unwrap();
-        for (socket, listening) in [
-            (path.clone().into_os_string(), UnixDatagram::bind(&path).unwrap()),
-            (format!("@{name}").into(), UnixDatagram::bind_addr(&abstract_address).unwrap()),
-        ] {
-            Supervisor { socket: Some(socket), watchdog: None }.report_status("works");
-            let mut said = [0; 64];
-            let length = listening.recv(&mut said).unwrap();
-            assert_eq!(&said[..length], b"WATCHDOG=1\nSTATUS=works");
-        }
+        let address = SocketAddr::from_abstract_name(&name).unwrap();
+        let systemd = UnixDatagram::bind_addr(&address).unwrap();
+
+        Supervisor { socket: Some(format!("@{name}").into()), watchdog: None }
+            .report_status("works");
+
+        assert_eq!(receive_text(&systemd).unwrap(), "WATCHDOG=1\nSTATUS=works");
     }
 }

@@ -202,7 +202,7 @@ mod tests {
                 key_file::write(&machine.file(name), format!("{name}\n").as_bytes(), 0o600)
                     .unwrap();
             }
-            machine.open(None).unwrap();
+            machine.open_with_passphrase(None).unwrap();
             machine
         }
 
@@ -219,21 +219,38 @@ mod tests {
             Config { data: self.data(), passphrase_file, ..Config::default() }
         }
 
-        fn open(&self, passphrase: Option<&str>) -> Result<Identity, IdentityError> {
+        fn open_with_passphrase(
+            &self,
+            passphrase: Option<&str>,
+        ) -> Result<Identity, IdentityError> {
             let file = passphrase.map(|name| self.file(name));
             Identity::open(&self.data(), false, file.as_deref(), Timestamp::default())
         }
 
-        fn encrypt(
-            &self,
-            passphrase: Option<&str>,
-            new: Option<&str>,
-        ) -> Result<String, CommandError> {
-            let new_passphrase_file = new.map(|name| self.file(name));
-            run(&self.config(passphrase), Some(&KeysCommand::Encrypt { new_passphrase_file }))
+        /// Encrypts the keys with the passphrase in the settings.
+        fn encrypt_with(&self, passphrase: &str) -> Result<String, CommandError> {
+            let command = KeysCommand::Encrypt { new_passphrase_file: None };
+            run(&self.config(Some(passphrase)), Some(&command))
         }
 
-        fn state(&self) -> Vec<(String, Vec<u8>)> {
+        fn change_passphrase(
+            &self,
+            current: Option<&str>,
+            new: &str,
+        ) -> Result<String, CommandError> {
+            let new_passphrase_file = Some(self.file(new));
+            run(&self.config(current), Some(&KeysCommand::Encrypt { new_passphrase_file }))
+        }
+
+        fn decrypt_with(&self, passphrase: &str) -> Result<String, CommandError> {
+            run(&self.config(Some(passphrase)), Some(&KeysCommand::Decrypt))
+        }
+
+        fn list_keys(&self, passphrase: Option<&str>) -> String {
+            run(&self.config(passphrase), None).unwrap()
+        }
+
+        fn key_file_contents(&self) -> Vec<(String, Vec<u8>)> {
             let names = key_file::names(&self.data()).unwrap();
             names
                 .into_iter()
@@ -243,67 +260,77 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_encrypted_get_another_passphrase_and_are_decrypted() {
+    fn keys_survive_encryption_a_new_passphrase_and_decryption() {
         let machine = Machine::new();
-        let first = machine.open(None).unwrap();
-        machine.encrypt(Some("one"), None).unwrap();
-        assert!(machine.open(Some("two")).is_err());
-        assert_eq!(machine.open(Some("one")).unwrap().agency, first.agency);
-        machine.encrypt(Some("one"), Some("two")).unwrap();
-        assert!(machine.open(Some("one")).is_err());
-        let opened = machine.open(Some("two")).unwrap();
-        assert_eq!(opened.council.public(), first.council.public());
-        run(&machine.config(Some("two")), Some(&KeysCommand::Decrypt)).unwrap();
-        assert_eq!(machine.open(None).unwrap().key.public(), first.key.public());
+        let original = machine.open_with_passphrase(None).unwrap();
+
+        machine.encrypt_with("one").unwrap();
+        assert!(machine.open_with_passphrase(Some("two")).is_err());
+        let encrypted = machine.open_with_passphrase(Some("one")).unwrap();
+        assert_eq!(encrypted.agency, original.agency);
+
+        machine.change_passphrase(Some("one"), "two").unwrap();
+        assert!(machine.open_with_passphrase(Some("one")).is_err());
+        let encrypted_again = machine.open_with_passphrase(Some("two")).unwrap();
+        assert_eq!(encrypted_again.council.public(), original.council.public());
+
+        machine.decrypt_with("two").unwrap();
+        let decrypted = machine.open_with_passphrase(None).unwrap();
+        assert_eq!(decrypted.key.public(), original.key.public());
     }
 
     #[test]
     fn no_copy_of_a_key_stays_unencrypted() {
         let machine = Machine::new();
-        let key = std::fs::read(machine.data().join(identity::AGENCY_KEY)).unwrap();
+        let data = machine.data();
+        let key = std::fs::read(data.join(identity::AGENCY_KEY)).unwrap();
         let copies = ["agency.key.replaced", "agency.key.old", "recovery/agency.key"];
         for copy in copies {
-            key_file::write(&machine.data().join(copy), &key, 0o600).unwrap();
+            key_file::write(&data.join(copy), &key, 0o600).unwrap();
         }
-        let listed = run(&machine.config(None), None).unwrap();
-        assert!(copies.iter().all(|copy| listed.contains(copy)), "{listed}");
-        machine.encrypt(None, Some("one")).unwrap();
-        let [replaced, kept @ ..] = copies.map(|copy| machine.data().join(copy));
-        assert!(!replaced.exists());
-        assert!(kept.iter().all(|copy| key_file::is_encrypted(copy).unwrap()));
+        let listing = machine.list_keys(None);
+        assert!(copies.iter().all(|copy| listing.contains(copy)), "{listing}");
+
+        machine.change_passphrase(None, "one").unwrap();
+
+        assert!(!data.join("agency.key.replaced").exists());
+        assert!(key_file::is_encrypted(&data.join("agency.key.old")).unwrap());
+        assert!(key_file::is_encrypted(&data.join("recovery/agency.key")).unwrap());
     }
 
     #[test]
     fn with_a_wrong_passphrase_nothing_is_changed() {
         let machine = Machine::new();
-        machine.encrypt(None, Some("one")).unwrap();
-        let before = machine.state();
-        for refused in [
-            machine.encrypt(Some("two"), Some("one")),
-            run(&machine.config(Some("two")), Some(&KeysCommand::Decrypt)),
-            machine.encrypt(Some("none"), Some("one")),
-            machine.encrypt(Some("one"), Some("none")),
-        ] {
-            refused.unwrap_err();
-            assert_eq!(machine.state(), before);
-        }
+        let (right, wrong, missing_file) = ("one", "two", "none");
+        machine.change_passphrase(None, right).unwrap();
+        let before = machine.key_file_contents();
+
+        machine.change_passphrase(Some(wrong), right).unwrap_err();
+        machine.decrypt_with(wrong).unwrap_err();
+        machine.change_passphrase(Some(missing_file), right).unwrap_err();
+        machine.change_passphrase(Some(right), missing_file).unwrap_err();
+
+        assert_eq!(machine.key_file_contents(), before);
     }
 
     #[test]
     fn the_listing_shows_no_secret_keys() {
         let machine = Machine::new();
-        let identity = machine.open(None).unwrap();
-        machine.encrypt(Some("one"), None).unwrap();
-        for passphrase in [None, Some("one"), Some("two")] {
-            let text = run(&machine.config(passphrase), None).unwrap();
-            assert!(text.contains(&identity.agency.id().to_string()), "{text}");
-            for key in [&identity.key, &identity.council, &identity.node] {
-                let secret = data_encoding::HEXLOWER.encode(&key.to_bytes());
-                assert!(!text.contains(&secret));
-            }
-            let is_open = text.contains(&identity.council.public().to_string());
-            assert_eq!(is_open, passphrase == Some("one"), "{text}");
-            assert!(text.contains("no recovery keys"), "{text}");
+        let identity = machine.open_with_passphrase(None).unwrap();
+        let secrets = [&identity.key, &identity.council, &identity.node]
+            .map(|key| data_encoding::HEXLOWER.encode(&key.to_bytes()));
+        machine.encrypt_with("one").unwrap();
+
+        for (passphrase, opens_the_keys) in
+            [(None, false), (Some("one"), true), (Some("two"), false)]
+        {
+            let listing = machine.list_keys(passphrase);
+
+            assert!(!secrets.iter().any(|secret| listing.contains(secret)));
+            assert!(listing.contains(&identity.agency.id().to_string()), "{listing}");
+            assert!(listing.contains("no recovery keys"), "{listing}");
+            let shows_council_key = listing.contains(&identity.council.public().to_string());
+            assert_eq!(shows_council_key, opens_the_keys, "{listing}");
         }
     }
 }

@@ -116,14 +116,23 @@ mod tests {
         let path = folder.path().join("http.sock");
         let running = bind_socket(&path).unwrap();
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, SOCKET_MODE);
-        assert_eq!(bind_socket(&path).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+
+        let while_in_use = bind_socket(&path).unwrap_err();
+        assert_eq!(while_in_use.kind(), io::ErrorKind::AddrInUse);
 
         drop(running);
         bind_socket(&path).unwrap();
+    }
 
-        let other = folder.path().join("agency.key");
-        fs::write(&other, "secret").unwrap();
-        assert_eq!(bind_socket(&other).unwrap_err().kind(), io::ErrorKind::AddrInUse);
-        assert_eq!(fs::read_to_string(&other).unwrap(), "secret");
+    #[test]
+    fn an_ordinary_file_is_not_replaced_by_a_socket() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("agency.key");
+        fs::write(&path, "secret").unwrap();
+
+        let error = bind_socket(&path).unwrap_err();
+
+        assert_eq!(error.kind(), io::ErrorKind::AddrInUse);
+        assert_eq!(fs::read_to_string(&path).unwrap(), "secret");
     }
 }

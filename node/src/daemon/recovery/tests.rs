@@ -15,7 +15,7 @@ struct Scene {
 const HOLDERS: [&str; 3] = ["astrid.key", "birgit.key", "cecilia.key"];
 
 impl Scene {
-    fn new() -> Self {
+    fn with_two_of_three_holders() -> Self {
         let scene = Self { folder: tempfile::tempdir().unwrap() };
         let public = |name| {
             let made = make(&scene.path(name), None).unwrap();
@@ -53,147 +53,205 @@ impl Scene {
         names.iter().map(|name| self.path("data").join(name)).collect()
     }
 
-    /// Signs a copy of a draft with a holder's key, and returns the copy's path.
-    fn signed(&self, draft: &str, holder: &str) -> Result<PathBuf, RecoverError> {
-        let copy = self.path(&format!("{draft}-{holder}"));
-        fs::copy(self.path(draft), &copy).unwrap();
-        sign(&copy, &self.path(holder), None, None).map(|_| copy)
+    /// Begins a recovery in a data folder, from the key statements there. It is saved as `draft`.
+    fn begin_draft(&self, folder: &str) -> Result<String, RecoverError> {
+        begin(&self.config(folder), &self.path("draft"), &[], None)
+    }
+
+    /// Begins a recovery in the folder `data` that replaces the rotations from this number on.
+    fn begin_draft_replacing(&self, rotation: usize) -> Result<String, RecoverError> {
+        begin(&self.config("data"), &self.path("draft"), &[], Some(rotation))
+    }
+
+    /// Signs a copy of the draft with a holder's key, and returns the copy's path.
+    fn draft_signed_by(&self, holder: &str) -> PathBuf {
+        let copy = self.path(&format!("draft-{holder}"));
+        fs::copy(self.path("draft"), &copy).unwrap();
+        sign(&copy, &self.path(holder), None, None).unwrap();
+        copy
+    }
+
+    fn drafts_signed_by_two_holders(&self) -> [PathBuf; 2] {
+        [self.draft_signed_by(HOLDERS[0]), self.draft_signed_by(HOLDERS[1])]
     }
 }
 
 #[test]
 fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
-    let scene = Scene::new();
-    let before = scene.identity("data");
-    let config = scene.config("new");
-    // In any order, as a shell may list them.
-    let files = scene.statements(&["rotation-1.cose", "inception.cose"]);
-    let told = begin(&config, &scene.path("draft"), &files, None).unwrap();
-    assert!(told.contains(&before.agency.id().to_string()), "{told}");
-    assert!(told.contains("recovery requires 2 of these 3 keys"), "{told}");
+    let scene = Scene::with_two_of_three_holders();
+    let lost = scene.identity("data");
+    let new_node = scene.config("new");
 
-    let unsigned = finish(&config, &[scene.path("draft")]).unwrap_err().to_string();
-    assert!(unsigned.contains("has no signatures, and needs 2"), "{unsigned}");
+    let statements_in_any_order = scene.statements(&["rotation-1.cose", "inception.cose"]);
+    let message = begin(&new_node, &scene.path("draft"), &statements_in_any_order, None).unwrap();
+    assert!(message.contains(&lost.agency.id().to_string()), "{message}");
+    assert!(message.contains("recovery requires 2 of these 3 keys"), "{message}");
 
-    let one = scene.signed("draft", HOLDERS[0]).unwrap();
-    let refused = finish(&config, std::slice::from_ref(&one)).unwrap_err().to_string();
-    assert!(refused.contains("1 of the 2") && refused.contains("nothing was changed"), "{refused}");
-    assert!(!Identity::exists(&config.data));
+    let with_none = finish(&new_node, &[scene.path("draft")]).unwrap_err().to_string();
+    assert!(with_none.contains("has no signatures, and needs 2"), "{with_none}");
 
-    let other = scene.signed("draft", HOLDERS[2]).unwrap();
-    finish(&config, &[one.clone(), other.clone()]).unwrap();
-    let after = scene.identity("new");
-    assert_eq!((after.agency.id(), after.agency.key_index()), (before.agency.id(), 2));
-    assert_ne!(after.key.public(), before.key.public());
-    assert_eq!(after.agency.current().recovery_keys, before.agency.current().recovery_keys);
-    assert!(!config.data.join(FOLDER).exists());
-    assert!(config.data.join(data_folder::RECOVERED).exists());
+    let signed = [scene.draft_signed_by(HOLDERS[0]), scene.draft_signed_by(HOLDERS[2])];
+    let with_one = finish(&new_node, &signed[..1]).unwrap_err().to_string();
+    assert!(with_one.contains("1 of the 2"), "{with_one}");
+    assert!(with_one.contains("nothing was changed"), "{with_one}");
+    assert!(!Identity::exists(&new_node.data));
 
-    let again = finish(&config, &[one, other]).unwrap_err();
+    finish(&new_node, &signed).unwrap();
+    let recovered = scene.identity("new");
+    assert_eq!(recovered.agency.id(), lost.agency.id());
+    assert_eq!(recovered.agency.key_index(), 2, "the recovery follows rotation 1");
+    assert_ne!(recovered.key.public(), lost.key.public());
+    assert_eq!(recovered.agency.current().recovery_keys, lost.agency.current().recovery_keys);
+}
+
+#[test]
+fn a_finished_recovery_cannot_be_repeated_and_the_agency_rotates_as_usual() {
+    let scene = Scene::with_two_of_three_holders();
+    let new_node = scene.config("new");
+    let statements = scene.statements(&["rotation-1.cose", "inception.cose"]);
+    begin(&new_node, &scene.path("draft"), &statements, None).unwrap();
+    let signed = scene.drafts_signed_by_two_holders();
+
+    finish(&new_node, &signed).unwrap();
+    assert!(!new_node.data.join(FOLDER).exists(), "its working folder is removed");
+    assert!(new_node.data.join(data_folder::RECOVERED).exists());
+
+    let again = finish(&new_node, &signed).unwrap_err();
     assert!(matches!(again, RecoverError::NotPreferred(_)), "{again}");
 
-    // The recovered agency can rotate its key as usual.
-    let rotation = Rotation::state(&config.data, None, None, Timestamp::from_millis(3)).unwrap();
-    assert_eq!(rotation.complete().unwrap().0.key_index(), 3);
+    let rotation = Rotation::state(&new_node.data, None, None, Timestamp::from_millis(3)).unwrap();
+    let (rotated, _) = rotation.complete().unwrap();
+    assert_eq!(rotated.key_index(), 3, "after rotation 1 and the recovery");
+}
+
+#[test]
+fn a_recovery_must_replace_the_rotation_that_removed_the_recovery_keys() {
+    let scene = Scene::with_two_of_three_holders();
+    // Rotation 1 added the recovery keys, and a thief removes them with rotation 2.
+    scene.rotate(Some(RecoveryKeys::none()));
+
+    let after_the_thief = scene.begin_draft("data").unwrap_err();
+    assert!(matches!(after_the_thief, RecoverError::Recovery(RecoveryError::NoRecoveryKeys)));
+
+    for no_such_rotation in [0, 4] {
+        let error = scene.begin_draft_replacing(no_such_rotation).unwrap_err();
+        assert!(matches!(error, RecoverError::Before { .. }), "{error}");
+    }
 }
 
 #[test]
 fn a_recovery_overrides_the_rotation_of_a_thief() {
-    let scene = Scene::new();
-    let backup = scene.path("backup.key");
-    fs::copy(scene.path("data").join(AGENCY_KEY), &backup).unwrap();
-    // The thief has the next key too, and takes the recovery keys away.
+    let scene = Scene::with_two_of_three_holders();
+    let node = scene.config("data");
+    // A thief removes the recovery keys with rotation 2.
     scene.rotate(Some(RecoveryKeys::none()));
-    let thief = scene.identity("data").agency;
-    let config = scene.config("data");
-    let after_the_thief = begin(&config, &scene.path("late"), &[], None).unwrap_err();
-    assert!(matches!(after_the_thief, RecoverError::Recovery(RecoveryError::NoRecoveryKeys)));
+    let stolen = scene.identity("data").agency;
 
-    // The recovery must replace the thief's rotation, which is number 2.
-    for number in [0, 4] {
-        let refused = begin(&config, &scene.path("draft"), &[], Some(number)).unwrap_err();
-        assert!(matches!(refused, RecoverError::Before { .. }), "{refused}");
-    }
+    scene.begin_draft_replacing(2).unwrap();
+    finish(&node, &scene.drafts_signed_by_two_holders()).unwrap();
 
-    begin(&config, &scene.path("draft"), &[], Some(2)).unwrap();
-    let signed = [HOLDERS[0], HOLDERS[1]].map(|holder| scene.signed("draft", holder).unwrap());
-    finish(&config, &signed).unwrap();
-    let after = scene.identity("data");
-    assert_eq!((after.agency.id(), after.agency.key_index()), (thief.id(), 2));
-    assert!(after.agency.preferred(&thief).is_gt() && !after.agency.continues(&thief));
+    let recovered = scene.identity("data").agency;
+    assert_eq!(recovered.id(), stolen.id());
+    assert_eq!(recovered.key_index(), 2);
+    assert!(recovered.preferred(&stolen).is_gt());
+    assert!(!recovered.continues(&stolen));
 
-    let kept = fs::read(config.data.join("rotation-2.cose.replaced")).unwrap();
-    assert_eq!(Some(&kept), thief.statements().last());
-    let keys = identity::key_check::key_files(&config.data).unwrap();
+    let replaced_statement = fs::read(node.data.join("rotation-2.cose.replaced")).unwrap();
+    assert_eq!(Some(&replaced_statement), stolen.statements().last());
+    let keys = identity::key_check::key_files(&node.data).unwrap();
     assert_eq!(keys, [NEXT_KEY, AGENCY_KEY, "council.key"], "no replaced key is kept");
 }
 
 #[test]
-fn discarded_statements_are_removed() {
-    let scene = Scene::new();
-    // These are rotations 2 and 3, and the recovery replaces them from number 2.
-    scene.rotate(None);
-    scene.rotate(None);
-    let config = scene.config("data");
-    begin(&config, &scene.path("draft"), &[], Some(2)).unwrap();
-    let signed = [HOLDERS[0], HOLDERS[1]].map(|holder| scene.signed("draft", holder).unwrap());
-    finish(&config, &signed).unwrap();
+fn a_recovery_removes_the_statements_after_the_one_that_it_replaces() {
+    let scene = Scene::with_two_of_three_holders();
+    scene.rotate(None); // Rotation 2.
+    scene.rotate(None); // Rotation 3.
+
+    scene.begin_draft_replacing(2).unwrap();
+    finish(&scene.config("data"), &scene.drafts_signed_by_two_holders()).unwrap();
+
     assert_eq!(scene.identity("data").agency.key_index(), 2);
-    assert!(!config.data.join("rotation-3.cose").exists());
+    assert!(!scene.path("data/rotation-3.cose").exists());
 }
 
 #[test]
 fn only_a_key_holder_who_confirms_can_sign() {
-    let scene = Scene::new();
-    let config = scene.config("data");
-    begin(&config, &scene.path("draft"), &[], None).unwrap();
-    make(&scene.path("stranger.key"), None).unwrap();
-    let before = fs::read(scene.path("draft")).unwrap();
-    let stranger = sign(&scene.path("draft"), &scene.path("stranger.key"), None, None).unwrap_err();
-    assert!(matches!(stranger, RecoverError::Recovery(RecoveryError::NotAHolder(_))));
+    let scene = Scene::with_two_of_three_holders();
+    scene.begin_draft("data").unwrap();
+    let draft = scene.path("draft");
+    let unsigned = fs::read(&draft).unwrap();
 
-    let silent =
-        sign(&scene.path("draft"), &scene.path(HOLDERS[0]), None, Some(|_| false)).unwrap_err();
-    assert!(matches!(silent, RecoverError::NotAgreed));
-    assert_eq!(fs::read(scene.path("draft")).unwrap(), before);
+    let strangers_key = scene.path("stranger.key");
+    make(&strangers_key, None).unwrap();
+    let by_stranger = sign(&draft, &strangers_key, None, None).unwrap_err();
+    assert!(matches!(by_stranger, RecoverError::Recovery(RecoveryError::NotAHolder(_))));
 
-    let again = begin(&config, &scene.path("draft"), &[], None).unwrap_err();
-    assert!(again.to_string().contains("never overwritten"), "{again}");
-    let again = make(&scene.path(HOLDERS[0]), None).unwrap_err();
-    assert!(again.to_string().contains("never overwritten"), "{again}");
+    let answer_no: fn(&str) -> bool = |_| false;
+    let unconfirmed = sign(&draft, &scene.path(HOLDERS[0]), None, Some(answer_no)).unwrap_err();
+    assert!(matches!(unconfirmed, RecoverError::NotAgreed));
+
+    assert_eq!(fs::read(&draft).unwrap(), unsigned);
+}
+
+#[test]
+fn neither_a_draft_nor_a_recovery_key_is_overwritten() {
+    let scene = Scene::with_two_of_three_holders();
+    scene.begin_draft("data").unwrap();
+
+    let second_draft = scene.begin_draft("data").unwrap_err();
+    assert!(second_draft.to_string().contains("never overwritten"), "{second_draft}");
+
+    let second_key = make(&scene.path(HOLDERS[0]), None).unwrap_err();
+    assert!(second_key.to_string().contains("never overwritten"), "{second_key}");
 }
 
 #[test]
 fn a_draft_is_finished_only_where_it_was_begun() {
-    let scene = Scene::new();
-    begin(&scene.config("data"), &scene.path("draft"), &[], None).unwrap();
-    let signed = [HOLDERS[0], HOLDERS[1]].map(|holder| scene.signed("draft", holder).unwrap());
-    let elsewhere = finish(&scene.config("elsewhere"), &signed).unwrap_err();
-    assert!(matches!(elsewhere, RecoverError::OtherKeys(_)), "{elsewhere}");
+    let scene = Scene::with_two_of_three_holders();
+    scene.begin_draft("data").unwrap();
+    let signed = scene.drafts_signed_by_two_holders();
 
-    scene.identity("others");
-    let others = finish(&scene.config("others"), &signed).unwrap_err();
-    assert!(matches!(others, RecoverError::OtherAgency { .. }), "{others}");
+    let in_empty_folder = finish(&scene.config("elsewhere"), &signed).unwrap_err();
+    assert!(matches!(in_empty_folder, RecoverError::OtherKeys(_)), "{in_empty_folder}");
 
-    let empty = begin(&scene.config("nothing"), &scene.path("x"), &[], None).unwrap_err();
-    assert!(matches!(empty, RecoverError::NoStatements(_)), "{empty}");
-
-    fs::write(scene.path("cut"), &fs::read(scene.path("draft")).unwrap()[..300]).unwrap();
-    let cut = finish(&scene.config("data"), &[scene.path("cut")]).unwrap_err();
-    assert!(cut.to_string().contains("not a valid recovery draft"), "{cut}");
+    scene.identity("others"); // This creates another agency.
+    let at_other_agency = finish(&scene.config("others"), &signed).unwrap_err();
+    assert!(matches!(at_other_agency, RecoverError::OtherAgency { .. }), "{at_other_agency}");
 }
 
 #[test]
-fn the_agency_json_from_any_node_is_enough() {
-    let scene = Scene::new();
+fn a_recovery_cannot_begin_without_key_statements() {
+    let error = Scene::with_two_of_three_holders().begin_draft("nothing").unwrap_err();
+    assert!(matches!(error, RecoverError::NoStatements(_)), "{error}");
+}
+
+#[test]
+fn a_truncated_draft_is_refused() {
+    let scene = Scene::with_two_of_three_holders();
+    scene.begin_draft("data").unwrap();
+    let draft = fs::read(scene.path("draft")).unwrap();
+    fs::write(scene.path("cut"), &draft[..300]).unwrap();
+
+    let error = finish(&scene.config("data"), &[scene.path("cut")]).unwrap_err();
+
+    assert!(error.to_string().contains("not a valid recovery draft"), "{error}");
+}
+
+#[test]
+fn a_recovery_begins_from_the_agency_json_of_any_node_without_printing_its_escapes() {
+    let scene = Scene::with_two_of_three_holders();
     let agency = scene.identity("data").agency;
-    let statements: Vec<String> = agency.statements().iter().map(|it| HEX.encode(it)).collect();
-    let told = serde_json::json!({
-        "id": agency.id(), "name": "Ekby \u{1b}[31m", "own": false, "keys": { "statements": statements },
+    let statements: Vec<_> = agency.statements().iter().map(|bytes| HEX.encode(bytes)).collect();
+    let json = serde_json::json!({
+        "id": agency.id(), "name": "Ekby \u{1b}[31m", "own": false,
+        "keys": { "statements": statements },
     });
-    fs::write(scene.path("agency.json"), told.to_string()).unwrap();
-    let text =
-        begin(&scene.config("new"), &scene.path("draft"), &[scene.path("agency.json")], None);
-    let text = text.unwrap();
-    assert!(text.contains("\"Ekby [31m\"") && !text.contains('\u{1b}'), "{text}");
+    let json_file = scene.path("agency.json");
+    fs::write(&json_file, json.to_string()).unwrap();
+
+    let message = begin(&scene.config("new"), &scene.path("draft"), &[json_file], None).unwrap();
+
+    assert!(message.contains("\"Ekby [31m\""), "{message}");
+    assert!(!message.contains('\u{1b}'), "{message}");
 }
