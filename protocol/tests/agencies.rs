@@ -1,5 +1,5 @@
-//! Test fixtures: fictional agencies with fixed keys, and a scribe that signs anything a test
-//! needs, including objects that no honest agency would sign.
+//! Test fixtures: fictional agencies with fixed keys. They sign anything a test needs, including
+//! objects that no honest agency would sign.
 
 use core::time::Duration;
 
@@ -7,11 +7,11 @@ use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::head::{Commitment, Head};
-use dela_protocol::id::{FederationId, HeadId};
+use dela_protocol::id::{AgencyId, FederationId, HeadId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::time::Timestamp;
-use dela_protocol::wire::Announcement;
+use dela_protocol::wire::{Announcement, ForkProof};
 
 /// The start time of all scenarios.
 pub(crate) const START: Timestamp = Timestamp::from_millis(1_790_000_000_000);
@@ -24,7 +24,7 @@ pub(crate) fn federation() -> FederationId {
 }
 
 /// Returns the position in the first epoch.
-pub(crate) const fn at(seq: u64) -> Position {
+pub(crate) const fn position(seq: u64) -> Position {
     Position { epoch: 0, seq }
 }
 
@@ -52,24 +52,29 @@ pub(crate) fn dataset(name: &str, title: &str) -> Statement {
     Statement::describe(RecordKind::Dataset, &description(name, title))
 }
 
+/// Returns this many datasets, which are named by their numbers and share one title.
+pub(crate) fn datasets(count: usize, title: &str) -> Vec<Statement> {
+    (0..count).map(|number| dataset(&number.to_string(), title)).collect()
+}
+
 /// Returns the statement that withdraws a dataset.
 pub(crate) fn withdrawal(name: &str) -> Statement {
     Statement::withdraw(&iri(name), "")
 }
 
 /// Returns a statement of a later kind, with a body of this size.
-pub(crate) fn later(name: &str, bytes: usize) -> Statement {
+pub(crate) fn statement_of_unknown_kind(name: &str, bytes: usize) -> Statement {
     Statement { iri: iri(name), kind: RecordKind::Later(77), body: vec![7; bytes] }
 }
 
 /// An agency and its key.
 #[derive(Debug, Clone)]
-pub(crate) struct Scribe {
+pub(crate) struct TestAgency {
     pub(crate) agency: Agency,
     pub(crate) signer: Signer,
 }
 
-impl Scribe {
+impl TestAgency {
     /// Returns the agency with this number.
     pub(crate) fn new(number: u8) -> Self {
         Self::with_keys([number; 32], [number ^ 0x80; 32])
@@ -90,19 +95,45 @@ impl Scribe {
         Self { agency, signer }
     }
 
-    /// Signs a record.
-    pub(crate) fn record(&self, seq: u64, statement: &Statement) -> Record {
-        self.record_at(at(seq), statement)
+    pub(crate) fn id(&self) -> AgencyId {
+        self.agency.id()
     }
 
-    /// Signs a record at any position.
-    pub(crate) fn record_at(&self, position: Position, statement: &Statement) -> Record {
+    pub(crate) fn key_statements(&self) -> Vec<Vec<u8>> {
+        self.agency.statements().to_vec()
+    }
+
+    pub(crate) fn sign_record(&self, position: Position, statement: &Statement) -> Record {
         Record::sign(&self.signer, &federation(), position, statement, START)
     }
 
-    /// Signs a head over exactly these records.
-    pub(crate) fn head(&self, seq: u64, previous: HeadId, records: &[Record]) -> Head {
-        Head::sign(&self.signer, &federation(), &self.commitment(at(seq), previous, records))
+    /// Signs the record of a dataset with this title.
+    pub(crate) fn sign_dataset(&self, position: Position, name: &str, title: &str) -> Record {
+        self.sign_record(position, &dataset(name, title))
+    }
+
+    /// Signs a dataset at each of these positions, and names it by the position's number.
+    pub(crate) fn sign_datasets_at(&self, seqs: impl Iterator<Item = u64>) -> Vec<Record> {
+        seqs.map(|seq| self.sign_dataset(position(seq), &seq.to_string(), "Skog")).collect()
+    }
+
+    /// Signs a head without a predecessor, over exactly these records.
+    pub(crate) fn sign_head(&self, position: Position, records: &[Record]) -> Head {
+        self.sign_commitment(&self.commitment(position, HeadId::NONE, records))
+    }
+
+    /// Signs a successor of a head, over exactly these records.
+    pub(crate) fn sign_head_after(
+        &self,
+        previous: &Head,
+        position: Position,
+        records: &[Record],
+    ) -> Head {
+        self.sign_commitment(&self.commitment(position, previous.id(), records))
+    }
+
+    pub(crate) fn sign_commitment(&self, commitment: &Commitment) -> Head {
+        Head::sign(&self.signer, &federation(), commitment)
     }
 
     /// Returns the commitment of a head for exactly these records.
@@ -132,10 +163,32 @@ impl Scribe {
     /// Returns the announcement of a head with these records.
     pub(crate) fn announcement(&self, head: &Head, records: &[Record]) -> Vec<u8> {
         Announcement {
-            statements: self.agency.statements().to_vec(),
+            statements: self.key_statements(),
             head: head.bytes().to_vec(),
-            records: records.iter().map(|record| record.bytes().to_vec()).collect(),
+            records: encode_records(records),
         }
         .encode()
     }
+
+    /// Returns the announcement of a head without any of its records.
+    pub(crate) fn head_only_announcement(&self, head: &Head) -> Vec<u8> {
+        self.announcement(head, &[])
+    }
+
+    /// Returns the gossip message which claims that two heads are a fork.
+    pub(crate) fn fork_proof(&self, first: &Head, second: &Head) -> Vec<u8> {
+        let heads = [first, second].map(|head| head.bytes().to_vec());
+        ForkProof { statements: self.key_statements(), heads }.encode()
+    }
+}
+
+pub(crate) fn encode_records(records: &[Record]) -> Vec<Vec<u8>> {
+    records.iter().map(|record| record.bytes().to_vec()).collect()
+}
+
+/// Returns a signed object with one bit of its signature flipped.
+pub(crate) fn corrupt_signature(signed: &[u8]) -> Vec<u8> {
+    let mut bytes = signed.to_vec();
+    *bytes.last_mut().unwrap() ^= 1;
+    bytes
 }

@@ -6,7 +6,7 @@ use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Faults, Lie, Simulation, Tally, Turn, Violation};
 
 /// Runs seeds and returns the counts of their events.
-fn run(seeds: impl Iterator<Item = u64>) -> Tally {
+fn run_seeds(seeds: impl Iterator<Item = u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
         match Simulation::chartered(seed, Faults::default()).run() {
@@ -19,7 +19,7 @@ fn run(seeds: impl Iterator<Item = u64>) -> Tally {
 
 #[test]
 fn a_council_and_a_third_dishonest_00_to_12() {
-    let tally = run(0..13);
+    let tally = run_seeds(0..13);
     // A run proves nothing about an event that did not occur in it.
     for turn in Turn::ALL {
         assert!(tally.turns.get(turn).is_some_and(|count| *count > 0), "nobody was {turn}");
@@ -29,7 +29,7 @@ fn a_council_and_a_third_dishonest_00_to_12() {
 
 #[test]
 fn a_council_and_a_third_dishonest_13_to_19() {
-    run(13..20);
+    run_seeds(13..20);
 }
 
 /// Regression seeds:
@@ -51,9 +51,21 @@ fn a_council_and_a_third_dishonest_13_to_19() {
 /// - 906139010: an agency that had lost its store twice did not take back its fork's other branch.
 #[test]
 fn regression_seeds_pass() {
-    run([41, 72, 145, 162, 213, 164_496_386, 364_808_169, 364_808_779, 364_809_627].into_iter());
-    run([395_920_061, 455_256_287, 455_256_696, 677_547_186, 827_221_395].into_iter());
-    run([
+    let seeds = [
+        41,
+        72,
+        145,
+        162,
+        213,
+        164_496_386,
+        364_808_169,
+        364_808_779,
+        364_809_627,
+        395_920_061,
+        455_256_287,
+        455_256_696,
+        677_547_186,
+        827_221_395,
         276_975_134,
         816_162_337,
         816_162_683,
@@ -62,22 +74,27 @@ fn regression_seeds_pass() {
         928_517_991,
         525_696_480,
         525_696_770,
-    ]
-    .into_iter());
+    ];
+
+    run_seeds(seeds.into_iter());
 }
 
 /// The guarantee proves nothing unless recoveries rely on answers, and the count unless data is lost.
 #[test]
 fn losses_outside_the_guarantee_of_recovery_are_counted() {
-    let run = |faults| {
-        let mut simulation = Simulation::chartered(3, faults);
-        simulation.run().unwrap();
-        (simulation.witnesses() > 0, simulation.losses() > 0)
-    };
-    assert_eq!(run(Faults::default()), (true, true));
+    let seed = 3;
+    let no_data_loss =
+        Faults { disk_losses: 0, total_losses: 0, old_copies: 0, ..Faults::default() };
 
-    let intact = Faults { disk_losses: 0, total_losses: 0, old_copies: 0, ..Faults::default() };
-    assert_eq!(run(intact), (false, false));
+    let mut with_losses = Simulation::chartered(seed, Faults::default());
+    with_losses.run().unwrap();
+    assert!(with_losses.witnesses() > 0, "no recovery relied on a peer's answer");
+    assert!(with_losses.losses() > 0);
+
+    let mut without_losses = Simulation::chartered(seed, no_data_loss);
+    without_losses.run().unwrap();
+    assert_eq!(without_losses.witnesses(), 0);
+    assert_eq!(without_losses.losses(), 0);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use dela_protocol::replica::Sabotage;
 use dela_protocol::sim::{Fault, Faults, Lie, Simulation, Tally, Violation};
 
 /// Runs seeds and returns the counts of their events.
-fn run(seeds: impl Iterator<Item = u64>, faults: &Faults) -> Tally {
+fn run_seeds(seeds: impl Iterator<Item = u64>, faults: &Faults) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
         match Simulation::new(seed, faults.clone()).run() {
@@ -21,34 +21,35 @@ fn run(seeds: impl Iterator<Item = u64>, faults: &Faults) -> Tally {
 
 #[test]
 fn honest_replicas_converge_under_every_fault() {
-    run(10_000..10_010, &Faults::honest());
+    run_seeds(10_000..10_010, &Faults::honest());
 }
 
 /// Regression seeds from beyond the first thousand: overlapping losses, and a publication whose
 /// last step failed.
 #[test]
 fn losses_that_come_together_are_survived() {
-    run([6_361, 6_437].into_iter(), &Faults::default());
+    run_seeds([6_361, 6_437].into_iter(), &Faults::default());
 }
 
 /// A restored node gets several messages between an hour's sleep and its next wake-up.
 #[test]
 fn a_sleep_during_recovery_is_counted_once() {
-    run([677_547_544].into_iter(), &Faults::default());
+    run_seeds([677_547_544].into_iter(), &Faults::default());
 }
 
 #[test]
 fn replicas_that_lose_their_disks_get_everything_back() {
     let losses =
         Faults { crashes: 0, disk_losses: 4, total_losses: 3, old_copies: 3, ..Faults::default() };
-    run(20_000..20_010, &losses);
+    run_seeds(20_000..20_010, &losses);
 }
 
 /// Runs 12 replicas, four of them dishonest. A run proves nothing about a fault or a lie that did
 /// not occur in it.
 #[test]
-fn every_fault_strikes_and_every_lie_is_told() {
-    let tally = run(0..25, &Faults::default());
+fn every_fault_and_every_lie_occurs_within_25_seeds() {
+    let tally = run_seeds(0..25, &Faults::default());
+
     for fault in Fault::ALL {
         assert!(tally.faults.get(fault).is_some_and(|count| *count > 0), "no {fault}");
     }
@@ -56,27 +57,24 @@ fn every_fault_strikes_and_every_lie_is_told() {
     for lie in Lie::ALL.iter().filter(|lie| **lie != Lie::StolenKey) {
         assert!(tally.lies.get(lie).is_some_and(|count| *count > 0), "nobody did: {lie}");
     }
-    assert!(tally.blames > 0 && tally.cut_offs > 0, "nobody was found out");
+    assert!(tally.blames > 0, "no liar got a strike");
+    assert!(tally.cut_offs > 0, "no liar was cut off");
 }
 
 #[test]
 fn the_same_seed_gives_the_same_run_to_the_byte() {
-    let run = |is_traced: bool| {
-        let mut simulation = Simulation::new(7, Faults::default());
-        if is_traced {
-            simulation = simulation.traced();
-        }
-        let outcome = simulation.run().unwrap();
-        (outcome, simulation.trace().to_vec())
-    };
-    let first = run(true);
-    let second = run(true);
-    let untraced = run(false);
-    assert!(first.1 == second.1, "two runs of seed 7 differ");
-    assert_eq!(first.0, second.0);
-    assert_eq!(first.0, untraced.0, "being watched changes the run");
-    let other = Simulation::new(8, Faults::default()).run().unwrap();
-    assert_ne!(first.0.digest, other.digest);
+    let mut first = Simulation::new(7, Faults::default()).traced();
+    let mut second = Simulation::new(7, Faults::default()).traced();
+    let first_outcome = first.run().unwrap();
+    let second_outcome = second.run().unwrap();
+    assert!(first.trace() == second.trace(), "two runs of seed 7 differ");
+    assert_eq!(first_outcome, second_outcome);
+
+    let untraced = Simulation::new(7, Faults::default()).run().unwrap();
+    assert_eq!(untraced, first_outcome, "tracing changes the run");
+
+    let other_seed = Simulation::new(8, Faults::default()).run().unwrap();
+    assert_ne!(other_seed.digest, first_outcome.digest);
 }
 
 /// The number of seeds within which a planted bug must be found.
@@ -120,9 +118,14 @@ planted! {
 /// `scripts/pre-release` runs 300 and 1,000 agencies.
 #[test]
 fn leaves_with_two_withholding_hubs_find_another() {
-    // The arguments are the seed, the number of agencies and the limit on rotations of hubs.
-    let (cut_off, rotations) = Simulation::with_hubs(1, 60).run_with_hubs(6).unwrap();
-    assert!(cut_off > 0 && rotations > 0, "{cut_off} leaves, {rotations} rotations");
-    let stuck = Simulation::with_hubs(1, 60).run_with_hubs(0).unwrap_err();
+    let seed = 1;
+    let agencies = 60;
+    let run_with_rotations_max = |max| Simulation::with_hubs(seed, agencies).run_with_hubs(max);
+
+    let (isolated_leaves, rotations) = run_with_rotations_max(6).unwrap();
+    assert!(isolated_leaves > 0);
+    assert!(rotations > 0);
+
+    let stuck = run_with_rotations_max(0).unwrap_err();
     assert!(stuck.what.starts_with("not the same after healing"), "{stuck}");
 }

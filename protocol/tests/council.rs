@@ -5,7 +5,7 @@ use dela_protocol::federation::{Flaw, RuleFlaw};
 use dela_protocol::sim::council::{Deed, Failure, Simulation, Tally, Violation};
 
 /// Runs seeds and returns the counts of their events.
-fn run(seeds: core::ops::Range<u64>) -> Tally {
+fn run_seeds(seeds: core::ops::Range<u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
         match Simulation::new(seed).run() {
@@ -19,13 +19,13 @@ fn run(seeds: core::ops::Range<u64>) -> Tally {
 /// `scripts/pre-release` runs 300 seeds.
 #[test]
 fn a_dishonest_minority_decides_nothing() {
-    run(0..20);
+    run_seeds(0..20);
 }
 
 /// A run proves nothing about an event that did not occur in it.
 #[test]
 fn every_council_event_occurs() {
-    let tally = run(1_000..1_050);
+    let tally = run_seeds(1_000..1_050);
     let missing: Vec<String> = Deed::ALL
         .iter()
         .filter(|deed| tally.deeds.get(deed).is_none_or(|count| *count == 0))
@@ -43,7 +43,7 @@ fn the_same_seed_gives_the_same_council() {
 const SEEDS_TO_FIND_IT: u64 = 30;
 
 /// Checks that some seed reports `violation` when `flaw` is planted in the tally.
-fn is_found(flaw: Flaw, violation: Violation) {
+fn assert_simulator_catches(flaw: Flaw, violation: Violation) {
     let found = |failure: Failure| failure.violation == violation;
     let is_found = (0..SEEDS_TO_FIND_IT)
         .any(|seed| Simulation::new(seed).planted(flaw).run().err().is_some_and(found));
@@ -52,32 +52,32 @@ fn is_found(flaw: Flaw, violation: Violation) {
 
 #[test]
 fn counting_votes_against_as_in_favour_is_caught() {
-    is_found(Flaw::CountAgainst, Violation::TooFewVotes);
+    assert_simulator_catches(Flaw::CountAgainst, Violation::TooFewVotes);
 }
 
 #[test]
 fn passing_with_one_vote_too_few_is_caught() {
-    is_found(Flaw::OneFewer, Violation::TooFewVotes);
+    assert_simulator_catches(Flaw::OneFewer, Violation::TooFewVotes);
 }
 
 #[test]
 fn amending_without_the_new_council_is_caught() {
-    is_found(Flaw::OldCouncilAlone, Violation::TooFewVotes);
+    assert_simulator_catches(Flaw::OldCouncilAlone, Violation::TooFewVotes);
 }
 
 #[test]
 fn keeping_lapsed_decisions_is_caught() {
-    is_found(Flaw::CarryAll, Violation::NotCarried);
+    assert_simulator_catches(Flaw::CarryAll, Violation::NotCarried);
 }
 
 #[test]
 fn resigning_for_another_agency_is_caught() {
-    is_found(Flaw::ResignAnyone, Violation::Forged);
+    assert_simulator_catches(Flaw::ResignAnyone, Violation::Forged);
 }
 
 #[test]
 fn counting_keys_without_a_seat_is_caught() {
-    is_found(Flaw::CountAnyone, Violation::TooFewVotes);
+    assert_simulator_catches(Flaw::CountAnyone, Violation::TooFewVotes);
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_council_stays_right_under_old_and_concurrent_motions() {
 
 #[test]
 fn each_bug_in_the_lasting_rules_breaks_its_invariant() {
-    for (flaw, invariant) in [
+    for (planted_bug, invariant) in [
         (RuleFlaw::EndsUnlisted, "a decision lasts"),
         (RuleFlaw::IgnoresClosings, "a closed council decides nothing"),
         (RuleFlaw::ShowsVoteCount, "the effect is shown"),
@@ -103,9 +103,12 @@ fn each_bug_in_the_lasting_rules_breaks_its_invariant() {
         (RuleFlaw::SkipsRecovery, "only a recovery replaces a key"),
         (RuleFlaw::IgnoresUnanimity, "a fragile council is reported"),
     ] {
-        let mut runs =
-            (0..SEEDS_TO_FIND_IT).map(|seed| Simulation::lasting(seed, Some(flaw)).run());
-        assert!(runs.any(|run| run.is_err_and(|it| it.what.contains(invariant))), "{flaw:?}");
+        let breaks_invariant = |seed| {
+            let result = Simulation::lasting(seed, Some(planted_bug)).run();
+            result.is_err_and(|failure| failure.what.contains(invariant))
+        };
+
+        assert!((0..SEEDS_TO_FIND_IT).any(breaks_invariant), "no seed found {planted_bug:?}");
     }
 }
 

@@ -32,19 +32,19 @@ use dela_protocol::time::Timestamp;
 use dela_protocol::wire::{AgencyHead, Announcement, BUCKETS, Page, Request, Response, Summary};
 use serde_bytes::ByteArray;
 
-const WHEN: Timestamp = Timestamp::from_millis(1_790_000_000_123);
+const SIGNED_AT: Timestamp = Timestamp::from_millis(1_790_000_000_123);
 
 const WHY: &str = "These bytes are signed, on the wire or on disks, and may never change: an \
                    object of another form needs a new version beside the old one.";
 
-const DATASET: &str = "https://data.example.se/luft";
+const DATASET_IRI: &str = "https://data.example.se/luft";
 
 fn federation() -> FederationId {
     FederationId::open("golden")
 }
 
 /// Compares `bytes` with the golden file, and returns the file's contents.
-fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
+fn assert_matches_golden(name: &str, bytes: &[u8]) -> Vec<u8> {
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.hex"));
     let Ok(text) = fs::read_to_string(&file) else {
         let digits = data_encoding::HEXLOWER.encode(bytes);
@@ -63,7 +63,7 @@ fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
     expected
 }
 
-fn inception(key: &SecretKey) -> Keys {
+fn inception_keys(key: &SecretKey) -> Keys {
     Keys {
         key: key.public(),
         next_key_commitment: SecretKey::from_bytes(&[2; 32]).public().commitment(),
@@ -72,21 +72,29 @@ fn inception(key: &SecretKey) -> Keys {
             SecretKey::from_bytes(&[3; 32]).public(),
             SecretKey::from_bytes(&[4; 32]).public(),
         ],
-        issued_at: WHEN,
+        issued_at: SIGNED_AT,
     }
 }
 
-fn agency() -> (Agency, Signer) {
+fn agency_and_signer() -> (Agency, Signer) {
     let key = SecretKey::from_bytes(&[1; 32]);
-    let agency = Agency::open(vec![inception(&key).sign_inception(&key)]);
+    let agency = Agency::open(vec![inception_keys(&key).sign_inception(&key)]);
     let agency = agency.unwrap();
     let signer = Signer::new(&agency, key).unwrap();
     (agency, signer)
 }
 
+fn agency() -> Agency {
+    agency_and_signer().0
+}
+
+fn signer() -> Signer {
+    agency_and_signer().1
+}
+
 /// Returns a description with every form of name and value.
 fn description() -> Description {
-    let entity = Node::Iri(DATASET.to_owned());
+    let entity = Node::Iri(DATASET_IRI.to_owned());
     let triples = [
         (entity.clone(), "http://purl.org/dc/terms/title", Object::in_language("Luft", "sv")),
         (entity.clone(), "http://purl.org/dc/terms/title", Object::in_language("Air", "en")),
@@ -109,7 +117,7 @@ fn description() -> Description {
         ),
     ];
     let triples = triples.map(|(subject, predicate, object)| (subject, predicate.into(), object));
-    Description::new(DATASET, triples).unwrap()
+    Description::new(DATASET_IRI, triples).unwrap()
 }
 
 /// Returns a file with a table and an earlier edition.
@@ -131,19 +139,19 @@ fn editions() -> Editions {
         sha256: Sha256::from_bytes([number; 32]),
         bytes: 123_456,
         media_type: "text/csv".to_owned(),
-        issued_at: WHEN,
+        issued_at: SIGNED_AT,
         tables,
     };
     let editions = vec![edition(2, vec![table]), edition(1, Vec::new())];
     let file = DataFile { name: "luft 2026.csv".to_owned(), editions };
-    Editions { dataset: EntityId::of(&agency().0.id(), DATASET), files: vec![file] }
+    Editions { dataset: EntityId::of(&agency().id(), DATASET_IRI), files: vec![file] }
 }
 
 /// Returns a note with every field set.
 fn note() -> Note {
     let text = |text: &str| vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }];
     Note {
-        about: vec![DATASET.to_owned()],
+        about: vec![DATASET_IRI.to_owned()],
         title: text("Andas lätt"),
         text: text("En app för den som har astma."),
         creator: Some("Luftbolaget".to_owned()),
@@ -157,7 +165,7 @@ fn note() -> Note {
         }),
         cost: Some("fyra veckor".to_owned()),
         state: Some(RequestState::Published),
-        dataset: vec![DATASET.to_owned()],
+        dataset: vec![DATASET_IRI.to_owned()],
         code_repository: Some("https://kod.example.se/luft".to_owned()),
         license: Some("https://spdx.org/licenses/EUPL-1.2".to_owned()),
         ..Note::new("https://data.example.se/luft/app", NoteKind::Use)
@@ -166,7 +174,7 @@ fn note() -> Note {
 
 fn counts() -> Counts {
     let uses = Uses { opened: 300, files: 12, tables: 70_000 };
-    let dataset = EntityId::of(&agency().0.id(), DATASET);
+    let dataset = EntityId::of(&agency().id(), DATASET_IRI);
     Counts {
         month: "2026-12".to_owned(),
         datasets: vec![DatasetCounts { dataset, uses }],
@@ -175,13 +183,18 @@ fn counts() -> Counts {
     }
 }
 
-fn record(seq: u64, statement: &Statement) -> Record {
-    let position = Position { epoch: 1, seq };
-    Record::sign(&agency().1, &federation(), position, statement, WHEN)
+const RECORD_POSITION: Position = Position { epoch: 1, seq: 1025 };
+
+fn sign_record(statement: &Statement) -> Record {
+    Record::sign(&signer(), &federation(), RECORD_POSITION, statement, SIGNED_AT)
+}
+
+fn dataset_record() -> Record {
+    sign_record(&Statement::describe(RecordKind::Dataset, &description()))
 }
 
 fn commitment() -> Commitment {
-    let record = record(1025, &Statement::describe(RecordKind::Dataset, &description()));
+    let record = dataset_record();
     let mut set = SetDigest::empty();
     set.add(&record.id());
     Commitment {
@@ -192,203 +205,261 @@ fn commitment() -> Commitment {
         bytes: 1_000,
         digest: set.digest(),
         previous: HeadId::of(b"the head before"),
-        issued_at: WHEN,
+        issued_at: SIGNED_AT,
         heartbeat_by: Timestamp::from_millis(1_790_093_600_123),
     }
 }
 
 fn head() -> Head {
-    Head::sign(&agency().1, &federation(), &commitment())
+    Head::sign(&signer(), &federation(), &commitment())
 }
 
 #[test]
 fn an_inception_keeps_its_bytes() {
     let key = SecretKey::from_bytes(&[1; 32]);
-    let bytes = golden("inception", &inception(&key).sign_inception(&key));
-    let agency = Agency::open(vec![bytes.clone()]).unwrap();
-    assert_eq!(*agency.current(), inception(&key));
-    assert_eq!(agency.id(), AgencyId::of_inception(&bytes));
+    let keys = inception_keys(&key);
+
+    let golden = assert_matches_golden("inception", &keys.sign_inception(&key));
+
+    let agency = Agency::open(vec![golden.clone()]).unwrap();
+    assert_eq!(*agency.current(), keys);
+    assert_eq!(agency.id(), AgencyId::of_inception(&golden));
 }
 
 #[test]
 fn records_of_all_kinds_keep_their_bytes() {
-    let kinds = [
-        ("record-dataset", RecordKind::Dataset),
-        ("record-service", RecordKind::DataService),
-        ("record-series", RecordKind::DatasetSeries),
-        ("record-catalogue", RecordKind::Catalogue),
-        ("record-profile", RecordKind::Profile),
-    ];
-    let mut statements: Vec<(&str, Statement)> =
-        kinds.map(|(name, kind)| (name, Statement::describe(kind, &description()))).into();
-    statements.push(("record-withdrawal", Statement::withdraw(DATASET, "Ersatt av luft-2")));
-    statements.push(("record-editions", editions().statement()));
-    statements.push(("record-note", note().statement().unwrap()));
-    statements.push(("record-counts", counts().statement()));
-    let later = RecordKind::Later(200);
-    let iri = DATASET.to_owned();
-    statements.push(("record-later", Statement { iri, kind: later, body: vec![1, 2, 3] }));
-    for (name, statement) in statements {
-        let signed = record(1025, &statement);
-        let read = Record::decode(golden(name, signed.bytes())).unwrap();
-        read.verify(&agency().0, &federation()).unwrap();
-        assert_eq!(read, signed, "{name}");
-        assert_eq!(read.kind(), statement.kind, "{name}");
-        assert_eq!(read.body(), statement.body, "{name}");
-        assert_eq!(read.position(), Position { epoch: 1, seq: 1025 }, "{name}");
-        assert_eq!((read.issued_at(), read.key_index()), (WHEN, 0), "{name}");
-        assert_eq!(read.id(), RecordId::of(signed.bytes()), "{name}");
+    let describe = |kind| Statement::describe(kind, &description());
+    let of_unknown_kind = Statement {
+        iri: DATASET_IRI.to_owned(),
+        kind: RecordKind::Later(200),
+        body: vec![1, 2, 3],
+    };
+
+    for (file, statement) in [
+        ("record-dataset", describe(RecordKind::Dataset)),
+        ("record-service", describe(RecordKind::DataService)),
+        ("record-series", describe(RecordKind::DatasetSeries)),
+        ("record-catalogue", describe(RecordKind::Catalogue)),
+        ("record-profile", describe(RecordKind::Profile)),
+        ("record-withdrawal", Statement::withdraw(DATASET_IRI, "Ersatt av luft-2")),
+        ("record-editions", editions().statement()),
+        ("record-note", note().statement().unwrap()),
+        ("record-counts", counts().statement()),
+        ("record-later", of_unknown_kind),
+    ] {
+        let signed = sign_record(&statement);
+        let golden = assert_matches_golden(file, signed.bytes());
+
+        let decoded = Record::decode(golden).unwrap();
+        decoded.verify(&agency(), &federation()).unwrap();
+        assert_eq!(decoded, signed, "{file}");
+        assert_eq!(decoded.kind(), statement.kind, "{file}");
+        assert_eq!(decoded.body(), statement.body, "{file}");
+        assert_eq!(decoded.position(), RECORD_POSITION, "{file}");
+        assert_eq!(decoded.issued_at(), SIGNED_AT, "{file}");
+        assert_eq!(decoded.key_index(), 0, "{file}");
+        assert_eq!(decoded.id(), RecordId::of(signed.bytes()), "{file}");
     }
 }
 
 #[test]
 fn a_head_keeps_its_bytes() {
-    let read = Head::decode(golden("head", head().bytes())).unwrap();
-    read.verify(&agency().0, &federation()).unwrap();
+    let read = Head::decode(assert_matches_golden("head", head().bytes())).unwrap();
+    read.verify(&agency(), &federation()).unwrap();
     assert_eq!(read, head());
     assert_eq!(read.commitment(), commitment());
 }
 
 #[test]
-fn bodies_keep_their_bytes() {
-    let bytes = golden("description", &description().encode());
-    assert_eq!(Description::decode(&bytes), Ok(description()));
-    let withdrawal = Withdrawal { iri: DATASET.to_owned(), reason: "Ersatt av luft-2".to_owned() };
-    let bytes = golden("withdrawal", &withdrawal.encode());
-    assert_eq!(Withdrawal::decode(&bytes), Ok(withdrawal));
-    let bytes = golden("counts", &counts().encode());
-    assert_eq!(Counts::decode(&bytes), Ok(counts()));
+fn a_description_keeps_its_bytes() {
+    let golden = assert_matches_golden("description", &description().encode());
+    assert_eq!(Description::decode(&golden), Ok(description()));
+}
+
+#[test]
+fn a_withdrawal_keeps_its_bytes() {
+    let withdrawal =
+        Withdrawal { iri: DATASET_IRI.to_owned(), reason: "Ersatt av luft-2".to_owned() };
+    let golden = assert_matches_golden("withdrawal", &withdrawal.encode());
+    assert_eq!(Withdrawal::decode(&golden), Ok(withdrawal));
+}
+
+#[test]
+fn counts_keep_their_bytes() {
+    let golden = assert_matches_golden("counts", &counts().encode());
+    assert_eq!(Counts::decode(&golden), Ok(counts()));
+}
+
+#[test]
+fn a_note_is_read_back_from_its_description() {
     assert_eq!(Note::of(&note().describe().unwrap()), Some(note()));
 }
 
 #[test]
-fn ids_and_digests_keep_their_bytes() {
-    let agency = agency().0.id();
-    let record = record(1025, &Statement::describe(RecordKind::Dataset, &description()));
+fn ids_keep_their_bytes() {
+    let entity = EntityId::of(&agency().id(), DATASET_IRI);
+    let key = SecretKey::from_bytes(&[2; 32]).public();
+
+    assert_matches_golden("id-federation", federation().as_bytes());
+    assert_matches_golden("id-agency", agency().id().as_bytes());
+    assert_matches_golden("id-entity", entity.as_bytes());
+    assert_matches_golden("id-record", dataset_record().id().as_bytes());
+    assert_matches_golden("id-head", head().id().as_bytes());
+    assert_matches_golden("key-commitment", &key.commitment());
+}
+
+#[test]
+fn set_digests_keep_their_bytes() {
     let mut set = SetDigest::empty();
-    set.add(&record.id());
-    golden("id-federation", federation().as_bytes());
-    golden("id-agency", agency.as_bytes());
-    golden("id-entity", EntityId::of(&agency, DATASET).as_bytes());
-    golden("id-record", record.id().as_bytes());
-    golden("id-head", head().id().as_bytes());
-    golden("key-commitment", &SecretKey::from_bytes(&[2; 32]).public().commitment());
-    golden("set-digest", set.digest().as_bytes());
-    golden("set-digest-of-nothing", SetDigest::empty().digest().as_bytes());
-    let state: [u8; SetDigest::BYTES] = golden("set-state", &set.to_bytes()).try_into().unwrap();
-    assert_eq!(SetDigest::from_bytes(&state), set);
+    assert_matches_golden("set-digest-of-nothing", set.digest().as_bytes());
+
+    set.add(&dataset_record().id());
+    assert_matches_golden("set-digest", set.digest().as_bytes());
+
+    let golden_state = assert_matches_golden("set-state", &set.to_bytes());
+    assert_eq!(SetDigest::from_bytes(&golden_state.try_into().unwrap()), set);
 }
 
 #[test]
 fn an_announcement_keeps_its_bytes() {
-    let record = record(1025, &Statement::describe(RecordKind::Dataset, &description()));
     let announcement = Announcement {
-        statements: agency().0.statements().to_vec(),
+        statements: agency().statements().to_vec(),
         head: head().bytes().to_vec(),
-        records: vec![record.bytes().to_vec()],
+        records: vec![dataset_record().bytes().to_vec()],
     };
-    let bytes = golden("announcement", &announcement.encode());
-    assert_eq!(Announcement::decode(&bytes), Ok(announcement));
+
+    let golden = assert_matches_golden("announcement", &announcement.encode());
+
+    assert_eq!(Announcement::decode(&golden), Ok(announcement));
 }
 
 #[test]
 fn requests_keep_their_bytes() {
-    let agency = agency().0.id();
+    let agency = agency().id();
     let positions = vec![Position { epoch: 0, seq: 1 }, Position { epoch: 1, seq: 1025 }];
-    let after = Position { epoch: 1, seq: 1024 };
-    let requests = [
+
+    for (file, request) in [
         ("request-status", Request::Status { root: Digest::from_bytes([5; 32]) }),
         ("request-summaries", Request::Summaries { buckets: vec![0, 9, 255] }),
         ("request-heads", Request::Heads { agencies: vec![agency] }),
-        ("request-since", Request::Since { agency, after }),
+        ("request-since", Request::Since { agency, after: Position { epoch: 1, seq: 1024 } }),
         ("request-map", Request::Map { agency, after: Position { epoch: 1, seq: 7 } }),
         ("request-records", Request::Records { agency, positions }),
-    ];
-    for (name, request) in requests {
-        let bytes = golden(name, &request.encode());
-        assert_eq!(Request::decode(&bytes), Ok(request), "{name}");
+    ] {
+        let golden = assert_matches_golden(file, &request.encode());
+        assert_eq!(Request::decode(&golden), Ok(request), "{file}");
     }
 }
 
 #[test]
-fn responses_keep_their_bytes() {
-    let statement = Statement::withdraw(DATASET, "");
-    let records = vec![record(1025, &statement).bytes().to_vec()];
-    let statements = agency().0.statements().to_vec();
-    let head = head();
-    let summary = Summary(head.agency(), 0, 1, 1026, ByteArray::new([8; 8]));
-    let bytes = head.bytes().to_vec();
-    let positions = vec![Position { epoch: 0, seq: 1 }, Position { epoch: 1, seq: 1025 }];
+fn responses_about_heads_keep_their_bytes() {
     let mut buckets = vec![[0; 8]; BUCKETS];
     buckets[9] = [6; 8];
-    let page = Page { head: bytes.clone(), records: records.clone(), more: true };
-    let heads = vec![AgencyHead { statements, head: bytes.clone() }];
-    let responses = [
+    let key_index = 0;
+    let Position { epoch, seq } = head().position();
+    let summary = Summary(agency().id(), key_index, epoch, seq, ByteArray::new([8; 8]));
+    let agency_head =
+        AgencyHead { statements: agency().statements().to_vec(), head: head().bytes().to_vec() };
+
+    for (file, response) in [
         ("response-same", Response::Same),
         ("response-buckets", Response::Buckets(buckets)),
         ("response-summaries", Response::Summaries(vec![summary])),
-        ("response-heads", Response::Heads(heads)),
-        ("response-page", Response::Page(page)),
-        ("response-not-ready", Response::NotReady),
-        ("response-map", Response::Map { head: bytes.clone(), positions, more: true }),
-        ("response-records", Response::Records { head: bytes, records }),
-    ];
-    for (name, response) in responses {
-        let bytes = golden(name, &response.encode());
-        assert_eq!(Response::decode(&bytes), Ok(response), "{name}");
+        ("response-heads", Response::Heads(vec![agency_head])),
+    ] {
+        let golden = assert_matches_golden(file, &response.encode());
+        assert_eq!(Response::decode(&golden), Ok(response), "{file}");
     }
 }
 
 #[test]
-fn a_saved_catalogue_keeps_its_bytes() {
-    let record = record(1025, &Statement::describe(RecordKind::Dataset, &description()));
-    let mut catalogue = Catalogue::new(agency().0);
-    let bytes = golden("catalogue-2-empty", &catalogue.encode());
-    assert_eq!(Catalogue::decode(&bytes, &federation()), Ok(catalogue.clone()));
-    catalogue.add(&record);
-    catalogue.head = Some(head());
-    catalogue.advance(head().position(), true);
-    let claimed = Commitment { position: Position { epoch: 1, seq: 1030 }, ..commitment() };
-    catalogue.claimed = Some(Head::sign(&agency().1, &federation(), &claimed));
-    let bytes = golden("catalogue-2", &catalogue.encode());
-    assert_eq!(Catalogue::decode(&bytes, &federation()), Ok(catalogue));
+fn responses_about_records_keep_their_bytes() {
+    let head = head().bytes().to_vec();
+    let records = vec![sign_record(&Statement::withdraw(DATASET_IRI, "")).bytes().to_vec()];
+    let page = Page { head: head.clone(), records: records.clone(), more: true };
+    let positions = vec![Position { epoch: 0, seq: 1 }, Position { epoch: 1, seq: 1025 }];
+
+    for (file, response) in [
+        ("response-page", Response::Page(page)),
+        ("response-not-ready", Response::NotReady),
+        ("response-map", Response::Map { head: head.clone(), positions, more: true }),
+        ("response-records", Response::Records { head, records }),
+    ] {
+        let golden = assert_matches_golden(file, &response.encode());
+        assert_eq!(Response::decode(&golden), Ok(response), "{file}");
+    }
 }
 
 #[test]
-fn roots_and_buckets_keep_their_bytes() {
+fn an_empty_saved_catalogue_keeps_its_bytes() {
+    let catalogue = Catalogue::new(agency());
+    let golden = assert_matches_golden("catalogue-2-empty", &catalogue.encode());
+    assert_eq!(Catalogue::decode(&golden, &federation()), Ok(catalogue));
+}
+
+#[test]
+fn a_saved_catalogue_with_a_record_and_two_heads_keeps_its_bytes() {
+    let mut catalogue = Catalogue::new(agency());
+    let is_verified = true;
+    catalogue.add(&dataset_record());
+    catalogue.advance(head().position(), is_verified);
+    catalogue.head = Some(head());
+    let later = Commitment { position: Position { epoch: 1, seq: 1030 }, ..commitment() };
+    catalogue.claimed = Some(Head::sign(&signer(), &federation(), &later));
+
+    let golden = assert_matches_golden("catalogue-2", &catalogue.encode());
+
+    assert_eq!(Catalogue::decode(&golden, &federation()), Ok(catalogue));
+}
+
+/// Opens a replica that has the heads of this many agencies.
+fn replica_with_agencies(count: usize) -> Replica<MemoryStore> {
     let mut store = MemoryStore::default();
-    // One more agency than are listed without buckets.
-    for number in 0..=u8::try_from(AGENCIES_WITHOUT_BUCKETS_MAX).unwrap() {
+    for number in 0..u8::try_from(count).unwrap() {
         // The keys begin at 100, apart from those of the other fixtures.
         let key = SecretKey::from_bytes(&[100 + number; 32]);
-        let inception = inception(&key).sign_inception(&key);
-        let agency = Agency::open(vec![inception]).unwrap();
+        let agency = Agency::open(vec![inception_keys(&key).sign_inception(&key)]).unwrap();
         let signer = Signer::new(&agency, key).unwrap();
         let mut catalogue = Catalogue::new(agency);
         catalogue.head = Some(Head::sign(&signer, &federation(), &commitment()));
-        store.commit(Batch::of(catalogue, WHEN)).unwrap();
+        store.commit(Batch::of(catalogue, SIGNED_AT)).unwrap();
     }
-    let mut replica = Replica::open(store, Federation::open(federation()), None, 0, WHEN).unwrap();
-    golden("root", replica.root().as_bytes());
-
-    // A request with a differing root is answered with the buckets.
-    let request = Request::Status { root: Digest::from_bytes([0; 32]) };
-    let asked = Input::Requested { from: NodeId::from_bytes([9; 32]), token: 0, request };
-    let outputs = replica.handle(asked, WHEN).unwrap();
-    let [Output::Respond { response, .. }] = outputs.as_slice() else { panic!("{outputs:?}") };
-    golden("buckets", &response.encode());
+    Replica::open(store, Federation::open(federation()), None, 0, SIGNED_AT).unwrap()
 }
 
-fn node_records() -> Vec<NodeRecord> {
+#[test]
+fn a_replicas_root_keeps_its_bytes() {
+    let replica = replica_with_agencies(AGENCIES_WITHOUT_BUCKETS_MAX + 1);
+    assert_matches_golden("root", replica.root().as_bytes());
+}
+
+#[test]
+fn the_buckets_that_answer_a_differing_root_keep_their_bytes() {
+    let mut replica = replica_with_agencies(AGENCIES_WITHOUT_BUCKETS_MAX + 1);
+    let request = Request::Status { root: Digest::from_bytes([0; 32]) };
+
+    let input = Input::Requested { from: NodeId::from_bytes([9; 32]), token: 0, request };
+    let outputs = replica.handle(input, SIGNED_AT).unwrap();
+
+    let [Output::Respond { response, .. }] = outputs.as_slice() else { panic!("{outputs:?}") };
+    assert_matches_golden("buckets", &response.encode());
+}
+
+fn bucket_digests_of(records: &[NodeRecord]) -> Vec<[u8; 8]> {
+    let ids: Vec<_> = records.iter().map(|record| (record.node(), record.id())).collect();
+    node_wire::bucket_digests(ids.iter().map(|(node, id)| (node, id)))
+}
+
+fn two_node_records() -> Vec<NodeRecord> {
     let statement = |agency, addresses: &[&str]| NodeStatement {
         agency,
         addresses: addresses.iter().map(|address| (*address).to_owned()).collect(),
-        issued_at: WHEN,
-        expires_at: WHEN.after(dela_protocol::limits::NODE_RECORD_LIFETIME_MAX),
+        issued_at: SIGNED_AT,
+        expires_at: SIGNED_AT.after(dela_protocol::limits::NODE_RECORD_LIFETIME_MAX),
     };
     let statements = [
         statement(
-            Some(agency().0.id()),
+            Some(agency().id()),
             &["/dns/node.example.se/tcp/4801", "/ip6/2001:db8::1/tcp/4801"],
         ),
         statement(None, &[]),
@@ -402,51 +473,57 @@ fn node_records() -> Vec<NodeRecord> {
 }
 
 #[test]
-fn node_records_and_their_digests_keep_their_bytes() {
-    let records = node_records();
-    for record in &records {
-        let name = if record.agency().is_some() { "node-record" } else { "node-record-bare" };
-        let read = NodeRecord::decode(golden(name, record.bytes())).unwrap();
-        read.verify(&federation()).unwrap();
-        assert_eq!(read, *record);
+fn node_records_keep_their_bytes() {
+    for record in two_node_records() {
+        let file = if record.agency().is_some() { "node-record" } else { "node-record-bare" };
+        let golden = assert_matches_golden(file, record.bytes());
+
+        let decoded = NodeRecord::decode(golden).unwrap();
+        decoded.verify(&federation()).unwrap();
+        assert_eq!(decoded, record);
     }
-    let ids: Vec<_> = records.iter().map(|record| (record.node(), record.id())).collect();
-    golden("id-node-record", ids[0].1.as_bytes());
-    let buckets = node_wire::bucket_digests(ids.iter().map(|(node, id)| (node, id)));
-    golden("nodes-root", node_wire::root(&buckets).as_bytes());
+}
+
+#[test]
+fn the_digests_of_node_records_keep_their_bytes() {
+    let records = two_node_records();
+    let root = node_wire::root(&bucket_digests_of(&records));
+
+    assert_matches_golden("id-node-record", records[0].id().as_bytes());
+    assert_matches_golden("nodes-root", root.as_bytes());
 }
 
 #[test]
 fn a_presence_message_keeps_its_bytes() {
-    let presence = Presence { at: WHEN, life: 0x1234_5678_9abc_def0, is_double: true };
-    let bytes = golden("presence", &presence.encode());
+    let presence = Presence { at: SIGNED_AT, life: 0x1234_5678_9abc_def0, is_double: true };
+    let bytes = assert_matches_golden("presence", &presence.encode());
     assert_eq!(Presence::decode(&bytes), Ok(presence));
 }
 
 #[test]
-fn the_exchange_of_node_records_keeps_its_bytes() {
-    let records = node_records();
-    let root = Digest::from_bytes([5; 32]);
-    let newer = NodesRequest::Newer {
-        buckets: vec![0, 9, 255],
-        known: records.iter().map(Known::of).collect(),
-    };
-    let requests =
-        [("nodes-request-compare", NodesRequest::Compare { root }), ("nodes-request-newer", newer)];
-    for (name, request) in requests {
-        let bytes = golden(name, &request.encode());
-        assert_eq!(NodesRequest::decode(&bytes), Ok(request), "{name}");
+fn requests_for_node_records_keep_their_bytes() {
+    let known = two_node_records().iter().map(Known::of).collect();
+
+    for (file, request) in [
+        ("nodes-request-compare", NodesRequest::Compare { root: Digest::from_bytes([5; 32]) }),
+        ("nodes-request-newer", NodesRequest::Newer { buckets: vec![0, 9, 255], known }),
+    ] {
+        let golden = assert_matches_golden(file, &request.encode());
+        assert_eq!(NodesRequest::decode(&golden), Ok(request), "{file}");
     }
-    let ids: Vec<_> = records.iter().map(|record| (record.node(), record.id())).collect();
-    let buckets = node_wire::bucket_digests(ids.iter().map(|(node, id)| (node, id)));
-    let signed = records.iter().map(|record| record.bytes().to_vec()).collect();
-    let responses = [
+}
+
+#[test]
+fn responses_about_node_records_keep_their_bytes() {
+    let records = two_node_records();
+    let encoded = records.iter().map(|record| record.bytes().to_vec()).collect();
+
+    for (file, response) in [
         ("nodes-response-same", NodesResponse::Same),
-        ("nodes-response-buckets", NodesResponse::Buckets(buckets)),
-        ("nodes-response-records", NodesResponse::Records { records: signed, more: true }),
-    ];
-    for (name, response) in responses {
-        let bytes = golden(name, &response.encode());
-        assert_eq!(NodesResponse::decode(&bytes), Ok(response), "{name}");
+        ("nodes-response-buckets", NodesResponse::Buckets(bucket_digests_of(&records))),
+        ("nodes-response-records", NodesResponse::Records { records: encoded, more: true }),
+    ] {
+        let golden = assert_matches_golden(file, &response.encode());
+        assert_eq!(NodesResponse::decode(&golden), Ok(response), "{file}");
     }
 }

@@ -11,8 +11,9 @@ use dela_protocol::head::{Head, HeadError};
 use dela_protocol::id::{AgencyId, Digest, EntityId, HeadId, RecordId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::limits::{
-    AGENCIES_PER_MESSAGE_MAX, EPOCHS_PER_KEY, HEADS_PER_MESSAGE_MAX, MESSAGE_BYTES_MAX,
-    NODE_RECORD_LIFETIME_MAX, POSITIONS_PER_MAP_MAX, POSITIONS_PER_REQUEST_MAX, SEQS_PER_KEY,
+    AGENCIES_PER_MESSAGE_MAX, EPOCHS_PER_KEY, HEAD_BYTES_MAX, HEADS_PER_MESSAGE_MAX,
+    MESSAGE_BYTES_MAX, NODE_RECORD_LIFETIME_MAX, POSITIONS_PER_MAP_MAX, POSITIONS_PER_REQUEST_MAX,
+    SEQS_PER_KEY,
 };
 use dela_protocol::node_record::{NodeRecord, NodeStatement};
 use dela_protocol::node_wire::{Known, NodesRequest, NodesResponse};
@@ -27,31 +28,31 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use serde_bytes::{ByteArray, ByteBuf};
 
-use crate::agencies::{START, Scribe, at, dataset, description, federation, withdrawal};
+use crate::agencies::{START, TestAgency, dataset, description, federation, position, withdrawal};
 
 /// Runs every decoder of untrusted or stored data on the bytes. None may panic.
-fn read_as_everything(bytes: &[u8]) {
+fn run_every_decoder(bytes: &[u8]) {
     let federation = federation();
     if let Ok(record) = Record::decode(bytes.to_vec()) {
         assert_eq!(record.bytes(), bytes);
-        drop((record.verify(&Scribe::new(1).agency, &federation), record.iri()));
+        drop((record.verify(&TestAgency::new(1).agency, &federation), record.iri()));
     }
     if let Ok(head) = Head::decode(bytes.to_vec()) {
         assert_eq!(head.bytes(), bytes);
-        let _ = head.verify(&Scribe::new(1).agency, &federation);
+        let _ = head.verify(&TestAgency::new(1).agency, &federation);
     }
     if let Ok(record) = NodeRecord::decode(bytes.to_vec()) {
         assert_eq!(record.bytes(), bytes);
         let _ = record.verify(&federation);
     }
     drop(Agency::open(vec![bytes.to_vec()]));
-    same_bytes(bytes, NodesRequest::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, NodesResponse::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, Announcement::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, Request::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, Response::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, Description::decode(bytes).map(|read| read.encode()));
-    same_bytes(bytes, Withdrawal::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, NodesRequest::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, NodesResponse::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, Announcement::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, Request::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, Response::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, Description::decode(bytes).map(|read| read.encode()));
+    assert_reencodes_to(bytes, Withdrawal::decode(bytes).map(|read| read.encode()));
     if let Ok(read) = Catalogue::decode(bytes, &federation) {
         // Invalid heads were dropped.
         let again = Catalogue::decode(&read.encode(), &federation);
@@ -60,16 +61,16 @@ fn read_as_everything(bytes: &[u8]) {
 }
 
 /// Asserts that a decoded value encodes to the same bytes.
-fn same_bytes(bytes: &[u8], written: Result<Vec<u8>, CodecError>) {
+fn assert_reencodes_to(bytes: &[u8], written: Result<Vec<u8>, CodecError>) {
     if let Ok(written) = written {
         assert_eq!(written, bytes, "read from one form and written in another");
     }
 }
 
 /// Returns a node record with these addresses, which is valid for a week.
-fn node_record(key: u8, issued_at: Timestamp, addresses: &[String]) -> NodeRecord {
+fn node_record_of_key(key: u8, issued_at: Timestamp, addresses: &[String]) -> NodeRecord {
     let statement = NodeStatement {
-        agency: Some(Scribe::new(1).agency.id()),
+        agency: Some(TestAgency::new(1).agency.id()),
         addresses: addresses.to_vec(),
         issued_at,
         expires_at: issued_at.after(NODE_RECORD_LIFETIME_MAX),
@@ -77,24 +78,47 @@ fn node_record(key: u8, issued_at: Timestamp, addresses: &[String]) -> NodeRecor
     NodeRecord::sign(&SecretKey::from_bytes(&[key; 32]), &federation(), &statement).unwrap()
 }
 
+fn node_record(issued_at_millis: u64, addresses: &[String]) -> NodeRecord {
+    node_record_of_key(3, Timestamp::from_millis(issued_at_millis), addresses)
+}
+
+fn addresses() -> impl Strategy<Value = Vec<String>> {
+    vec("/dns/[a-z]{1,20}/tcp/[1-9][0-9]{0,3}", 0..=8_usize)
+}
+
+fn byte_strings() -> impl Strategy<Value = Vec<Vec<u8>>> {
+    vec(vec(any::<u8>(), 0..40), 0..10)
+}
+
+fn sorted_positions() -> impl Strategy<Value = Vec<Position>> {
+    let position = (any::<u32>(), any::<u64>()).prop_map(|(epoch, seq)| Position { epoch, seq });
+    vec(position, 0..40).prop_map(|positions| Vec::from_iter(BTreeSet::from_iter(positions)))
+}
+
+fn flip_bit(bytes: &[u8], bit: usize) -> Vec<u8> {
+    let mut flipped = bytes.to_vec();
+    flipped[bit / 8] ^= 1 << (bit % 8);
+    flipped
+}
+
 /// Returns one of each kind of object, encoded.
-fn specimens() -> Vec<Vec<u8>> {
-    let scribe = Scribe::new(1);
-    let record = scribe.record(1, &dataset("luft", "Luft"));
+fn one_encoding_of_each_object() -> Vec<Vec<u8>> {
+    let publisher = TestAgency::new(1);
+    let record = publisher.sign_dataset(position(1), "luft", "Luft");
     let records = [record.clone()];
-    let head = scribe.head(2, HeadId::NONE, &records);
-    let mut catalogue = Catalogue::new(scribe.agency.clone());
+    let head = publisher.sign_head(position(2), &records);
+    let mut catalogue = Catalogue::new(publisher.agency.clone());
     catalogue.add(&record);
     catalogue.head = Some(head.clone());
 
-    let agency = scribe.agency.id();
-    let positions = vec![at(1), Position { epoch: 3, seq: 1 << 40 }];
+    let agency = publisher.agency.id();
+    let positions = vec![position(1), Position { epoch: 3, seq: 1 << 40 }];
     let bytes = head.bytes().to_vec();
-    let statements = scribe.agency.statements().to_vec();
+    let statements = publisher.agency.statements().to_vec();
     let signed = vec![record.bytes().to_vec()];
     let summary = Summary(agency, 0, 1, 2, ByteArray::new([3; 8]));
 
-    let node = node_record(1, START, &["/dns/node.example.se/tcp/4801".to_owned()]);
+    let node = node_record_of_key(1, START, &["/dns/node.example.se/tcp/4801".to_owned()]);
     let known = vec![Known::of(&node)];
     let of_nodes = vec![node.bytes().to_vec()];
 
@@ -105,18 +129,18 @@ fn specimens() -> Vec<Vec<u8>> {
         NodesResponse::Same.encode(),
         NodesResponse::Buckets(vec![[7; 8]; BUCKETS]).encode(),
         NodesResponse::Records { records: of_nodes, more: false }.encode(),
-        scribe.agency.statements()[0].clone(),
+        publisher.agency.statements()[0].clone(),
         record.bytes().to_vec(),
         bytes.clone(),
         description("luft", "Luft").encode(),
         Withdrawal { iri: "urn:x".to_owned(), reason: "slut".to_owned() }.encode(),
         catalogue.encode(),
-        scribe.announcement(&head, &records),
+        publisher.announcement(&head, &records),
         Request::Status { root: Digest::from_bytes([1; 32]) }.encode(),
         Request::Summaries { buckets: vec![1, 2] }.encode(),
         Request::Heads { agencies: vec![agency] }.encode(),
-        Request::Since { agency, after: at(5) }.encode(),
-        Request::Map { agency, after: at(7) }.encode(),
+        Request::Since { agency, after: position(5) }.encode(),
+        Request::Map { agency, after: position(7) }.encode(),
         Request::Records { agency, positions: positions.clone() }.encode(),
         Response::Same.encode(),
         Response::Summaries(vec![summary]).encode(),
@@ -149,14 +173,19 @@ fn triples() -> impl Strategy<Value = Vec<Triple>> {
     })
 }
 
+/// Generates triples, and the same triples in another order.
+fn triples_in_two_orders() -> impl Strategy<Value = (Vec<Triple>, Vec<Triple>)> {
+    triples().prop_flat_map(|triples| (Just(triples.clone()), Just(triples).prop_shuffle()))
+}
+
 /// One change in an agency's history: it publishes a dataset, or withdraws it.
 #[derive(Debug, Clone)]
-enum Deed {
+enum Change {
     Publish(u8, u8),
     Withdraw(u8),
 }
 
-impl Deed {
+impl Change {
     fn statement(&self) -> Statement {
         match self {
             Self::Publish(name, title) => dataset(&name.to_string(), &title.to_string()),
@@ -166,16 +195,16 @@ impl Deed {
 }
 
 /// Generates publications of a few changes each.
-fn history() -> impl Strategy<Value = Vec<Vec<Deed>>> {
-    let deed = prop_oneof![
-        3 => (0..12_u8, 0..4_u8).prop_map(|(name, title)| Deed::Publish(name, title)),
-        1 => (0..12_u8).prop_map(Deed::Withdraw),
+fn publications() -> impl Strategy<Value = Vec<Vec<Change>>> {
+    let change = prop_oneof![
+        3 => (0..12_u8, 0..4_u8).prop_map(|(name, title)| Change::Publish(name, title)),
+        1 => (0..12_u8).prop_map(Change::Withdraw),
     ];
-    vec(vec(deed, 1..5), 1..12)
+    vec(vec(change, 1..5), 1..12)
 }
 
-fn publisher() -> Replica<MemoryStore> {
-    let Scribe { agency, signer } = Scribe::new(1);
+fn open_publishing_replica() -> Replica<MemoryStore> {
+    let TestAgency { agency, signer } = TestAgency::new(1);
     Replica::open(
         MemoryStore::default(),
         Federation::open(federation()),
@@ -186,16 +215,31 @@ fn publisher() -> Replica<MemoryStore> {
     .unwrap()
 }
 
-fn publish(replica: &mut Replica<MemoryStore>, deeds: &[Deed]) {
-    replica.publish(deeds.iter().map(Deed::statement).collect(), START).unwrap();
+fn publish(replica: &mut Replica<MemoryStore>, changes: &[Change]) {
+    replica.publish(changes.iter().map(Change::statement).collect(), START).unwrap();
 }
 
-fn own(replica: &Replica<MemoryStore>) -> (AgencyId, &Catalogue) {
-    let catalogue = replica.catalogues().next().unwrap();
-    (catalogue.id(), catalogue)
+fn own_catalogue(replica: &Replica<MemoryStore>) -> &Catalogue {
+    replica.catalogues().next().unwrap()
 }
 
-fn digest<'a>(records: impl IntoIterator<Item = &'a RecordId>) -> Digest {
+fn own_head(replica: &Replica<MemoryStore>) -> &Head {
+    own_catalogue(replica).head.as_ref().unwrap()
+}
+
+fn read_page(replica: &Replica<MemoryStore>, after: Position, page_bytes: usize) -> Vec<Record> {
+    replica.store().records_after(&own_catalogue(replica).id(), after, page_bytes).unwrap()
+}
+
+fn recount_from_stored_records(replica: &Replica<MemoryStore>) -> Catalogue {
+    let mut catalogue = Catalogue::new(own_catalogue(replica).agency.clone());
+    for record in &read_page(replica, Position::START, usize::MAX) {
+        catalogue.add(record);
+    }
+    catalogue
+}
+
+fn set_digest_of<'a>(records: impl IntoIterator<Item = &'a RecordId>) -> Digest {
     let mut set = SetDigest::empty();
     for record in records {
         set.add(record);
@@ -207,110 +251,157 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_node_record_keeps_its_content_and_any_changed_bit_is_detected(
-        addresses in vec("/dns/[a-z]{1,20}/tcp/[1-9][0-9]{0,3}", 0..=8_usize),
-        millis in 0..u64::MAX / 2,
-        bit in any::<Index>(),
-    ) {
-        let record = node_record(3, Timestamp::from_millis(millis), &addresses);
+    fn a_node_record_keeps_its_content(addresses in addresses(), millis in 0..u64::MAX / 2) {
+        let record = node_record(millis, &addresses);
+
         prop_assert_eq!(record.addresses(), addresses);
         prop_assert_eq!(record.issued_at(), Timestamp::from_millis(millis));
         prop_assert!(record.verify(&federation()).is_ok());
-        let mut bytes = record.bytes().to_vec();
-        let bit = bit.index(bytes.len() * 8);
-        bytes[bit / 8] ^= 1 << (bit % 8);
-        let holds = NodeRecord::decode(bytes).is_ok_and(|it| it.verify(&federation()).is_ok());
-        prop_assert!(!holds);
     }
 
     #[test]
-    fn a_node_record_and_its_summary_rank_alike(one in 0..3_u64, other in 0..3_u64) {
-        let record = |at, name: &str| {
-            node_record(3, Timestamp::from_millis(at), &[format!("/dns/{name}/tcp/1")])
-        };
-        let (one, other) = (record(one, "a"), record(other, "b"));
-        prop_assert_eq!(one.rank() > other.rank(), Known::of(&other).is_older_than(&one));
-        prop_assert_eq!(other.rank() > one.rank(), Known::of(&one).is_older_than(&other));
+    fn a_node_record_with_any_bit_flipped_is_refused(
+        addresses in addresses(),
+        millis in 0..u64::MAX / 2,
+        bit in any::<Index>(),
+    ) {
+        let record = node_record(millis, &addresses);
+        let damaged = flip_bit(record.bytes(), bit.index(record.bytes().len() * 8));
+
+        let verified = NodeRecord::decode(damaged).and_then(|read| read.verify(&federation()));
+
+        prop_assert!(verified.is_err());
     }
 
+    #[test]
+    fn a_node_record_and_its_summary_rank_alike(millis_a in 0..3_u64, millis_b in 0..3_u64) {
+        let a = node_record(millis_a, &["/dns/a/tcp/1".to_owned()]);
+        let b = node_record(millis_b, &["/dns/b/tcp/1".to_owned()]);
+
+        prop_assert_eq!(Known::of(&a).is_older_than(&b), a.rank() < b.rank());
+        prop_assert_eq!(Known::of(&b).is_older_than(&a), b.rank() < a.rank());
+    }
 
     #[test]
     fn no_bytes_make_a_decoder_panic(bytes in vec(any::<u8>(), 0..600)) {
-        read_as_everything(&bytes);
+        run_every_decoder(&bytes);
     }
 
     #[test]
     fn no_damage_to_an_object_makes_a_decoder_panic(
-        which in any::<Index>(),
-        damage in vec((any::<Index>(), any::<u8>()), 1..6),
-        cut in any::<Option<Index>>(),
+        object in any::<Index>(),
+        overwrites in vec((any::<Index>(), any::<u8>()), 1..6),
+        truncation in any::<Option<Index>>(),
     ) {
-        let mut bytes = which.get(&specimens()).clone();
-        for (place, byte) in damage {
-            let place = place.index(bytes.len());
-            bytes[place] = byte;
+        let mut bytes = object.get(&one_encoding_of_each_object()).clone();
+        for (place, byte) in overwrites {
+            *place.get_mut(&mut bytes) = byte;
         }
-        if let Some(cut) = cut {
-            bytes.truncate(cut.index(bytes.len()));
+        if let Some(end) = truncation {
+            bytes.truncate(end.index(bytes.len()));
         }
-        read_as_everything(&bytes);
+
+        run_every_decoder(&bytes);
     }
 
     #[test]
     fn a_description_depends_on_neither_order_nor_repetition(
-        (triples, shuffled) in triples().prop_flat_map(|triples| {
-            (Just(triples.clone()), Just(triples).prop_shuffle())
-        })
+        (triples, shuffled) in triples_in_two_orders()
     ) {
-        let one = Description::new("urn:entity", triples.clone()).unwrap();
-        let other = Description::new("urn:entity", shuffled.into_iter().chain(triples)).unwrap();
-        prop_assert_eq!(one.encode(), other.encode());
-        prop_assert_eq!(Description::decode(&one.encode()), Ok(one));
+        let original = Description::new("urn:entity", triples.clone()).unwrap();
+        let shuffled_and_doubled = Description::new("urn:entity", [shuffled, triples].concat());
+
+        prop_assert_eq!(shuffled_and_doubled.unwrap().encode(), original.encode());
+        prop_assert_eq!(Description::decode(&original.encode()), Ok(original));
     }
 
     #[test]
-    fn records_and_heads_survive_a_round_trip(
+    fn a_record_survives_a_round_trip(
         epoch in 0..=EPOCHS_PER_KEY, seq in 1..=SEQS_PER_KEY, title in any::<String>()
     ) {
-        let scribe = Scribe::new(1);
+        let publisher = TestAgency::new(1);
         let statement = dataset("luft", &title);
-        let position = Position { epoch, seq };
-        let record = scribe.record_at(position, &statement);
-        let read = Record::decode(record.bytes().to_vec()).unwrap();
-        read.verify(&scribe.agency, &federation()).unwrap();
-        prop_assert_eq!((read.position(), read.body()), (position, &*statement.body));
-        prop_assert_eq!(read.entity(), statement.entity(&scribe.agency.id()));
-        let commitment = scribe.commitment(position, HeadId::of(b"x"), &[record]);
-        let head = Head::sign(&scribe.signer, &federation(), &commitment);
-        prop_assert_eq!(Head::decode(head.bytes().to_vec()).unwrap().commitment(), commitment);
+        let record = publisher.sign_record(Position { epoch, seq }, &statement);
+
+        let decoded = Record::decode(record.bytes().to_vec()).unwrap();
+
+        prop_assert!(decoded.verify(&publisher.agency, &federation()).is_ok());
+        prop_assert_eq!(decoded.position(), Position { epoch, seq });
+        prop_assert_eq!(decoded.body(), &*statement.body);
+        prop_assert_eq!(decoded.entity(), statement.entity(&publisher.id()));
     }
 
     #[test]
-    fn messages_survive_a_round_trip(
-        positions in vec((any::<u32>(), any::<u64>()), 0..40),
-        buffers in vec(vec(any::<u8>(), 0..40), 0..10),
-        id in any::<[u8; 32]>(),
+    fn a_head_survives_a_round_trip(
+        epoch in 0..=EPOCHS_PER_KEY, seq in 1..=SEQS_PER_KEY, title in any::<String>()
+    ) {
+        let publisher = TestAgency::new(1);
+        let records = [publisher.sign_dataset(Position { epoch, seq }, "luft", &title)];
+        let commitment = publisher.commitment(Position { epoch, seq }, HeadId::of(b"x"), &records);
+        let head = publisher.sign_commitment(&commitment);
+
+        let decoded = Head::decode(head.bytes().to_vec()).unwrap();
+
+        prop_assert_eq!(decoded.commitment(), commitment);
+    }
+
+    #[test]
+    fn an_announcement_survives_a_round_trip(
+        statements in byte_strings(), head in any::<[u8; 32]>(), records in byte_strings()
+    ) {
+        let announcement = Announcement { statements, head: head.to_vec(), records };
+
+        prop_assert_eq!(Announcement::decode(&announcement.encode()), Ok(announcement));
+    }
+
+    #[test]
+    fn a_request_for_records_survives_a_round_trip(
+        agency in any::<[u8; 32]>(), positions in sorted_positions()
+    ) {
+        let request = Request::Records { agency: AgencyId::from_bytes(agency), positions };
+
+        prop_assert_eq!(Request::decode(&request.encode()), Ok(request));
+    }
+
+    #[test]
+    fn responses_survive_a_round_trip(
+        head in vec(any::<u8>(), 32),
+        positions in sorted_positions(),
+        objects in byte_strings(),
         more in any::<bool>(),
     ) {
-        let agency = AgencyId::from_bytes(id);
-        let positions: BTreeSet<Position> =
-            positions.into_iter().map(|(epoch, seq)| Position { epoch, seq }).collect();
-        let positions: Vec<Position> = positions.into_iter().collect();
-        let head = id.to_vec();
-        let announcement = Announcement {
-            statements: buffers.clone(), head: head.clone(), records: buffers.clone(),
-        };
-        prop_assert_eq!(Announcement::decode(&announcement.encode()), Ok(announcement));
-        let request = Request::Records { agency, positions: positions.clone() };
-        prop_assert_eq!(Request::decode(&request.encode()), Ok(request));
         for response in [
             Response::Map { head: head.clone(), positions, more: false },
-            Response::Records { head: head.clone(), records: buffers.clone() },
-            Response::Page(Page { head: head.clone(), records: buffers.clone(), more }),
-            Response::Heads(vec![AgencyHead { statements: buffers, head }]),
+            Response::Records { head: head.clone(), records: objects.clone() },
+            Response::Page(Page { head: head.clone(), records: objects.clone(), more }),
+            Response::Heads(vec![AgencyHead { statements: objects, head }]),
         ] {
             prop_assert_eq!(Response::decode(&response.encode()), Ok(response));
         }
+    }
+}
+
+/// A reader of an agency's records in ascending order, which keeps the newest of each entity.
+struct FeedReader {
+    cursor: Position,
+    newest: BTreeMap<EntityId, RecordId>,
+}
+
+impl FeedReader {
+    fn new() -> Self {
+        Self { cursor: Position::START, newest: BTreeMap::new() }
+    }
+
+    /// Reads one page, and returns the number of its records.
+    fn read_next_page(&mut self, replica: &Replica<MemoryStore>, page_bytes: usize) -> usize {
+        let page = read_page(replica, self.cursor, page_bytes);
+        for record in &page {
+            assert!(record.position() > self.cursor);
+            assert!(record.position() < own_head(replica).position());
+            self.cursor = record.position();
+            self.newest.insert(record.entity(), record.id());
+        }
+        page.len()
     }
 }
 
@@ -319,86 +410,83 @@ proptest! {
         cases: 64, failure_persistence: None, ..ProptestConfig::default()
     })]
 
-    /// An ascending scan to the head yields exactly the live set, even while
-    /// the publisher keeps writing between the pages.
     #[test]
     fn the_changes_feed_yields_the_live_set_while_the_publisher_writes(
-        history in history(), page_bytes in 1..3_000_usize
+        publications in publications(), page_bytes in 1..3_000_usize
     ) {
-        let mut replica = publisher();
-        let mut history = history.into_iter();
-        let mut taken: BTreeMap<EntityId, RecordId> = BTreeMap::new();
-        let mut cursor = Position::START;
-        publish(&mut replica, &history.next().unwrap());
-        loop {
-            let (agency, catalogue) = own(&replica);
-            let head = catalogue.head.clone().unwrap();
-            let page = replica.store().records_after(&agency, cursor, page_bytes).unwrap();
-            for record in &page {
-                prop_assert!(record.position() > cursor && record.position() < head.position());
-                cursor = record.position();
-                taken.insert(record.entity(), record.id());
-            }
-            match history.next() {
-                Some(deeds) => publish(&mut replica, &deeds),
-                None if page.is_empty() => {
-                    prop_assert_eq!(digest(taken.values()), head.commitment().digest);
-                    break;
-                }
-                None => {}
-            }
+        let mut replica = open_publishing_replica();
+        let mut reader = FeedReader::new();
+
+        // The reader gets one page after each publication, and the rest at the end.
+        for changes in publications {
+            publish(&mut replica, &changes);
+            reader.read_next_page(&replica, page_bytes);
         }
+        while reader.read_next_page(&replica, page_bytes) > 0 {}
+
+        let signed_digest = own_head(&replica).commitment().digest;
+        prop_assert_eq!(set_digest_of(reader.newest.values()), signed_digest);
     }
 
     #[test]
-    fn the_running_digest_and_counts_are_those_of_the_records_held(history in history()) {
-        let mut replica = publisher();
-        for deeds in history {
-            publish(&mut replica, &deeds);
-            let (agency, catalogue) = own(&replica);
-            let records = replica.store().records_after(&agency, Position::START, usize::MAX);
-            let records = records.unwrap();
-            let mut again = Catalogue::new(catalogue.agency.clone());
-            for record in &records {
-                again.add(record);
-            }
-            prop_assert_eq!(&again.set, &catalogue.set);
-            prop_assert_eq!(again.live_count, catalogue.live_count);
-            prop_assert_eq!(again.withdrawal_count, catalogue.withdrawal_count);
-            prop_assert_eq!(again.bytes, catalogue.bytes);
-            prop_assert!(catalogue.fulfils(catalogue.head.as_ref().unwrap()));
+    fn the_running_digest_and_counts_are_those_of_the_records_held(publications in publications()) {
+        let mut replica = open_publishing_replica();
+        for changes in publications {
+            publish(&mut replica, &changes);
+
+            let running = own_catalogue(&replica);
+            let recounted = recount_from_stored_records(&replica);
+            prop_assert_eq!(&running.set, &recounted.set);
+            prop_assert_eq!(running.live_count, recounted.live_count);
+            prop_assert_eq!(running.withdrawal_count, recounted.withdrawal_count);
+            prop_assert_eq!(running.bytes, recounted.bytes);
+            prop_assert!(running.fulfils(own_head(&replica)));
         }
     }
 }
 
-/// Calls `refused` with every variant of `bytes` in which one bit is flipped.
-fn flip_every_bit(bytes: &[u8], refused: impl Fn(Vec<u8>) -> bool) {
-    for bit in 0..bytes.len() * 8 {
-        let mut flipped = bytes.to_vec();
-        flipped[bit / 8] ^= 1 << (bit % 8);
-        assert!(refused(flipped), "accepted with bit {bit} flipped");
+/// Returns every variant of `bytes` in which one bit is flipped.
+fn with_each_bit_flipped(bytes: &[u8]) -> impl Iterator<Item = (usize, Vec<u8>)> {
+    (0..bytes.len() * 8).map(|bit| (bit, flip_bit(bytes, bit)))
+}
+
+#[test]
+fn a_record_with_any_bit_flipped_is_refused() {
+    let publisher = TestAgency::new(1);
+    let record = publisher.sign_dataset(position(1), "luft", "Luft");
+
+    for (bit, damaged) in with_each_bit_flipped(record.bytes()) {
+        let verified =
+            Record::decode(damaged).and_then(|read| read.verify(&publisher.agency, &federation()));
+        assert!(verified.is_err(), "accepted with bit {bit} flipped");
     }
 }
 
 #[test]
-fn a_signed_object_with_any_bit_flipped_is_refused() {
-    let scribe = Scribe::new(1);
-    let record = scribe.record(1, &dataset("luft", "Luft"));
-    flip_every_bit(record.bytes(), |bytes| {
-        Record::decode(bytes)
-            .and_then(|record| record.verify(&scribe.agency, &federation()))
-            .is_err()
-    });
-    let head = scribe.head(2, HeadId::NONE, &[record]);
-    flip_every_bit(head.bytes(), |bytes| {
-        Head::decode(bytes).and_then(|head| head.verify(&scribe.agency, &federation())).is_err()
-    });
-    flip_every_bit(&scribe.agency.statements()[0], |bytes| Agency::open(vec![bytes]).is_err());
+fn a_head_with_any_bit_flipped_is_refused() {
+    let publisher = TestAgency::new(1);
+    let record = publisher.sign_dataset(position(1), "luft", "Luft");
+    let head = publisher.sign_head(position(2), &[record]);
+
+    for (bit, damaged) in with_each_bit_flipped(head.bytes()) {
+        let verified =
+            Head::decode(damaged).and_then(|read| read.verify(&publisher.agency, &federation()));
+        assert!(verified.is_err(), "accepted with bit {bit} flipped");
+    }
+}
+
+#[test]
+fn an_inception_with_any_bit_flipped_is_refused() {
+    let inception = &TestAgency::new(1).key_statements()[0];
+
+    for (bit, damaged) in with_each_bit_flipped(inception) {
+        assert!(Agency::open(vec![damaged]).is_err(), "accepted with bit {bit} flipped");
+    }
 }
 
 /// Returns equivalent non-canonical encodings of `bytes`, which must start with an array of fewer
 /// than 24 elements.
-fn other_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
+fn non_canonical_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
     let (&first, rest) = bytes.split_first().unwrap();
     assert!((0x80..0x98).contains(&first), "{first:02x} does not begin a short array");
     let count = first & 0x1f;
@@ -413,17 +501,22 @@ fn other_forms(bytes: &[u8]) -> Vec<Vec<u8>> {
     ]
 }
 
+/// Returns equivalent non-canonical encodings of an object's outer array, if it has one.
+fn with_non_canonical_outer_array(object: &[u8]) -> Vec<Vec<u8>> {
+    // The array may be preceded by COSE's tag or a message's kind.
+    let prefix_bytes = usize::from(object[0] == 0xd2 || object[0] < 9);
+    let (prefix, array) = object.split_at(prefix_bytes);
+    // A message without fields has a null instead.
+    if array == [0xf6] {
+        return Vec::new();
+    }
+    non_canonical_forms(array).iter().map(|form| [prefix, form].concat()).collect()
+}
+
 #[test]
-fn only_the_deterministic_form_of_an_object_is_read() {
-    for bytes in specimens() {
-        // The array may be preceded by COSE's tag or a message's kind.
-        let before = usize::from(bytes[0] == 0xd2 || bytes[0] < 9);
-        let (before, array) = bytes.split_at(before);
-        if array == [0xf6] {
-            continue; // A message without fields: there is one null.
-        }
-        for form in other_forms(array) {
-            let form = [before, &form].concat();
+fn no_decoder_reads_a_non_canonical_form_of_any_object() {
+    for object in one_encoding_of_each_object() {
+        for form in with_non_canonical_outer_array(&object) {
             assert!(Record::decode(form.clone()).is_err());
             assert!(Head::decode(form.clone()).is_err());
             assert!(Agency::open(vec![form.clone()]).is_err());
@@ -438,7 +531,7 @@ fn only_the_deterministic_form_of_an_object_is_read() {
 }
 
 /// Returns copies of a `COSE_Sign1` with non-canonical encodings of its payload.
-fn other_payloads(bytes: &[u8]) -> Vec<Vec<u8>> {
+fn with_non_canonical_payloads(bytes: &[u8]) -> Vec<Vec<u8>> {
     type Sign1 = (ByteBuf, BTreeMap<u8, u8>, ByteBuf, ByteBuf);
     let (protected, unprotected, payload, signature): Sign1 =
         serde_cbor::from_slice(&bytes[1..]).unwrap();
@@ -448,37 +541,37 @@ fn other_payloads(bytes: &[u8]) -> Vec<Vec<u8>> {
         [vec![0xd2], serde_cbor::to_vec(&parts).unwrap()].concat()
     };
     assert_eq!(sign1(payload.to_vec()), bytes);
-    other_forms(&payload).into_iter().map(sign1).collect()
+    non_canonical_forms(&payload).into_iter().map(sign1).collect()
 }
 
 #[test]
-fn only_the_deterministic_form_of_a_signed_payload_is_read() {
-    let scribe = Scribe::new(1);
-    let record = scribe.record(1, &dataset("luft", "Luft"));
-    for form in other_payloads(record.bytes()) {
+fn a_signed_object_with_a_non_canonical_payload_is_not_read() {
+    let publisher = TestAgency::new(1);
+    let records = [publisher.sign_dataset(position(1), "luft", "Luft")];
+    let head = publisher.sign_head(position(2), &records);
+    let inception = &publisher.key_statements()[0];
+
+    for form in with_non_canonical_payloads(records[0].bytes()) {
         let refused = Record::decode(form);
         assert!(matches!(refused, Err(RecordError::Codec(_))), "{refused:?}");
     }
-    for form in other_payloads(scribe.head(2, HeadId::NONE, &[record]).bytes()) {
+    for form in with_non_canonical_payloads(head.bytes()) {
         let refused = Head::decode(form);
         assert!(matches!(refused, Err(HeadError::Codec(_))), "{refused:?}");
     }
-    for form in other_payloads(&scribe.agency.statements()[0]) {
+    for form in with_non_canonical_payloads(inception) {
         assert!(Agency::open(vec![form]).is_err());
     }
 }
 
-/// Adding the group order to a signature's scalar passes lax verification, which would give the
-/// same statement other bytes and another id.
-#[test]
-fn a_signature_cannot_be_turned_into_another_valid_one() {
+/// Returns a signed object after adding Ed25519's group order to the scalar of its signature.
+fn add_group_order_to_signature(signed: &[u8]) -> Vec<u8> {
     const ORDER: [u8; 32] = [
         0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58, 0xd6, 0x9c, 0xf7, 0xa2, 0xde, 0xf9, 0xde,
         0x14, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x10,
     ];
-    let scribe = Scribe::new(1);
-    let mut bytes = scribe.record(1, &dataset("luft", "Luft")).bytes().to_vec();
-    // The signature ends the record, and its last 32 bytes are the little-endian scalar.
+    let mut bytes = signed.to_vec();
+    // The signature ends the object, and its last 32 bytes are the little-endian scalar.
     let scalar = bytes.len() - 32;
     let mut carry = 0;
     for (byte, order) in bytes[scalar..].iter_mut().zip(ORDER) {
@@ -486,8 +579,18 @@ fn a_signature_cannot_be_turned_into_another_valid_one() {
         *byte = sum.to_le_bytes()[0];
         carry = sum >> 8;
     }
-    let record = Record::decode(bytes).unwrap();
-    let error = record.verify(&scribe.agency, &federation()).unwrap_err();
+    bytes
+}
+
+#[test]
+fn a_signature_cannot_be_turned_into_another_valid_one() {
+    let publisher = TestAgency::new(1);
+    let record = publisher.sign_dataset(position(1), "luft", "Luft");
+    // A lax verifier accepts this signature, which would give the same statement another id.
+    let altered = Record::decode(add_group_order_to_signature(record.bytes())).unwrap();
+
+    let error = altered.verify(&publisher.agency, &federation()).unwrap_err();
+
     assert!(matches!(error, RecordError::Signature(_)));
     assert_eq!(error.to_string(), "a record that cannot be verified: the signature does not match");
 }
@@ -495,49 +598,60 @@ fn a_signature_cannot_be_turned_into_another_valid_one() {
 #[test]
 fn the_longest_map_fits_into_a_message() {
     // No two of these are consecutive, and every gap takes two bytes.
-    let positions: Vec<Position> =
-        (0..POSITIONS_PER_MAP_MAX).map(|n| at(1 + 128 * u64::try_from(n).unwrap())).collect();
-    let response = Response::Map { head: vec![0; 1024], positions, more: true };
+    let positions = (1..).step_by(128).take(POSITIONS_PER_MAP_MAX).map(position).collect();
+    let response = Response::Map { head: vec![0; HEAD_BYTES_MAX], positions, more: true };
+
     let bytes = response.encode();
-    let length = bytes.len();
-    let length_max = MESSAGE_BYTES_MAX;
-    assert!(length <= length_max, "{length} bytes, where {length_max} are read");
+
+    assert!(bytes.len() <= MESSAGE_BYTES_MAX, "{} bytes", bytes.len());
     assert_eq!(Response::decode(&bytes), Ok(response));
 }
 
 #[test]
-fn lists_beyond_their_limits_are_not_read() {
+fn a_request_is_read_only_up_to_the_limit_of_its_list() {
     let agency = AgencyId::from_bytes([1; 32]);
-    let positions = |count: usize| {
-        let positions = (1..=u64::try_from(count).unwrap()).map(at).collect();
-        Request::Records { agency, positions }
-    };
-    let agencies = |count| Request::Heads { agencies: vec![agency; count] };
-    let buckets = |count| Request::Summaries { buckets: vec![1; count] };
-    for (most, more) in [
-        (positions(POSITIONS_PER_REQUEST_MAX), positions(POSITIONS_PER_REQUEST_MAX + 1)),
-        (agencies(AGENCIES_PER_MESSAGE_MAX), agencies(AGENCIES_PER_MESSAGE_MAX + 1)),
-        (buckets(BUCKETS), buckets(BUCKETS + 1)),
+    let records =
+        |count| Request::Records { agency, positions: (1..).take(count).map(position).collect() };
+    let heads = |count| Request::Heads { agencies: vec![agency; count] };
+    let summaries = |count| Request::Summaries { buckets: vec![1; count] };
+
+    for (at_limit, over_limit) in [
+        (records(POSITIONS_PER_REQUEST_MAX), records(POSITIONS_PER_REQUEST_MAX + 1)),
+        (heads(AGENCIES_PER_MESSAGE_MAX), heads(AGENCIES_PER_MESSAGE_MAX + 1)),
+        (summaries(BUCKETS), summaries(BUCKETS + 1)),
     ] {
-        assert_eq!(Request::decode(&most.encode()), Ok(most));
-        assert!(Request::decode(&more.encode()).is_err());
+        assert_eq!(Request::decode(&at_limit.encode()), Ok(at_limit));
+        assert!(Request::decode(&over_limit.encode()).is_err());
     }
-    let heads = vec![AgencyHead { statements: vec![], head: vec![] }; HEADS_PER_MESSAGE_MAX + 1];
-    assert!(Response::decode(&Response::Heads(heads).encode()).is_err());
-    assert!(Response::decode(&Response::Buckets(vec![[0; 8]; BUCKETS - 1]).encode()).is_err());
 }
 
 #[test]
-fn a_record_before_the_first_position_is_refused() {
-    let record = Scribe::new(1).record(1, &dataset("luft", "Luft"));
-    let bytes = record.bytes();
-    // Version, agency and entity come before the epoch and the sequence number.
-    let seq = bytes.windows(16).position(|window| window == record.entity().as_bytes()).unwrap();
+fn a_response_with_a_list_of_the_wrong_length_is_not_read() {
+    let head = AgencyHead { statements: vec![], head: vec![] };
+    let too_many_heads = Response::Heads(vec![head; HEADS_PER_MESSAGE_MAX + 1]);
+    let too_few_buckets = Response::Buckets(vec![[0; 8]; BUCKETS - 1]);
+
+    assert!(Response::decode(&too_many_heads.encode()).is_err());
+    assert!(Response::decode(&too_few_buckets.encode()).is_err());
+}
+
+/// Returns the offset of a record's sequence number, if that and its epoch each fit in one byte.
+fn offset_of_sequence_number(record: &Record) -> usize {
+    let entity = record.entity();
+    let entity_at = record.bytes().windows(16).position(|window| window == entity.as_bytes());
     // The entity takes 16 bytes, and the epoch one.
-    let seq = seq + 17;
-    assert_eq!(bytes[seq], 1);
-    let mut bytes = bytes.to_vec();
-    bytes[seq] = 0;
+    entity_at.unwrap() + 17
+}
+
+#[test]
+fn a_record_with_sequence_number_zero_is_refused() {
+    let record = TestAgency::new(1).sign_dataset(position(1), "luft", "Luft");
+    let mut bytes = record.bytes().to_vec();
+    let offset = offset_of_sequence_number(&record);
+    assert_eq!(bytes[offset], 1);
+
+    bytes[offset] = 0;
     let refused = Record::decode(bytes);
+
     assert!(matches!(refused, Err(RecordError::Codec(_))), "{refused:?}");
 }

@@ -5,13 +5,17 @@
 
 mod answers;
 mod budgets;
+mod council;
 mod fetching;
 mod forked;
 mod gate;
 mod gossip;
 mod harness;
+mod inspect;
+mod key_rotation;
 mod liars;
 mod membership;
+mod messages;
 mod policy;
 mod publishing;
 mod rekeyed;

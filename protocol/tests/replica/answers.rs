@@ -4,228 +4,233 @@ use core::time::Duration;
 
 use dela_protocol::federation::charter::Guests;
 use dela_protocol::limits::RECOVERY_PATIENCE;
-use dela_protocol::replica::{Output, PublishError};
+use dela_protocol::replica::PublishError;
 use dela_protocol::store::MemoryStore;
-use dela_protocol::wire::Response;
 
-use super::gate::titles;
-use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, node, scribe};
-use super::membership::{MINUTES, town};
+use super::council::FOUNDERS;
+use super::harness::{A_FEW_MINUTES, BERG, Cluster, LUFT, SKOG, VATTEN, agency_id, node_id};
+use super::inspect::Inspect as _;
 use crate::agencies::{DAY, dataset, withdrawal};
 
-/// Makes LUFT publish one dataset and withdraw another while SKOG is away. It then has an accident, and
-/// reaches only SKOG.
-fn beside_a_stale_peer(mut town: Town, accident: fn(&mut MemoryStore, MemoryStore)) -> Town {
-    town.publish(SKOG, vec![dataset("skog", "Skog")]);
-    town.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
-    town.publish(LUFT, vec![dataset("gammal", "Gammal")]);
-    town.pass(MINUTES);
-    let old_copy = town.replicas[LUFT].store().clone();
-    for other in (0..town.replicas.len()).filter(|other| *other != SKOG) {
-        town.disconnect(SKOG, other);
-    }
-    town.publish(LUFT, vec![dataset("ny", "Ny"), withdrawal("gammal")]);
-    town.pass(MINUTES);
+const JUST_BEFORE_THE_TIMEOUT: Duration = RECOVERY_PATIENCE.saturating_sub(Duration::from_secs(5));
 
-    town.restart(LUFT, |store| accident(store, old_copy));
-    town.clear_log();
-    town
+/// Makes LUFT replace its dataset "Gammal" with "Ny" while SKOG is offline. Returns a copy of LUFT's
+/// store from before the update.
+fn publish_luft_update_that_skog_misses(cluster: &mut Cluster) -> MemoryStore {
+    cluster.publish(SKOG, vec![dataset("skog", "Skog")]);
+    cluster.publish(VATTEN, vec![dataset("vatten", "Vatten")]);
+    cluster.publish(LUFT, vec![dataset("gammal", "Gammal")]);
+    cluster.run_for(A_FEW_MINUTES);
+    let old_copy = cluster.copy_store_of(LUFT);
+
+    cluster.take_offline(SKOG);
+    cluster.publish(LUFT, vec![dataset("ny", "Ny"), withdrawal("gammal")]);
+    cluster.run_for(A_FEW_MINUTES);
+    old_copy
 }
 
-fn lose_store(store: &mut MemoryStore, _: MemoryStore) {
-    store.lose();
-}
+fn assert_luft_recovers_the_update_once_all_connect(mut cluster: Cluster) {
+    cluster.connect_all();
+    cluster.run_for(A_FEW_MINUTES);
 
-/// Returns whether LUFT has announced anything since the log was cleared.
-fn has_signed(town: &Town) -> bool {
-    town.log.iter().any(|(from, output)| *from == LUFT && matches!(output, Output::Announce(_)))
-}
-
-/// Connects all nodes, and checks that they have the changes that SKOG missed.
-fn assert_nothing_is_lost_when_vatten_returns(mut town: Town) {
-    town.connect_all();
-    town.pass(MINUTES);
-    assert_eq!(town.replicas[LUFT].recovery(), None);
-    for index in [LUFT, SKOG, VATTEN] {
-        assert_eq!(titles(&town, index, LUFT), ["Ny"], "{index}");
+    assert_eq!(cluster[LUFT].recovery(), None);
+    for node in [LUFT, SKOG, VATTEN] {
+        assert_eq!(cluster[node].titles_of(LUFT), ["Ny"], "node {node}");
     }
 }
 
 #[test]
-fn one_answer_is_not_enough_even_for_a_heartbeat() {
-    // The first federation is open, and the second has a charter.
-    for town in [Town::connected(3), town(3, Guests::Read)] {
-        let mut town = beside_a_stale_peer(town, lose_store);
-        town.connect(LUFT, SKOG);
-        town.pass(MINUTES);
-        // A heartbeat is due every day.
-        town.sleep(2 * DAY);
+fn a_recovering_node_with_only_one_answer_signs_nothing() {
+    let open_federation = Cluster::connected(3);
+    let chartered_federation = Cluster::of_three_members(Guests::Read);
+    for mut cluster in [open_federation, chartered_federation] {
+        publish_luft_update_that_skog_misses(&mut cluster);
+        cluster.restart_after_losing_records(LUFT);
+        cluster.clear_log();
 
-        let refused = town.try_publish(LUFT, vec![dataset("regn", "Regn")]);
-        assert!(matches!(refused, Err(PublishError::Recovering)) && !has_signed(&town));
-        let missing = town.replicas[LUFT].missing_answers().unwrap();
-        assert_eq!(Vec::from_iter(missing.answered), [node(SKOG)]);
-        assert!(missing.silent.contains(&scribe(VATTEN).agency.id()));
-        assert_nothing_is_lost_when_vatten_returns(town);
+        cluster.connect(LUFT, SKOG);
+        cluster.run_for(A_FEW_MINUTES);
+        // LUFT would normally sign and announce a heartbeat every day.
+        cluster.sleep_for(2 * DAY);
+        let refused = cluster.try_publish(LUFT, vec![dataset("regn", "Regn")]);
+
+        assert!(matches!(refused, Err(PublishError::Recovering)));
+        assert!(cluster.announcements_sent_by(LUFT).is_empty());
+        let answers = cluster[LUFT].missing_answers().unwrap();
+        assert_eq!(answers.answered, [node_id(SKOG)].into());
+        assert!(answers.silent.contains(&agency_id(VATTEN)));
+        assert_luft_recovers_the_update_once_all_connect(cluster);
     }
 }
 
 #[test]
 fn a_peer_that_answers_just_before_the_timeout_gets_time_to_deliver() {
-    let mut town = beside_a_stale_peer(Town::connected(3), lose_store);
-    town.connect(LUFT, SKOG);
-    town.settle();
-    town.replicas[LUFT].accept_missing_answers();
-    town.pass(RECOVERY_PATIENCE.saturating_sub(Duration::from_secs(5)));
+    let mut cluster = Cluster::connected(3);
+    publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_after_losing_records(LUFT);
+    cluster.connect(LUFT, SKOG);
+    cluster.deliver_all();
+    cluster[LUFT].accept_missing_answers();
+    cluster.run_for(JUST_BEFORE_THE_TIMEOUT);
 
-    // VATTEN reports its newer head, but does not deliver the records yet.
-    town.lie(VATTEN, |response| match response {
-        Response::Page(_) => Some(Response::NotReady),
-        other => Some(other),
-    });
-    town.connect(LUFT, VATTEN);
-    town.pass(Duration::from_secs(20));
-    assert!(town.replicas[LUFT].is_recovering());
+    // VATTEN reports its newer head, but has sent no records when the timeout passes.
+    cluster.withhold_pages_of(VATTEN);
+    cluster.connect(LUFT, VATTEN);
+    cluster.run_for(Duration::from_secs(20));
+    assert!(cluster[LUFT].is_recovering());
 
-    // VATTEN stops withholding the records.
-    town.lie(VATTEN, Some);
-    assert_nothing_is_lost_when_vatten_returns(town);
+    cluster.restore_responses_of(VATTEN);
+    assert_luft_recovers_the_update_once_all_connect(cluster);
 }
 
 #[test]
 fn a_peer_that_returns_just_before_the_timeout_gets_time_to_deliver() {
-    let mut town = beside_a_stale_peer(Town::connected(3), lose_store);
+    let mut cluster = Cluster::connected(3);
+    publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_after_losing_records(LUFT);
+
     // VATTEN reports its newer head, but leaves without delivering the records.
-    town.lie(VATTEN, |response| match response {
-        Response::Page(_) => Some(Response::NotReady),
-        other => Some(other),
-    });
-    town.connect(LUFT, SKOG);
-    town.connect(LUFT, VATTEN);
-    town.settle();
-    town.disconnect(LUFT, VATTEN);
-    town.pass(RECOVERY_PATIENCE.saturating_sub(Duration::from_secs(5)));
+    cluster.withhold_pages_of(VATTEN);
+    cluster.bring_online(LUFT);
+    cluster.deliver_all();
+    cluster.disconnect(LUFT, VATTEN);
+    cluster.run_for(JUST_BEFORE_THE_TIMEOUT);
 
-    town.connect(LUFT, VATTEN);
-    town.pass(Duration::from_secs(20));
-    assert!(town.replicas[LUFT].is_recovering());
+    cluster.connect(LUFT, VATTEN);
+    cluster.run_for(Duration::from_secs(20));
+    assert!(cluster[LUFT].is_recovering(), "it waits beyond the timeout");
 
-    // VATTEN stops withholding the records.
-    town.lie(VATTEN, Some);
-    assert_nothing_is_lost_when_vatten_returns(town);
+    cluster.restore_responses_of(VATTEN);
+    assert_luft_recovers_the_update_once_all_connect(cluster);
 }
 
 #[test]
 fn a_paused_node_signs_nothing_until_it_is_resumed() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("gammal", "Gammal")]);
-    town.replicas[LUFT].pause_signing();
-    town.clear_log();
-    town.disconnect(LUFT, SKOG);
-    town.connect(LUFT, SKOG);
-    town.sleep(2 * DAY);
-    town.pass(MINUTES);
-    assert!(town.try_publish(LUFT, vec![dataset("ny", "Ny")]).is_err());
-    assert!(town.replicas[LUFT].recovery().is_some());
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("gammal", "Gammal")]);
+    cluster[LUFT].pause_signing();
 
-    // The node asks its peers again, and SKOG has already answered.
-    drop(town.replicas[LUFT].resume_signing());
-    town.pass(MINUTES);
-    town.handle(LUFT, dela_protocol::replica::Input::Wake);
-    town.publish(LUFT, vec![dataset("ny", "Ny")]);
+    // Neither a peer's answer nor the passing of time ends the pause.
+    cluster.reconnect(LUFT, SKOG);
+    cluster.sleep_for(2 * DAY);
+    cluster.run_for(A_FEW_MINUTES);
+    let while_paused = cluster.try_publish(LUFT, vec![dataset("ny", "Ny")]);
+    assert!(while_paused.is_err());
+    assert!(cluster[LUFT].recovery().is_some());
+
+    drop(cluster[LUFT].resume_signing());
+    cluster.run_for(A_FEW_MINUTES);
+    cluster.wake(LUFT);
+    let after_resuming = cluster.try_publish(LUFT, vec![dataset("ny", "Ny")]);
+    assert!(after_resuming.is_ok());
 }
 
 #[test]
-fn a_guest_is_no_second_answer() {
-    // BERG, the fourth node, is not one of the three members.
-    let mut town = beside_a_stale_peer(town(4, Guests::Read), lose_store);
-    town.disconnect(BERG, VATTEN);
-    town.restart(BERG, |store| *store = MemoryStore::default());
-    town.connect(LUFT, SKOG);
-    town.connect(LUFT, BERG);
-    town.pass(MINUTES);
+fn a_guests_answer_does_not_replace_that_of_a_second_member() {
+    let mut cluster = Cluster::of_three_members_and_guest_berg(Guests::Read);
+    publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_after_losing_records(LUFT);
+    cluster.restart_with_empty_store(BERG);
 
-    let missing = town.replicas[LUFT].missing_answers().unwrap();
-    assert_eq!(missing.answered.len(), 2);
-    assert_eq!(Vec::from_iter(missing.silent), [scribe(VATTEN).agency.id()]);
+    cluster.connect(LUFT, SKOG);
+    cluster.connect(LUFT, BERG);
+    cluster.run_for(A_FEW_MINUTES);
+
+    let answers = cluster[LUFT].missing_answers().expect("LUFT still waits");
+    assert_eq!(answers.answered, [node_id(SKOG), node_id(BERG)].into());
+    assert_eq!(answers.silent, [agency_id(VATTEN)].into());
 }
 
 #[test]
-fn a_restart_does_not_end_the_wait() {
-    let lose_all = |store: &mut MemoryStore, _| *store = MemoryStore::default();
-    let mut town = beside_a_stale_peer(town(3, Guests::Read), lose_all);
+fn a_restart_does_not_end_the_wait_for_a_second_answer() {
+    let mut cluster = Cluster::of_three_members(Guests::Read);
+    publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_with_empty_store(LUFT);
+
     for _ in 0..3 {
-        town.restart(LUFT, |_| {});
-        town.replicas[LUFT].confirm();
-        town.connect(LUFT, SKOG);
-        town.pass(MINUTES);
-        assert!(town.replicas[LUFT].missing_answers().is_some());
+        cluster.restart(LUFT);
+        cluster.require_confirmation(LUFT);
+        cluster.connect(LUFT, SKOG);
+        cluster.run_for(A_FEW_MINUTES);
+        assert!(cluster[LUFT].missing_answers().is_some());
     }
-    assert_nothing_is_lost_when_vatten_returns(town);
+
+    assert_luft_recovers_the_update_once_all_connect(cluster);
 }
 
 #[test]
-fn a_known_old_copy_needs_two_answers_too() {
-    let mut town = beside_a_stale_peer(town(3, Guests::Read), |store, copy| *store = copy);
-    town.replicas[LUFT].confirm();
-    town.replicas[LUFT].note_old_copy();
-    town.connect(LUFT, SKOG);
-    town.pass(MINUTES);
-    assert!(town.replicas[LUFT].recovery().is_some());
-    assert_nothing_is_lost_when_vatten_returns(town);
+fn a_node_that_knows_its_store_is_an_old_copy_needs_two_answers() {
+    let mut cluster = Cluster::of_three_members(Guests::Read);
+    let old_copy = publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_with_store(LUFT, old_copy);
+    cluster.require_confirmation(LUFT);
+    cluster[LUFT].note_old_copy();
+
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+
+    assert!(cluster[LUFT].recovery().is_some(), "one answer is not enough");
+    assert_luft_recovers_the_update_once_all_connect(cluster);
 }
 
 #[test]
-fn a_person_can_accept_the_risk_once_a_peer_has_answered() {
-    let mut town = beside_a_stale_peer(town(3, Guests::Read), lose_store);
-    // No peer has answered yet, so this has no effect.
-    town.replicas[LUFT].accept_missing_answers();
-    town.connect(LUFT, SKOG);
-    town.pass(MINUTES);
-    assert!(town.replicas[LUFT].is_recovering());
+fn an_operator_can_accept_missing_answers_only_after_a_peer_has_answered() {
+    let mut cluster = Cluster::of_three_members(Guests::Read);
+    publish_luft_update_that_skog_misses(&mut cluster);
+    cluster.restart_after_losing_records(LUFT);
 
-    town.replicas[LUFT].accept_missing_answers();
-    town.pass(MINUTES);
-    town.publish(LUFT, vec![dataset("regn", "Regn")]);
-    // SKOG missed both the dataset "Ny" and the withdrawal of "Gammal".
-    assert_eq!(titles(&town, LUFT, LUFT), ["Gammal", "Regn"]);
+    cluster[LUFT].accept_missing_answers();
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+    assert!(cluster[LUFT].is_recovering(), "accepting before any answer has no effect");
+
+    cluster[LUFT].accept_missing_answers();
+    cluster.run_for(A_FEW_MINUTES);
+    cluster.publish(LUFT, vec![dataset("regn", "Regn")]);
+    // LUFT continues from SKOG's outdated copy, which has only "Gammal".
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["Gammal", "Regn"]);
 }
 
 #[test]
 fn members_that_are_all_restored_continue_from_their_backups_once_the_others_have_answered() {
-    let mut town = town(3, Guests::Read);
-    for index in 0..3 {
-        town.publish(index, vec![dataset("a", "A")]);
+    let mut cluster = Cluster::of_three_members(Guests::Read);
+    for member in FOUNDERS {
+        cluster.publish(member, vec![dataset("a", "A")]);
     }
-    town.pass(MINUTES);
-    for index in 0..3 {
-        town.restart(index, MemoryStore::lose);
+    cluster.run_for(A_FEW_MINUTES);
+    for member in FOUNDERS {
+        cluster.restart_after_losing_records(member);
     }
-    town.replicas[LUFT].recover_from_backup();
-    town.replicas[SKOG].recover_from_backup();
-    town.connect(LUFT, SKOG);
-    town.pass(MINUTES);
-    assert!(town.replicas.iter().all(|replica| replica.recovery().is_some()));
+    cluster[LUFT].recover_from_backup();
+    cluster[SKOG].recover_from_backup();
 
-    town.connect(LUFT, VATTEN);
-    town.connect(SKOG, VATTEN);
-    town.pass(MINUTES);
-    for index in [LUFT, SKOG] {
-        assert_eq!(town.publish(index, vec![dataset("a", "A")]).epoch, 1);
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+    for member in FOUNDERS {
+        assert!(cluster[member].recovery().is_some(), "VATTEN has not answered");
     }
-    assert!(town.replicas[VATTEN].is_recovering(), "it has no backup to continue from");
+
+    cluster.connect(LUFT, VATTEN);
+    cluster.connect(SKOG, VATTEN);
+    cluster.run_for(A_FEW_MINUTES);
+    for restored in [LUFT, SKOG] {
+        let published = cluster.publish(restored, vec![dataset("a", "A")]);
+        assert_eq!(published.epoch, 1, "a recovery begins a new epoch");
+    }
+    assert!(cluster[VATTEN].is_recovering(), "it has no backup to continue from");
 }
 
 #[test]
-fn an_open_federation_also_counts_the_agencies_of_known_nodes() {
-    let mut town = Town::of(3);
-    town.replicas[LUFT].recover_from_backup();
-    town.replicas[LUFT].expect_answers_from([SKOG, VATTEN].map(|it| scribe(it).agency.id()));
-    town.connect(LUFT, SKOG);
-    town.pass(MINUTES);
-    assert!(town.replicas[LUFT].is_recovering());
+fn in_an_open_federation_a_restored_node_waits_for_the_agencies_that_it_expects() {
+    let mut cluster = Cluster::disconnected(3);
+    cluster[LUFT].recover_from_backup();
+    cluster[LUFT].expect_answers_from([agency_id(SKOG), agency_id(VATTEN)]);
 
-    town.connect(LUFT, VATTEN);
-    town.pass(MINUTES);
-    assert_eq!(town.replicas[LUFT].recovery(), None);
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+    assert!(cluster[LUFT].is_recovering());
+
+    cluster.connect(LUFT, VATTEN);
+    cluster.run_for(A_FEW_MINUTES);
+    assert_eq!(cluster[LUFT].recovery(), None);
 }

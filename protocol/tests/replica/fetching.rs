@@ -2,266 +2,273 @@
 
 use core::time::Duration;
 
+use dela_protocol::catalogue::Catalogue;
 use dela_protocol::head::{Commitment, Head};
-use dela_protocol::id::HeadId;
 use dela_protocol::limits::{CHECKED_AT_ONCE_MAX, PULLS_MAX, RECORD_BYTES_MAX, REPAIR_BYTES_MAX};
-use dela_protocol::replica::{Input, Output, Verdict};
-use dela_protocol::store::Store as _;
-use dela_protocol::wire::{Page, Request, Response};
+use dela_protocol::replica::{Input, Verdict};
+use dela_protocol::store::{Batch, MemoryStore, Store as _};
+use dela_protocol::wire::{Request, Response};
 
-use super::harness::{LUFT, SKOG, Town, VATTEN, node, scribe, stranger};
-use crate::agencies::{DAY, START, Scribe, at, dataset, federation, later};
+use super::harness::{Cluster, LUFT, SKOG, VATTEN, agency_id, node_id, stranger, test_agency};
+use super::inspect::Inspect as _;
+use super::messages::{
+    is_page_request, last_page, map_of_positions, page_request, requested_records,
+};
+use crate::agencies::{
+    DAY, START, TestAgency, dataset, datasets, position, statement_of_unknown_kind,
+};
+
+/// Returns an agency's catalogue as the store has it.
+fn stored_catalogue(store: &MemoryStore, agency: usize) -> Catalogue {
+    let mut catalogues = store.catalogues().unwrap().into_iter();
+    catalogues.find(|catalogue| catalogue.id() == agency_id(agency)).unwrap()
+}
 
 #[test]
 fn a_fetched_catalogue_is_complete_and_verified_in_the_store() {
     // A page up to the limit is verified inline, and a larger one in batches.
     for count in [CHECKED_AT_ONCE_MAX, CHECKED_AT_ONCE_MAX + 1, 300] {
-        let mut town = Town::of(2);
-        town.publish(LUFT, (0..count).map(|n| dataset(&n.to_string(), "Luft")).collect());
-        town.connect(LUFT, SKOG);
-        town.pass(Duration::from_secs(5));
+        let mut cluster = Cluster::disconnected(2);
+        cluster.publish(LUFT, datasets(count, "Luft"));
 
-        assert_eq!(town.live(SKOG, LUFT).len(), count);
-        let stored = town.replicas[SKOG].store().catalogues().unwrap();
-        let fetched = stored.iter().find(|it| it.id() == scribe(LUFT).agency.id()).unwrap();
-        assert!(fetched.is_complete() && fetched.is_checked(), "{count} records");
+        cluster.connect(LUFT, SKOG);
+        cluster.run_for(Duration::from_secs(5));
+
+        assert_eq!(cluster[SKOG].datasets_of(LUFT).len(), count);
+        let fetched = stored_catalogue(cluster[SKOG].store(), LUFT);
+        assert!(fetched.is_complete(), "{count} records");
+        assert!(fetched.is_checked(), "{count} records");
     }
 }
 
 #[test]
 fn records_announced_by_a_departed_peer_are_fetched_from_another() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    town.disconnect(VATTEN, LUFT);
-    town.disconnect(VATTEN, SKOG);
-    town.publish(LUFT, (0..100).map(|n| dataset(&n.to_string(), "Luft")).collect());
-    town.settle();
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    cluster.take_offline(VATTEN);
+    cluster.publish(LUFT, datasets(100, "Luft"));
+    cluster.deliver_all();
 
     // VATTEN hears of the 100 new datasets from the stranger, and requests them there.
-    town.stranger_connects(VATTEN);
-    let alone = scribe(LUFT).announcement(&town.head(LUFT, LUFT).unwrap(), &[]);
-    assert_eq!(town.announced(VATTEN, alone), Verdict::Accept);
-    assert!(matches!(town.asked[..], [(VATTEN, _, Request::Since { .. })]));
+    let announcement = test_agency(LUFT).head_only_announcement(&cluster[LUFT].head_of(LUFT));
+    cluster.connect_stranger_to(VATTEN);
+    assert_eq!(cluster.as_stranger().gossip_to(VATTEN, &announcement), Verdict::Accept);
+    assert!(matches!(cluster.pending_requests()[..], [Request::Since { .. }]));
 
     // The stranger leaves without a response, and SKOG is the only source left.
-    town.connect(VATTEN, SKOG);
-    town.lose_messages();
-    town.handle(VATTEN, Input::Disconnected(stranger()));
-    town.pass(Duration::from_secs(1));
-    assert_eq!(town.live(VATTEN, LUFT).len(), 101);
+    cluster.connect(VATTEN, SKOG);
+    cluster.drop_messages_in_flight();
+    cluster.handle(VATTEN, Input::Disconnected(stranger()));
+    cluster.run_for(Duration::from_secs(1));
+    assert_eq!(cluster[VATTEN].datasets_of(LUFT).len(), 101);
+}
+
+/// Answers LUFT's requests for a page with `NotReady`, and returns how long it waits after each.
+///
+/// Stops after `count_max` responses, or once a wait is so long that a round comes first.
+fn measure_waits_after_not_ready(cluster: &mut Cluster, count_max: usize) -> Vec<Duration> {
+    let mut waits = Vec::new();
+    while waits.len() < count_max && !cluster.requests_to_stranger.is_empty() {
+        cluster.stranger_responds(Response::NotReady);
+        assert_eq!(cluster.pending_requests(), [], "LUFT retried at once");
+        assert!(cluster[LUFT].wake_at() > cluster.now);
+        waits.push(cluster[LUFT].wake_at().since(cluster.now));
+
+        cluster.skip_to_next_wake_of(LUFT);
+        cluster.requests_to_stranger.retain(|pending| is_page_request(&pending.request));
+    }
+    waits
 }
 
 #[test]
 fn a_source_that_is_not_ready_is_retried_with_backoff() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let head = skog.head(2, HeadId::NONE, &[skog.record(1, &dataset("skog", "Skog"))]);
-    town.announced(LUFT, skog.announcement(&head, &[]));
-    let mut waits = Vec::new();
-    for _ in 0..12 {
-        town.stranger_answers(Response::NotReady);
-        assert!(town.asked.is_empty(), "asked again at once");
-        let wake = town.replicas[LUFT].wake_at();
-        assert!(wake > town.now);
-        waits.push(wake.since(town.now));
-        town.now = wake;
-        town.handle(LUFT, Input::Wake);
-        town.asked.retain(|(_, _, request)| matches!(request, Request::Since { .. }));
-        if town.asked.is_empty() {
-            break; // A round came first: the wait has grown that long.
-        }
-    }
-    assert!(waits.is_sorted() && waits.len() > 5, "{waits:?}");
-    assert!(waits[0] < Duration::from_secs(1));
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let head = skog.sign_head(position(2), &[skog.sign_dataset(position(1), "skog", "Skog")]);
+    cluster.as_stranger().gossip_to(LUFT, &skog.head_only_announcement(&head));
+
+    let responses_max = 12;
+    let waits = measure_waits_after_not_ready(&mut cluster, responses_max);
+
+    assert!(waits.len() > 5, "{waits:?}");
+    assert!(waits[0] < Duration::from_secs(1), "{waits:?}");
+    assert!(waits.is_sorted(), "{waits:?}");
+}
+
+/// Connects a new peer to LUFT, which announces a new agency's head without its record.
+fn announce_catalogue_from_new_peer(cluster: &mut Cluster, number: usize) {
+    let peer = node_id(100 + number);
+    let agency = TestAgency::new(150 + u8::try_from(number).unwrap());
+    let head = agency.sign_head(position(2), &[agency.sign_dataset(position(1), "a", "A")]);
+    cluster.handle(LUFT, Input::Connected(peer));
+    cluster.as_peer(peer).gossip_to(LUFT, &agency.head_only_announcement(&head));
 }
 
 #[test]
-fn catalogues_that_wait_for_their_turn_do_not_keep_the_replica_awake() {
-    let pulls = |town: &Town| -> Vec<u64> {
-        let outputs = town.log.iter().filter_map(|(_, output)| match output {
-            Output::Request { id, request: Request::Since { .. }, .. } => Some(*id),
-            _ => None,
-        });
-        outputs.collect()
-    };
-    let mut town = Town::of(1);
-    // Use enough peers to fill every fetch slot, and add one more catalogue.
-    for number in 0..=PULLS_MAX {
-        let from = node(100 + number);
-        town.handle(LUFT, Input::Connected(from));
-        let agency = Scribe::new(150 + u8::try_from(number).unwrap());
-        let head = agency.head(2, HeadId::NONE, &[agency.record(1, &dataset("a", "A"))]);
-        let bytes = agency.announcement(&head, &[]);
-        town.handle(LUFT, Input::Announced { from, token: u64::MAX - 1, bytes });
+fn a_catalogue_that_waits_for_a_fetch_slot_does_not_keep_the_replica_awake() {
+    let mut cluster = Cluster::disconnected(1);
+    let slots = PULLS_MAX;
+    for number in 0..=slots {
+        announce_catalogue_from_new_peer(&mut cluster, number);
     }
-    let asked = pulls(&town);
-    assert_eq!(asked.len(), PULLS_MAX);
-    // One source is not ready, so the waiting catalogue takes its slot.
-    town.handle(LUFT, Input::Answered { id: asked[0], response: Response::NotReady });
-    assert_eq!(pulls(&town).len(), PULLS_MAX + 1);
-    town.now = town.replicas[LUFT].wake_at();
-    town.handle(LUFT, Input::Wake);
-    assert!(town.replicas[LUFT].wake_at() > town.now, "awake without anything to do");
+    let requests = cluster.page_requests_sent_by(LUFT);
+    assert_eq!(requests.len(), slots, "the last catalogue is queued");
+
+    // The queued catalogue takes over the slot, so the first one cannot be retried when it is due.
+    cluster.handle(LUFT, Input::Answered { id: requests[0], response: Response::NotReady });
+    assert_eq!(cluster.page_requests_sent_by(LUFT).len(), slots + 1);
+
+    cluster.skip_to_next_wake_of(LUFT);
+    assert!(cluster[LUFT].wake_at() > cluster.now, "LUFT would spin");
 }
 
 #[test]
-fn fetching_continues_if_a_set_is_superseded_during_its_repair() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let a = skog.record(1, &dataset("a", "A"));
-    let b = skog.record(2, &dataset("b", "B"));
-    let c = skog.record(4, &dataset("c", "C"));
-    let first = skog.head(3, HeadId::NONE, &[a.clone(), b.clone()]);
-    let second = skog.head(5, first.id(), &[a.clone(), b.clone(), c]);
+fn a_head_that_arrives_during_a_repair_is_fetched_afterwards() {
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let records = skog.sign_datasets_at([1, 2, 4].into_iter());
+    let older = skog.sign_head(position(3), &records[..2]);
+    let newer = skog.sign_head_after(&older, position(5), &records);
 
-    // The page lacks record A, which starts a repair.
-    town.announced(LUFT, skog.announcement(&first, &[]));
-    let bytes = first.bytes().to_vec();
-    let page = Page { head: bytes.clone(), records: vec![b.bytes().to_vec()], more: false };
-    town.stranger_answers(Response::Page(page));
+    // The page lacks the first record, which starts a repair.
+    cluster.as_stranger().gossip_to(LUFT, &skog.head_only_announcement(&older));
+    cluster.stranger_responds(last_page(&older, &records[1..2]));
 
-    // A newer head arrives before the repair has finished.
-    town.announced(LUFT, skog.announcement(&second, &[]));
-    let positions = vec![at(1), at(2)];
-    town.stranger_answers(Response::Map { head: bytes.clone(), positions, more: false });
-    let records = vec![a.bytes().to_vec()];
-    town.stranger_answers(Response::Records { head: bytes, records });
-    assert_eq!(town.head(LUFT, SKOG), Some(first));
-    assert_eq!(town.replicas[LUFT].behind(), 1);
+    cluster.as_stranger().gossip_to(LUFT, &skog.head_only_announcement(&newer));
+    cluster.stranger_responds(map_of_positions(&older, &records[..2]));
+    cluster.stranger_responds(requested_records(&older, &records[..1]));
+    assert_eq!(cluster[LUFT].head_of(SKOG), older, "the repair has finished");
+    assert_eq!(cluster[LUFT].behind(), 1);
 
-    town.now = town.now.after(Duration::from_secs(1));
-    town.handle(LUFT, Input::Wake);
-    assert!(matches!(town.asked[..], [(LUFT, _, Request::Since { .. })]), "{:?}", town.asked);
+    cluster.advance_clock(Duration::from_secs(1));
+    cluster.wake(LUFT);
+    let requests = cluster.pending_requests();
+    assert!(matches!(requests[..], [Request::Since { .. }]), "{requests:?}");
 }
 
 #[test]
 fn a_peer_that_shows_a_head_from_the_future_is_waited_for_and_not_blamed() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let records = [skog.record(1, &dataset("a", "A"))];
-    let head = skog.head(2, HeadId::NONE, &records);
-    town.announced(LUFT, skog.announcement(&head, &[]));
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let records = [skog.sign_dataset(position(1), "a", "A")];
+    let current = skog.sign_head(position(2), &records);
+    cluster.as_stranger().gossip_to(LUFT, &skog.head_only_announcement(&current));
 
     // A head is trusted at most one day ahead of the local clock.
-    let issued_at = START.after(2 * DAY);
-    let ahead = Commitment { issued_at, ..skog.commitment(at(3), head.id(), &records) };
-    let ahead = Head::sign(&skog.signer, &federation(), &ahead).bytes().to_vec();
-    let records = vec![records[0].bytes().to_vec()];
-    town.stranger_answers(Response::Page(Page { head: ahead, records, more: false }));
-    assert!(town.blamed(LUFT).is_empty(), "{:?}", town.blamed(LUFT));
-    assert!(town.asked.is_empty(), "asked again at once");
+    let from_the_future = skog.sign_commitment(&Commitment {
+        issued_at: cluster.now.after(2 * DAY),
+        ..skog.commitment(position(3), current.id(), &records)
+    });
+    cluster.stranger_responds(last_page(&from_the_future, &records));
+
+    cluster.assert_nobody_gave_a_strike();
+    assert_eq!(cluster.pending_requests(), [], "LUFT retried at once");
+}
+
+/// Drops all but the last record of a page, and claims that no more follow.
+fn keep_only_last_record_of_page(mut response: Response) -> Response {
+    if let Response::Page(page) = &mut response {
+        page.records = page.records.split_off(page.records.len() - 1);
+        page.more = false;
+    }
+    response
 }
 
 #[test]
 fn a_gap_larger_than_the_repair_buffer_is_repaired() {
-    let mut town = Town::connected(2);
-    // This leaves room in each record for its envelope.
-    let each = RECORD_BYTES_MAX - 2048;
-    // With the last missing record, the repair's buffer is two records over its limit.
-    let count = REPAIR_BYTES_MAX / each + 3;
-    let statements = |count: usize| (0..count).map(move |n| later(&n.to_string(), each)).collect();
-    town.publish(LUFT, statements(count));
-    // Only the last record of a page arrives, and the page claims that no more follow.
-    town.lie(LUFT, |response| match response {
-        Response::Page(mut page) => {
-            page.records = page.records.split_off(page.records.len() - 1);
-            page.more = false;
-            Some(Response::Page(page))
-        }
-        other => Some(other),
-    });
-    town.settle();
-    assert_eq!(town.held(SKOG, LUFT), town.held(LUFT, LUFT));
-    assert!(town.agrees());
-    assert!(town.blamed(SKOG).is_empty(), "{:?}", town.blamed(SKOG));
-}
+    let mut cluster = Cluster::connected(2);
+    let envelope_bytes = 2048;
+    let body_bytes = RECORD_BYTES_MAX - envelope_bytes;
+    let records_in_buffer = REPAIR_BYTES_MAX / body_bytes;
+    let statements = (0..records_in_buffer + 3)
+        .map(|number| statement_of_unknown_kind(&number.to_string(), body_bytes));
 
-/// The agency signed two conflicting sets. This node lacks one record of the other set, and has a
-/// different record at a position that both share.
-#[test]
-fn a_fork_with_missing_and_differing_records_is_repaired() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let here = [skog.record(5, &dataset("x", "X2"))];
-    let there = [skog.record(3, &dataset("x", "X")), skog.record(5, &dataset("y", "Y"))];
-    let first = skog.head(6, HeadId::NONE, &here);
-    let second = skog.head(7, HeadId::NONE, &there);
-    town.announced(LUFT, skog.announcement(&first, &here));
-    assert_eq!(town.head(LUFT, SKOG), Some(first));
-    town.announced(LUFT, skog.announcement(&second, &[]));
-    let head = second.bytes().to_vec();
-    let page = Page { head: head.clone(), records: Vec::new(), more: false };
-    town.stranger_answers(Response::Page(page));
-    let positions = vec![at(3), at(5)];
-    town.stranger_answers(Response::Map { head: head.clone(), positions, more: false });
+    cluster.publish(LUFT, statements.collect());
+    // SKOG gets one record in a page, and must get all the others by repair.
+    cluster.alter_responses_of(LUFT, |response| Some(keep_only_last_record_of_page(response)));
+    cluster.deliver_all();
 
-    // The missing record is requested first, and then the one that differs.
-    for number in [3, 5] {
-        let asked = town.asked.last().map(|(_, _, request)| request.clone());
-        let agency = skog.agency.id();
-        assert_eq!(asked, Some(Request::Records { agency, positions: vec![at(number)] }));
-        let record = &there[usize::from(number == 5)];
-        let records = vec![record.bytes().to_vec()];
-        town.stranger_answers(Response::Records { head: head.clone(), records });
-    }
-    assert_eq!(town.held(LUFT, SKOG), there);
-    assert_eq!(town.head(LUFT, SKOG), Some(second));
-    assert!(town.blamed(LUFT).is_empty(), "{:?}", town.blamed(LUFT));
+    assert_eq!(cluster[SKOG].records_of(LUFT), cluster[LUFT].records_of(LUFT));
+    assert!(cluster.has_converged());
+    assert_eq!(cluster.strikes_given_by(SKOG), []);
 }
 
 #[test]
-fn a_new_epoch_is_fetched_at_once_after_records_that_nobody_had() {
-    let mut town = Town::connected(2);
-    town.lie(LUFT, |it| {
-        Some(if matches!(it, Response::Page(_)) { Response::NotReady } else { it })
-    });
-    // These are too many for an announcement.
-    town.publish(LUFT, (0..200).map(|it| dataset(&it.to_string(), "Luft")).collect());
-    town.pass(Duration::from_mins(10));
-    assert_eq!(town.replicas[SKOG].withheld(), [scribe(LUFT).agency.id()]);
+fn a_repair_across_a_fork_requests_the_missing_record_and_then_the_differing_one() {
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let request_for = |seq| Request::Records { agency: skog.id(), positions: vec![position(seq)] };
+    let old_records = [skog.sign_dataset(position(5), "x", "X2")];
+    let old_head = skog.sign_head(position(6), &old_records);
+    cluster.as_stranger().gossip_to(LUFT, &skog.announcement(&old_head, &old_records));
+    assert_eq!(cluster[LUFT].head_of(SKOG), old_head);
 
-    town.lie(LUFT, Some);
-    town.replicas[LUFT].confirm();
-    town.replicas[LUFT].begin_anew().unwrap();
-    assert_eq!(town.publish(LUFT, vec![dataset("vind", "Vind")]).epoch, 1);
-    town.settle();
-    // LUFT's store was intact, so the new head covers the 200 earlier datasets too.
-    assert_eq!(town.live(SKOG, LUFT).len(), 201);
+    // The other branch has a record at position 3, and a different one at position 5.
+    let new_records =
+        [skog.sign_dataset(position(3), "x", "X"), skog.sign_dataset(position(5), "y", "Y")];
+    let new_head = skog.sign_head(position(7), &new_records);
+    cluster.as_stranger().gossip_to(LUFT, &skog.head_only_announcement(&new_head));
+    cluster.stranger_responds(last_page(&new_head, &[]));
+    cluster.stranger_responds(map_of_positions(&new_head, &new_records));
+
+    assert_eq!(cluster.pending_requests().last(), Some(&request_for(3)));
+    cluster.stranger_responds(requested_records(&new_head, &new_records[..1]));
+    assert_eq!(cluster.pending_requests().last(), Some(&request_for(5)));
+    cluster.stranger_responds(requested_records(&new_head, &new_records[1..]));
+
+    assert_eq!(cluster[LUFT].records_of(SKOG), new_records);
+    assert_eq!(cluster[LUFT].head_of(SKOG), new_head);
+    cluster.assert_nobody_gave_a_strike();
 }
 
-/// A node starts again from the first position when it cuts a catalogue back to a head that it cannot
-/// complete. The head of the next page may then match the records that it has kept.
 #[test]
-fn a_page_whose_head_completes_the_catalogue_gives_no_strike() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let records = [skog.record(1, &dataset("skog", "Skog"))];
-    town.announced(LUFT, skog.announcement(&skog.head(2, HeadId::NONE, &records), &records));
-    town.restart(LUFT, |store| {
-        let stored = store.catalogues().unwrap();
-        let mut catalogue = stored.into_iter().find(|it| it.id() == skog.agency.id()).unwrap();
-        catalogue.head = None;
-        catalogue.claimed = Some(skog.head(3, HeadId::NONE, &[]));
-        catalogue.cursor = at(0);
-        catalogue.checked = at(0);
-        store.commit(dela_protocol::store::Batch::of(catalogue, START)).unwrap();
-    });
-    town.clear_log();
-    town.handle(LUFT, Input::Connected(stranger()));
-    assert!(
-        matches!(town.asked.last(), Some((_, _, Request::Since { after, .. })) if *after == at(0))
-    );
+fn a_new_epoch_is_fetched_at_once_despite_the_backoff_for_withheld_records() {
+    let mut cluster = Cluster::connected(2);
+    cluster.withhold_pages_of(LUFT);
+    let too_many_for_gossip = datasets(200, "Luft");
+    cluster.publish(LUFT, too_many_for_gossip);
+    cluster.run_for(Duration::from_mins(10));
+    assert_eq!(cluster[SKOG].withheld(), [agency_id(LUFT)]);
 
-    let head = skog.head(4, skog.head(3, HeadId::NONE, &[]).id(), &records);
-    let records = vec![records[0].bytes().to_vec()];
-    let page = Page { head: head.bytes().to_vec(), records, more: false };
-    town.stranger_answers(Response::Page(page));
-    assert_eq!(town.blamed(LUFT), []);
-    assert_eq!(town.head(LUFT, SKOG), Some(head));
+    // LUFT begins a new epoch, and keeps its 200 datasets.
+    cluster.restore_responses_of(LUFT);
+    cluster.require_confirmation(LUFT);
+    cluster[LUFT].begin_anew().unwrap();
+    let published = cluster.publish(LUFT, vec![dataset("vind", "Vind")]);
+    cluster.deliver_all();
+
+    assert_eq!(published.epoch, 1);
+    assert_eq!(cluster[SKOG].datasets_of(LUFT).len(), 201);
+}
+
+/// Makes a store keep the records of a head's agency, but fetch that head from the first position.
+/// A node does this when it cuts a catalogue back to a head that it cannot complete.
+fn rewind_fetch_to_the_start(store: &mut MemoryStore, agency: usize, wanted: &Head) {
+    let mut catalogue = stored_catalogue(store, agency);
+    catalogue.head = None;
+    catalogue.claimed = Some(wanted.clone());
+    catalogue.cursor = position(0);
+    catalogue.checked = position(0);
+    store.commit(Batch::of(catalogue, START)).unwrap();
+}
+
+#[test]
+fn a_refetched_page_whose_head_matches_the_stored_records_gives_no_strike() {
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let records = [skog.sign_dataset(position(1), "skog", "Skog")];
+    let first_head = skog.sign_head(position(2), &records);
+    let empty_head = skog.sign_head(position(3), &[]);
+    let newest_head = skog.sign_head_after(&empty_head, position(4), &records);
+    cluster.as_stranger().gossip_to(LUFT, &skog.announcement(&first_head, &records));
+
+    cluster.restart_after(LUFT, |store| rewind_fetch_to_the_start(store, SKOG, &empty_head));
+    cluster.clear_log();
+    cluster.handle(LUFT, Input::Connected(stranger()));
+    assert_eq!(cluster.pending_requests().last(), Some(&page_request(SKOG, position(0))));
+
+    cluster.stranger_responds(last_page(&newest_head, &records));
+    cluster.assert_nobody_gave_a_strike();
+    assert_eq!(cluster[LUFT].head_of(SKOG), newest_head);
 }

@@ -3,424 +3,421 @@
 
 use core::time::Duration;
 
-use dela_protocol::id::HeadId;
 use dela_protocol::limits::{EPOCH_GAP, RECOVERY_PATIENCE, RECOVERY_SETTLE};
-use dela_protocol::replica::{Event, GateState, PublishError, Verdict};
-use dela_protocol::store::{MemoryStore, Store as _};
-use dela_protocol::wire::{ForkProof, Response};
+use dela_protocol::record::Statement;
+use dela_protocol::replica::{GateState, Input, PublishError, Verdict};
+use dela_protocol::store::{HighWater, MemoryStore, Store as _};
+use dela_protocol::wire::Response;
 
-use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
-use crate::agencies::{at, dataset, withdrawal};
+use super::harness::{A_FEW_MINUTES, BERG, Cluster, LUFT, SKOG, VATTEN, test_agency};
+use super::inspect::Inspect as _;
+use crate::agencies::{dataset, datasets, position, withdrawal};
 
-/// Returns the sorted titles of an agency's datasets at a replica.
-pub(super) fn titles(town: &Town, index: usize, agency: usize) -> Vec<String> {
-    let title = |record: &dela_protocol::record::Record| {
-        let description = record.description().unwrap().unwrap();
-        dela_protocol::dcat::Resource::of(&description).title[0].text.clone()
-    };
-    let mut titles: Vec<String> = town.live(index, agency).iter().map(title).collect();
-    titles.sort();
-    titles
+/// Returns datasets whose records exceed the 16 KiB of an announcement.
+fn forty_datasets_too_large_for_gossip() -> Vec<Statement> {
+    datasets(40, &"x".repeat(2000))
+}
+
+/// Leaves a store without any sign of how far its agency has published.
+fn lose_records_and_high_water_mark(store: &mut MemoryStore) {
+    store.set_high_water(HighWater::default()).unwrap();
+    store.lose();
 }
 
 #[test]
 fn a_restarted_node_publishes_once_a_peer_has_confirmed_its_head() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
 
-    // `confirm` closes the gate: nothing is signed until a peer has reported the newest head.
-    town.restart(LUFT, MemoryStore::crash);
-    town.replicas[LUFT].confirm();
-    let state = town.replicas[LUFT].recovery().map(|recovery| recovery.state);
-    assert_eq!(state, Some(GateState::Confirming));
-    let refused = town.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
+    cluster.restart_after_crash(LUFT);
+    cluster.require_confirmation(LUFT);
+    assert_eq!(cluster[LUFT].recovery().unwrap().state, GateState::Confirming);
+    let refused = cluster.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)));
 
-    town.connect(LUFT, SKOG);
-    town.settle();
-    assert_eq!(town.replicas[LUFT].recovery(), None);
-    assert_eq!(town.publish(LUFT, vec![dataset("luft", "Luft igen")]).epoch, 0);
-    town.settle();
-    assert!(town.agrees());
+    cluster.connect(LUFT, SKOG);
+    cluster.deliver_all();
+    assert_eq!(cluster[LUFT].recovery(), None);
+
+    let published = cluster.publish(LUFT, vec![dataset("luft", "Luft igen")]);
+    cluster.deliver_all();
+    assert_eq!(published.epoch, 0, "nothing was lost, so the epoch continues");
+    assert!(cluster.has_converged());
 }
 
 #[test]
 fn an_old_copy_that_skips_confirmation_still_recovers_from_a_late_peer() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    let old_copy = town.replicas[LUFT].store().clone();
-    town.publish(LUFT, vec![dataset("vind", "Vind")]);
-    town.settle();
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    let old_copy = cluster.copy_store_of(LUFT);
+    cluster.publish(LUFT, vec![dataset("vind", "Vind")]);
+    cluster.deliver_all();
 
-    town.restart(LUFT, |store| *store = old_copy);
-    town.replicas[LUFT].confirm();
-    town.replicas[LUFT].skip_confirmation();
-    assert_eq!(town.replicas[LUFT].recovery(), None);
+    cluster.restart_with_store(LUFT, old_copy);
+    cluster.require_confirmation(LUFT);
+    cluster[LUFT].skip_confirmation();
+    assert_eq!(cluster[LUFT].recovery(), None);
 
-    town.connect(LUFT, SKOG);
-    town.pass(Duration::from_secs(2));
-    town.replicas[LUFT].skip_confirmation();
-    assert!(town.replicas[LUFT].is_recovering(), "a recovery cannot be skipped");
-    town.pass(RECOVERY_SETTLE);
-    assert_eq!(titles(&town, LUFT, LUFT), ["Luft", "Vind"]);
-    assert!(town.agrees());
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(Duration::from_secs(2));
+    cluster[LUFT].skip_confirmation();
+    assert!(cluster[LUFT].is_recovering(), "a recovery cannot be skipped");
+
+    cluster.run_for(RECOVERY_SETTLE);
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["Luft", "Vind"]);
+    assert!(cluster.has_converged());
 }
 
 #[test]
-fn a_peer_that_falls_silent_is_asked_again() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    town.restart(LUFT, MemoryStore::crash);
-    town.replicas[LUFT].confirm();
-    town.connect(LUFT, SKOG);
-    town.lose_messages();
-    // Request ids are counted from 1, so this fails the lost requests.
-    for id in 1..=4 {
-        town.handle(LUFT, dela_protocol::replica::Input::Failed { id, malformed: false });
+fn a_failed_request_for_confirmation_is_retried() {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    cluster.restart_after_crash(LUFT);
+    cluster.require_confirmation(LUFT);
+
+    cluster.connect(LUFT, SKOG);
+    cluster.drop_messages_in_flight();
+    let ids_of_dropped_requests = 1..=4;
+    for id in ids_of_dropped_requests {
+        cluster.handle(LUFT, Input::Failed { id, malformed: false });
     }
-    assert!(town.replicas[LUFT].recovery().is_some());
+    assert!(cluster[LUFT].recovery().is_some());
+
     // A peer is retried 10 seconds after a failed request.
-    town.pass(Duration::from_secs(20));
-    assert_eq!(town.replicas[LUFT].recovery(), None);
+    cluster.run_for(Duration::from_secs(20));
+    assert_eq!(cluster[LUFT].recovery(), None);
 }
 
-/// Restores an old copy of a node. One peer has only what the copy has. The other shows its summaries,
-/// but its further responses are lost.
-fn restored_beside_a_slow_peer() -> Town {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    let old_copy = town.replicas[LUFT].store().clone();
-    town.disconnect(VATTEN, LUFT);
-    town.disconnect(VATTEN, SKOG);
-    town.publish(LUFT, vec![dataset("vind", "Vind")]);
-    town.settle();
+/// Restores a copy of LUFT that has the dataset "Luft" but lacks "Vind". VATTEN has only what the
+/// copy has. SKOG has both and shows its summaries, but its further responses are lost.
+fn restore_luft_while_skog_sends_only_summaries() -> Cluster {
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    let old_copy = cluster.copy_store_of(LUFT);
+    cluster.take_offline(VATTEN);
+    cluster.publish(LUFT, vec![dataset("vind", "Vind")]);
+    cluster.deliver_all();
 
-    town.restart(LUFT, |store| *store = old_copy);
-    town.replicas[LUFT].confirm();
-    town.lie(SKOG, |it| matches!(it, Response::Buckets(_) | Response::Summaries(_)).then_some(it));
-    town.connect(LUFT, SKOG);
-    town.connect(LUFT, VATTEN);
-    town.pass(2 * RECOVERY_SETTLE);
-    town
+    cluster.restart_with_store(LUFT, old_copy);
+    cluster.require_confirmation(LUFT);
+    cluster.drop_responses_of(SKOG, |response| {
+        !matches!(response, Response::Buckets(_) | Response::Summaries(_))
+    });
+    cluster.bring_online(LUFT);
+    cluster.run_for(2 * RECOVERY_SETTLE);
+    cluster
 }
 
 #[test]
 fn a_restarted_node_waits_for_a_peer_whose_summary_is_newer() {
-    let mut town = restored_beside_a_slow_peer();
-    let refused = town.try_publish(LUFT, vec![dataset("regn", "Regn")]);
+    // The restored copy has the dataset "Luft". Only SKOG has the later "Vind".
+    let mut cluster = restore_luft_while_skog_sends_only_summaries();
+    let refused = cluster.try_publish(LUFT, vec![dataset("regn", "Regn")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)), "{refused:?}");
 
-    // SKOG's responses arrive again.
-    town.lie(SKOG, Some);
-    town.disconnect(LUFT, SKOG);
-    town.connect(LUFT, SKOG);
-    town.pass(RECOVERY_SETTLE);
-    assert_eq!(town.publish(LUFT, vec![dataset("regn", "Regn")]).epoch, 1);
-    assert_eq!(titles(&town, LUFT, LUFT), ["Luft", "Regn", "Vind"]);
+    cluster.restore_responses_of(SKOG);
+    cluster.reconnect(LUFT, SKOG);
+    cluster.run_for(RECOVERY_SETTLE);
+
+    let published = cluster.publish(LUFT, vec![dataset("regn", "Regn")]);
+    assert_eq!(published.epoch, 1, "a recovery begins a new epoch");
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["Luft", "Regn", "Vind"]);
 }
 
 #[test]
 fn a_summary_alone_does_not_stop_a_node_from_publishing_for_long() {
-    let mut town = restored_beside_a_slow_peer();
-    town.pass(RECOVERY_PATIENCE);
-    assert_eq!(town.replicas[LUFT].recovery(), None);
+    let mut cluster = restore_luft_while_skog_sends_only_summaries();
+
+    cluster.run_for(RECOVERY_PATIENCE);
+
+    assert_eq!(cluster[LUFT].recovery(), None);
 }
 
 #[test]
 fn restoring_an_old_backup_does_not_fork() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
-    town.settle();
-    let backup = town.replicas[LUFT].store().clone();
-    town.publish(LUFT, vec![dataset("a", "A2"), withdrawal("b")]);
-    let newest = town.publish(LUFT, vec![dataset("d", "D")]);
-    town.settle();
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
+    cluster.deliver_all();
+    let backup = cluster.copy_store_of(LUFT);
+    cluster.publish(LUFT, vec![dataset("a", "A2"), withdrawal("b")]);
+    let newest = cluster.publish(LUFT, vec![dataset("d", "D")]);
+    cluster.deliver_all();
 
-    town.restart(LUFT, |store| *store = backup);
-    town.replicas[LUFT].confirm();
-    let refused = town.try_publish(LUFT, vec![dataset("e", "E")]);
+    cluster.restart_with_store(LUFT, backup);
+    cluster.require_confirmation(LUFT);
+    let refused = cluster.try_publish(LUFT, vec![dataset("e", "E")]);
     assert!(matches!(refused, Err(PublishError::Unconfirmed)));
 
     // The peers have a newer head than the backup, so LUFT recovers.
-    town.connect(LUFT, SKOG);
-    town.connect(LUFT, VATTEN);
-    town.settle();
-    let recovery = town.replicas[LUFT].recovery().unwrap();
-    assert_eq!((recovery.state, recovery.newest), (GateState::Recovering, newest));
-    town.pass(RECOVERY_SETTLE);
-    assert_eq!(titles(&town, LUFT, LUFT), ["A2", "C", "D"]);
+    cluster.bring_online(LUFT);
+    cluster.deliver_all();
+    let recovery = cluster[LUFT].recovery().unwrap();
+    assert_eq!(recovery.state, GateState::Recovering);
+    assert_eq!(recovery.newest, newest);
+    cluster.run_for(RECOVERY_SETTLE);
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["A2", "C", "D"]);
 
     // LUFT continues in a new epoch, beyond every position that it may have used.
-    let again = town.publish(LUFT, vec![dataset("e", "E")]);
-    assert!(again.epoch == 1 && again.seq > newest.seq + EPOCH_GAP);
-    town.settle();
-    assert!(town.agrees());
-    assert_eq!(titles(&town, VATTEN, LUFT), ["A2", "C", "D", "E"]);
-    let forked = |event: &&Event| matches!(event, Event::Forked { .. });
-    assert!((0..3).all(|index| town.events(index).find(forked).is_none()));
+    let continued = cluster.publish(LUFT, vec![dataset("e", "E")]);
+    cluster.deliver_all();
+    assert_eq!(continued.epoch, 1);
+    assert!(continued.seq > newest.seq + EPOCH_GAP);
+    cluster.assert_converged_on_titles_of(LUFT, &["A2", "C", "D", "E"]);
+    for node in [LUFT, SKOG, VATTEN] {
+        assert_eq!(cluster.count_forks_reported_by(node), 0, "node {node}");
+    }
 }
 
-/// Two disconnected nodes sign with one key. Once they are connected, all nodes choose the same
-/// head, the fork is proved and reported, both nodes' records survive, and one more publication
-/// resolves it.
+/// Returns two partitions that have LUFT's datasets "A", "B" and "C". One is LUFT and SKOG. The
+/// other is VATTEN and the node `BERG`, which is a second node of LUFT's agency.
+fn two_partitions_that_both_sign_for_luft_from_a_b_c() -> Cluster {
+    let mut cluster = Cluster::disconnected(4);
+    cluster.connect(LUFT, SKOG);
+    cluster.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
+    cluster.deliver_all();
+
+    cluster.turn_into_copy_of(BERG, LUFT);
+    cluster.connect(BERG, VATTEN);
+    cluster.deliver_all();
+    cluster
+}
+
+/// The node that signs for LUFT's agency in the second partition.
+const COPY_OF_LUFT: usize = BERG;
+
 #[test]
-fn a_forced_fork_ends_in_one_state_and_nothing_published_is_lost() {
-    let mut town = Town::of(4);
-    town.connect(LUFT, SKOG);
-    town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
-    town.settle();
+fn a_fork_between_two_nodes_with_one_key_is_merged_without_losing_a_change() {
+    let mut cluster = two_partitions_that_both_sign_for_luft_from_a_b_c();
+    cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("a", "A hos Luft")]);
+    cluster.publish(LUFT, vec![withdrawal("b")]);
+    cluster.publish(COPY_OF_LUFT, vec![dataset("berg", "Berg"), withdrawal("c")]);
+    cluster.deliver_all();
+    assert_ne!(cluster[SKOG].head_of(LUFT), cluster[VATTEN].head_of(LUFT));
 
-    // BERG's node becomes a second node of LUFT's agency, and only VATTEN hears it.
-    let copy = town.replicas[LUFT].store().clone();
-    town.impersonate(BERG, LUFT, copy);
-    town.connect(BERG, VATTEN);
-    town.settle();
-    town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("a", "A hos Luft")]);
-    town.publish(LUFT, vec![withdrawal("b")]);
-    town.publish(BERG, vec![dataset("berg", "Berg"), withdrawal("c")]);
-    town.settle();
-    assert_ne!(town.head(SKOG, LUFT), town.head(VATTEN, LUFT));
+    // The partitions meet.
+    cluster.clear_log();
+    cluster.connect(SKOG, VATTEN);
+    cluster.run_for(Duration::from_secs(120));
 
-    town.clear_log();
-    town.connect(SKOG, VATTEN);
-    town.pass(Duration::from_secs(120));
-    assert!(town.agrees());
-    // The changes of both branches survive. Records that both kept appear once, and those that
-    // either withdrew are gone.
-    assert_eq!(titles(&town, VATTEN, LUFT), ["A hos Luft", "Berg", "Luft"]);
-    for index in 0..4 {
-        assert_eq!(town.held(index, LUFT), town.held(SKOG, LUFT), "{index}");
-        assert_eq!(town.blamed(index), [], "{index}");
-        let told = town.events(index).filter(|event| matches!(event, Event::Forked { .. }));
-        assert_eq!(told.count(), 1, "{index} is told once");
+    cluster.assert_converged_on_titles_of(LUFT, &["A hos Luft", "Berg", "Luft"]);
+    for node in [LUFT, SKOG, VATTEN, COPY_OF_LUFT] {
+        assert_eq!(cluster[node].records_of(LUFT), cluster[SKOG].records_of(LUFT), "node {node}");
+        assert_eq!(cluster.count_forks_reported_by(node), 1, "node {node}");
+    }
+}
+
+#[test]
+fn a_fork_between_two_nodes_with_one_key_ends_in_a_new_epoch() {
+    let mut cluster = two_partitions_that_both_sign_for_luft_from_a_b_c();
+    cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("a", "A hos Luft")]);
+    cluster.publish(LUFT, vec![withdrawal("b")]);
+    cluster.publish(COPY_OF_LUFT, vec![dataset("berg", "Berg"), withdrawal("c")]);
+    cluster.deliver_all();
+
+    // The partitions meet, and the node whose branch loses republishes its records.
+    cluster.connect(SKOG, VATTEN);
+    cluster.run_for(Duration::from_secs(120));
+    assert_ne!(cluster[SKOG].head_of(LUFT).position().epoch, 0);
+    assert!(cluster[VATTEN].catalogue_of(LUFT).fork.is_some(), "the proof is kept");
+    assert!(!cluster[VATTEN].catalogue_of(LUFT).is_conflicting());
+
+    cluster.publish(LUFT, vec![dataset("e", "E")]);
+    cluster.run_for(Duration::from_secs(60));
+    assert!(cluster.has_converged(), "publishing still works");
+}
+
+#[test]
+fn a_fork_whose_loser_is_gone_ends_when_the_winner_publishes() {
+    let mut cluster = Cluster::disconnected(3);
+    cluster.connect(LUFT, SKOG);
+    let published = cluster.publish(LUFT, vec![dataset("a", "A")]);
+    cluster.deliver_all();
+
+    // Another holder of LUFT's key once signed a head for the same position.
+    let luft = test_agency(LUFT);
+    let rival = luft.sign_head(published, &[luft.sign_dataset(position(1), "x", "X")]);
+    let proof = luft.fork_proof(&rival, &cluster[LUFT].head_of(LUFT));
+    cluster.connect_stranger_to(SKOG);
+    cluster.as_stranger().gossip_to(SKOG, &proof);
+    cluster.run_for(A_FEW_MINUTES);
+    assert_eq!(cluster.count_forks_reported_by(LUFT), 1);
+    assert_eq!(cluster.count_forks_reported_by(SKOG), 1);
+
+    let after_fork = cluster.publish(LUFT, vec![dataset("a", "A2")]);
+    cluster.deliver_all();
+    assert_eq!(after_fork.epoch, 1, "a new epoch outranks both sides of the fork");
+    assert!(cluster[SKOG].catalogue_of(LUFT).fork.is_some(), "the proof is kept");
+    assert!(!cluster[SKOG].catalogue_of(LUFT).is_conflicting());
+    assert_eq!(cluster[SKOG].titles_of(LUFT), ["A2"]);
+}
+
+#[test]
+fn a_fork_proof_that_gossip_did_not_deliver_spreads_by_reconciliation() {
+    let mut cluster = Cluster::disconnected(3);
+    cluster.connect(LUFT, SKOG);
+    let vatten = test_agency(VATTEN);
+    for statement in [dataset("a", "A"), dataset("b", "B")] {
+        let head = vatten.sign_head(position(2), &[vatten.sign_record(position(1), &statement)]);
+        cluster.connect_stranger_to(LUFT);
+        cluster.as_stranger().gossip_to(LUFT, &vatten.head_only_announcement(&head));
     }
 
-    // The losing node republished its own records in a new epoch.
-    let head = town.head(SKOG, LUFT).unwrap();
-    assert_ne!(head.position().epoch, 0);
-    let catalogue = |town: &Town, index: usize| {
-        let mut all = town.replicas[index].catalogues();
-        all.find(|one| one.id() == scribe(LUFT).agency.id()).unwrap().clone()
-    };
-    assert!(catalogue(&town, VATTEN).fork.is_some(), "the proof is kept");
-    assert!(!catalogue(&town, VATTEN).is_conflicting(), "and it is over");
+    // LUFT has seen two heads at one position, but its gossip about them is lost.
+    cluster.drop_messages_in_flight();
+    cluster.run_for(Duration::from_secs(100));
 
-    // Publishing still works after the fork.
-    town.publish(LUFT, vec![dataset("e", "E")]);
-    town.pass(Duration::from_secs(60));
-    assert!(town.agrees());
+    let proof = &cluster[LUFT].catalogue_of(VATTEN).fork;
+    assert!(proof.is_some());
+    assert_eq!(&cluster[SKOG].catalogue_of(VATTEN).fork, proof);
+    assert_eq!(cluster.count_forks_reported_by(SKOG), 1);
+    assert_eq!(cluster[LUFT].known(), cluster[SKOG].known());
 }
 
 #[test]
-fn a_fork_whose_loser_is_gone_is_shown_until_the_winner_publishes() {
-    let mut town = Town::of(3);
-    town.connect(LUFT, SKOG);
-    town.publish(LUFT, vec![dataset("a", "A")]);
-    town.settle();
-
-    let skog = scribe(LUFT);
-    // Someone else signed a head for the same position, long ago.
-    let record = skog.record(1, &dataset("x", "X"));
-    let other = skog.head(2, HeadId::NONE, &[record]);
-    let ours = town.head(LUFT, LUFT).unwrap();
-    assert_eq!(ours.position(), other.position());
-    let proof = ForkProof {
-        statements: skog.agency.statements().to_vec(),
-        heads: [other.bytes().to_vec(), ours.bytes().to_vec()],
-    };
-
-    town.stranger_connects(SKOG);
-    town.announced(SKOG, proof.encode());
-    town.pass(Duration::from_secs(200));
-
-    let told = |town: &Town, index| {
-        town.events(index).filter(|event| matches!(event, Event::Forked { .. })).count()
-    };
-    assert_eq!((told(&town, LUFT), told(&town, SKOG)), (1, 1));
-
-    // A head in a new epoch outranks both sides of the fork.
-    let position = town.publish(LUFT, vec![dataset("a", "A2")]);
-    assert_eq!(position.epoch, 1);
-    town.settle();
-    let agency = scribe(LUFT).agency.id();
-    let held = town.replicas[SKOG].catalogues().find(|one| one.id() == agency).unwrap();
-    assert!(held.fork.is_some() && !held.is_conflicting());
-    assert_eq!(titles(&town, SKOG, LUFT), ["A2"]);
-}
-
-/// A node that missed the gossiped proof learns of it through reconciliation.
-#[test]
-fn a_missed_fork_proof_spreads_by_reconciliation() {
-    let mut town = Town::of(3);
-    town.connect(LUFT, SKOG);
-    let vatten = scribe(VATTEN);
-    let one = vatten.head(2, HeadId::NONE, &[vatten.record(1, &dataset("a", "A"))]);
-    let other = vatten.head(2, HeadId::NONE, &[vatten.record(1, &dataset("b", "B"))]);
-    for head in [&one, &other] {
-        town.stranger_connects(LUFT);
-        town.announced(LUFT, vatten.announcement(head, &[]));
-    }
-    // SKOG never gets the proof by gossip.
-    town.lose_messages();
-    town.pass(Duration::from_secs(100));
-    let told = |event: &&Event| matches!(event, Event::Forked { .. });
-    assert_eq!(town.events(SKOG).filter(told).count(), 1);
-    let agency = vatten.agency.id();
-    let fork = |index: usize| {
-        let mut all = town.replicas[index].catalogues();
-        all.find(|one| one.id() == agency).unwrap().fork.clone()
-    };
-    assert!(fork(LUFT).is_some());
-    assert_eq!(fork(LUFT), fork(SKOG));
-    assert_eq!(town.replicas[LUFT].known(), town.replicas[SKOG].known());
-}
-
-#[test]
-fn a_false_fork_proof_is_rejected_and_a_known_one_is_ignored() {
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let skog = scribe(SKOG);
-    let first = skog.head(2, HeadId::NONE, &[skog.record(1, &dataset("a", "A"))]);
-    let later = skog.head(4, first.id(), &[skog.record(3, &dataset("a", "A2"))]);
-    let sibling = skog.head(5, first.id(), &[skog.record(3, &dataset("a", "A3"))]);
-    let proof = |one: &dela_protocol::head::Head, other: &dela_protocol::head::Head| {
-        let heads = [one.bytes().to_vec(), other.bytes().to_vec()];
-        ForkProof { statements: skog.agency.statements().to_vec(), heads }.encode()
-    };
+fn a_fork_proof_is_accepted_only_if_it_is_true_and_new() {
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let version = |seq, title| [skog.sign_dataset(position(seq), "a", title)];
+    let parent = skog.sign_head(position(2), &version(1, "A"));
+    let child = skog.sign_head_after(&parent, position(4), &version(3, "A2"));
+    let sibling = skog.sign_head_after(&parent, position(5), &version(3, "A3"));
+    let mut gossip_proof =
+        |first, second| cluster.as_stranger().gossip_to(LUFT, &skog.fork_proof(first, second));
 
     // Only two different heads with the same predecessor or position are a fork.
-    assert_eq!(town.announced(LUFT, proof(&first, &later)), Verdict::Reject);
-    assert_eq!(town.announced(LUFT, proof(&later, &later)), Verdict::Reject);
-    assert_eq!(town.announced(LUFT, proof(&later, &sibling)), Verdict::Accept);
-    assert_eq!(town.announced(LUFT, proof(&later, &sibling)), Verdict::Ignore);
-    assert_eq!(town.announced(LUFT, proof(&sibling, &later)), Verdict::Ignore);
+    assert_eq!(gossip_proof(&parent, &child), Verdict::Reject);
+    assert_eq!(gossip_proof(&child, &child), Verdict::Reject);
+    assert_eq!(gossip_proof(&child, &sibling), Verdict::Accept);
+
+    // The fork is now known, in either order.
+    assert_eq!(gossip_proof(&child, &sibling), Verdict::Ignore);
+    assert_eq!(gossip_proof(&sibling, &child), Verdict::Ignore);
+}
+
+/// Delivers messages until a node has heard of LUFT's newest head, and drops all the others.
+fn deliver_only_lufts_head_to(cluster: &mut Cluster, index: usize) {
+    while cluster[index].complete_head_of(LUFT).is_some() && cluster[index].behind() == 0 {
+        assert!(cluster.deliver_one(), "the head was not announced");
+    }
+    cluster.drop_messages_in_flight();
 }
 
 #[test]
-fn recovery_eventually_gives_up_on_lost_records() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("a", "A")]);
-    town.settle();
-    // The next head is announced, and its records are lost with the disk.
-    // The records are too large for an announcement, which has at most 16 KiB.
-    let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
-    let lost = town.publish(LUFT, large);
-    while town.head(SKOG, LUFT).is_some() && town.replicas[SKOG].behind() == 0 {
-        assert!(town.deliver(), "the head was not announced");
-    }
-    town.lose_messages();
+fn recovery_eventually_gives_up_on_records_that_nobody_has() {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("a", "A")]);
+    cluster.deliver_all();
+    let lost = cluster.publish(LUFT, forty_datasets_too_large_for_gossip());
+    deliver_only_lufts_head_to(&mut cluster, SKOG);
+    cluster.restart_after(LUFT, lose_records_and_high_water_mark);
 
-    // Without its high-water mark, LUFT learns of the lost head only from SKOG.
-    town.restart(LUFT, |store| {
-        store.set_high_water(dela_protocol::store::HighWater::default()).unwrap();
-        store.lose();
-    });
-    town.replicas[LUFT].confirm();
-    town.connect(LUFT, SKOG);
-    town.pass(RECOVERY_SETTLE + Duration::from_secs(1));
-    assert!(town.replicas[LUFT].is_recovering(), "someone may yet have it");
-    town.pass(RECOVERY_PATIENCE + Duration::from_secs(60));
-    assert_eq!(town.replicas[LUFT].recovery(), None);
-    let again = town.publish(LUFT, vec![dataset("b", "B")]);
-    assert!(again.epoch == 1 && again.seq > lost.seq, "{again:?} after {lost:?}");
-    town.pass(Duration::from_secs(60));
-    assert!(town.agrees());
-    assert_eq!(titles(&town, SKOG, LUFT), ["A", "B"]);
+    cluster.require_confirmation(LUFT);
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(RECOVERY_SETTLE + Duration::from_secs(1));
+    assert!(cluster[LUFT].is_recovering(), "another peer may yet have the records");
+
+    cluster.run_for(RECOVERY_PATIENCE + Duration::from_secs(60));
+    assert_eq!(cluster[LUFT].recovery(), None);
+
+    let continued = cluster.publish(LUFT, vec![dataset("b", "B")]);
+    cluster.run_for(Duration::from_secs(60));
+    assert_eq!(continued.epoch, 1);
+    assert!(continued.seq > lost.seq, "{continued:?} after {lost:?}");
+    assert!(cluster.has_converged());
+    assert_eq!(cluster[SKOG].titles_of(LUFT), ["A", "B"]);
 }
 
-/// The disk is lost along with the high-water mark, and the only reachable peer has missed the last
-/// publication. A peer that has it returns later.
 #[test]
 fn own_records_from_a_returning_peer_are_republished() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
-    town.settle();
-    town.disconnect(LUFT, SKOG);
-    town.disconnect(SKOG, VATTEN);
-    town.publish(LUFT, vec![dataset("c", "C"), dataset("a", "A2"), withdrawal("b")]);
-    town.settle();
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
+    cluster.deliver_all();
+    cluster.take_offline(SKOG);
+    cluster.publish(LUFT, vec![dataset("c", "C"), dataset("a", "A2"), withdrawal("b")]);
+    cluster.deliver_all();
 
-    town.restart(LUFT, |store| {
-        store.set_high_water(dela_protocol::store::HighWater::default()).unwrap();
-        store.lose();
-    });
-    town.replicas[LUFT].confirm();
-    town.connect(LUFT, SKOG);
-    town.pass(Duration::from_secs(10));
-    town.publish(LUFT, vec![dataset("d", "D")]);
-    town.settle();
-    assert_eq!(titles(&town, SKOG, LUFT), ["A", "B", "D"]);
+    // LUFT recovers from SKOG alone, which has missed the second publication.
+    cluster.restart_after(LUFT, lose_records_and_high_water_mark);
+    cluster.require_confirmation(LUFT);
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(Duration::from_secs(10));
+    cluster.publish(LUFT, vec![dataset("d", "D")]);
+    cluster.deliver_all();
+    assert_eq!(cluster[SKOG].titles_of(LUFT), ["A", "B", "D"]);
 
-    town.connect(LUFT, VATTEN);
-    town.connect(SKOG, VATTEN);
-    town.pass(Duration::from_secs(60));
-    assert!(town.agrees());
-    for index in 0..3 {
-        assert_eq!(titles(&town, index, LUFT), ["A2", "C", "D"], "{index}");
-        assert_eq!(town.blamed(index), []);
-    }
+    // VATTEN has the second publication.
+    cluster.connect(LUFT, VATTEN);
+    cluster.connect(SKOG, VATTEN);
+    cluster.run_for(Duration::from_secs(60));
+    cluster.assert_converged_on_titles_of(LUFT, &["A2", "C", "D"]);
 }
 
 #[test]
 fn a_restart_before_the_end_of_a_recovery_does_not_skip_the_new_epoch() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("a", "A")]);
-    town.settle();
-    let unsent = town.publish(LUFT, vec![dataset("b", "B")]);
-    town.lose_messages();
-    town.restart(LUFT, |store| *store = MemoryStore::default());
-    town.replicas[LUFT].confirm();
-    town.connect(LUFT, SKOG);
-    town.settle();
-    assert_eq!(titles(&town, LUFT, LUFT), ["A"]);
-    assert!(town.replicas[LUFT].is_recovering(), "it waits for more responses");
-    town.replicas[LUFT].flush().unwrap();
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("a", "A")]);
+    cluster.deliver_all();
+    let unsent = cluster.publish(LUFT, vec![dataset("b", "B")]);
+    cluster.drop_messages_in_flight();
 
-    town.restart(LUFT, MemoryStore::crash);
-    assert!(town.replicas[LUFT].is_recovering());
-    town.connect(LUFT, SKOG);
-    town.pass(RECOVERY_SETTLE);
-    let next = town.publish(LUFT, vec![dataset("c", "C")]);
-    assert!(next.epoch == 1 && next.seq > unsent.seq, "{next:?} after {unsent:?}");
+    cluster.restart_with_empty_store(LUFT);
+    cluster.require_confirmation(LUFT);
+    cluster.connect(LUFT, SKOG);
+    cluster.deliver_all();
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["A"]);
+    assert!(cluster[LUFT].is_recovering(), "it waits for more responses");
+
+    cluster[LUFT].flush().unwrap();
+    cluster.restart_after_crash(LUFT);
+    assert!(cluster[LUFT].is_recovering());
+
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(RECOVERY_SETTLE);
+    let continued = cluster.publish(LUFT, vec![dataset("c", "C")]);
+    assert_eq!(continued.epoch, 1);
+    assert!(continued.seq > unsent.seq, "{continued:?} after {unsent:?}");
 }
 
-/// The machine sleeps, or its clock is set, during recovery.
-#[test]
-fn sleep_does_not_time_out_a_recovery() {
-    let mut town = Town::connected(2);
-    // The records are too large for an announcement, which has at most 16 KiB.
-    let large: Vec<_> = (0..40).map(|n| dataset(&n.to_string(), &"x".repeat(2000))).collect();
-    town.publish(LUFT, large);
-    town.settle();
-    town.restart(LUFT, MemoryStore::lose);
-    town.connect(LUFT, SKOG);
-    // Deliver the heads, and nothing else.
-    while town.replicas[LUFT].recovery().is_some_and(|it| it.answers == 0) {
-        assert!(town.deliver());
+/// Delivers messages until a peer has reported its head to LUFT, and drops all the others.
+fn deliver_head_but_no_records_to_luft(cluster: &mut Cluster) {
+    while cluster[LUFT].recovery().is_some_and(|recovery| recovery.answers == 0) {
+        assert!(cluster.deliver_one());
     }
-    town.lose_messages();
+    cluster.drop_messages_in_flight();
+}
 
-    // The jump of eight hours is far beyond the 90 seconds that a recovery waits.
-    town.now = town.now.after(Duration::from_secs(8 * 60 * 60));
-    town.handle(LUFT, dela_protocol::replica::Input::Wake);
-    assert!(town.replicas[LUFT].is_recovering());
+#[test]
+fn a_machine_that_sleeps_does_not_time_out_its_recovery() {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, forty_datasets_too_large_for_gossip());
+    cluster.deliver_all();
+    cluster.restart_after_losing_records(LUFT);
+    cluster.connect(LUFT, SKOG);
+    deliver_head_but_no_records_to_luft(&mut cluster);
 
-    town.disconnect(LUFT, SKOG);
-    town.connect(LUFT, SKOG);
-    town.pass(Duration::from_secs(30));
-    assert_eq!(town.replicas[LUFT].recovery(), None);
-    assert_eq!(town.live(LUFT, LUFT).len(), 40);
+    // Eight hours are far beyond the 90 seconds that a recovery waits.
+    cluster.advance_clock(Duration::from_hours(8));
+    cluster.wake(LUFT);
+    assert!(cluster[LUFT].is_recovering());
+
+    cluster.reconnect(LUFT, SKOG);
+    cluster.run_for(Duration::from_secs(30));
+    assert_eq!(cluster[LUFT].recovery(), None);
+    assert_eq!(cluster[LUFT].datasets_of(LUFT).len(), 40);
 }
 
 #[test]
 fn a_node_without_known_peers_needs_no_confirmation() {
-    let mut town = Town::of(1);
-    town.publish(LUFT, vec![dataset("a", "A")]);
-    town.restart(LUFT, MemoryStore::crash);
+    let mut cluster = Cluster::disconnected(1);
+    cluster.publish(LUFT, vec![dataset("a", "A")]);
+    cluster.restart_after_crash(LUFT);
+
+    let published = cluster.publish(LUFT, vec![dataset("a", "A2")]);
+
     // Each publication takes one position for its record and one for its head.
-    assert_eq!(town.publish(LUFT, vec![dataset("a", "A2")]), at(4));
-    assert_eq!(town.replicas[LUFT].recovery(), None);
+    assert_eq!(published, position(4));
+    assert_eq!(cluster[LUFT].recovery(), None);
 }

@@ -2,277 +2,309 @@
 
 use core::time::Duration;
 
+use dela_protocol::catalogue::Catalogue;
 use dela_protocol::federation::Federation;
 use dela_protocol::limits::{EPOCH_GAP, RECORDS_PER_AGENCY_MAX, RECOVERY_SETTLE};
 use dela_protocol::record::Position;
-use dela_protocol::replica::{Event, Input, Output, PublishError, Replica};
+use dela_protocol::replica::{Event, Input, Output, PublishError, Published, Replica};
 use dela_protocol::store::{Batch, HighWater, MemoryStore, Store as _};
+use dela_protocol::time::Timestamp;
 
-use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
-use crate::agencies::{DAY, START, Scribe, at, dataset, federation, withdrawal};
+use super::harness::{A_FEW_MINUTES, BERG, Cluster, LUFT, SKOG, VATTEN, test_agency};
+use super::inspect::Inspect as _;
+use crate::agencies::{
+    DAY, START, TestAgency, dataset, datasets, federation, position, withdrawal,
+};
+
+/// Opens LUFT's replica outside a cluster.
+fn open_luft(store: MemoryStore, now: Timestamp) -> Replica<MemoryStore> {
+    let TestAgency { agency, signer } = test_agency(LUFT);
+    Replica::open(store, Federation::open(federation()), Some((agency, signer)), 7, now).unwrap()
+}
 
 #[test]
 fn an_unchanged_statement_is_not_signed_again() {
-    let mut town = Town::connected(2);
-    let statements = || vec![dataset("luft", "Luft"), dataset("buller", "Buller")];
-    let position = town.publish(LUFT, statements());
-    town.settle();
-    town.clear_log();
-    let again = town.try_publish(LUFT, statements()).unwrap();
-    assert_eq!((again.position, again.signed, again.unchanged), (position, 0, 2));
-    assert!(town.log.is_empty());
-    let withdrawn = town.try_publish(LUFT, vec![withdrawal("finns-inte")]).unwrap();
-    assert_eq!((withdrawn.position, withdrawn.signed), (position, 0));
+    let mut cluster = Cluster::connected(2);
+    let statements = vec![dataset("luft", "Luft"), dataset("buller", "Buller")];
+    let first_position = cluster.publish(LUFT, statements.clone());
+    cluster.deliver_all();
+    cluster.clear_log();
+
+    let repeated = cluster.try_publish(LUFT, statements).unwrap();
+
+    assert_eq!(repeated, Published { position: first_position, signed: 0, unchanged: 2 });
+    assert!(cluster.log.is_empty(), "nothing is sent");
+}
+
+#[test]
+fn the_withdrawal_of_an_unknown_dataset_is_not_signed() {
+    let mut cluster = Cluster::connected(2);
+    let position_before = cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+
+    let published = cluster.try_publish(LUFT, vec![withdrawal("finns-inte")]).unwrap();
+
+    assert_eq!(published.signed, 0);
+    assert_eq!(published.position, position_before);
 }
 
 #[test]
 fn the_last_statement_about_a_dataset_wins() {
-    let mut town = Town::of(1);
-    town.publish(LUFT, vec![dataset("luft", "Ett"), dataset("luft", "Två")]);
-    let live = town.live(LUFT, LUFT);
-    assert_eq!(live.len(), 1);
-    assert_eq!(live[0].body(), dataset("luft", "Två").body);
+    let mut cluster = Cluster::disconnected(1);
+
+    cluster.publish(LUFT, vec![dataset("luft", "Ett"), dataset("luft", "Två")]);
+
+    let stored = cluster[LUFT].datasets_of(LUFT);
+    assert_eq!(stored.len(), 1);
+    assert_eq!(stored[0].body(), dataset("luft", "Två").body);
 }
 
 #[test]
 fn a_withdrawal_wins_over_a_peer_with_the_old_record() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    town.disconnect(VATTEN, LUFT);
-    town.disconnect(VATTEN, SKOG);
-    town.publish(LUFT, vec![withdrawal("luft")]);
-    town.settle();
-    assert_eq!(town.live(VATTEN, LUFT).len(), 1, "it has not heard");
-    town.connect(VATTEN, SKOG);
-    town.settle();
-    for replica in [LUFT, SKOG, VATTEN] {
-        assert!(town.live(replica, LUFT).is_empty());
-        assert_eq!(town.held(replica, LUFT).len(), 1, "the withdrawal is kept");
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    cluster.take_offline(VATTEN);
+    cluster.publish(LUFT, vec![withdrawal("luft")]);
+    cluster.deliver_all();
+    assert_eq!(cluster[VATTEN].titles_of(LUFT), ["Luft"]);
+
+    cluster.connect(VATTEN, SKOG);
+    cluster.deliver_all();
+
+    for node in [LUFT, SKOG, VATTEN] {
+        assert_eq!(cluster[node].datasets_of(LUFT), []);
+        assert_eq!(cluster[node].records_of(LUFT).len(), 1, "the withdrawal is kept");
     }
-    assert!(town.agrees());
+    assert!(cluster.has_converged());
 }
 
 #[test]
 fn a_late_node_catches_up_in_one_round() {
-    let mut town = Town::of(4);
-    for (one, other) in [(LUFT, SKOG), (SKOG, VATTEN), (VATTEN, LUFT)] {
-        town.connect(one, other);
-    }
+    let mut cluster = Cluster::disconnected(4);
+    cluster.connect(LUFT, SKOG);
+    cluster.connect(SKOG, VATTEN);
+    cluster.connect(VATTEN, LUFT);
     for agency in [LUFT, SKOG, VATTEN] {
-        town.publish(agency, (0..5).map(|n| dataset(&n.to_string(), "Data")).collect());
+        cluster.publish(agency, datasets(5, "Data"));
     }
-    town.settle();
-    town.connect(BERG, SKOG);
-    town.settle();
+    cluster.deliver_all();
+
+    cluster.connect(BERG, SKOG);
+    cluster.deliver_all();
+
     for agency in [LUFT, SKOG, VATTEN] {
-        assert_eq!(town.live(BERG, agency).len(), 5);
+        assert_eq!(cluster[BERG].datasets_of(agency).len(), 5);
     }
-    assert!(town.agrees());
-    assert_eq!(town.now, START, "no time has passed");
+    assert!(cluster.has_converged());
+    assert_eq!(cluster.now, START, "no time has passed");
 }
 
 #[test]
 fn a_crash_after_positions_were_reserved_only_leaves_a_gap() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    town.restart(LUFT, |store| {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+
+    cluster.restart_after(LUFT, |store| {
         let mark = store.high_water().unwrap();
-        store.set_high_water(HighWater { reserved: at(50), ..mark }).unwrap();
+        store.set_high_water(HighWater { reserved: position(50), ..mark }).unwrap();
         store.crash();
     });
-    assert!(!town.replicas[LUFT].is_recovering());
-    town.connect(LUFT, SKOG);
-    // Positions up to 50 are skipped. The record takes 51, and its head 52.
-    assert_eq!(town.publish(LUFT, vec![dataset("luft", "Luft igen")]), at(52));
-    town.settle();
-    assert!(town.agrees());
+    assert!(!cluster[LUFT].is_recovering());
+
+    cluster.connect(LUFT, SKOG);
+    let published = cluster.publish(LUFT, vec![dataset("luft", "Luft igen")]);
+    cluster.deliver_all();
+    assert_eq!(published, position(52), "the record takes 51, and its head 52");
+    assert!(cluster.has_converged());
 }
 
 #[test]
-fn an_agency_that_lost_its_store_publishes_again_only_when_its_catalogue_is_back() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
-    town.settle();
-    let before = town.head(SKOG, LUFT).unwrap();
-    town.restart(LUFT, MemoryStore::lose);
-    assert!(town.replicas[LUFT].is_recovering());
-    let refused = town.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
+fn an_agency_that_lost_its_records_cannot_publish_until_its_catalogue_is_back() {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
+    cluster.deliver_all();
+
+    cluster.restart_after_losing_records(LUFT);
+    assert!(cluster[LUFT].is_recovering());
+    let refused = cluster.try_publish(LUFT, vec![dataset("luft", "Luft igen")]);
     assert!(matches!(refused, Err(PublishError::Recovering)));
 
-    town.connect(LUFT, SKOG);
-    town.settle();
-    assert!(town.replicas[LUFT].is_recovering(), "others may yet know more");
-    town.pass(RECOVERY_SETTLE);
-    assert!(town.events(LUFT).any(|event| matches!(event, Event::Recovered { restated: 0, .. })));
-    assert_eq!(town.live(LUFT, LUFT).len(), 2);
+    cluster.connect(LUFT, SKOG);
+    cluster.deliver_all();
+    assert!(cluster[LUFT].is_recovering(), "other peers may yet know more");
 
-    let position = town.publish(LUFT, vec![dataset("luft", "Luft igen")]);
-    assert_eq!(position.epoch, 1);
-    assert!(position.seq > before.position().seq + EPOCH_GAP);
-    town.settle();
-    assert!(town.agrees());
-    assert_eq!(town.live(SKOG, LUFT).len(), 2);
+    cluster.run_for(RECOVERY_SETTLE);
+    let has_recovered =
+        cluster.events_of(LUFT).any(|event| matches!(event, Event::Recovered { restated: 0, .. }));
+    assert!(has_recovered);
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["Buller", "Luft"]);
+}
 
-    // A second start finds nothing missing.
-    town.restart(LUFT, MemoryStore::crash);
-    assert!(!town.replicas[LUFT].is_recovering());
+#[test]
+fn a_recovered_agency_continues_in_a_new_epoch() {
+    let mut cluster = Cluster::connected(2);
+    let before = cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
+    cluster.deliver_all();
+    cluster.restart_after_losing_records(LUFT);
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(RECOVERY_SETTLE);
+
+    let after = cluster.publish(LUFT, vec![dataset("luft", "Luft igen")]);
+    cluster.deliver_all();
+
+    assert_eq!(after.epoch, 1);
+    assert!(after.seq > before.seq + EPOCH_GAP);
+    cluster.assert_converged_on_titles_of(LUFT, &["Buller", "Luft igen"]);
+
+    cluster.restart_after_crash(LUFT);
+    assert!(!cluster[LUFT].is_recovering(), "the next start finds nothing missing");
 }
 
 #[test]
 fn an_operator_can_end_a_recovery_without_the_lost_records() {
-    let mut town = Town::of(2);
-    let lost = town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.restart(LUFT, MemoryStore::lose);
-    assert!(town.replicas[LUFT].is_recovering());
-    town.replicas[LUFT].begin_anew().unwrap();
-    let position = town.publish(LUFT, vec![dataset("buller", "Buller")]);
-    assert!(position.epoch == 1 && position.seq > lost.seq + EPOCH_GAP);
-    town.connect(LUFT, SKOG);
-    town.settle();
-    assert_eq!(town.live(SKOG, LUFT).len(), 1);
-    assert!(town.agrees());
+    let mut cluster = Cluster::disconnected(2);
+    let lost = cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.restart_after_losing_records(LUFT);
+    assert!(cluster[LUFT].is_recovering());
+
+    cluster[LUFT].begin_anew().unwrap();
+    let published = cluster.publish(LUFT, vec![dataset("buller", "Buller")]);
+    assert_eq!(published.epoch, 1);
+    assert!(published.seq > lost.seq + EPOCH_GAP);
+
+    cluster.connect(LUFT, SKOG);
+    cluster.deliver_all();
+    cluster.assert_converged_on_titles_of(LUFT, &["Buller"]);
 }
 
 #[test]
-fn an_agency_that_lost_its_mark_takes_it_from_its_own_catalogue() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
-    town.settle();
-    let before = town.head(LUFT, LUFT).unwrap().position();
+fn a_lost_high_water_mark_is_rebuilt_from_the_agencys_own_catalogue() {
+    let mut cluster = Cluster::connected(2);
+    let last = cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
+    cluster.deliver_all();
 
-    // The high-water mark is the highest position that the agency has reserved and published.
-    town.restart(LUFT, |store| store.set_high_water(HighWater::default()).unwrap());
-    let mark = town.replicas[LUFT].store().high_water().unwrap();
-    assert_eq!(mark, HighWater { reserved: before, published: before });
+    cluster.restart_after(LUFT, |store| store.set_high_water(HighWater::default()).unwrap());
+    let mark = cluster[LUFT].store().high_water().unwrap();
+    assert_eq!(mark, HighWater { reserved: last, published: last });
 
-    // The store is lost too before anything else is published, which the mark reveals.
-    town.restart(LUFT, MemoryStore::lose);
-    assert!(town.replicas[LUFT].is_recovering());
-    town.connect(LUFT, SKOG);
-    town.pass(RECOVERY_SETTLE);
-    assert!(town.publish(LUFT, vec![dataset("luft", "Luft igen")]) > before);
-    town.settle();
-    assert!(town.agrees());
+    // The rebuilt mark reveals a later loss of the records, so no position is used twice.
+    cluster.restart_after_losing_records(LUFT);
+    assert!(cluster[LUFT].is_recovering());
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(RECOVERY_SETTLE);
+    let next = cluster.publish(LUFT, vec![dataset("luft", "Luft igen")]);
+    cluster.deliver_all();
+    assert!(next > last);
+    assert!(cluster.has_converged());
 }
 
 #[test]
 fn a_day_without_changes_ends_with_a_new_head_over_the_same_set() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    let before = town.head(SKOG, LUFT).unwrap();
-    town.pass(DAY + Duration::from_secs(1));
-    let after = town.head(SKOG, LUFT).unwrap();
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    let before = cluster[SKOG].head_of(LUFT);
+
+    cluster.run_for(DAY + Duration::from_secs(1));
+
+    let after = cluster[SKOG].head_of(LUFT);
     assert!(after.position() > before.position());
     assert_eq!(after.commitment().digest, before.commitment().digest);
     assert_eq!(after.commitment().previous, before.id());
-    assert!(town.agrees());
+    assert!(cluster.has_converged());
 }
 
 #[test]
 fn a_head_from_a_fast_clock_is_signed_again_when_the_clock_is_right() {
-    let own = scribe(LUFT);
-    let open = |store, now| {
-        let federation = Federation::open(federation());
-        let own = scribe(LUFT);
-        Replica::open(store, federation, Some((own.agency, own.signer)), 7, now).unwrap()
-    };
-    let ahead = START.after(3 * DAY);
-    let mut replica = open(MemoryStore::default(), ahead);
-    replica.publish(vec![dataset("1", "Luft")], ahead).unwrap();
+    let right_time = START;
+    let fast_time = right_time.after(3 * DAY);
+    let mut fast_replica = open_luft(MemoryStore::default(), fast_time);
+    fast_replica.publish(vec![dataset("1", "Luft")], fast_time).unwrap();
 
-    // The node restarts with its clock three days earlier.
-    let mut replica = open(replica.into_store(), START);
-    let outputs = replica.handle(Input::Wake, START).unwrap();
+    let mut corrected = open_luft(fast_replica.into_store(), right_time);
+    let outputs = corrected.handle(Input::Wake, right_time).unwrap();
+
     assert!(outputs.iter().any(|output| matches!(output, Output::Announce(_))), "{outputs:?}");
-    let held = replica.catalogues().find(|held| held.id() == own.agency.id()).unwrap();
-    assert_eq!(held.head.as_ref().unwrap().commitment().issued_at, START);
-    assert_eq!(held.live_count, 1);
-    assert!(replica.wake_at() > START, "it signs again and again");
+    assert_eq!(corrected.head_of(LUFT).commitment().issued_at, right_time);
+    assert_eq!(corrected.catalogue_of(LUFT).live_count, 1);
+    assert!(corrected.wake_at() > right_time, "it would sign again and again");
 }
 
 #[test]
-fn a_heartbeat_is_followed_without_asking() {
-    let mut town = Town::connected(2);
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-    town.clear_log();
-    town.pass(DAY);
+fn a_heartbeat_is_adopted_without_requesting_records() {
+    let mut cluster = Cluster::connected(2);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+    cluster.clear_log();
+
+    cluster.run_for(DAY);
+
     // The record is at 1, its head at 2, and the daily heartbeat at 3.
-    assert_eq!(town.head(SKOG, LUFT).unwrap().position(), at(3));
-    let fetched = |request: &&&dela_protocol::wire::Request| {
-        matches!(request, dela_protocol::wire::Request::Since { .. })
-    };
-    assert_eq!(town.requests(SKOG).iter().filter(fetched).count(), 0);
+    assert_eq!(cluster[SKOG].head_of(LUFT).position(), position(3));
+    assert!(cluster.page_requests_sent_by(SKOG).is_empty());
 }
 
 #[test]
 fn withdrawals_are_pruned_everywhere_after_ninety_days() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
-    town.settle();
-    // One replica goes offline before anything is withdrawn.
-    town.disconnect(VATTEN, LUFT);
-    town.disconnect(VATTEN, SKOG);
-    town.publish(LUFT, vec![withdrawal("a")]);
-    town.settle();
-    town.sleep(50 * DAY);
-    town.publish(LUFT, vec![withdrawal("b")]);
-    town.settle();
-    town.sleep(42 * DAY);
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B"), dataset("c", "C")]);
+    cluster.deliver_all();
+    cluster.take_offline(VATTEN);
 
-    // Only the first withdrawal, at position 5, is older than 90 days. The floor marks the last
-    // pruned position.
-    let head = town.head(LUFT, LUFT).unwrap().commitment();
-    assert_eq!((head.live_count, head.withdrawal_count, head.floor), (1, 1, 5));
-    assert_eq!(town.held(SKOG, LUFT), town.held(LUFT, LUFT));
+    // In the end, the withdrawal of A is 92 days old, and that of B 42 days.
+    cluster.publish(LUFT, vec![withdrawal("a")]);
+    cluster.deliver_all();
+    cluster.sleep_for(50 * DAY);
+    cluster.publish(LUFT, vec![withdrawal("b")]);
+    cluster.deliver_all();
+    cluster.sleep_for(42 * DAY);
 
-    // VATTEN still has dataset A, and will never see its withdrawal.
-    town.clear_log();
-    town.connect(VATTEN, SKOG);
-    town.settle();
-    town.pass(Duration::from_secs(200));
-    assert_eq!(town.held(VATTEN, LUFT), town.held(LUFT, LUFT), "nothing is resurrected");
-    assert!((0..3).all(|replica| town.blamed(replica).is_empty()));
-    assert!(town.agrees());
+    let head = cluster[LUFT].head_of(LUFT).commitment();
+    assert_eq!(head.live_count, 1);
+    assert_eq!(head.withdrawal_count, 1);
+    assert_eq!(head.floor, 5, "the pruned withdrawal followed three records and a head");
+    assert_eq!(cluster[SKOG].records_of(LUFT), cluster[LUFT].records_of(LUFT));
+
+    // VATTEN still has A and will never see its withdrawal, but must not bring it back.
+    cluster.connect(VATTEN, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+    assert_eq!(cluster[VATTEN].records_of(LUFT), cluster[LUFT].records_of(LUFT));
+    cluster.assert_converged_on_titles_of(LUFT, &["C"]);
 }
 
-/// A withdrawal that is both superseded by a new record and pruned is removed only once.
 #[test]
-fn a_superseded_and_pruned_withdrawal_is_removed_once() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
-    town.publish(LUFT, vec![withdrawal("a"), withdrawal("b")]);
-    town.settle();
-    town.disconnect(VATTEN, LUFT);
-    town.disconnect(VATTEN, SKOG);
-    town.publish(LUFT, vec![dataset("a", "A igen")]);
-    town.settle();
-    // A withdrawal is kept for 90 days.
-    town.sleep(91 * DAY);
-    assert!(town.head(LUFT, LUFT).unwrap().commitment().floor > 0);
-    town.clear_log();
-    town.connect(VATTEN, SKOG);
-    town.settle();
-    town.pass(Duration::from_secs(90));
-    assert_eq!(town.held(VATTEN, LUFT), town.held(LUFT, LUFT));
-    assert!(town.blamed(VATTEN).is_empty(), "{:?}", town.blamed(VATTEN));
-    assert!(town.agrees());
+fn a_withdrawal_that_is_both_superseded_and_pruned_is_removed_once() {
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("a", "A"), dataset("b", "B")]);
+    cluster.publish(LUFT, vec![withdrawal("a"), withdrawal("b")]);
+    cluster.deliver_all();
+
+    // While VATTEN is offline, A returns and the 90 days of the withdrawals end.
+    cluster.take_offline(VATTEN);
+    cluster.publish(LUFT, vec![dataset("a", "A igen")]);
+    cluster.deliver_all();
+    cluster.sleep_for(91 * DAY);
+    assert!(cluster[LUFT].head_of(LUFT).commitment().floor > 0, "LUFT has pruned");
+
+    cluster.connect(VATTEN, SKOG);
+    cluster.run_for(Duration::from_secs(90));
+
+    assert_eq!(cluster[VATTEN].records_of(LUFT), cluster[LUFT].records_of(LUFT));
+    cluster.assert_converged_on_titles_of(LUFT, &["A igen"]);
 }
 
 #[test]
 fn withdrawals_count_towards_the_quota() {
-    let Scribe { agency, signer } = scribe(LUFT);
+    let mut full_catalogue = Catalogue::new(test_agency(LUFT).agency);
+    full_catalogue.withdrawal_count = RECORDS_PER_AGENCY_MAX;
     let mut store = MemoryStore::default();
-    let mut catalogue = dela_protocol::catalogue::Catalogue::new(agency.clone());
-    catalogue.withdrawal_count = RECORDS_PER_AGENCY_MAX;
-    let batch = Batch::of(catalogue, START);
-    store.commit(batch).unwrap();
-    let own = Some((agency, signer));
-    let mut replica = Replica::open(store, Federation::open(federation()), own, 1, START).unwrap();
+    store.commit(Batch::of(full_catalogue, START)).unwrap();
+    let mut replica = open_luft(store, START);
+
     let refused = replica.publish(vec![dataset("luft", "Luft")], START);
+
     assert!(matches!(refused, Err(PublishError::TooMany { .. })));
-    assert_eq!(replica.store().high_water().unwrap().reserved, Position::START);
+    let reserved = replica.store().high_water().unwrap().reserved;
+    assert_eq!(reserved, Position::START, "no position is used up");
 }

@@ -1,41 +1,29 @@
 //! Tests of a key change made while the agency's node was offline, when no peer knows of it yet or
 //! a thief has made a rival key statement.
 
-use core::time::Duration;
-
 use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::head::Head;
-use dela_protocol::id::{AgencyId, Digest, HeadId};
 use dela_protocol::key::{PublicKey, SecretKey};
 use dela_protocol::limits::{RECONCILE_INTERVAL_MIN, RECOVERY_SETTLE};
-use dela_protocol::replica::{Input, PublishError};
+use dela_protocol::replica::PublishError;
 use dela_protocol::store::{HighWater, MemoryStore, Store as _};
 use dela_protocol::time::Timestamp;
-use dela_protocol::wire::{AgencyHead, Page, Request, Response, Summary};
+use dela_protocol::wire::{AgencyHead, Request, Response, Summary};
 
-use super::harness::{LUFT, SKOG, Town, VATTEN, scribe, stranger};
-use crate::agencies::{Scribe, at, dataset};
-
-const MINUTES: Duration = Duration::from_secs(200);
-
-/// Returns LUFT's first key.
-fn first() -> SecretKey {
-    SecretKey::from_bytes(&[u8::try_from(LUFT).unwrap() + 1; 32])
-}
-
-/// Returns the key that LUFT has committed to.
-pub(super) fn next() -> SecretKey {
-    SecretKey::from_bytes(&[(u8::try_from(LUFT).unwrap() + 1) ^ 0x80; 32])
-}
+use super::council::{first_key, next_key};
+use super::harness::{A_FEW_MINUTES, Cluster, LUFT, SKOG, VATTEN, test_agency};
+use super::inspect::Inspect as _;
+use super::messages::{is_page_request, last_page, status_with_unknown_root};
+use crate::agencies::{TestAgency, dataset, position};
 
 /// Returns LUFT after rotating to its next key.
-pub(super) fn rotated() -> Scribe {
-    let mut agency = scribe(LUFT).agency;
-    let keys = keys(&next(), Vec::new());
-    agency.follow(agency.sign_rotation(&keys, &first(), &next())).unwrap();
-    let signer = Signer::new(&agency, next()).unwrap();
-    Scribe { agency, signer }
+pub(super) fn luft_with_rotated_key() -> TestAgency {
+    let mut agency = test_agency(LUFT).agency;
+    let keys = keys(&next_key(LUFT), Vec::new());
+    agency.follow(agency.sign_rotation(&keys, &first_key(LUFT), &next_key(LUFT))).unwrap();
+    let signer = Signer::new(&agency, next_key(LUFT)).unwrap();
+    TestAgency { agency, signer }
 }
 
 fn secret(byte: u8) -> SecretKey {
@@ -53,214 +41,205 @@ fn keys(key: &SecretKey, recovery_keys: Vec<PublicKey>) -> Keys {
     }
 }
 
-/// Returns three versions of an agency with a recovery key: the original, after a thief's rotation,
-/// and after a recovery.
-fn began_stolen_and_recovered() -> [Scribe; 3] {
-    // Key 201 is the first, 202 the next, 203 the recovery key, and 204 the recovered key.
-    let inception = keys(&secret(201), vec![secret(203).public()]);
-    let began = Agency::open(vec![inception.sign_inception(&secret(201))]).unwrap();
-    let follow = |statement| {
-        let mut agency = began.clone();
-        agency.follow(statement).unwrap();
-        agency
-    };
-    let stolen =
-        follow(began.sign_rotation(&keys(&secret(202), Vec::new()), &secret(201), &secret(202)));
-    let recovered = keys(&secret(204), vec![secret(203).public()]);
-    let recovered = follow(began.sign_recovery(&recovered, &[secret(203)]));
-    [(began, 201), (stolen, 202), (recovered, 204)].map(|(agency, byte)| {
-        let signer = Signer::new(&agency, secret(byte)).unwrap();
-        Scribe { agency, signer }
-    })
+/// Three versions of one agency that has a recovery key.
+pub(super) struct KeyHistory {
+    pub(super) original: TestAgency,
+    /// The agency after a thief's rotation.
+    pub(super) stolen: TestAgency,
+    /// The agency after a recovery, which overrules the rotation.
+    pub(super) recovered: TestAgency,
+}
+
+impl KeyHistory {
+    pub(super) fn with_theft_and_recovery() -> Self {
+        let [first, next, recovery, recovered] = [201, 202, 203, 204].map(secret);
+        let inception = keys(&first, vec![recovery.public()]).sign_inception(&first);
+        let original = Agency::open(vec![inception]).unwrap();
+        let rotation = original.sign_rotation(&keys(&next, Vec::new()), &first, &next);
+        let recovered_keys = keys(&recovered, vec![recovery.public()]);
+        let recovery = original.sign_recovery(&recovered_keys, &[recovery]);
+
+        let version = |statement: Option<Vec<u8>>, key| {
+            let mut agency = original.clone();
+            if let Some(statement) = statement {
+                agency.follow(statement).unwrap();
+            }
+            TestAgency { signer: Signer::new(&agency, key).unwrap(), agency }
+        };
+        Self {
+            original: version(None, first),
+            stolen: version(Some(rotation), next),
+            recovered: version(Some(recovery), recovered),
+        }
+    }
+
+    /// Returns a node's catalogue of the agency.
+    fn catalogue_at(&self, cluster: &Cluster, index: usize) -> Catalogue {
+        cluster[index].catalogue_with_id(self.original.id()).unwrap().clone()
+    }
 }
 
 /// Returns the store of a new machine, which knows only that something was published.
-fn new_machine() -> MemoryStore {
+fn store_with_only_a_high_water_mark() -> MemoryStore {
     let mut store = MemoryStore::default();
-    store.set_high_water(HighWater { reserved: at(1), published: at(1) }).unwrap();
+    store.set_high_water(HighWater { reserved: position(1), published: position(1) }).unwrap();
     store
-}
-
-/// Returns a replica's catalogue of an agency.
-fn held(town: &Town, index: usize, id: AgencyId) -> Catalogue {
-    town.replicas[index].catalogues().find(|catalogue| catalogue.id() == id).unwrap().clone()
 }
 
 #[test]
 fn a_new_machine_with_a_new_key_recovers_records_signed_with_the_old_one() {
-    let mut town = Town::connected(3);
-    town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
-    town.settle();
-    for other in [SKOG, VATTEN] {
-        town.disconnect(LUFT, other);
-    }
+    let mut cluster = Cluster::connected(3);
+    cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("buller", "Buller")]);
+    cluster.deliver_all();
+    cluster.take_offline(LUFT);
 
-    let own = rotated();
-    let rekeyed = own.agency.clone();
-    town.rekey(LUFT, own, new_machine());
-    assert!(town.replicas[LUFT].is_recovering());
-    for other in [SKOG, VATTEN] {
-        town.connect(LUFT, other);
-    }
-    town.pass(RECOVERY_SETTLE);
-    town.pass(MINUTES);
-    assert_eq!(town.replicas[LUFT].recovery(), None);
-    assert_eq!(town.live(LUFT, LUFT).len(), 2);
+    let rotated = luft_with_rotated_key();
+    cluster.reopen_with_keys(LUFT, rotated.clone(), store_with_only_a_high_water_mark());
+    assert!(cluster[LUFT].is_recovering());
 
-    town.publish(LUFT, vec![dataset("nytt", "Nytt")]);
-    town.pass(MINUTES);
-    assert!(town.agrees());
-    for index in [LUFT, SKOG, VATTEN] {
-        assert_eq!(town.live(index, LUFT).len(), 3);
-        assert_eq!(held(&town, index, rekeyed.id()).agency, rekeyed);
-        assert!(town.blamed(index).is_empty(), "{:?}", town.blamed(index));
+    cluster.bring_online(LUFT);
+    cluster.run_for(RECOVERY_SETTLE + A_FEW_MINUTES);
+    assert_eq!(cluster[LUFT].recovery(), None);
+    assert_eq!(cluster[LUFT].titles_of(LUFT), ["Buller", "Luft"]);
+
+    cluster.publish(LUFT, vec![dataset("nytt", "Nytt")]);
+    cluster.run_for(A_FEW_MINUTES);
+    cluster.assert_converged_on_titles_of(LUFT, &["Buller", "Luft", "Nytt"]);
+    for node in [LUFT, SKOG, VATTEN] {
+        assert_eq!(cluster[node].catalogue_of(LUFT).agency, rotated.agency, "it knows the new key");
     }
+}
+
+/// Returns three nodes, of which LUFT runs the agency of `keys`. A thief has rotated the key and
+/// published on that machine, and the peers have followed.
+fn cluster_where_a_thief_published_from_lufts_machine(keys: &KeyHistory) -> Cluster {
+    let mut cluster = Cluster::disconnected(3);
+    cluster.reopen_with_keys(LUFT, keys.original.clone(), MemoryStore::default());
+    cluster.connect_all();
+    cluster.publish(LUFT, vec![dataset("luft", "Luft")]);
+    cluster.deliver_all();
+
+    let rotation = keys.stolen.key_statements().pop().unwrap();
+    cluster.change_key(LUFT, rotation, secret(202));
+    cluster.publish(LUFT, vec![dataset("tjuv", "Tjuv")]);
+    cluster.run_for(A_FEW_MINUTES);
+    assert_eq!(keys.catalogue_at(&cluster, SKOG).agency, keys.stolen.agency);
+    assert_eq!(keys.catalogue_at(&cluster, SKOG).live_count, 2);
+    cluster
 }
 
 #[test]
 fn a_key_recovery_voids_stolen_heads_without_blaming_honest_peers() {
-    let [began, stolen, recovered] = began_stolen_and_recovered();
-    let id = began.agency.id();
-    let rekeyed = recovered.agency.clone();
-    let mut town = Town::of(3);
-    town.rekey(LUFT, began, MemoryStore::default());
-    town.connect_all();
-    town.publish(LUFT, vec![dataset("luft", "Luft")]);
-    town.settle();
-
-    // The thief rotates the key and publishes, on LUFT's own machine.
-    let agency = stolen.agency.clone();
-    let now = town.now;
-    let statement = agency.statements().last().unwrap().clone();
-    let outputs = town.replicas[LUFT].change_key(statement, secret(202), now).unwrap();
-    town.carry_out(LUFT, outputs);
-    town.publish(LUFT, vec![dataset("tjuv", "Tjuv")]);
-    town.pass(MINUTES);
-    assert_eq!(held(&town, SKOG, id).agency, agency);
-    assert_eq!(held(&town, SKOG, id).live_count, 2);
+    let keys = KeyHistory::with_theft_and_recovery();
+    let mut cluster = cluster_where_a_thief_published_from_lufts_machine(&keys);
 
     // The agency regains the machine, with all its data.
-    for other in [SKOG, VATTEN] {
-        town.disconnect(LUFT, other);
-    }
-    let store = town.replicas[LUFT].store().clone();
-    town.rekey(LUFT, recovered, store);
-    assert_eq!(held(&town, LUFT, id).head, None, "the thief's head is void");
-    for other in [SKOG, VATTEN] {
-        town.connect(LUFT, other);
-    }
-    town.pass(MINUTES);
-    let refused = town.try_publish(LUFT, vec![dataset("nytt", "Nytt")]);
-    assert!(matches!(refused, Err(PublishError::Recovering)), "{refused:?}");
+    cluster.take_offline(LUFT);
+    cluster.reopen_with_keys(LUFT, keys.recovered.clone(), cluster.copy_store_of(LUFT));
+    assert_eq!(keys.catalogue_at(&cluster, LUFT).head, None, "the thief's head is void");
 
-    // No peer has a catalogue that is signed with a valid key.
-    town.replicas[LUFT].begin_anew().unwrap();
-    town.publish(LUFT, vec![dataset("luft", "Luft"), dataset("nytt", "Nytt")]);
-    town.pass(MINUTES);
-    let ours = held(&town, LUFT, id);
-    for index in [LUFT, SKOG, VATTEN] {
-        let theirs = held(&town, index, id);
-        assert_eq!((&theirs.agency, &theirs.head), (&rekeyed, &ours.head), "{index}");
-        assert!(theirs.fulfils(ours.head.as_ref().unwrap()) && theirs.claimed.is_none());
-        assert!(town.blamed(index).is_empty(), "{index}: {:?}", town.blamed(index));
+    // No peer has a catalogue that is signed with a valid key, so the operator must begin anew.
+    cluster.bring_online(LUFT);
+    cluster.run_for(A_FEW_MINUTES);
+    let refused = cluster.try_publish(LUFT, vec![dataset("nytt", "Nytt")]);
+    assert!(matches!(refused, Err(PublishError::Recovering)), "{refused:?}");
+    cluster[LUFT].begin_anew().unwrap();
+    cluster.publish(LUFT, vec![dataset("luft", "Luft"), dataset("nytt", "Nytt")]);
+    cluster.run_for(A_FEW_MINUTES);
+
+    let new_head = keys.catalogue_at(&cluster, LUFT).head.unwrap();
+    for node in [LUFT, SKOG, VATTEN] {
+        let catalogue = keys.catalogue_at(&cluster, node);
+        assert_eq!(catalogue.agency, keys.recovered.agency, "node {node}");
+        assert_eq!(catalogue.head.as_ref(), Some(&new_head), "node {node}");
+        assert!(catalogue.fulfils(&new_head), "node {node}");
+        assert!(catalogue.is_complete(), "node {node}");
     }
+    cluster.assert_nobody_gave_a_strike();
 }
 
 /// A later key outranks an earlier one at any position. It must not be able to make nodes serve
 /// records beyond their head, for which every new node would give them a strike.
 #[test]
 fn a_later_key_cannot_commit_to_records_beyond_its_head() {
-    let [began, stolen, _] = began_stolen_and_recovered();
-    let id = began.agency.id();
-    let mut town = Town::of(2);
-    town.stranger_connects(LUFT);
+    let keys = KeyHistory::with_theft_and_recovery();
+    let KeyHistory { original: first_key, stolen: later_key, .. } = &keys;
+    let mut cluster = Cluster::disconnected(2);
+    cluster.connect_stranger_to(LUFT);
     let records = [
-        began.record(1, &dataset("luft", "Luft")),
-        began.record(100, &dataset("buller", "Buller")),
+        first_key.sign_dataset(position(1), "luft", "Luft"),
+        first_key.sign_dataset(position(100), "buller", "Buller"),
     ];
-    let head = began.head(120, HeadId::NONE, &records);
-    town.announced(LUFT, began.announcement(&head, &records));
-    assert_eq!(held(&town, LUFT, id).head.as_ref(), Some(&head));
+    let head = first_key.sign_head(position(120), &records);
+    cluster.as_stranger().gossip_to(LUFT, &first_key.announcement(&head, &records));
+    assert_eq!(keys.catalogue_at(&cluster, LUFT).head.as_ref(), Some(&head));
 
-    // The later key signs a head at position 50 that covers the record at 100.
-    let crooked = stolen.head(50, head.id(), &records);
-    town.announced(LUFT, stolen.announcement(&crooked, &[]));
-    assert_eq!(held(&town, LUFT, id).live_count, 1, "what stands after the head is gone");
-    assert_ne!(held(&town, LUFT, id).head.as_ref(), Some(&crooked));
-    town.connect(LUFT, SKOG);
-    town.pass(MINUTES);
-    assert!(town.blamed(SKOG).is_empty(), "{:?}", town.blamed(SKOG));
+    let too_early = later_key.sign_head_after(&head, position(50), &records);
+    cluster.as_stranger().gossip_to(LUFT, &later_key.head_only_announcement(&too_early));
+    assert_eq!(keys.catalogue_at(&cluster, LUFT).live_count, 1, "the record at 100 is dropped");
+    assert_ne!(keys.catalogue_at(&cluster, LUFT).head, Some(too_early));
 
-    // An honest head can commit to exactly the remaining records.
-    let honest = stolen.head(60, head.id(), &records[..1]);
-    town.announced(LUFT, stolen.announcement(&honest, &[]));
-    town.pass(MINUTES);
-    for index in [LUFT, SKOG] {
-        assert_eq!(held(&town, index, id).head.as_ref(), Some(&honest));
-        assert!(town.blamed(index).is_empty(), "{:?}", town.blamed(index));
-    }
+    // A new node joins, and the later key then commits to exactly the remaining record.
+    cluster.connect(LUFT, SKOG);
+    cluster.run_for(A_FEW_MINUTES);
+    let valid = later_key.sign_head_after(&head, position(60), &records[..1]);
+    cluster.as_stranger().gossip_to(LUFT, &later_key.head_only_announcement(&valid));
+    cluster.run_for(A_FEW_MINUTES);
+
+    assert_eq!(keys.catalogue_at(&cluster, LUFT).head.as_ref(), Some(&valid));
+    assert_eq!(keys.catalogue_at(&cluster, SKOG).head.as_ref(), Some(&valid));
+    cluster.assert_nobody_gave_a_strike();
 }
 
-/// Makes the stranger present an agency's heads through reconciliation.
-fn present_by_reconciliation(town: &mut Town, of: AgencyId, heads: Vec<AgencyHead>) {
-    let newest = Head::decode(heads[0].head.clone()).unwrap();
+/// Makes the stranger present an agency's heads to LUFT through reconciliation, the newest first.
+fn present_heads_in_a_round(cluster: &mut Cluster, agency: &TestAgency, heads: &[&Head]) {
+    let newest = heads[0];
     let position = newest.position();
-    let eight: [u8; 8] = newest.id().as_bytes()[..8].try_into().unwrap();
-    let summary = Summary(of, newest.key_index(), position.epoch, position.seq, eight.into());
+    let id: [u8; 8] = newest.id().as_bytes()[..8].try_into().unwrap();
+    let summary = Summary(agency.id(), newest.key_index(), position.epoch, position.seq, id.into());
 
-    // A request with a differing root makes LUFT start a round with the stranger.
-    let root = Digest::from_bytes([7; 32]);
-    let from = stranger();
-    let request = Request::Status { root };
-    town.handle(LUFT, Input::Requested { from, token: u64::MAX - 1, request });
-    town.pass(RECONCILE_INTERVAL_MIN);
-    town.asked.retain(|(_, _, request)| matches!(request, Request::Status { .. }));
-    town.stranger_answers(Response::Summaries(vec![summary]));
-    if matches!(town.asked.last(), Some((_, _, Request::Since { .. }))) {
-        let page = Page { head: newest.bytes().to_vec(), records: Vec::new(), more: false };
-        town.stranger_answers(Response::Page(page));
+    cluster.as_stranger().send_request_to(LUFT, status_with_unknown_root());
+    cluster.run_for(RECONCILE_INTERVAL_MIN);
+    cluster.requests_to_stranger.retain(|it| matches!(it.request, Request::Status { .. }));
+    cluster.stranger_responds(Response::Summaries(vec![summary]));
+    if cluster.pending_requests().last().is_some_and(is_page_request) {
+        cluster.stranger_responds(last_page(newest, &[]));
     }
-    town.stranger_answers(Response::Heads(heads));
+
+    // Only the first head comes with the key statements.
+    let mut statements = agency.key_statements();
+    let heads = heads.iter().map(|head| AgencyHead {
+        statements: core::mem::take(&mut statements),
+        head: head.bytes().to_vec(),
+    });
+    cluster.stranger_responds(Response::Heads(heads.collect()));
 }
 
 #[test]
-fn a_response_with_heads_of_an_overruled_chain_is_not_blamed() {
-    let [began, stolen, recovered] = began_stolen_and_recovered();
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let record = recovered.record(1, &dataset("luft", "Luft"));
-    let head = recovered.head(2, HeadId::NONE, core::slice::from_ref(&record));
-    town.announced(LUFT, recovered.announcement(&head, &[record]));
+fn a_response_with_heads_of_an_overruled_key_is_ignored_without_a_strike() {
+    let keys = KeyHistory::with_theft_and_recovery();
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let records = [keys.recovered.sign_dataset(position(1), "luft", "Luft")];
+    let valid_head = keys.recovered.sign_head(position(2), &records);
+    cluster.as_stranger().gossip_to(LUFT, &keys.recovered.announcement(&valid_head, &records));
 
-    // The recovery has overruled the key that signs these heads.
-    let [first, second] = [5, 6].map(|seq| stolen.head(seq, HeadId::NONE, &[]));
-    let heads = vec![
-        AgencyHead {
-            statements: stolen.agency.statements().to_vec(),
-            head: second.bytes().to_vec(),
-        },
-        AgencyHead { statements: Vec::new(), head: first.bytes().to_vec() },
-    ];
-    present_by_reconciliation(&mut town, began.agency.id(), heads);
-    assert!(town.blamed(LUFT).is_empty(), "{:?}", town.blamed(LUFT));
-    assert_eq!(held(&town, LUFT, began.agency.id()).head, Some(head));
+    let older = keys.stolen.sign_head(position(5), &[]);
+    let newer = keys.stolen.sign_head(position(6), &[]);
+    present_heads_in_a_round(&mut cluster, &keys.stolen, &[&newer, &older]);
+
+    cluster.assert_nobody_gave_a_strike();
+    assert_eq!(keys.catalogue_at(&cluster, LUFT).head, Some(valid_head));
 }
 
 #[test]
 fn a_newcomer_learns_of_a_fork_that_has_a_later_head() {
-    let luft = scribe(SKOG);
-    let mut town = Town::of(1);
-    town.stranger_connects(LUFT);
-    let [one, other] = ["en", "annan"].map(|name| luft.record(1, &dataset(name, name)));
-    let [one, other] = [one, other].map(|record| luft.head(2, HeadId::NONE, &[record]));
-    let newest = luft.head(4, other.id(), &[]);
-    let shown = |head: &Head, statements: Vec<Vec<u8>>| AgencyHead {
-        statements,
-        head: head.bytes().to_vec(),
-    };
-    let statements = luft.agency.statements().to_vec();
-    let heads =
-        vec![shown(&newest, statements), shown(&one, Vec::new()), shown(&other, Vec::new())];
-    present_by_reconciliation(&mut town, luft.agency.id(), heads);
-    assert!(held(&town, LUFT, luft.agency.id()).fork.is_some());
+    let mut cluster = Cluster::of_luft_and_a_stranger();
+    let skog = test_agency(SKOG);
+    let left = skog.sign_head(position(2), &[skog.sign_dataset(position(1), "en", "en")]);
+    let right = skog.sign_head(position(2), &[skog.sign_dataset(position(1), "annan", "annan")]);
+    let newest = skog.sign_head_after(&right, position(4), &[]);
+
+    present_heads_in_a_round(&mut cluster, &skog, &[&newest, &left, &right]);
+
+    assert!(cluster[LUFT].catalogue_of(SKOG).fork.is_some());
 }

@@ -4,149 +4,176 @@
 use core::time::Duration;
 use std::collections::BTreeMap;
 
+use dela_protocol::head::Head;
 use dela_protocol::id::HeadId;
 use dela_protocol::replica::Retirement;
 use dela_protocol::store::MemoryStore;
 use dela_protocol::wire::Response;
 
-use super::gate::titles;
-use super::harness::{BERG, LUFT, SKOG, Town, VATTEN, scribe};
-use super::rekeyed::{next, rotated};
-use crate::agencies::{dataset, withdrawal};
+use super::council::next_key;
+use super::harness::{A_FEW_MINUTES, BERG, Cluster, LUFT, SKOG, VATTEN, test_agency};
+use super::inspect::Inspect as _;
+use super::rekeyed::luft_with_rotated_key;
+use crate::agencies::{dataset, position, withdrawal};
 
-const MINUTES: Duration = Duration::from_secs(200);
+/// The node that signs with LUFT's stolen key.
+const THIEF: usize = BERG;
 
-/// The peer that follows the thief, who runs BERG's node.
-const DECEIVED: usize = SKOG;
+/// The peer that follows the thief.
+const DECEIVED_PEER: usize = SKOG;
 
 /// The peer that has the last catalogue from before the theft.
-const OFFLINE: usize = VATTEN;
+const UNAFFECTED_PEER: usize = VATTEN;
+
+/// What LUFT published before the theft.
+const LUFTS_TITLES: [&str; 3] = ["A", "B", "C"];
 
 struct Theft {
-    town: Town,
-    /// A copy of LUFT's store that has only dataset A.
-    old_copy: MemoryStore,
-    retired: BTreeMap<u32, Retirement>,
+    cluster: Cluster,
+    backup_with_only_a: MemoryStore,
+    /// The last head that LUFT signed with the stolen key.
+    last_honest_head: Head,
+    retired_keys: BTreeMap<u32, Retirement>,
 }
 
 impl Theft {
     /// LUFT publishes A, B and C, and replaces its key while it has no connection. The thief then
-    /// adds a dataset and withdraws A. No nodes are connected afterwards.
-    fn new() -> Self {
-        let mut town = Town::of(4);
-        town.connect(LUFT, DECEIVED);
-        town.connect(LUFT, OFFLINE);
-        town.publish(LUFT, vec![dataset("a", "A")]);
-        let old_copy = town.replicas[LUFT].store().clone();
-        town.publish(LUFT, vec![dataset("b", "B"), dataset("c", "C")]);
-        town.settle();
-        town.disconnect(LUFT, DECEIVED);
-        town.disconnect(LUFT, OFFLINE);
+    /// adds "Tjuv" and withdraws A. No nodes are connected afterwards.
+    fn where_thief_replaces_a_with_tjuv() -> Self {
+        let mut cluster = Cluster::disconnected(4);
+        cluster.connect(LUFT, DECEIVED_PEER);
+        cluster.connect(LUFT, UNAFFECTED_PEER);
+        cluster.publish(LUFT, vec![dataset("a", "A")]);
+        let backup_with_only_a = cluster.copy_store_of(LUFT);
+        cluster.publish(LUFT, vec![dataset("b", "B"), dataset("c", "C")]);
+        cluster.deliver_all();
+        cluster.take_offline(LUFT);
+        cluster.turn_into_copy_of(THIEF, LUFT);
 
-        let last = town.head(LUFT, LUFT).unwrap();
-        let stolen = town.replicas[LUFT].store().clone();
-        let statement = rotated().agency.statements().last().unwrap().clone();
-        town.replicas[LUFT].change_key(statement, next(), town.now).unwrap();
-        let retired = town.replicas[LUFT].retired_keys();
-        assert_eq!(retired, BTreeMap::from([(0, Retirement::new(last.position(), last.id()))]));
+        let last_honest_head = cluster[LUFT].head_of(LUFT);
+        let rotation = luft_with_rotated_key().key_statements().pop().unwrap();
+        cluster.change_key(LUFT, rotation, next_key(LUFT));
+        let retired_keys = cluster[LUFT].retired_keys();
+        let retirement = Retirement::new(last_honest_head.position(), last_honest_head.id());
+        assert_eq!(retired_keys, BTreeMap::from([(0, retirement)]));
 
-        town.impersonate(BERG, LUFT, stolen);
-        town.connect(BERG, DECEIVED);
-        town.publish(BERG, vec![dataset("tjuv", "Tjuv"), withdrawal("a")]);
-        town.settle();
-        town.disconnect(BERG, DECEIVED);
-        assert_eq!(titles(&town, DECEIVED, LUFT), ["B", "C", "Tjuv"]);
-        Self { town, old_copy, retired }
+        cluster.connect(THIEF, DECEIVED_PEER);
+        cluster.publish(THIEF, vec![dataset("tjuv", "Tjuv"), withdrawal("a")]);
+        cluster.deliver_all();
+        cluster.disconnect(THIEF, DECEIVED_PEER);
+        assert_eq!(cluster[DECEIVED_PEER].titles_of(LUFT), ["B", "C", "Tjuv"]);
+        Self { cluster, backup_with_only_a, last_honest_head, retired_keys }
     }
 
-    /// Starts LUFT with its new keys and this store, and connects it to these peers.
-    fn go_back(&mut self, store: MemoryStore, peers: &[usize]) {
-        self.town.rekey(LUFT, rotated(), store);
-        self.town.replicas[LUFT].set_retired_keys(self.retired.clone()).unwrap();
-        self.town.replicas[LUFT].confirm();
-        for peer in peers {
-            self.town.connect(LUFT, *peer);
-        }
+    /// Makes LUFT start without knowing at which position it retired the stolen key.
+    fn forget_where_the_key_was_retired(&mut self) {
+        self.retired_keys.clear();
+    }
+
+    fn start_luft_from_backup_with_only_a(&mut self) {
+        self.start_luft(self.backup_with_only_a.clone());
+    }
+
+    fn start_luft_with_empty_store(&mut self) {
+        self.start_luft(MemoryStore::default());
+    }
+
+    /// Starts LUFT with its new key and this store.
+    fn start_luft(&mut self, store: MemoryStore) {
+        self.cluster.reopen_with_keys(LUFT, luft_with_rotated_key(), store);
+        self.cluster[LUFT].set_retired_keys(self.retired_keys.clone()).unwrap();
+        self.cluster.require_confirmation(LUFT);
     }
 
     /// Lets LUFT recover, and checks its catalogue and that of the peer that followed the thief.
-    fn assert_recovers(&mut self, expected: &[&str]) {
-        self.town.pass(MINUTES);
-        assert_eq!(self.town.replicas[LUFT].recovery(), None);
-        for index in [LUFT, DECEIVED] {
-            assert_eq!(titles(&self.town, index, LUFT), expected, "{index}");
-            assert_eq!(self.town.head(index, LUFT).unwrap().key_index(), 1, "{index}");
+    #[track_caller]
+    fn assert_luft_recovers_titles(&mut self, expected: &[&str]) {
+        self.cluster.run_for(A_FEW_MINUTES);
+        assert_eq!(self.cluster[LUFT].recovery(), None);
+        for node in [LUFT, DECEIVED_PEER] {
+            assert_eq!(self.cluster[node].titles_of(LUFT), expected, "node {node}");
+            assert_eq!(self.cluster[node].head_of(LUFT).key_index(), 1, "node {node}");
         }
-    }
-
-    /// Returns whether LUFT warns that recovered records may be the thief's, and clears the
-    /// warning.
-    fn warns(&mut self) -> bool {
-        self.town.replicas[LUFT].take_retired_key_warning()
     }
 }
 
 #[test]
 fn an_old_copy_prefers_the_last_head_of_its_retired_key_to_the_thiefs() {
-    let mut theft = Theft::new();
-    theft.go_back(theft.old_copy.clone(), &[DECEIVED, OFFLINE]);
-    theft.assert_recovers(&["A", "B", "C"]);
-    assert!(!theft.warns());
-    assert_eq!(theft.town.blamed(LUFT), []);
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    theft.start_luft_from_backup_with_only_a();
+
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+
+    theft.assert_luft_recovers_titles(&LUFTS_TITLES);
+    assert!(!theft.cluster[LUFT].take_retired_key_warning());
+    assert_eq!(theft.cluster.strikes_given_by(LUFT), []);
 }
 
 #[test]
 fn an_old_copy_takes_only_its_own_records_from_the_thiefs_catalogue() {
-    let mut theft = Theft::new();
-    theft.go_back(theft.old_copy.clone(), &[DECEIVED]);
-    theft.town.pass(Duration::from_secs(30));
-    assert!(theft.town.replicas[LUFT].is_recovering(), "another peer may have the last head");
-    assert_eq!(titles(&theft.town, LUFT, LUFT), ["A"]);
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    theft.start_luft_from_backup_with_only_a();
 
-    theft.assert_recovers(&["A", "B", "C"]);
-    assert!(theft.warns(), "the thief could have backdated a record");
-    assert!(!theft.warns());
-    assert_eq!(theft.town.blamed(LUFT), []);
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+    theft.cluster.run_for(Duration::from_secs(30));
+    assert!(theft.cluster[LUFT].is_recovering(), "another peer may have the last honest head");
+    assert_eq!(theft.cluster[LUFT].titles_of(LUFT), ["A"]);
+
+    theft.assert_luft_recovers_titles(&LUFTS_TITLES);
+    assert!(theft.cluster[LUFT].take_retired_key_warning(), "a record may have been backdated");
+    assert!(!theft.cluster[LUFT].take_retired_key_warning(), "it warns once");
+    assert_eq!(theft.cluster.strikes_given_by(LUFT), []);
 }
 
 #[test]
 fn a_node_without_a_store_takes_its_records_from_the_thiefs_catalogue_and_a_late_peer() {
-    let mut theft = Theft::new();
-    theft.go_back(MemoryStore::default(), &[DECEIVED]);
-    // The thief has withdrawn A, so only the offline peer has it.
-    theft.assert_recovers(&["B", "C"]);
-    theft.town.connect(LUFT, OFFLINE);
-    theft.assert_recovers(&["A", "B", "C"]);
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    theft.start_luft_with_empty_store();
+
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+    theft.assert_luft_recovers_titles(&["B", "C"]);
+
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+    theft.assert_luft_recovers_titles(&["A", "B", "C"]);
 }
 
 #[test]
-fn a_backdated_record_is_not_adopted_beside_the_last_head() {
-    let mut theft = Theft::new();
-    // This position was a head's, so no record has it.
-    let backdated = scribe(LUFT).record(2, &dataset("tjuv", "Tjuv"));
-    theft.town.lie(DECEIVED, move |mut response| {
+fn a_backdated_record_is_not_adopted_if_a_peer_has_the_last_honest_head() {
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    // Position 2 lies before the key's retirement, and is free because a head had it.
+    let backdated = test_agency(LUFT).sign_dataset(position(2), "tjuv", "Tjuv");
+    theft.cluster.alter_responses_of(DECEIVED_PEER, move |mut response| {
         if let Response::Page(page) = &mut response {
             page.records = vec![backdated.bytes().to_vec()];
         }
         Some(response)
     });
-    theft.go_back(MemoryStore::default(), &[DECEIVED]);
-    theft.town.pass(Duration::from_secs(30));
-    theft.town.connect(LUFT, OFFLINE);
-    theft.assert_recovers(&["A", "B", "C"]);
+
+    theft.start_luft_with_empty_store();
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+    theft.cluster.run_for(Duration::from_secs(30));
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+
+    theft.assert_luft_recovers_titles(&LUFTS_TITLES);
+}
+
+/// Returns a head of the thief at the position of `honest`, with a greater id, which normally wins.
+fn forge_head_that_outranks(honest: &Head) -> Head {
+    let thief = test_agency(LUFT);
+    let records = [thief.sign_dataset(position(2), "tjuv", "Tjuv")];
+    let mut candidates = (1..=u8::MAX).map(|byte| {
+        let previous = HeadId::from_bytes([byte; 32]);
+        thief.sign_commitment(&thief.commitment(honest.position(), previous, &records))
+    });
+    candidates.find(|head| head.id() > honest.id()).unwrap()
 }
 
 #[test]
-fn a_thiefs_head_at_the_position_of_the_last_one_is_refused() {
-    let mut theft = Theft::new();
-    let last = theft.retired[&0];
-    let thief = scribe(LUFT);
-    let records = [thief.record(2, &dataset("tjuv", "Tjuv"))];
-    // Of two heads at one position, the one with the greater id wins.
-    let mut heads = (1..=u8::MAX)
-        .map(|byte| thief.head(last.position.seq, HeadId::from_bytes([byte; 32]), &records));
-    let rival = heads.find(|head| head.id() > last.head).unwrap();
-    theft.town.lie(DECEIVED, move |mut response| {
+fn a_thiefs_head_at_the_position_of_the_last_honest_one_is_refused() {
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    let rival = forge_head_that_outranks(&theft.last_honest_head);
+    theft.cluster.alter_responses_of(DECEIVED_PEER, move |mut response| {
         if let Response::Heads(heads) = &mut response {
             for shown in heads {
                 shown.head = rival.bytes().to_vec();
@@ -154,42 +181,50 @@ fn a_thiefs_head_at_the_position_of_the_last_one_is_refused() {
         }
         Some(response)
     });
-    theft.go_back(theft.old_copy.clone(), &[DECEIVED, OFFLINE]);
-    theft.town.pass(Duration::from_secs(10));
-    assert_eq!(theft.town.replicas[LUFT].recovery(), None, "it does not wait for the thief's");
-    assert_eq!(titles(&theft.town, LUFT, LUFT), ["A", "B", "C"]);
-    assert!(!theft.warns());
+
+    theft.start_luft_from_backup_with_only_a();
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+    theft.cluster.run_for(Duration::from_secs(10));
+
+    assert_eq!(theft.cluster[LUFT].recovery(), None, "it does not wait for the thief's head");
+    assert_eq!(theft.cluster[LUFT].titles_of(LUFT), LUFTS_TITLES);
+    assert!(!theft.cluster[LUFT].take_retired_key_warning());
 }
 
 #[test]
-fn a_thiefs_record_in_a_page_is_not_republished_after_the_repair() {
-    let mut theft = Theft::new();
-    // The offline peer first learns of the new key.
-    theft.town.connect(LUFT, OFFLINE);
-    theft.town.pass(MINUTES);
-    theft.town.disconnect(LUFT, OFFLINE);
+fn a_thiefs_record_that_is_added_to_a_page_is_not_republished() {
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    // The peer first learns of the new key.
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+    theft.cluster.run_for(A_FEW_MINUTES);
+    theft.cluster.disconnect(LUFT, UNAFFECTED_PEER);
 
-    // Its pages then carry an extra record, signed with the old key.
-    let stolen = scribe(LUFT).record(100, &dataset("tjuv", "Tjuv"));
-    theft.town.lie(OFFLINE, move |mut response| {
+    let signed_with_old_key = test_agency(LUFT).sign_dataset(position(100), "tjuv", "Tjuv");
+    theft.cluster.alter_responses_of(UNAFFECTED_PEER, move |mut response| {
         if let Response::Page(page) = &mut response {
-            page.records.push(stolen.bytes().to_vec());
+            page.records.push(signed_with_old_key.bytes().to_vec());
         }
         Some(response)
     });
-    // LUFT no longer knows at which position it retired the old key.
-    theft.retired.clear();
-    theft.go_back(MemoryStore::default(), &[OFFLINE]);
-    theft.town.pass(MINUTES);
-    assert_eq!(theft.town.replicas[LUFT].recovery(), None);
-    assert_eq!(titles(&theft.town, LUFT, LUFT), ["A", "B", "C"]);
+
+    theft.forget_where_the_key_was_retired();
+    theft.start_luft_with_empty_store();
+    theft.cluster.connect(LUFT, UNAFFECTED_PEER);
+    theft.cluster.run_for(A_FEW_MINUTES);
+
+    assert_eq!(theft.cluster[LUFT].recovery(), None);
+    assert_eq!(theft.cluster[LUFT].titles_of(LUFT), LUFTS_TITLES);
 }
 
 #[test]
 fn a_node_that_does_not_know_the_position_warns_of_what_came_back() {
-    let mut theft = Theft::new();
-    theft.retired.clear();
-    theft.go_back(theft.old_copy.clone(), &[DECEIVED]);
-    theft.assert_recovers(&["B", "C", "Tjuv"]);
-    assert!(theft.warns());
+    let mut theft = Theft::where_thief_replaces_a_with_tjuv();
+    theft.forget_where_the_key_was_retired();
+    theft.start_luft_from_backup_with_only_a();
+
+    theft.cluster.connect(LUFT, DECEIVED_PEER);
+
+    theft.assert_luft_recovers_titles(&["B", "C", "Tjuv"]);
+    assert!(theft.cluster[LUFT].take_retired_key_warning());
 }

@@ -1,151 +1,105 @@
 //! Tests of key statements that reach nodes differently: in another form, partially, late, or from
 //! a chain that was superseded.
 
-use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::federation::charter::Guests;
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::fork::Fork;
-use dela_protocol::head::{Commitment, Head};
-use dela_protocol::id::{FederationId, HeadId};
-use dela_protocol::key::SecretKey;
-use dela_protocol::record::Position;
+use dela_protocol::head::Head;
 use dela_protocol::replica::Verdict;
-use dela_protocol::set_digest::SetDigest;
-use dela_protocol::store::MemoryStore;
-use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
 
-use super::harness::{BERG, LUFT, SKOG, VATTEN, node};
-use super::membership::{MINUTES, next, revoke, rotate, shown, town_with_berg, town_with_dataset};
-use crate::agencies::{Scribe, dataset};
+use super::harness::{A_FEW_MINUTES, BERG, Cluster, LUFT, SKOG, VATTEN};
+use super::inspect::Inspect as _;
+use super::rekeyed::KeyHistory;
+use crate::agencies::{TestAgency, corrupt_signature, dataset, federation, position};
 
-fn secret(byte: u8) -> SecretKey {
-    SecretKey::from_bytes(&[byte; 32])
+/// Signs a successor of the head that VATTEN has of LUFT, over the same records.
+fn sign_next_head_of_luft(cluster: &Cluster, luft: &TestAgency) -> Head {
+    let previous = cluster[VATTEN].head_of(LUFT);
+    let records = cluster[VATTEN].records_of(LUFT);
+    let commitment = luft.commitment(previous.position().next(), previous.id(), &records);
+    Head::sign(&luft.signer, &cluster.federation_id(), &commitment)
 }
 
 /// A node that knows the agency could accept its statements without verifying them. A new node to
 /// which it forwarded them could not, and would give it a strike.
 #[test]
 fn records_that_a_newcomer_would_refuse_are_not_forwarded() {
-    let mut town = town_with_dataset(Guests::Read);
-    let agency = rotate(&mut town, LUFT);
-    town.pass(MINUTES);
-    let before = town.head(VATTEN, LUFT).unwrap();
-    let signer = Signer::new(&agency, next(LUFT)).unwrap();
-    let own = Scribe { agency: agency.clone(), signer };
-    let later = Position { seq: before.position().seq + 1, ..before.position() };
-    let records = town.held(VATTEN, LUFT);
-    let commitment = own.commitment(later, before.id(), &records);
-    let federation = town.replicas[LUFT].federation().id();
-    let head = Head::sign(&own.signer, &federation, &commitment).bytes().to_vec();
-    let told = |statements: Vec<Vec<u8>>| Announcement {
-        statements,
-        head: head.clone(),
-        records: Vec::new(),
-    };
-    let mut passed_on = |told: Announcement| town.announced_by(node(SKOG), VATTEN, told.encode());
+    let mut cluster = Cluster::with_one_dataset_of_member_luft(Guests::Read);
+    let rotated = cluster.rotate_key_of(LUFT);
+    cluster.run_for(A_FEW_MINUTES);
+    let head = sign_next_head_of_luft(&cluster, &rotated);
 
-    // The signature of the rotation is corrupted.
-    let mut unsigned = agency.statements().to_vec();
-    *unsigned[1].last_mut().unwrap() ^= 1;
-    assert!(agency.has_stated(&unsigned), "it says the same");
-    assert_eq!(passed_on(told(unsigned)), Verdict::Reject);
+    let [inception, rotation] = rotated.key_statements().try_into().unwrap();
+    let with_bad_signature = vec![inception.clone(), corrupt_signature(&rotation)];
+    assert!(rotated.agency.has_stated(&with_bad_signature), "only the signature differs");
 
-    // The rotation is missing.
-    let part = agency.statements()[..1].to_vec();
-    assert_eq!(passed_on(told(part)), Verdict::Reject);
-
-    let whole = told(agency.statements().to_vec());
-    assert_eq!(passed_on(whole), Verdict::Accept);
+    // VATTEN already knows the new key, but judges the statements as a newcomer would.
+    for (statements, verdict) in [
+        (with_bad_signature, Verdict::Reject),
+        (vec![inception.clone()], Verdict::Reject),
+        (vec![inception, rotation], Verdict::Accept),
+    ] {
+        let announcement =
+            Announcement { statements, head: head.bytes().to_vec(), records: vec![] };
+        assert_eq!(cluster.as_node(SKOG).gossip_to(VATTEN, &announcement.encode()), verdict);
+    }
 }
 
 #[test]
 fn a_node_that_missed_a_key_rotation_gets_the_pinned_catalogue() {
-    let mut town = town_with_berg();
-    for other in [LUFT, SKOG, BERG] {
-        town.disconnect(VATTEN, other);
-    }
-    rotate(&mut town, BERG);
-    town.publish(BERG, vec![dataset("mer", "Mer")]);
-    town.pass(MINUTES);
-    revoke(&mut town, BERG, Disposition::Keep);
-    for other in [LUFT, SKOG, VATTEN] {
-        town.disconnect(BERG, other);
-    }
-    assert_eq!(shown(&town, VATTEN, BERG), 1, "it holds what was before");
-    town.connect(VATTEN, LUFT);
-    town.pass(MINUTES);
-    assert_eq!(shown(&town, VATTEN, BERG), 2);
-    assert_eq!(town.head(VATTEN, BERG), town.head(LUFT, BERG));
+    let mut cluster = Cluster::with_one_dataset_of_member_berg();
+    cluster.take_offline(VATTEN);
+    cluster.rotate_key_of(BERG);
+    cluster.publish(BERG, vec![dataset("mer", "Mer")]);
+    cluster.run_for(A_FEW_MINUTES);
+    cluster.council_revokes(BERG, Disposition::Keep);
+    cluster.take_offline(BERG);
+    assert_eq!(cluster[VATTEN].shown_count_of(BERG), 1);
+
+    cluster.connect(VATTEN, LUFT);
+    cluster.run_for(A_FEW_MINUTES);
+
+    assert_eq!(cluster[VATTEN].shown_count_of(BERG), 2);
+    assert_eq!(cluster[VATTEN].head_of(BERG), cluster[LUFT].head_of(BERG));
 }
 
 #[test]
-fn a_node_that_blocks_a_pinned_member_has_the_same_root() {
-    let mut town = town_with_berg();
-    rotate(&mut town, BERG);
-    town.pass(MINUTES);
-    revoke(&mut town, BERG, Disposition::Keep);
-    for other in [LUFT, SKOG, VATTEN] {
-        town.disconnect(BERG, other);
-    }
-    town.restart(VATTEN, MemoryStore::lose);
-    town.block(VATTEN, &[BERG]);
-    town.connect(VATTEN, LUFT);
-    town.pass(MINUTES);
-    assert_eq!(shown(&town, VATTEN, BERG), 0);
-    assert_eq!(town.replicas[VATTEN].root(), town.replicas[LUFT].root());
+fn a_newcomer_that_blocks_a_pinned_member_gets_the_same_root_as_its_peer() {
+    let mut cluster = Cluster::with_one_dataset_of_member_berg();
+    cluster.rotate_key_of(BERG);
+    cluster.run_for(A_FEW_MINUTES);
+    cluster.council_revokes(BERG, Disposition::Keep);
+    cluster.take_offline(BERG);
+
+    cluster.restart_after_losing_records(VATTEN);
+    cluster.set_block_list(VATTEN, &[BERG]);
+    cluster.connect(VATTEN, LUFT);
+    cluster.run_for(A_FEW_MINUTES);
+
+    assert_eq!(cluster[VATTEN].shown_count_of(BERG), 0);
+    assert_eq!(cluster[VATTEN].root(), cluster[LUFT].root());
 }
 
 /// Otherwise an agency that forks and then recovers its key would make every node set its store
 /// aside at the next start.
 #[test]
-fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_chain() {
-    // Key 201 is the first, 202 the next, 203 the recovery key, and 204 the recovered key.
-    let keys = |key: &SecretKey| Keys {
-        key: key.public(),
-        next_key_commitment: secret(202).public().commitment(),
-        recovery_threshold: 1,
-        recovery_keys: vec![secret(203).public()],
-        issued_at: Timestamp::from_millis(1),
+fn a_saved_catalogue_opens_without_the_heads_of_an_overruled_key() {
+    let KeyHistory { stolen, recovered, .. } = KeyHistory::with_theft_and_recovery();
+    let records = stolen.sign_datasets_at(1..=2);
+    let thiefs_head = stolen.sign_head(position(7), &records[..1]);
+    let thiefs_rival_head = stolen.sign_head(position(7), &records);
+    let saved = Catalogue {
+        agency: recovered.agency.clone(),
+        fork: Some(Fork::between(&thiefs_head, &thiefs_rival_head).unwrap()),
+        head: Some(thiefs_head),
+        ..Catalogue::new(stolen.agency)
     };
 
-    let began = Agency::open(vec![keys(&secret(201)).sign_inception(&secret(201))]).unwrap();
-    let follow = |statement| {
-        let mut agency = began.clone();
-        agency.follow(statement).unwrap();
-        agency
-    };
-    let rotation = began.sign_rotation(&keys(&secret(202)), &secret(201), &secret(202));
-    let rotated = follow(rotation);
-    let recovered = follow(began.sign_recovery(&keys(&secret(204)), &[secret(203)]));
+    let opened = Catalogue::decode(&saved.encode(), &federation()).unwrap();
 
-    let federation = FederationId::open("prov");
-    let signer = Signer::new(&rotated, secret(202)).unwrap();
-    // The argument only makes the heads differ. Both are at one position, which is a fork.
-    let head = |seq| {
-        let commitment = Commitment {
-            position: Position { epoch: 0, seq: 7 },
-            floor: 0,
-            live_count: seq,
-            withdrawal_count: 0,
-            digest: SetDigest::empty().digest(),
-            previous: HeadId::NONE,
-            issued_at: Timestamp::from_millis(2),
-            bytes: 0,
-            heartbeat_by: Timestamp::from_millis(3),
-        };
-        Head::sign(&signer, &federation, &commitment)
-    };
-
-    let fork = Fork::between(&head(1), &head(2)).unwrap();
-    let held = Catalogue {
-        agency: recovered,
-        head: Some(head(1)),
-        fork: Some(fork),
-        ..Catalogue::new(rotated)
-    };
-
-    let opened = Catalogue::decode(&held.encode(), &federation).unwrap();
-    assert_eq!((opened.agency, opened.head, opened.fork), (held.agency, None, None));
+    assert_eq!(opened.agency, recovered.agency);
+    assert_eq!(opened.head, None);
+    assert_eq!(opened.fork, None);
 }
