@@ -472,220 +472,308 @@ impl Signer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catalogue::Catalogue;
 
-    pub(super) fn secret(byte: u8) -> SecretKey {
-        SecretKey::from_bytes(&[byte; 32])
+    /// The numbers of the agency's recovery keys, any two of which can recover it.
+    pub(super) const RECOVERY_A: u8 = 101;
+    pub(super) const RECOVERY_B: u8 = 102;
+    pub(super) const RECOVERY_C: u8 = 103;
+
+    pub(super) fn secret_key(number: u8) -> SecretKey {
+        SecretKey::from_bytes(&[number; 32])
     }
 
-    /// Returns key `number` with a commitment to the next, and the recovery keys 101, 102 and 103
-    /// with a threshold of two.
-    pub(super) fn keys(number: u8) -> Keys {
+    /// Returns key `number` with a commitment to the next, and two of three recovery keys.
+    pub(super) fn keys_of(number: u8) -> Keys {
+        let recovery_keys = [RECOVERY_A, RECOVERY_B, RECOVERY_C].map(|it| secret_key(it).public());
         Keys {
-            key: secret(number).public(),
-            next_key_commitment: secret(number + 1).public().commitment(),
+            key: secret_key(number).public(),
+            next_key_commitment: secret_key(number + 1).public().commitment(),
             recovery_threshold: 2,
-            recovery_keys: [101, 102, 103].map(|byte| secret(byte).public()).to_vec(),
+            recovery_keys: recovery_keys.to_vec(),
             issued_at: Timestamp::from_millis(u64::from(number)),
         }
     }
 
-    pub(super) fn agency() -> Agency {
-        Agency::open(vec![keys(1).sign_inception(&secret(1))]).unwrap()
+    /// Opens an agency whose inception has these keys, and is signed with key 1.
+    pub(super) fn agency_with(keys: &Keys) -> Agency {
+        Agency::open(vec![keys.sign_inception(&secret_key(1))]).unwrap()
+    }
+
+    /// Returns an agency that has key 1, and has committed to key 2 as its next.
+    pub(super) fn agency_with_key_1() -> Agency {
+        agency_with(&keys_of(1))
+    }
+
+    fn following(mut agency: Agency, statement: Vec<u8>) -> Agency {
+        agency.follow(statement).unwrap();
+        agency
+    }
+
+    /// Returns an agency after a rotation from key `number` to the next one.
+    fn rotated_from_key(number: u8, agency: Agency) -> Agency {
+        let next = number + 1;
+        let rotation = agency.sign_rotation(&keys_of(next), &secret_key(number), &secret_key(next));
+        following(agency, rotation)
+    }
+
+    /// Returns a recovery of `agency_with_key_1` to key 50.
+    fn recovery_signed_by(signers: &[u8]) -> Vec<u8> {
+        let signers: Vec<SecretKey> = signers.iter().copied().map(secret_key).collect();
+        agency_with_key_1().sign_recovery(&keys_of(50), &signers)
+    }
+
+    pub(super) fn agency_recovered_to_key_50_by(signers: &[u8]) -> Agency {
+        following(agency_with_key_1(), recovery_signed_by(signers))
+    }
+
+    fn with_signatures_reversed(statement: &[u8]) -> Vec<u8> {
+        let mut parts: Vec<ByteBuf> = codec::decode(statement, SIGNED_BYTES_MAX).unwrap();
+        parts.reverse();
+        codec::encode(&parts)
+    }
+
+    fn rotation_with_one_signature(agency: &Agency, keys: &Keys, signer: &SecretKey) -> Vec<u8> {
+        let payload = agency.change(keys, Change::Rotation);
+        combine_signatures(vec![cose::sign(signer, Domain::Rotation, SCOPE, &payload)])
     }
 
     #[test]
     fn an_agency_gets_its_id_and_key_from_its_inception() {
-        let bytes = keys(1).sign_inception(&secret(1));
-        let agency = Agency::open(vec![bytes.clone()]).unwrap();
-        assert_eq!(agency.id(), AgencyId::of_inception(&bytes));
-        assert_eq!(agency.key(0), Some(&secret(1).public()));
+        let inception = keys_of(1).sign_inception(&secret_key(1));
+
+        let agency = Agency::open(vec![inception.clone()]).unwrap();
+
+        assert_eq!(agency.id(), AgencyId::of_inception(&inception));
+        assert_eq!(agency.key(0), Some(&secret_key(1).public()));
         assert_eq!(agency.key(1), None);
-        assert!(Signer::new(&agency, secret(3)).is_none());
+        assert!(Signer::new(&agency, secret_key(3)).is_none(), "another key cannot sign");
     }
 
     #[test]
     fn an_inception_signed_by_another_key_is_refused() {
-        let forged = keys(1).sign_inception(&secret(3));
+        let forged = keys_of(1).sign_inception(&secret_key(3));
         let refused = AgencyError::Signature(KeyError::BadSignature);
         assert_eq!(Agency::open(vec![forged]), Err(refused));
     }
 
     #[test]
     fn a_rotation_uses_the_committed_key_and_keeps_the_id() {
-        let mut agency = agency();
-        let before = agency.id();
-        agency.follow(agency.sign_rotation(&keys(2), &secret(1), &secret(2))).unwrap();
-        assert_eq!((agency.id(), agency.key_index()), (before, 1));
-        assert_eq!(agency.key(0), Some(&secret(1).public()), "old records stay valid");
-        assert!(
-            Signer::new(&agency, secret(1)).is_none() && Signer::new(&agency, secret(2)).is_some()
-        );
-        assert_eq!(Agency::open(agency.statements().to_vec()).as_ref(), Ok(&agency));
+        let mut agency = agency_with_key_1();
+        let id_before = agency.id();
+
+        let rotation = agency.sign_rotation(&keys_of(2), &secret_key(1), &secret_key(2));
+        agency.follow(rotation).unwrap();
+
+        assert_eq!(agency.id(), id_before);
+        assert_eq!(agency.key_index(), 1);
+        assert_eq!(agency.key(0), Some(&secret_key(1).public()), "old records stay valid");
+        assert!(Signer::new(&agency, secret_key(1)).is_none());
+        assert!(Signer::new(&agency, secret_key(2)).is_some());
+    }
+
+    #[test]
+    fn a_rotated_agency_is_reopened_from_its_statements() {
+        let agency = rotated_from_key(1, agency_with_key_1());
+        assert_eq!(Agency::open(agency.statements().to_vec()), Ok(agency));
     }
 
     #[test]
     fn a_thief_of_the_present_key_can_state_no_other() {
-        let mut agency = agency();
-        let own = agency.sign_rotation(&keys(66), &secret(1), &secret(66));
-        assert_eq!(agency.follow(own), Err(AgencyError::NotCommitted));
-        let posing = agency.sign_rotation(&keys(2), &secret(1), &secret(1));
-        assert_eq!(agency.follow(posing), Err(KeyError::BadSignature.into()));
-        assert_eq!(agency.statements().len(), 1, "nothing of it was kept");
+        // The agency has committed to key 2, which the thief does not have.
+        let mut agency = agency_with_key_1();
+        let stolen_key = secret_key(1);
+
+        let to_thiefs_key = agency.sign_rotation(&keys_of(66), &stolen_key, &secret_key(66));
+        assert_eq!(agency.follow(to_thiefs_key), Err(AgencyError::NotCommitted));
+
+        let to_committed_key = agency.sign_rotation(&keys_of(2), &stolen_key, &stolen_key);
+        assert_eq!(agency.follow(to_committed_key), Err(KeyError::BadSignature.into()));
+
+        assert_eq!(agency.statements().len(), 1, "only the inception is kept");
     }
 
     #[test]
     fn a_thief_of_one_key_cannot_state_it_once_more_with_others_after_it() {
-        let began = agency();
-        // The thief has the second key, and signs with it in both places.
-        let elsewhere = Keys { next_key_commitment: [6; 32], ..keys(2) };
-        let restated = began.sign_rotation(&elsewhere, &secret(2), &secret(2));
-        assert_eq!(began.clone().follow(restated), Err(KeyError::BadSignature.into()));
-        let part = cose::sign(
-            &secret(2),
-            Domain::Rotation,
-            SCOPE,
-            &began.change(&elsewhere, Change::Rotation),
+        // A rotation to key 2 needs the signatures of both key 1 and key 2.
+        let mut agency = agency_with_key_1();
+        let stolen_key = secret_key(2);
+        let with_thiefs_successor = Keys { next_key_commitment: [6; 32], ..keys_of(2) };
+
+        let signed_twice = agency.sign_rotation(&with_thiefs_successor, &stolen_key, &stolen_key);
+        assert_eq!(agency.follow(signed_twice), Err(KeyError::BadSignature.into()));
+
+        let signed_once = rotation_with_one_signature(&agency, &with_thiefs_successor, &stolen_key);
+        assert_eq!(
+            agency.follow(signed_once),
+            Err(AgencyError::Signatures { signed: 1, needed: 2 })
         );
-        let alone = Err(AgencyError::Signatures { signed: 1, needed: 2 });
-        assert_eq!(began.clone().follow(combine_signatures(vec![part])), alone);
-        let both = began.sign_rotation(&keys(2), &secret(1), &secret(2));
-        let turned: Vec<ByteBuf> = codec::decode(&both, SIGNED_BYTES_MAX).unwrap();
-        let turned = codec::encode(&turned.into_iter().rev().collect::<Vec<_>>());
-        assert_eq!(began.clone().follow(turned), Err(KeyError::BadSignature.into()));
+    }
+
+    #[test]
+    fn a_rotation_with_its_signatures_in_another_order_is_refused() {
+        let mut agency = agency_with_key_1();
+        let rotation = agency.sign_rotation(&keys_of(2), &secret_key(1), &secret_key(2));
+
+        let refused = agency.follow(with_signatures_reversed(&rotation));
+
+        assert_eq!(refused, Err(KeyError::BadSignature.into()));
     }
 
     #[test]
     fn a_thief_of_two_consecutive_keys_can_restate_the_second_until_a_recovery() {
-        let rotated = |keys: &Keys| {
-            let mut agency = agency();
-            agency.follow(agency.sign_rotation(keys, &secret(1), &secret(2))).unwrap();
-            agency
-        };
-        let own = rotated(&keys(2));
-        let thief = rotated(&Keys { recovery_threshold: 1, ..keys(2) });
-        assert_ne!(own.preferred(&thief), Ordering::Equal, "all choose the same, whichever it is");
-        let mut recovered = agency();
-        let by = [101, 103].map(secret);
-        recovered.follow(recovered.sign_recovery(&keys(50), &by)).unwrap();
-        for line in [own, thief] {
-            assert_eq!(recovered.preferred(&line), Ordering::Greater);
-        }
+        let honest = rotated_from_key(1, agency_with_key_1());
+        let thiefs_terms = Keys { recovery_threshold: 1, ..keys_of(2) };
+        let restatement =
+            agency_with_key_1().sign_rotation(&thiefs_terms, &secret_key(1), &secret_key(2));
+        let stolen = following(agency_with_key_1(), restatement);
+        assert_ne!(
+            honest.preferred(&stolen),
+            Ordering::Equal,
+            "either may win, the same everywhere"
+        );
+
+        let recovered = agency_recovered_to_key_50_by(&[RECOVERY_A, RECOVERY_C]);
+        assert_eq!(recovered.preferred(&honest), Ordering::Greater);
+        assert_eq!(recovered.preferred(&stolen), Ordering::Greater);
     }
 
-    /// Any chain that is accepted must fit in a saved catalogue.
     #[test]
     fn the_longest_accepted_chain_fits_in_a_saved_catalogue() {
-        let holders: Vec<SecretKey> = (100..116).map(secret).collect();
+        // The largest statement is a recovery that names 16 keys and is signed by all of them.
+        let holders: Vec<SecretKey> = (100..116).map(secret_key).collect();
         let recovery_keys = holders.iter().map(SecretKey::public).collect();
-        let keys = Keys { recovery_threshold: 16, recovery_keys, ..keys(1) };
-        let mut agency = Agency::open(vec![keys.sign_inception(&secret(1))]).unwrap();
-        let refused = loop {
-            let statement = agency.sign_recovery(&keys, &holders);
-            if let Err(error) = agency.follow(statement) {
+        let keys = Keys { recovery_threshold: 16, recovery_keys, ..keys_of(1) };
+        let mut agency = agency_with(&keys);
+
+        let refusal = loop {
+            if let Err(error) = agency.follow(agency.sign_recovery(&keys, &holders)) {
                 break error;
             }
         };
-        assert!(matches!(refused, AgencyError::TooLong { .. }), "{refused}");
+        assert!(matches!(refusal, AgencyError::TooLong { .. }), "{refusal}");
         assert!(agency.statements().len() > 8);
-        let catalogue = crate::catalogue::Catalogue::new(agency);
-        let federation = FederationId::open("prov");
-        let saved = catalogue.encode();
-        assert_eq!(crate::catalogue::Catalogue::decode(&saved, &federation), Ok(catalogue));
+
+        let catalogue = Catalogue::new(agency);
+        let reopened = Catalogue::decode(&catalogue.encode(), &FederationId::open("prov"));
+        assert_eq!(reopened, Ok(catalogue));
     }
 
     #[test]
     fn a_statement_that_is_signed_again_is_no_fork_and_loses_nothing() {
-        let line = |by: [u8; 2]| {
-            let mut agency = agency();
-            agency.follow(agency.sign_recovery(&keys(50), &by.map(secret))).unwrap();
-            agency
-        };
-        let mut one = line([101, 102]);
-        let other = line([102, 103]);
-        assert_ne!(one.statements(), other.statements());
-        assert_eq!(one.preferred(&other), Ordering::Equal);
-        assert!(one.has_stated(other.statements()) && other.continues(&one));
-        one.follow(one.sign_rotation(&keys(51), &secret(50), &secret(51))).unwrap();
-        assert_eq!(one.preferred(&other), Ordering::Greater, "whoever signed what is before");
-        assert!(one.continues(&other) && !other.has_stated(one.statements()));
-        // With its signatures in another order, the statement is invalid.
-        let both: Vec<ByteBuf> = codec::decode(&other.statements()[1], SIGNED_BYTES_MAX).unwrap();
-        let turned = codec::encode(&both.into_iter().rev().collect::<Vec<_>>());
-        assert_eq!(agency().follow(turned), Err(KeyError::BadSignature.into()));
+        let original = agency_recovered_to_key_50_by(&[RECOVERY_A, RECOVERY_B]);
+        let signed_again = agency_recovered_to_key_50_by(&[RECOVERY_B, RECOVERY_C]);
+        assert_ne!(original.statements(), signed_again.statements());
+
+        assert_eq!(original.preferred(&signed_again), Ordering::Equal);
+        assert!(original.has_stated(signed_again.statements()));
+        assert!(signed_again.continues(&original));
+
+        // A later rotation continues both, whoever signed the recovery before it.
+        let rotated = rotated_from_key(50, original);
+        assert_eq!(rotated.preferred(&signed_again), Ordering::Greater);
+        assert!(rotated.continues(&signed_again));
+        assert!(!signed_again.has_stated(rotated.statements()));
     }
 
     #[test]
-    fn a_statement_is_valid_only_for_its_agency_and_index() {
-        let mut one = agency();
-        let second = one.sign_rotation(&keys(2), &secret(1), &secret(2));
-        one.follow(second.clone()).unwrap();
-        assert_eq!(one.follow(second.clone()), Err(AgencyError::OutOfPlace));
-        let later = Keys { issued_at: Timestamp::from_millis(7), ..keys(1) };
-        let mut other = Agency::open(vec![later.sign_inception(&secret(1))]).unwrap();
-        assert_eq!(other.follow(second), Err(AgencyError::OutOfPlace));
+    fn a_recovery_with_its_signatures_in_another_order_is_refused() {
+        let recovery = recovery_signed_by(&[RECOVERY_B, RECOVERY_C]);
+
+        let refused = agency_with_key_1().follow(with_signatures_reversed(&recovery));
+
+        assert_eq!(refused, Err(KeyError::BadSignature.into()));
     }
 
     #[test]
-    fn a_recovery_needs_exactly_the_threshold_of_distinct_keys() {
-        let agency = agency();
-        let signed_by = |by: &[u8]| {
-            let by: Vec<SecretKey> = by.iter().copied().map(secret).collect();
-            agency.clone().follow(agency.sign_recovery(&keys(50), &by))
-        };
-        assert_eq!(signed_by(&[101, 103]), Ok(()));
-        for by in [&[101, 102, 103][..], &[101]] {
-            let refused = AgencyError::Signatures { signed: by.len(), needed: 2 };
-            assert_eq!(signed_by(by), Err(refused), "{by:?}: neither more nor fewer");
-        }
-        assert!(signed_by(&[]).is_err());
-        let refused = Err(AgencyError::Signature(KeyError::BadSignature));
-        assert_eq!(signed_by(&[101, 101]), refused, "the same key twice");
-        assert_eq!(signed_by(&[101, 1]), refused, "the present key is no recovery key");
+    fn a_statement_cannot_be_followed_twice() {
+        let mut agency = agency_with_key_1();
+        let rotation = agency.sign_rotation(&keys_of(2), &secret_key(1), &secret_key(2));
+        agency.follow(rotation.clone()).unwrap();
+
+        assert_eq!(agency.follow(rotation), Err(AgencyError::OutOfPlace));
+    }
+
+    #[test]
+    fn a_statement_is_not_valid_for_another_agency_with_the_same_keys() {
+        let rotation =
+            agency_with_key_1().sign_rotation(&keys_of(2), &secret_key(1), &secret_key(2));
+        let mut founded_later =
+            agency_with(&Keys { issued_at: Timestamp::from_millis(7), ..keys_of(1) });
+
+        assert_eq!(founded_later.follow(rotation), Err(AgencyError::OutOfPlace));
+    }
+
+    #[test]
+    fn a_recovery_needs_exactly_the_threshold_of_signatures() {
+        let recover_by = |signers: &[u8]| agency_with_key_1().follow(recovery_signed_by(signers));
+        let wrong_count = |signed| Err(AgencyError::Signatures { signed, needed: 2 });
+
+        assert!(recover_by(&[]).is_err());
+        assert_eq!(recover_by(&[RECOVERY_A]), wrong_count(1));
+        assert_eq!(recover_by(&[RECOVERY_A, RECOVERY_C]), Ok(()));
+        assert_eq!(recover_by(&[RECOVERY_A, RECOVERY_B, RECOVERY_C]), wrong_count(3));
+    }
+
+    #[test]
+    fn a_recovery_needs_the_signatures_of_distinct_recovery_keys() {
+        let recover_by = |signers: &[u8]| agency_with_key_1().follow(recovery_signed_by(signers));
+        let current_key = 1;
+
+        assert_eq!(recover_by(&[RECOVERY_A, RECOVERY_A]), Err(KeyError::BadSignature.into()));
+        assert_eq!(recover_by(&[RECOVERY_A, current_key]), Err(KeyError::BadSignature.into()));
     }
 
     #[test]
     fn a_recovery_key_that_is_named_twice_counts_once() {
-        let [one, two] = [101, 102].map(|byte| secret(byte).public());
-        let keys = Keys { recovery_keys: vec![one, two, one], ..keys(1) };
-        let mut agency = Agency::open(vec![keys.sign_inception(&secret(1))]).unwrap();
-        let statement = agency.sign_recovery(&keys, &[secret(101), secret(101)]);
-        assert_eq!(agency.follow(statement), Err(KeyError::BadSignature.into()));
+        let recovery_keys = [RECOVERY_A, RECOVERY_B, RECOVERY_A].map(|it| secret_key(it).public());
+        let keys =
+            Keys { recovery_threshold: 2, recovery_keys: recovery_keys.to_vec(), ..keys_of(1) };
+        let mut agency = agency_with(&keys);
+
+        let recovery =
+            agency.sign_recovery(&keys, &[secret_key(RECOVERY_A), secret_key(RECOVERY_A)]);
+
+        assert_eq!(agency.follow(recovery), Err(KeyError::BadSignature.into()));
     }
 
     #[test]
     fn an_agency_without_recovery_keys_cannot_be_recovered() {
-        let keys = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys(1) };
-        let mut agency = Agency::open(vec![keys.sign_inception(&secret(1))]).unwrap();
-        let statement = agency.sign_recovery(&keys, &[]);
-        assert!(agency.follow(statement).is_err());
-        let statement = agency.sign_recovery(&keys, &[secret(101)]);
-        assert_eq!(agency.follow(statement), Err(KeyError::BadSignature.into()));
+        let keys = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys_of(1) };
+        let mut agency = agency_with(&keys);
+        let unsigned = agency.sign_recovery(&keys, &[]);
+        let signed = agency.sign_recovery(&keys, &[secret_key(RECOVERY_A)]);
+
+        assert!(agency.follow(unsigned).is_err());
+        assert_eq!(agency.follow(signed), Err(KeyError::BadSignature.into()));
     }
 
     #[test]
-    fn a_recovery_is_preferred_to_a_rival_rotation() {
-        let followed = |statement: Vec<u8>| {
-            let mut agency = agency();
-            agency.follow(statement).unwrap();
-            agency
-        };
-        let mut stolen = followed(agency().sign_rotation(&keys(2), &secret(1), &secret(2)));
-        let by = [secret(101), secret(102)];
-        let recovered = followed(agency().sign_recovery(&keys(50), &by));
-        assert_eq!(recovered.preferred(&stolen), Ordering::Greater);
-        stolen.follow(stolen.sign_rotation(&keys(3), &secret(2), &secret(3))).unwrap();
-        assert_eq!(recovered.preferred(&stolen), Ordering::Greater, "however long the other is");
-        assert_eq!(stolen.preferred(&agency()), Ordering::Greater);
-        assert!(stolen.continues(&agency()) && !stolen.continues(&recovered));
+    fn a_recovery_is_preferred_to_any_number_of_rival_rotations() {
+        let recovered = agency_recovered_to_key_50_by(&[RECOVERY_A, RECOVERY_B]);
+        let rotated_once = rotated_from_key(1, agency_with_key_1());
+        let rotated_twice = rotated_from_key(2, rotated_once.clone());
+
+        assert_eq!(recovered.preferred(&rotated_once), Ordering::Greater);
+        assert_eq!(recovered.preferred(&rotated_twice), Ordering::Greater);
+        assert!(!rotated_twice.continues(&recovered));
+    }
+
+    #[test]
+    fn a_chain_is_preferred_to_its_own_beginning() {
+        let original = agency_with_key_1();
+        let rotated_twice = rotated_from_key(2, rotated_from_key(1, original.clone()));
+
+        assert!(rotated_twice.continues(&original));
+        assert_eq!(rotated_twice.preferred(&original), Ordering::Greater);
     }
 
     #[test]
     fn statements_of_another_version_are_reported_as_unknown() {
-        let mut payload = codec::encode(&InceptionPayload(VERSION, KeysPayload::of(&keys(1))));
-        if let Some(version) = payload.get_mut(1) {
-            *version = 1;
-        }
-        let bytes = cose::sign(&secret(1), Domain::Inception, SCOPE, &payload);
-        assert_eq!(Agency::open(vec![bytes]), Err(AgencyError::UnknownStatement));
+        let other_version = 1;
+        let payload = codec::encode(&InceptionPayload(other_version, KeysPayload::of(&keys_of(1))));
+        let inception = cose::sign(&secret_key(1), Domain::Inception, SCOPE, &payload);
+
+        assert_eq!(Agency::open(vec![inception]), Err(AgencyError::UnknownStatement));
     }
 }

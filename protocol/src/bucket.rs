@@ -95,72 +95,89 @@ mod tests {
     const START: Timestamp = Timestamp::from_millis(1_790_000_000_000);
     const MILLI: Duration = Duration::from_millis(1);
 
-    fn bucket() -> impl Strategy<Value = Bucket> {
+    fn any_bucket() -> impl Strategy<Value = Bucket> {
         (1_u64..1_000, 1_u64..1_000, 1_u32..100_000)
             .prop_map(|(burst, tokens, period)| Bucket::new(burst, tokens, MILLI * period))
     }
 
     /// Generates pairs of a delay and a cost.
-    fn steps() -> impl Strategy<Value = Vec<(u64, u64)>> {
+    fn delays_and_costs() -> impl Strategy<Value = Vec<(u64, u64)>> {
         vec((0_u64..5_000, 0_u64..1_200), 1..100)
+    }
+
+    /// Returns how many whole tokens flow into a bucket between the start and `now`.
+    fn refill_until(now: Timestamp, bucket: &Bucket) -> u64 {
+        let elapsed_millis = u64::try_from(now.since(START).as_millis()).unwrap();
+        elapsed_millis * bucket.tokens / bucket.period_millis
     }
 
     proptest! {
         #[test]
         fn no_more_is_taken_than_the_burst_and_the_refill(
-            mut bucket in bucket(), steps in steps(),
+            mut bucket in any_bucket(), steps in delays_and_costs(),
         ) {
             let mut now = START;
-            let mut taken = 0;
-            for (wait, cost) in steps {
-                now = now.after(Duration::from_millis(wait));
-                let level = bucket.level(now);
-                prop_assert_eq!(bucket.take(cost, now), cost <= level);
-                if cost <= level {
-                    taken += cost;
-                    prop_assert_eq!(bucket.level(now), level - cost);
+            let mut total_taken = 0;
+            for (delay_millis, cost) in steps {
+                now = now.after(Duration::from_millis(delay_millis));
+                let level_before = bucket.level(now);
+
+                let is_taken = bucket.take(cost, now);
+
+                prop_assert_eq!(is_taken, cost <= level_before);
+                if is_taken {
+                    prop_assert_eq!(bucket.level(now), level_before - cost);
+                    total_taken += cost;
                 }
-                let elapsed = u64::try_from(now.since(START).as_millis()).unwrap();
-                let flowed = elapsed * bucket.tokens / bucket.period_millis;
-                prop_assert!(taken <= bucket.burst + flowed, "{} of {} + {}", taken, bucket.burst, flowed);
+                prop_assert!(total_taken <= bucket.burst + refill_until(now, &bucket));
             }
         }
 
         #[test]
         fn tokens_are_available_exactly_at_the_ready_time(
-            mut bucket in bucket(), steps in steps(), wanted in 1_u64..1_000,
+            mut bucket in any_bucket(), steps in delays_and_costs(), wanted in 1_u64..1_000,
         ) {
+            let wanted = wanted.min(bucket.burst);
             let mut now = START;
-            for (wait, cost) in steps {
-                now = now.after(Duration::from_millis(wait));
+            for (delay_millis, cost) in steps {
+                now = now.after(Duration::from_millis(delay_millis));
                 bucket.charge(cost, now);
             }
-            let wanted = wanted.min(bucket.burst);
-            let at = bucket.ready_at(wanted, now);
-            prop_assert!(bucket.level(at) >= wanted);
-            if at > now {
-                let before = Timestamp::from_millis(at.as_millis() - 1);
-                prop_assert!(bucket.level(before) < wanted);
+
+            let ready_at = bucket.ready_at(wanted, now);
+
+            prop_assert!(bucket.level(ready_at) >= wanted);
+            if ready_at > now {
+                let just_before = Timestamp::from_millis(ready_at.as_millis() - 1);
+                prop_assert!(bucket.level(just_before) < wanted);
             }
         }
 
         #[test]
         fn no_debt_lasts_longer_than_a_period(
-            mut bucket in bucket(), costs in vec(any::<u64>(), 1..20),
+            mut bucket in any_bucket(), costs in vec(any::<u64>(), 1..20),
         ) {
             for cost in costs {
                 bucket.charge(cost, START);
             }
+
+            let debt_paid_at = bucket.ready_at(0, START);
+
             let period = Duration::from_millis(bucket.period_millis);
-            prop_assert!(bucket.ready_at(0, START) <= START.after(period));
+            prop_assert!(debt_paid_at <= START.after(period));
         }
 
         #[test]
-        fn a_clock_that_is_set_back_gives_nothing_twice(mut bucket in bucket(), back in 0_u64..10_000) {
-            let spent = bucket.burst;
-            prop_assert!(bucket.take(spent, START));
-            let earlier = Timestamp::from_millis(START.as_millis() - back);
+        fn a_clock_that_is_set_back_gives_nothing_twice(
+            mut bucket in any_bucket(), set_back_millis in 0_u64..10_000,
+        ) {
+            let is_emptied = bucket.take(bucket.burst, START);
+            prop_assert!(is_emptied);
+
+            let earlier = Timestamp::from_millis(START.as_millis() - set_back_millis);
             prop_assert_eq!(bucket.level(earlier), 0);
+
+            // Using the bucket at the earlier time must not make it refill up to `START` again.
             bucket.charge(0, earlier);
             prop_assert_eq!(bucket.level(START), 0);
         }
@@ -169,16 +186,20 @@ mod tests {
     #[test]
     fn a_slow_rate_loses_nothing_to_rounding() {
         let hour = Duration::from_secs(3_600);
-        let mut bucket = Bucket::new(3, 1, hour);
-        assert!(bucket.take(3, START));
-        let mut now = START;
-        for _ in 0..3_600 {
-            now = now.after(Duration::from_secs(1));
-            bucket.charge(0, now);
+        let burst = 3;
+        let tokens_per_hour = 1;
+        let mut bucket = Bucket::new(burst, tokens_per_hour, hour);
+        let is_emptied = bucket.take(burst, START);
+        assert!(is_emptied);
+
+        // Each update adds only a fraction of a token.
+        for second in 1..=3_600 {
+            bucket.charge(0, START.after(Duration::from_secs(second)));
         }
-        assert_eq!(bucket.level(now), 1);
-        assert!(!bucket.is_full(now.after(hour)));
-        assert!(bucket.is_full(now.after(hour * 2)));
+
+        assert_eq!(bucket.level(START.after(hour)), 1);
+        assert!(!bucket.is_full(START.after(hour * 2)));
+        assert!(bucket.is_full(START.after(hour * 3)));
     }
 
     #[test]

@@ -198,13 +198,13 @@ impl<'a> Items<'a> {
 mod tests {
     use super::*;
 
-    fn read(bytes: &[u8]) -> Result<(u64, String), CodecError> {
+    fn decode_number_and_text(bytes: &[u8]) -> Result<(u64, String), CodecError> {
         decode(bytes, 64)
     }
 
     #[test]
     fn the_deterministic_form_is_decoded() {
-        assert_eq!(read(b"\x82\x05\x61a"), Ok((5, "a".to_owned())));
+        assert_eq!(decode_number_and_text(b"\x82\x05\x61a"), Ok((5, "a".to_owned())));
     }
 
     #[test]
@@ -217,13 +217,13 @@ mod tests {
             b"\x82\x05\x78\x01a",     // a length that is not shortest
         ];
         for form in forms {
-            assert!(read(form).is_err(), "{form:02x?} was read");
+            assert!(decode_number_and_text(form).is_err(), "{form:02x?} was read");
         }
     }
 
     #[test]
     fn trailing_bytes_and_oversize_are_refused() {
-        assert!(read(b"\x82\x05\x61a\x00").is_err());
+        assert!(decode_number_and_text(b"\x82\x05\x61a\x00").is_err());
         assert_eq!(
             decode::<(u64, String)>(b"\x82\x05\x61a", 3),
             Err(CodecError::TooLarge { bytes: 4, bytes_max: 3 })

@@ -157,55 +157,73 @@ fn to_be_signed(domain: Domain, federation: &FederationId, payload: &[u8]) -> Ve
 mod tests {
     use super::*;
 
-    fn signed() -> (SecretKey, FederationId, Vec<u8>) {
-        let key = SecretKey::from_bytes(&[9; 32]);
-        let federation = FederationId::open("test");
-        let bytes = sign(&key, Domain::Record, &federation, b"payload");
-        (key, federation, bytes)
+    const BYTES_MAX: usize = 1000;
+
+    fn key() -> SecretKey {
+        SecretKey::from_bytes(&[9; 32])
+    }
+
+    fn federation() -> FederationId {
+        FederationId::open("test")
+    }
+
+    fn signed_record() -> Vec<u8> {
+        sign(&key(), Domain::Record, &federation(), b"payload")
     }
 
     #[test]
     fn a_signed_payload_opens_and_verifies() {
-        let (key, federation, bytes) = signed();
-        let opened = open(&bytes, 1000).unwrap();
+        let signed = sign(&key(), Domain::Record, &federation(), b"payload");
+
+        let opened = open(&signed, BYTES_MAX).unwrap();
+
         assert_eq!(opened.payload, b"payload");
-        verify(&key.public(), Domain::Record, &federation, b"payload", &opened.signature).unwrap();
+        verify(&key().public(), Domain::Record, &federation(), b"payload", &opened.signature)
+            .unwrap();
     }
 
     #[test]
     fn a_signature_is_invalid_in_another_federation_or_as_another_type() {
-        let (key, federation, bytes) = signed();
-        let signature = open(&bytes, 1000).unwrap().signature;
-        let other = FederationId::open("other");
-        for (domain, federation) in [(Domain::Record, other), (Domain::Head, federation)] {
-            assert_eq!(
-                verify(&key.public(), domain, &federation, b"payload", &signature),
-                Err(KeyError::BadSignature)
-            );
-        }
+        let signed = sign(&key(), Domain::Record, &federation(), b"payload");
+        let signature = open(&signed, BYTES_MAX).unwrap().signature;
+        let verify_as = |domain, federation| {
+            verify(&key().public(), domain, &federation, b"payload", &signature)
+        };
+
+        assert_eq!(
+            verify_as(Domain::Record, FederationId::open("other")),
+            Err(KeyError::BadSignature)
+        );
+        assert_eq!(verify_as(Domain::Head, federation()), Err(KeyError::BadSignature));
     }
 
     #[test]
     fn the_size_limit_includes_the_tag() {
-        let (_, _, bytes) = signed();
-        let bytes_max = bytes.len();
-        open(&bytes, bytes_max).unwrap();
-        let error = CodecError::TooLarge { bytes: bytes_max, bytes_max: bytes_max - 1 };
-        assert_eq!(open(&bytes, bytes_max - 1).unwrap_err(), error);
+        let signed = signed_record();
+        let bytes = signed.len();
+
+        open(&signed, bytes).unwrap();
+        let refused = open(&signed, bytes - 1).unwrap_err();
+        assert_eq!(refused, CodecError::TooLarge { bytes, bytes_max: bytes - 1 });
     }
 
     #[test]
     fn other_forms_of_the_same_signature_are_refused() {
-        let (_, _, bytes) = signed();
-        let mut with_header = bytes.clone();
-        // {4: 1} in place of the empty unprotected header.
-        with_header.splice(6..7, [0xa1, 0x04, 0x01]);
-        let mut untagged = bytes.clone();
-        untagged.remove(0);
-        let mut other_algorithm = bytes;
-        other_algorithm[5] = 0x26;
-        for form in [with_header, untagged, other_algorithm] {
-            assert!(open(&form, 1000).is_err());
-        }
+        let [tag_offset, algorithm_offset, unprotected_header_offset] = [0, 5, 6];
+        let es256 = 0x26;
+        let map_with_one_entry = [0xa1, 0x04, 0x01];
+
+        let mut untagged = signed_record();
+        untagged.remove(tag_offset);
+        assert!(open(&untagged, BYTES_MAX).is_err());
+
+        let mut other_algorithm = signed_record();
+        other_algorithm[algorithm_offset] = es256;
+        assert!(open(&other_algorithm, BYTES_MAX).is_err());
+
+        let mut with_header = signed_record();
+        with_header
+            .splice(unprotected_header_offset..=unprotected_header_offset, map_with_one_entry);
+        assert!(open(&with_header, BYTES_MAX).is_err());
     }
 }

@@ -160,7 +160,7 @@ pub(crate) fn is_month(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn counts() -> Counts {
+    fn valid_counts() -> Counts {
         let uses = Uses { opened: 12, files: 3, tables: 40 };
         let dataset = |byte| DatasetCounts { dataset: EntityId::from_bytes([byte; 16]), uses };
         let search = |words: &str| SearchCount { words: words.to_owned(), days: 5 };
@@ -174,26 +174,36 @@ mod tests {
 
     #[test]
     fn counts_survive_a_round_trip() {
-        assert_eq!(Counts::decode(&counts().encode()), Ok(counts()));
+        assert_eq!(Counts::decode(&valid_counts().encode()), Ok(valid_counts()));
+    }
+
+    #[test]
+    fn the_total_sums_every_kind_of_use() {
+        let uses = Uses { opened: 12, files: 3, tables: 40 };
         let mut sum = Uses::default();
-        counts().datasets.iter().for_each(|one| sum.add(one.uses));
+
+        sum.add(uses);
+        sum.add(uses);
+
         assert_eq!(sum.total(), 110);
     }
 
     #[test]
     fn impossible_counts_are_rejected() {
-        let spoilt: [fn(&mut Counts); 6] = [
-            |counts| counts.month = "2026-13".to_owned(),
-            |counts| counts.month = "december".to_owned(),
-            |counts| counts.datasets.reverse(),
-            |counts| counts.searches[1].words = "badvatten".to_owned(),
-            |counts| counts.searches[0].days = 32,
-            |counts| counts.searches[0].words.clear(),
+        type Spoil = fn(&mut Counts);
+        let defects: [(&str, Spoil); 6] = [
+            ("a thirteenth month", |counts| counts.month = "2026-13".to_owned()),
+            ("a month by name", |counts| counts.month = "december".to_owned()),
+            ("unsorted datasets", |counts| counts.datasets.reverse()),
+            ("a repeated search", |counts| counts.searches[1] = counts.searches[0].clone()),
+            ("more days than a month has", |counts| counts.searches[0].days = 32),
+            ("a search without words", |counts| counts.searches[0].words.clear()),
         ];
-        for (number, spoil) in spoilt.into_iter().enumerate() {
-            let mut counts = counts();
+
+        for (defect, spoil) in defects {
+            let mut counts = valid_counts();
             spoil(&mut counts);
-            assert!(Counts::decode(&counts.encode()).is_err(), "{number}");
+            assert!(Counts::decode(&counts.encode()).is_err(), "{defect}");
         }
     }
 }

@@ -405,58 +405,69 @@ impl<'a> Graph<'a> {
 mod tests {
     use super::*;
 
+    /// Reads the dataset `DATASET` from these triples.
+    fn read_dataset<const N: usize>(triples: [(Node, &str, Object); N]) -> Resource {
+        let triples =
+            triples.map(|(subject, predicate, object)| (subject, predicate.to_owned(), object));
+        Resource::of(&Description::new(DATASET, triples).unwrap())
+    }
+
+    const DATASET: &str = "https://example.org/d";
+
+    fn subject(iri: &str) -> Node {
+        Node::Iri(iri.to_owned())
+    }
+
+    fn link(iri: &str) -> Object {
+        Object::Iri(iri.to_owned())
+    }
+
     #[test]
-    fn a_dataset_is_read_with_its_contacts_and_distributions() {
-        let dataset = Node::Iri("https://example.org/d".to_owned());
-        let triple =
-            |node: &Node, predicate: &str, object| (node.clone(), predicate.to_owned(), object);
-        let contact = Node::Blank(0);
-        let distribution = Node::Iri("https://example.org/d/csv".to_owned());
-        let description = Description::new(
-            "https://example.org/d",
-            [
-                triple(&dataset, term::DCTERMS_TITLE, Object::in_language("Luftkvalitet", "sv")),
-                triple(&dataset, term::DCTERMS_TITLE, Object::in_language("Air quality", "en-GB")),
-                triple(&dataset, term::DCAT_CONTACT_POINT, Object::Blank(0)),
-                triple(
-                    &dataset,
-                    term::DCAT_CONTACT_POINT,
-                    Object::Iri("mailto:data@example.org".to_owned()),
-                ),
-                triple(&contact, term::VCARD_FN, Object::plain("Miljöenheten")),
-                triple(
-                    &contact,
-                    term::VCARD_HAS_EMAIL,
-                    Object::Iri("mailto:miljo@example.org".to_owned()),
-                ),
-                triple(
-                    &contact,
-                    term::VCARD_HAS_TELEPHONE,
-                    Object::Iri("https://example.org/telephone".to_owned()),
-                ),
-                triple(
-                    &Node::Iri("https://example.org/telephone".to_owned()),
-                    term::VCARD_HAS_VALUE,
-                    Object::Iri("tel:+46313900611".to_owned()),
-                ),
-                triple(
-                    &dataset,
-                    term::DCAT_DISTRIBUTION,
-                    Object::Iri("https://example.org/d/csv".to_owned()),
-                ),
-                triple(&distribution, term::DCTERMS_FORMAT, Object::plain("text/csv")),
-            ],
-        )
-        .unwrap();
-        let resource = Resource::of(&description);
-        assert_eq!(resource.title_in(&["en", "sv"]), Some("Air quality"));
-        assert_eq!(resource.title_in(&["fi"]), Some("Air quality"));
-        let contacts = &resource.contact_point;
-        let mut emails: Vec<_> = contacts.iter().flat_map(|one| &one.email).collect();
+    fn a_title_is_chosen_by_language_with_a_fallback() {
+        let dataset = read_dataset([
+            (subject(DATASET), term::DCTERMS_TITLE, Object::in_language("Luftkvalitet", "sv")),
+            (subject(DATASET), term::DCTERMS_TITLE, Object::in_language("Air quality", "en-GB")),
+        ]);
+
+        assert_eq!(dataset.title_in(&["en", "sv"]), Some("Air quality"));
+        assert_eq!(dataset.title_in(&["fi"]), Some("Air quality"));
+    }
+
+    #[test]
+    fn a_contacts_email_is_read_from_a_vcard_or_from_a_direct_link() {
+        let dataset = read_dataset([
+            (subject(DATASET), term::DCAT_CONTACT_POINT, link("mailto:data@example.org")),
+            (subject(DATASET), term::DCAT_CONTACT_POINT, Object::Blank(0)),
+            (Node::Blank(0), term::VCARD_FN, Object::plain("Miljöenheten")),
+            (Node::Blank(0), term::VCARD_HAS_EMAIL, link("mailto:miljo@example.org")),
+        ]);
+
+        let mut emails: Vec<_> =
+            dataset.contact_point.iter().flat_map(|contact| &contact.email).collect();
         emails.sort();
         assert_eq!(emails, ["data@example.org", "miljo@example.org"]);
-        let telephones: Vec<_> = contacts.iter().flat_map(|one| &one.telephone).collect();
-        assert_eq!(telephones, ["+46313900611"]);
-        assert_eq!(resource.distribution[0].format, ["text/csv"]);
+    }
+
+    #[test]
+    fn a_contacts_telephone_is_read_through_its_own_node() {
+        let telephone = "https://example.org/telephone";
+        let dataset = read_dataset([
+            (subject(DATASET), term::DCAT_CONTACT_POINT, Object::Blank(0)),
+            (Node::Blank(0), term::VCARD_HAS_TELEPHONE, link(telephone)),
+            (subject(telephone), term::VCARD_HAS_VALUE, link("tel:+46313900611")),
+        ]);
+
+        assert_eq!(dataset.contact_point[0].telephone, ["+46313900611"]);
+    }
+
+    #[test]
+    fn a_distribution_is_read_with_its_format() {
+        let distribution = "https://example.org/d/csv";
+        let dataset = read_dataset([
+            (subject(DATASET), term::DCAT_DISTRIBUTION, link(distribution)),
+            (subject(distribution), term::DCTERMS_FORMAT, Object::plain("text/csv")),
+        ]);
+
+        assert_eq!(dataset.distribution[0].format, ["text/csv"]);
     }
 }

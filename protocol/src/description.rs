@@ -366,7 +366,7 @@ impl Serialize for Property {
 mod tests {
     use super::*;
 
-    fn triples() -> Vec<Triple> {
+    fn five_triples() -> Vec<Triple> {
         let dataset = Node::Iri("https://example.org/d".to_owned());
         vec![
             (dataset.clone(), "urn:title".to_owned(), Object::in_language("Luft", "sv")),
@@ -379,8 +379,8 @@ mod tests {
 
     #[test]
     fn the_order_and_repetition_of_triples_do_not_change_the_bytes() {
-        let forward = Description::new("https://example.org/d", triples()).unwrap();
-        let backward = triples().into_iter().rev().chain(triples());
+        let forward = Description::new("https://example.org/d", five_triples()).unwrap();
+        let backward = five_triples().into_iter().rev().chain(five_triples());
         let backward = Description::new("https://example.org/d", backward).unwrap();
         assert_eq!(forward.encode(), backward.encode());
         assert_eq!(Description::decode(&forward.encode()), Ok(forward));
@@ -388,19 +388,26 @@ mod tests {
 
     #[test]
     fn values_are_found_by_subject_and_predicate() {
-        let description = Description::new("https://example.org/d", triples()).unwrap();
-        let dataset = Node::Iri(description.iri().to_owned());
+        let dataset = Node::Iri("https://example.org/d".to_owned());
+        let contact = Node::Blank(0);
+        let triples = [
+            (dataset.clone(), "urn:title".to_owned(), Object::in_language("Luft", "sv")),
+            (dataset.clone(), "urn:title".to_owned(), Object::in_language("Air", "en")),
+            (dataset.clone(), "urn:contact".to_owned(), Object::Blank(0)),
+            (contact.clone(), "urn:name".to_owned(), Object::plain("Registrator")),
+        ];
+
+        let description = Description::new("https://example.org/d", triples).unwrap();
+
+        assert_eq!(description.iri(), "https://example.org/d");
         assert_eq!(description.objects(&dataset, "urn:title").len(), 2);
-        assert_eq!(
-            description.objects(&Node::Blank(0), "urn:name"),
-            [Object::plain("Registrator")]
-        );
+        assert_eq!(description.objects(&contact, "urn:name"), [Object::plain("Registrator")]);
         assert_eq!(description.objects(&dataset, "urn:none"), []);
     }
 
     #[test]
     fn a_description_in_any_other_order_is_refused() {
-        let description = Description::new("https://example.org/d", triples()).unwrap();
+        let description = Description::new("https://example.org/d", five_triples()).unwrap();
         let mut subjects = description.subjects.clone();
         subjects.reverse();
         assert!(Description::decode(&codec::encode(&subjects)).is_err());
@@ -409,7 +416,7 @@ mod tests {
     #[test]
     fn triples_about_something_else_do_not_describe_the_entity() {
         assert_eq!(
-            Description::new("urn:other", triples()),
+            Description::new("urn:other", five_triples()),
             Err(DescriptionError::NothingAbout("urn:other".to_owned()))
         );
     }

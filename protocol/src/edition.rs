@@ -204,7 +204,7 @@ impl Edition {
 mod tests {
     use super::*;
 
-    fn editions() -> Editions {
+    fn one_file_with_one_table() -> Editions {
         let table = TableOutline {
             title: "Prover".to_owned(),
             rows: 2,
@@ -229,25 +229,36 @@ mod tests {
 
     #[test]
     fn editions_survive_a_round_trip() {
-        let editions = editions();
-        assert_eq!(Editions::decode(&editions.encode()), Ok(editions.clone()));
+        let editions = one_file_with_one_table();
         assert_eq!(editions.tables().count(), 1);
-        let iri = Editions::iri(&editions.dataset);
-        assert_eq!(Editions::dataset_of(&iri), Some(editions.dataset));
+        assert_eq!(Editions::decode(&editions.encode()), Ok(editions));
+    }
+
+    #[test]
+    fn the_iri_of_editions_names_their_dataset() {
+        let dataset = EntityId::from_bytes([3; 16]);
+        assert_eq!(Editions::dataset_of(&Editions::iri(&dataset)), Some(dataset));
         assert_eq!(Editions::dataset_of("urn:dela:editions:x"), None);
     }
 
     #[test]
-    fn unsafe_names_and_files_without_editions_are_rejected() {
-        for name in ["", ".", "..", "a/b", "a\\b", "C:x", " a", "a\nb", ".hidden", "a."] {
-            assert!(!is_file_name(name), "{name:?}");
-            let mut editions = editions();
-            editions.files[0].name = name.to_owned();
-            assert!(Editions::decode(&editions.encode()).is_err(), "{name:?}");
-        }
+    fn only_safe_file_names_are_accepted() {
         assert!(is_file_name("Badvatten 2024–2025 (prover).csv"));
-        let mut empty = editions();
-        empty.files[0].editions.clear();
-        assert!(Editions::decode(&empty.encode()).is_err());
+
+        for unsafe_name in ["", ".", "..", "a/b", "a\\b", "C:x", " a", "a\nb", ".hidden", "a."] {
+            let mut editions = one_file_with_one_table();
+            editions.files[0].name = unsafe_name.to_owned();
+
+            assert!(!is_file_name(unsafe_name), "{unsafe_name:?}");
+            assert!(Editions::decode(&editions.encode()).is_err(), "{unsafe_name:?}");
+        }
+    }
+
+    #[test]
+    fn a_file_without_editions_is_rejected() {
+        let mut editions = one_file_with_one_table();
+        editions.files[0].editions.clear();
+
+        assert!(Editions::decode(&editions.encode()).is_err());
     }
 }

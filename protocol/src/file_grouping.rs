@@ -132,7 +132,7 @@ impl FileGrouping {
 mod tests {
     use super::*;
 
-    fn grouping() -> FileGrouping {
+    fn valid_grouping() -> FileGrouping {
         let table = StatedTable {
             name: "t".to_owned(),
             parts: vec![Digest::from_bytes([1; 32])],
@@ -145,31 +145,51 @@ mod tests {
 
     #[test]
     fn the_encoding_is_fixed() {
-        let expected: [&[u8]; 6] = [
+        let grouping = FileGrouping {
+            dataset: EntityId::from_bytes([3; 16]),
+            tables: vec![StatedTable {
+                name: "t".to_owned(),
+                parts: vec![Digest::from_bytes([1; 32])],
+                patterns: vec!["*".to_owned()],
+                renamed: vec![("a".to_owned(), "b".to_owned())],
+            }],
+            separate: vec![Digest::from_bytes([2; 32])],
+        };
+        let cbor: [&[u8]; 6] = [
             b"\x83\x50",
-            &[3; 16],
+            &[3; 16], // the dataset
             b"\x81\x84\x61t\x81\x58\x20",
-            &[1; 32],
+            &[1; 32], // the table's part
             b"\x81\x61*\x81\x82\x61a\x61b\x81\x58\x20",
-            &[2; 32],
+            &[2; 32], // the separate part
         ];
-        assert_eq!(grouping().encode(), expected.concat());
-        assert_eq!(FileGrouping::decode(&expected.concat()), Ok(grouping()));
+
+        assert_eq!(grouping.encode(), cbor.concat());
+        assert_eq!(FileGrouping::decode(&cbor.concat()), Ok(grouping));
         assert_eq!(FileGrouping::KIND.number(), 15);
     }
 
     #[test]
     fn an_ambiguous_or_oversized_body_is_refused() {
-        let faults: [fn(&mut FileGrouping); 4] = [
-            |body| body.separate = body.tables[0].parts.clone(),
-            |body| body.tables[0].name = "*".to_owned(),
-            |body| body.tables.push(StatedTable { name: "t".to_owned(), ..StatedTable::default() }),
-            |body| body.tables[0].patterns.push("*".repeat(FILE_GROUPING_BYTES_MAX)),
+        type Spoil = fn(&mut FileGrouping);
+        let defects: [(&str, Spoil); 4] = [
+            ("a part both grouped and separate", |body| {
+                body.separate = body.tables[0].parts.clone();
+            }),
+            ("an invalid table name", |body| body.tables[0].name = "*".to_owned()),
+            ("two tables with one name", |body| {
+                let name = body.tables[0].name.clone();
+                body.tables.push(StatedTable { name, ..StatedTable::default() });
+            }),
+            ("too many bytes", |body| {
+                body.tables[0].patterns.push("*".repeat(FILE_GROUPING_BYTES_MAX));
+            }),
         ];
-        for fault in faults {
-            let mut body = grouping();
-            fault(&mut body);
-            assert!(FileGrouping::decode(&body.encode()).is_err());
+
+        for (defect, spoil) in defects {
+            let mut body = valid_grouping();
+            spoil(&mut body);
+            assert!(FileGrouping::decode(&body.encode()).is_err(), "{defect}");
         }
     }
 }

@@ -605,7 +605,7 @@ pub fn id(data: &[u8]) {
 mod tests {
     use super::*;
 
-    fn golden(text: &str) -> Vec<u8> {
+    fn decode_hex(text: &str) -> Vec<u8> {
         let digits: String = text.split_whitespace().collect();
         data_encoding::HEXLOWER.decode(digits.as_bytes()).unwrap()
     }
@@ -613,20 +613,27 @@ mod tests {
     /// Otherwise no fuzzer would get past a signature.
     #[test]
     fn the_golden_files_are_signed_by_the_fixture_agency() {
-        let record = golden(include_str!("../tests/golden/record-dataset.hex"));
+        let record = decode_hex(include_str!("../tests/golden/record-dataset.hex"));
         let record = Record::decode(record).unwrap();
         record.verify(&FIXTURE.agency, &FIXTURE.federation).unwrap();
-        let head = Head::decode(golden(include_str!("../tests/golden/head.hex"))).unwrap();
+        let head = Head::decode(decode_hex(include_str!("../tests/golden/head.hex"))).unwrap();
         head.verify(&FIXTURE.agency, &FIXTURE.federation).unwrap();
     }
 
     #[test]
-    fn the_harness_detects_a_violated_property() {
-        let forms: [(&[u8], &[u8], usize); 2] = [(b"a", b"b", 1), (b"ab", b"ab", 1)];
-        for (data, written, bytes_max) in forms {
-            std::panic::catch_unwind(|| assert_canonical(data, written, bytes_max)).unwrap_err();
-        }
-        let anything = |_| true;
-        std::panic::catch_unwind(|| signed_by_one_key(Domain::Record, b"", anything)).unwrap_err();
+    fn the_check_for_canonical_bytes_can_fail() {
+        let bytes_max = 1;
+        let reencoded_differently = || assert_canonical(b"a", b"b", bytes_max);
+        let too_long = || assert_canonical(b"ab", b"ab", bytes_max);
+
+        std::panic::catch_unwind(reencoded_differently).unwrap_err();
+        std::panic::catch_unwind(too_long).unwrap_err();
+    }
+
+    #[test]
+    fn the_check_for_signatures_catches_a_verifier_that_accepts_anything() {
+        let accept_anything = |_| true;
+        std::panic::catch_unwind(|| signed_by_one_key(Domain::Record, b"", accept_anything))
+            .unwrap_err();
     }
 }

@@ -86,20 +86,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_bodies_keep_their_bytes() {
-        let [signer, other] = [1, 2].map(|it| AgencyId::from_bytes([it; AgencyId::BYTES]));
-        let [read, published] = [3, 4].map(|it| Digest::from_bytes([it; 32]));
-        let start = [b"\x84\x65urn:x\x58\x20".as_slice(), other.as_bytes()].concat();
-        let consent = Handover::consent("urn:x", other, published).statement(&signer);
-        assert_eq!(
-            consent.iri,
-            format!("urn:dela:handover:consent:{}", EntityId::of(&signer, "urn:x"))
-        );
-        assert_eq!(consent.body, [start.as_slice(), b"\xf6\x58\x20", &[4; 32]].concat());
-        let copy = Handover::copied("urn:x", other, read, published).statement(&signer);
-        assert_eq!(
-            copy.body,
-            [start.as_slice(), b"\x82\x58\x20", &[3; 32], b"\x58\x20", &[4; 32], b"\xf6"].concat()
-        );
+    fn a_consent_keeps_its_iri_and_bytes() {
+        let signer = AgencyId::from_bytes([1; 32]);
+        let successor = AgencyId::from_bytes([2; 32]);
+        let accepted_copy = Digest::from_bytes([4; 32]);
+
+        let statement = Handover::consent("urn:x", successor, accepted_copy).statement(&signer);
+
+        let entity = EntityId::of(&signer, "urn:x");
+        assert_eq!(statement.iri, format!("urn:dela:handover:consent:{entity}"));
+        let cbor: [&[u8]; 4] = [b"\x84\x65urn:x\x58\x20", &[2; 32], b"\xf6\x58\x20", &[4; 32]];
+        assert_eq!(statement.body, cbor.concat());
+    }
+
+    #[test]
+    fn a_note_of_a_copy_keeps_its_bytes() {
+        let signer = AgencyId::from_bytes([1; 32]);
+        let predecessor = AgencyId::from_bytes([2; 32]);
+        let read = Digest::from_bytes([3; 32]);
+        let published = Digest::from_bytes([4; 32]);
+
+        let statement = Handover::copied("urn:x", predecessor, read, published).statement(&signer);
+
+        let cbor: [&[u8]; 7] = [
+            b"\x84\x65urn:x\x58\x20",
+            &[2; 32],
+            b"\x82\x58\x20",
+            &[3; 32],
+            b"\x58\x20",
+            &[4; 32],
+            b"\xf6",
+        ];
+        assert_eq!(statement.body, cbor.concat());
     }
 }

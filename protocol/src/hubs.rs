@@ -100,45 +100,61 @@ mod tests {
 
     use super::*;
 
-    fn hubs() -> Vec<NodeId> {
+    fn six_hubs() -> Vec<NodeId> {
         (0..6).map(|number| NodeId::from_bytes([number; 32])).collect()
     }
 
     #[test]
     fn leaves_spread_evenly_at_every_rotation() {
-        let mut leaves: Vec<_> = (0..300_u32).map(|it| HubChoice::new(&it.to_be_bytes())).collect();
-        for _ in 0..6 {
-            for hub in hubs() {
-                let load = leaves.iter().filter(|it| it.choose(&hubs()).contains(&hub)).count();
+        let hubs = six_hubs();
+        let mut leaves: Vec<_> =
+            (0..300_u32).map(|seed| HubChoice::new(&seed.to_be_bytes())).collect();
+
+        for _rotation in 0..6 {
+            for hub in &hubs {
+                // Each leaf chooses two hubs, so the mean load is 100.
+                let load = leaves.iter().filter(|leaf| leaf.choose(&hubs).contains(hub)).count();
                 assert!((70..=130).contains(&load), "{load}");
             }
             for leaf in &mut leaves {
-                leaf.rotate(&hubs());
+                leaf.rotate(&hubs);
             }
         }
     }
 
     #[test]
     fn a_leaf_keeps_its_first_hub_and_visits_all_others() {
+        let hubs = six_hubs();
         let mut leaf = HubChoice::new(b"leaf");
-        let mut met = BTreeSet::new();
-        let first = leaf.choose(&hubs()).first().copied();
-        for _ in 0..5 {
-            assert_eq!(leaf.choose(&hubs()).first().copied(), first);
-            met.extend(leaf.choose(&hubs()));
-            leaf.rotate(&hubs());
+        let first_hub = leaf.choose(&hubs)[0];
+
+        let mut visited = BTreeSet::new();
+        for _rotation in 0..5 {
+            let chosen = leaf.choose(&hubs);
+            assert_eq!(chosen[0], first_hub);
+            visited.extend(chosen);
+            leaf.rotate(&hubs);
         }
-        assert_eq!(Vec::from_iter(met), hubs());
+
+        assert_eq!(Vec::from_iter(visited), hubs);
     }
 
     #[test]
-    fn a_message_has_these_bytes_and_a_limit() {
+    fn a_role_message_keeps_its_bytes() {
         let addresses = vec!["a".to_owned()];
-        let mut message =
+        let message =
             RoleMessage { is_hub: Some(false), addresses, has_reached: None, machine: Some(7) };
+
         assert_eq!(message.encode(), [0x84, 0xf4, 0x81, 0x61, b'a', 0xf6, 7]);
-        assert_eq!(RoleMessage::decode(&message.encode()).as_ref(), Ok(&message));
-        message.addresses.resize(NODE_ADDRESSES_MAX + 1, String::new());
+        assert_eq!(RoleMessage::decode(&message.encode()), Ok(message));
+    }
+
+    #[test]
+    fn a_role_message_with_too_many_addresses_is_refused() {
+        let addresses = vec![String::new(); NODE_ADDRESSES_MAX + 1];
+        let message =
+            RoleMessage { is_hub: Some(false), addresses, has_reached: None, machine: Some(7) };
+
         assert!(RoleMessage::decode(&message.encode()).is_err());
     }
 }

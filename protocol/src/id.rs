@@ -309,9 +309,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_round_trips_and_a_parse_error_names_the_format() {
+    fn an_id_survives_a_round_trip_as_text() {
         let id = FederationId::open("dela");
         assert_eq!(id.to_string().parse::<FederationId>(), Ok(id));
+    }
+
+    #[test]
+    fn a_parse_error_names_the_format() {
         let error = "kattskott".parse::<EntityId>().unwrap_err();
         assert_eq!(
             error.to_string(),

@@ -353,62 +353,100 @@ mod tests {
     const ENTRY: EntityId = EntityId::from_bytes([3; 16]);
 
     /// The encoding of [`origin`].
-    const ORIGIN: &[u8] = b"\x84\x84\x61p\xf6\xf6\xf6\x84\x61o\xf6\xf6\xf6\xf6\xf6";
+    const ENCODED_ORIGIN: &[u8] = b"\x84\x84\x61p\xf6\xf6\xf6\x84\x61o\xf6\xf6\xf6\xf6\xf6";
 
     fn origin() -> Origin {
         Origin { publisher: Party::named("p"), owner: Party::named("o"), ..Origin::default() }
     }
 
-    fn batch() -> MarkBatch {
+    fn batch_of_one_mark() -> MarkBatch {
         let entries = vec![Mark::new(ENTRY, Timestamp::from_millis(5), true)];
         let group = MarkGroup { origin: origin(), entries, yielded: Vec::new() };
         MarkBatch { slot: 7, groups: vec![group] }
     }
 
-    fn assert_encoding<T>(body: &T, kind: u8, iri: &str, bytes: &[&[u8]])
-    where
-        T: ListingBody + PartialEq + core::fmt::Debug,
-    {
-        let statement = body.statement();
-        assert_eq!((statement.kind.number(), &*statement.iri), (kind, iri));
-        assert_eq!(statement.body, bytes.concat());
-        assert_eq!(T::decode(&statement.body).as_ref(), Some(body));
+    #[test]
+    fn a_batch_of_marks_keeps_its_encoding() {
+        let is_dataset = true;
+        let entries =
+            vec![Mark::new(EntityId::from_bytes([3; 16]), Timestamp::from_millis(5), is_dataset)];
+        let group = MarkGroup { origin: origin(), entries, yielded: Vec::new() };
+        let batch = MarkBatch { slot: 7, groups: vec![group] };
+
+        let statement = batch.statement();
+
+        let cbor =
+            [b"\x82\x07\x81\x83", ENCODED_ORIGIN, b"\x81\x83\x50", &[3; 16], b"\x05\xf5\x80"];
+        assert_eq!(statement.kind.number(), 16);
+        assert_eq!(statement.iri, "urn:dela:listed:7");
+        assert_eq!(statement.body, cbor.concat());
+        assert_eq!(MarkBatch::decode(&statement.body), Some(batch));
     }
 
     #[test]
-    fn the_encodings_are_fixed() {
-        let bytes = [b"\x82\x07\x81\x83", ORIGIN, b"\x81\x83\x50", &[3; 16], b"\x05\xf5\x80"];
-        assert_encoding(&batch(), 16, "urn:dela:listed:7", &bytes);
-
+    fn decisions_about_organisations_keep_their_encoding() {
+        let is_same = true;
         let decisions = OrganisationDecisions {
             aliases: vec![("a".to_owned(), "b".to_owned())],
-            members: vec![MemberDecision::new(origin(), AgencyId::from_bytes([4; 32]), true)],
+            members: vec![MemberDecision::new(origin(), AgencyId::from_bytes([4; 32]), is_same)],
         };
-        let bytes = [b"\x82\x81\x82\x61a\x61b\x81\x83", ORIGIN, b"\x58\x20", &[4; 32], b"\xf5"];
-        assert_encoding(&decisions, 17, "urn:dela:organisations", &bytes);
 
+        let statement = decisions.statement();
+
+        let cbor =
+            [b"\x82\x81\x82\x61a\x61b\x81\x83", ENCODED_ORIGIN, b"\x58\x20", &[4; 32], b"\xf5"];
+        assert_eq!(statement.kind.number(), 17);
+        assert_eq!(statement.iri, "urn:dela:organisations");
+        assert_eq!(statement.body, cbor.concat());
+        assert_eq!(OrganisationDecisions::decode(&statement.body), Some(decisions));
+    }
+
+    #[test]
+    fn an_attachment_keeps_its_encoding() {
+        let dataset = EntityId::from_bytes([3; 16]);
         let attachment =
-            Attachment { specifications: vec!["s".to_owned()], ..Attachment::new(ENTRY) };
-        let iri = format!("urn:dela:attached:{ENTRY}");
-        assert_encoding(&attachment, 18, &iri, &[b"\x83\x50", &[3; 16], b"\x81\x61s\x80"]);
+            Attachment { specifications: vec!["s".to_owned()], ..Attachment::new(dataset) };
 
+        let statement = attachment.statement();
+
+        let cbor: [&[u8]; 3] = [b"\x83\x50", &[3; 16], b"\x81\x61s\x80"];
+        assert_eq!(statement.kind.number(), 18);
+        assert_eq!(statement.iri, format!("urn:dela:attached:{dataset}"));
+        assert_eq!(statement.body, cbor.concat());
+        assert_eq!(Attachment::decode(&statement.body), Some(attachment));
+    }
+
+    #[test]
+    fn a_months_organisations_keep_their_encoding() {
         let counted = CountedOrganisation { listed_datasets: 2, ..CountedOrganisation::default() };
         let month = MonthlyOrganisations::new("2026-12".to_owned(), vec![counted]);
-        let bytes: [&[u8]; 2] = [b"\x82\x672026-12", b"\x81\x85\x60\x60\xf4\x02\x80"];
-        assert_encoding(&month, 19, "urn:dela:organisations:2026-12", &bytes);
+
+        let statement = month.statement();
+
+        let cbor: [&[u8]; 2] = [b"\x82\x672026-12", b"\x81\x85\x60\x60\xf4\x02\x80"];
+        assert_eq!(statement.kind.number(), 19);
+        assert_eq!(statement.iri, "urn:dela:organisations:2026-12");
+        assert_eq!(statement.body, cbor.concat());
+        assert_eq!(MonthlyOrganisations::decode(&statement.body), Some(month));
     }
 
     #[test]
     fn a_body_beyond_its_limits_is_ignored() {
-        let faults: [fn(&mut MarkGroup); 3] = [
-            |group| group.origin.publisher.name.clear(),
-            |group| group.origin.email = Some("a".repeat(LISTING_TEXT_BYTES_MAX + 1)),
-            |group| group.yielded = vec![(ENTRY, ENTRY); LISTING_BYTES_MAX / 32],
+        type Spoil = fn(&mut MarkGroup);
+        let defects: [(&str, Spoil); 3] = [
+            ("a publisher without a name", |group| group.origin.publisher.name.clear()),
+            ("too long a text", |group| {
+                group.origin.email = Some("a".repeat(LISTING_TEXT_BYTES_MAX + 1));
+            }),
+            ("too many bytes", |group| {
+                group.yielded = vec![(ENTRY, ENTRY); LISTING_BYTES_MAX / 32];
+            }),
         ];
-        for fault in faults {
-            let mut body = batch();
-            fault(&mut body.groups[0]);
-            assert_eq!(MarkBatch::decode(&body.statement().body), None);
+
+        for (defect, spoil) in defects {
+            let mut batch = batch_of_one_mark();
+            spoil(&mut batch.groups[0]);
+            assert_eq!(MarkBatch::decode(&batch.statement().body), None, "{defect}");
         }
     }
 }

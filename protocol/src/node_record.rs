@@ -189,7 +189,7 @@ mod tests {
         FederationId::open("test")
     }
 
-    fn statement() -> NodeStatement {
+    fn valid_statement() -> NodeStatement {
         NodeStatement {
             agency: Some(AgencyId::from_bytes([7; 32])),
             addresses: vec!["/dns/node.example.se/tcp/4801".to_owned()],
@@ -203,62 +203,92 @@ mod tests {
     }
 
     #[test]
-    fn a_record_keeps_its_content_and_is_valid_only_in_its_federation() {
-        let record = sign(&statement()).unwrap();
-        assert_eq!(record.verify(&federation()), Ok(()));
-        assert_eq!(record.agency(), statement().agency);
-        assert_eq!(record.addresses(), statement().addresses);
-        assert_eq!(record.lifetime(), NODE_RECORD_LIFETIME_MAX);
-        let other = record.verify(&FederationId::open("other"));
-        assert_eq!(other, Err(NodeRecordError::Signature(KeyError::BadSignature)));
+    fn a_record_keeps_its_content() {
+        let statement = valid_statement();
+
+        let record = sign(&statement).unwrap();
+
+        assert_eq!(record.agency(), statement.agency);
+        assert_eq!(record.addresses(), statement.addresses);
+        assert_eq!(record.lifetime(), statement.expires_at.since(statement.issued_at));
     }
 
     #[test]
-    fn nobody_can_change_a_record_or_sign_for_another_node() {
-        let record = sign(&statement()).unwrap();
-        let address = record.bytes().windows(4).position(|four| four == b"node").unwrap();
-        let mut changed = record.bytes().to_vec();
-        changed[address] = b'm';
-        let changed = NodeRecord::decode(changed).unwrap();
+    fn a_record_is_valid_only_in_its_federation() {
+        let record = sign(&valid_statement()).unwrap();
+
+        assert_eq!(record.verify(&federation()), Ok(()));
+        let elsewhere = record.verify(&FederationId::open("other"));
+        assert_eq!(elsewhere, Err(NodeRecordError::Signature(KeyError::BadSignature)));
+    }
+
+    /// Returns a record with the first occurrence of `old` overwritten, and its signature unchanged.
+    fn overwrite_bytes(record: &NodeRecord, old: &[u8], new: &[u8]) -> NodeRecord {
+        let mut bytes = record.bytes().to_vec();
+        let offset = bytes.windows(old.len()).position(|window| window == old).unwrap();
+        bytes[offset..offset + old.len()].copy_from_slice(new);
+        NodeRecord::decode(bytes).unwrap()
+    }
+
+    #[test]
+    fn a_record_with_a_changed_address_fails_verification() {
+        let addresses = vec!["/dns/node.example.se/tcp/4801".to_owned()];
+        let record = sign(&NodeStatement { addresses, ..valid_statement() }).unwrap();
+
+        let changed = overwrite_bytes(&record, b"node", b"mode");
+
         assert_eq!(changed.addresses(), ["/dns/mode.example.se/tcp/4801"]);
         assert!(changed.verify(&federation()).is_err());
-
-        let mut grafted = record.bytes().to_vec();
-        let node = *record.node().as_bytes();
-        let at = grafted.windows(32).position(|bytes| bytes == node).unwrap();
-        let another = SecretKey::from_bytes(&[6; 32]).public();
-        grafted[at..at + 32].copy_from_slice(another.as_bytes());
-        assert!(NodeRecord::decode(grafted).unwrap().verify(&federation()).is_err());
     }
 
     #[test]
-    fn a_record_beyond_the_limits_is_rejected() {
-        let refused = |change: fn(&mut NodeStatement)| {
-            let mut statement = statement();
-            change(&mut statement);
-            sign(&statement).unwrap_err().to_string()
-        };
-        let many = refused(|it| it.addresses = vec!["/x".to_owned(); NODE_ADDRESSES_MAX + 1]);
-        assert!(many.contains("too many addresses"), "{many}");
-        let long = refused(|it| it.addresses = vec!["x".repeat(NODE_ADDRESS_BYTES_MAX + 1)]);
-        assert!(long.contains("address is too long"), "{long}");
-        let both = refused(|it| {
-            it.addresses = vec!["x".repeat(NODE_ADDRESS_BYTES_MAX); NODE_ADDRESSES_MAX];
-        });
-        assert!(both.contains("at most 1024 are allowed"), "{both}");
-        let late = refused(|it| it.expires_at = it.expires_at.after(Duration::from_millis(1)));
-        assert!(late.contains("too far after"), "{late}");
-        assert!(refused(|it| it.expires_at = it.issued_at).contains("before the issue"));
+    fn a_record_cannot_be_attributed_to_another_node() {
+        let record = sign(&valid_statement()).unwrap();
+        let other_node = SecretKey::from_bytes(&[6; 32]).public();
+
+        let changed = overwrite_bytes(&record, record.node().as_bytes(), other_node.as_bytes());
+
+        assert!(changed.verify(&federation()).is_err());
+    }
+
+    #[test]
+    fn addresses_beyond_the_limits_are_rejected() {
+        let longest = "x".repeat(NODE_ADDRESS_BYTES_MAX);
+        for (addresses, reason) in [
+            (vec!["/x".to_owned(); NODE_ADDRESSES_MAX + 1], "too many addresses"),
+            (vec!["x".repeat(NODE_ADDRESS_BYTES_MAX + 1)], "address is too long"),
+            // Each is within its limit, but the record has too many bytes.
+            (vec![longest; NODE_ADDRESSES_MAX], "at most 1024 are allowed"),
+        ] {
+            let error = sign(&NodeStatement { addresses, ..valid_statement() }).unwrap_err();
+            assert!(error.to_string().contains(reason), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_lifetime_of_zero_or_beyond_the_limit_is_rejected() {
+        let too_long = NODE_RECORD_LIFETIME_MAX + Duration::from_millis(1);
+        for (lifetime, reason) in
+            [(Duration::ZERO, "before the issue"), (too_long, "too far after")]
+        {
+            let expires_at = NOW.after(lifetime);
+            let statement = NodeStatement { issued_at: NOW, expires_at, ..valid_statement() };
+
+            let error = sign(&statement).unwrap_err();
+
+            assert!(error.to_string().contains(reason), "{error}");
+        }
     }
 
     #[test]
     fn a_record_is_valid_from_a_day_before_signing_until_it_expires() {
-        let record = sign(&statement()).unwrap();
-        let early = Timestamp::from_millis(NOW.as_millis() - 24 * 60 * 60 * 1_000);
-        assert_eq!(record.check_time(early), Ok(()));
-        let earlier = Timestamp::from_millis(early.as_millis() - 1);
-        assert_eq!(record.check_time(earlier), Err(NodeRecordError::Future(NOW)));
-        let end = record.expires_at();
-        assert_eq!(record.check_time(end), Err(NodeRecordError::Expired(end)));
+        let record = sign(&NodeStatement { issued_at: NOW, ..valid_statement() }).unwrap();
+        let day_before = Timestamp::from_millis(NOW.as_millis() - 24 * 60 * 60 * 1_000);
+        let just_too_early = Timestamp::from_millis(day_before.as_millis() - 1);
+        let expiry = record.expires_at();
+
+        assert_eq!(record.check_time(just_too_early), Err(NodeRecordError::Future(NOW)));
+        assert_eq!(record.check_time(day_before), Ok(()));
+        assert_eq!(record.check_time(expiry), Err(NodeRecordError::Expired(expiry)));
     }
 }

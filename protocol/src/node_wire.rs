@@ -194,29 +194,38 @@ mod tests {
 
     #[test]
     fn one_other_record_changes_the_root_and_one_bucket() {
-        let nodes: Vec<NodeId> = (0..200).map(|n| NodeId::from_bytes([n; 32])).collect();
-        let id = |n: u8| NodeRecordId::of(&[n]);
-        let ids: Vec<NodeRecordId> = (0..200).map(id).collect();
-        let before = bucket_digests(nodes.iter().zip(&ids));
-        let mut changed = ids;
-        changed[9] = id(250);
-        let after = bucket_digests(nodes.iter().zip(&changed));
+        // A node's bucket is the first byte of its id.
+        let nodes: Vec<NodeId> = (0..200).map(|byte| NodeId::from_bytes([byte; 32])).collect();
+        let mut records: Vec<NodeRecordId> =
+            (0..200).map(|byte| NodeRecordId::of(&[byte])).collect();
+        let before = bucket_digests(nodes.iter().zip(&records));
+
+        records[9] = NodeRecordId::of(&[250]);
+        let after = bucket_digests(nodes.iter().zip(&records));
+
         assert_ne!(root(&before), root(&after));
-        let differing: Vec<usize> = (0..BUCKETS).filter(|at| before[*at] != after[*at]).collect();
-        assert_eq!(differing, [9]);
-        assert_eq!(after[200], [0; 8], "an empty bucket");
+        let changed: Vec<usize> =
+            (0..BUCKETS).filter(|&bucket| before[bucket] != after[bucket]).collect();
+        assert_eq!(changed, [9]);
+        assert_eq!(after[200], [0; 8], "an empty bucket is all zeros");
     }
 
     #[test]
-    fn lists_longer_than_their_limits_are_refused() {
+    fn a_request_with_too_many_known_nodes_is_refused() {
         let known = Known(ByteArray::new([1; 8]), Timestamp::default(), ByteArray::new([2; 8]));
         let request = |count| NodesRequest::Newer { buckets: vec![1], known: vec![known; count] };
+
         assert!(NodesRequest::decode(&request(NODES_MAX).encode()).is_ok());
         assert!(NodesRequest::decode(&request(NODES_MAX + 1).encode()).is_err());
+    }
+
+    #[test]
+    fn a_response_with_too_many_records_is_refused() {
         let response = |count| NodesResponse::Records { records: vec![vec![0]; count], more: true };
-        let fits = NODE_RECORDS_PER_MESSAGE_MAX;
-        let more = NODE_RECORDS_PER_MESSAGE_MAX + 1;
-        assert!(NodesResponse::decode(&response(fits).encode()).is_ok());
-        assert!(NodesResponse::decode(&response(more).encode()).is_err());
+
+        assert!(NodesResponse::decode(&response(NODE_RECORDS_PER_MESSAGE_MAX).encode()).is_ok());
+        assert!(
+            NodesResponse::decode(&response(NODE_RECORDS_PER_MESSAGE_MAX + 1).encode()).is_err()
+        );
     }
 }

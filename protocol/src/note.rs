@@ -340,7 +340,7 @@ impl Note {
 mod tests {
     use super::*;
 
-    fn whole(kind: NoteKind) -> Note {
+    fn note_with_every_field(kind: NoteKind) -> Note {
         let text = |text: &str, language: &str| Text {
             text: text.to_owned(),
             language: Some(language.to_owned()),
@@ -370,7 +370,7 @@ mod tests {
     #[test]
     fn a_note_survives_a_round_trip() {
         for kind in NoteKind::ALL {
-            for note in [whole(kind), Note::new("urn:dela:note", kind)] {
+            for note in [note_with_every_field(kind), Note::new("urn:dela:note", kind)] {
                 let description = note.describe().unwrap();
                 assert_eq!(Note::of(&description), Some(note));
                 assert_eq!(Description::decode(&description.encode()), Ok(description));

@@ -134,36 +134,65 @@ pub(crate) fn fold(leaves: &[ChainingValue]) -> ChainingValue {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_hashes_of_the_pieces_fold_into_the_hash_of_the_file() {
-        let piece = usize::try_from(PIECE_BYTES).unwrap();
-        let file: Vec<u8> = (0..5 * piece + 77).map(|n| u8::try_from(n % 251).unwrap()).collect();
-        for length in [0, 1, piece - 1, piece, piece + 1, 2 * piece, 3 * piece + 5, file.len()] {
-            let file = &file[..length];
-            let name = FileId::from_bytes(*blake3::hash(file).as_bytes());
+    /// A file with its id and the hashes of its pieces.
+    struct TestFile {
+        content: Vec<u8>,
+        id: FileId,
+        bytes: u64,
+        leaves: Leaves,
+    }
+
+    /// Returns files with lengths around the boundaries of pieces.
+    fn files_of_every_shape() -> [TestFile; 8] {
+        let piece = piece_bytes();
+        let longest: Vec<u8> =
+            (0..5 * piece + 77).map(|n| u8::try_from(n % 251).unwrap()).collect();
+        [0, 1, piece - 1, piece, piece + 1, 2 * piece, 3 * piece + 5, longest.len()].map(|length| {
+            let content = longest[..length].to_vec();
+            let id = FileId::from_bytes(*blake3::hash(&content).as_bytes());
             let mut leaves = Leaves::default();
-            file.chunks(piece).for_each(|piece| leaves.push(piece));
-            if file.is_empty() {
+            content.chunks(piece).for_each(|piece| leaves.push(piece));
+            if content.is_empty() {
                 leaves.push(&[]);
             }
-            let bytes = u64::try_from(length).unwrap();
-            assert_eq!(Leaves::read(&leaves.bytes(), &name, bytes), Some(leaves.clone()));
-            for (number, piece) in file.chunks(piece).enumerate() {
-                assert!(leaves.has(number, piece, &name), "{length}");
-                assert!(!leaves.has(number + 1, piece, &name), "in another place");
+            TestFile { content, id, bytes: u64::try_from(length).unwrap(), leaves }
+        })
+    }
+
+    fn piece_bytes() -> usize {
+        usize::try_from(PIECE_BYTES).unwrap()
+    }
+
+    #[test]
+    fn the_hashes_of_the_pieces_must_fold_into_the_id_of_the_file() {
+        for TestFile { id, bytes, leaves, .. } in files_of_every_shape() {
+            let hashes = leaves.bytes();
+            assert_eq!(Leaves::read(&hashes, &id, bytes), Some(leaves));
+            assert_eq!(Leaves::read(&hashes, &id, bytes + 2 * PIECE_BYTES), None, "a wrong size");
+
+            // The hash of a single piece can be checked only against its content.
+            if bytes > PIECE_BYTES {
+                let mut forged = hashes;
+                forged[3] ^= 1;
+                assert_eq!(Leaves::read(&forged, &id, bytes), None);
+            }
+        }
+    }
+
+    #[test]
+    fn a_piece_is_accepted_only_unchanged_and_in_its_place() {
+        for TestFile { content, id, bytes, leaves } in files_of_every_shape() {
+            for (number, piece) in content.chunks(piece_bytes()).enumerate() {
                 let mut changed = piece.to_vec();
                 changed[0] ^= 1;
-                assert!(!leaves.has(number, &changed, &name), "changed");
-                assert!(!leaves.has(number, &[], &name), "none at all");
-                changed.resize(piece.len() + usize::try_from(PIECE_BYTES).unwrap(), 0);
-                assert!(!leaves.has(number, &changed, &name), "too long");
+                let too_long = [changed.clone(), vec![0; piece_bytes()]].concat();
+
+                assert!(leaves.has(number, piece, &id), "piece {number} of {bytes} bytes");
+                assert!(!leaves.has(number + 1, piece, &id));
+                assert!(!leaves.has(number, &changed, &id));
+                assert!(!leaves.has(number, &[], &id));
+                assert!(!leaves.has(number, &too_long, &id));
             }
-            if length > piece {
-                let mut forged = leaves.bytes();
-                forged[3] ^= 1;
-                assert_eq!(Leaves::read(&forged, &name, bytes), None);
-            }
-            assert_eq!(Leaves::read(&leaves.bytes(), &name, bytes + 2 * PIECE_BYTES), None);
         }
     }
 

@@ -156,34 +156,59 @@ mod tests {
     fn a_run_that_reappears_belongs_to_another_node_with_the_same_identity() {
         let mut lives = Lives::default();
         let node = NodeId::from_bytes([1; 32]);
-        let seen = [1, 1, 2, 2, 3].map(|life| lives.see(node, life, NOW));
-        assert_eq!(seen, [false; 5], "it was started again");
-        let seen = [2, 3].map(|life| lives.see(node, life, NOW));
-        assert_eq!(seen, [true; 2]);
-        assert!(!lives.see(node, 3, NOW.after(DOUBLE_REMEMBERED)), "the other has been stopped");
+        let mut is_duplicate_after_seeing = |run, now| lives.see(node, run, now);
+
+        for run in [1, 1, 2, 2, 3] {
+            assert!(!is_duplicate_after_seeing(run, NOW), "a new run is only a restart");
+        }
+
+        assert!(is_duplicate_after_seeing(2, NOW));
+        assert!(is_duplicate_after_seeing(3, NOW));
+
+        let later = NOW.after(DOUBLE_REMEMBERED);
+        assert!(!is_duplicate_after_seeing(3, later), "run 2 has not been seen since");
     }
 
     #[test]
     fn the_number_of_tracked_nodes_is_limited() {
         let mut lives = Lives::default();
+        let run = 1;
+
         for number in 0..LIVES_MAX + 5 {
             let mut id = [0; 32];
             id[..8].copy_from_slice(&number.to_be_bytes());
-            lives.see(NodeId::from_bytes(id), 1, NOW.after(Duration::from_secs(1)));
+            lives.see(NodeId::from_bytes(id), run, NOW.after(Duration::from_secs(1)));
         }
+
         assert_eq!(lives.0.len(), LIVES_MAX);
     }
 
     #[test]
     fn one_dishonest_peer_causes_no_clock_warning() {
-        let [near, far] = [3, 90_000].map(Duration::from_secs);
-        let compared = [Clock::Behind(far), Clock::Ahead(near), Clock::Behind(near)];
-        assert_eq!(Clock::median(compared), Some(Clock::Behind(near)));
+        let near = Duration::from_secs(3);
+        let far = Duration::from_secs(90_000);
+
+        let of_three_peers =
+            Clock::median([Clock::Behind(far), Clock::Ahead(near), Clock::Behind(near)]);
+        assert_eq!(of_three_peers, Some(Clock::Behind(near)));
+
         for lie in [Clock::Ahead(far), Clock::Behind(far)] {
-            assert_eq!(Clock::median([lie, Clock::Ahead(near)]), Some(Clock::Ahead(near)));
+            let of_two_peers = Clock::median([lie, Clock::Ahead(near)]);
+            assert_eq!(of_two_peers, Some(Clock::Ahead(near)));
         }
+    }
+
+    #[test]
+    fn no_peers_give_no_median() {
         assert_eq!(Clock::median([]), None);
-        assert_eq!(Clock::beside(NOW.after(far), NOW).to_string(), "25 hours ahead of");
-        assert_eq!(Clock::beside(NOW, NOW.after(near)).to_string(), "3 seconds behind");
+    }
+
+    #[test]
+    fn a_clocks_offset_is_described_in_words() {
+        let ahead = Clock::beside(NOW.after(Duration::from_hours(25)), NOW);
+        let behind = Clock::beside(NOW, NOW.after(Duration::from_secs(3)));
+
+        assert_eq!(ahead.to_string(), "25 hours ahead of");
+        assert_eq!(behind.to_string(), "3 seconds behind");
     }
 }

@@ -97,18 +97,26 @@ mod tests {
     }
 
     #[test]
-    fn order_does_not_matter_and_removal_undoes_addition() {
+    fn the_order_of_additions_does_not_matter() {
         let mut forward = SetDigest::empty();
         let mut backward = SetDigest::empty();
+
         for number in 0..50 {
             forward.add(&record(number));
             backward.add(&record(49 - number));
         }
+
         assert_eq!(forward, backward);
-        for number in 0..50 {
-            forward.remove(&record(number));
-        }
-        assert_eq!(forward, SetDigest::empty());
+    }
+
+    #[test]
+    fn removal_undoes_addition() {
+        let mut set = SetDigest::empty();
+
+        (0..50).for_each(|number| set.add(&record(number)));
+        (0..50).for_each(|number| set.remove(&record(number)));
+
+        assert_eq!(set, SetDigest::empty());
     }
 
     #[test]

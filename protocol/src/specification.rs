@@ -169,9 +169,7 @@ pub enum Field {
 mod tests {
     use super::*;
 
-    const AGENCY: AgencyId = AgencyId::from_bytes([2; AgencyId::BYTES]);
-
-    fn body() -> SpecificationBody {
+    fn valid_body() -> SpecificationBody {
         SpecificationBody {
             key: [3; 16],
             title: "Bad".to_owned(),
@@ -184,57 +182,85 @@ mod tests {
 
     #[test]
     fn the_encoding_is_fixed() {
-        let golden = [&[0x86, 0x50][..], &[3; 16], b"\x63Bad\x63a\nb\x631.0\x81\x65urn:x\x42{}"];
-        assert_eq!(body().encode(), golden.concat());
-        assert_eq!(SpecificationBody::decode(&golden.concat()), Ok(body()));
+        let body = SpecificationBody {
+            key: [3; 16],
+            title: "Bad".to_owned(),
+            description: "a\nb".to_owned(),
+            version: "1.0".to_owned(),
+            iris: vec!["urn:x".to_owned()],
+            definition: b"{}".to_vec(),
+        };
+        let cbor =
+            [&[0x86, 0x50][..], &[3; 16], b"\x63Bad\x63a\nb\x631.0\x81\x65urn:x\x42{}"].concat();
+
+        assert_eq!(body.encode(), cbor);
+        assert_eq!(SpecificationBody::decode(&cbor), Ok(body));
         assert_eq!(SpecificationBody::KIND.number(), 11);
-        // The first half of the BLAKE3 hash of no bytes.
-        let key = HEXLOWER.encode(&SpecificationBody::key_of(""));
-        assert_eq!(key, "af1349b9f5f9a1a6a0404dea36dcc949");
+    }
+
+    #[test]
+    fn a_key_is_the_first_half_of_a_blake3_hash() {
+        let key_of_nothing = HEXLOWER.encode(&SpecificationBody::key_of(""));
+        assert_eq!(key_of_nothing, "af1349b9f5f9a1a6a0404dea36dcc949");
     }
 
     #[test]
     fn the_iri_names_the_author_and_the_key() {
-        let iri = body().iri(&AGENCY);
+        let author = AgencyId::from_bytes([2; AgencyId::BYTES]);
+        let other_agency = AgencyId::from_bytes([1; AgencyId::BYTES]);
+        let body = SpecificationBody { key: [3; 16], ..valid_body() };
+
+        let iri = body.iri(&author);
+
         assert_eq!(iri, format!("urn:dela:specification:{}:{}", "02".repeat(32), "03".repeat(16)));
-        assert_eq!(SpecificationBody::key_in(&iri, &AGENCY), Some([3; 16]));
-        let other = AgencyId::from_bytes([1; AgencyId::BYTES]);
-        assert_eq!(SpecificationBody::key_in(&iri, &other), None);
+        assert_eq!(SpecificationBody::key_in(&iri, &author), Some(body.key));
+        assert_eq!(SpecificationBody::key_in(&iri, &other_agency), None);
     }
 
     #[test]
     fn a_body_at_every_limit_fits_a_record() {
-        let iri = format!("urn:{}", "x".repeat(SPECIFICATION_IRI_BYTES_MAX - 4));
+        let four_byte_char = "𝔞";
+        let longest_iri = format!("urn:{}", "x".repeat(SPECIFICATION_IRI_BYTES_MAX - "urn:".len()));
         let largest = SpecificationBody {
             key: [0; 16],
-            title: "𝔞".repeat(SPECIFICATION_TITLE_CHARS_MAX),
-            description: "𝔞".repeat(SPECIFICATION_DESCRIPTION_CHARS_MAX),
-            version: "𝔞".repeat(SPECIFICATION_VERSION_CHARS_MAX),
-            iris: vec![iri; SPECIFICATION_IRIS_MAX],
+            title: four_byte_char.repeat(SPECIFICATION_TITLE_CHARS_MAX),
+            description: four_byte_char.repeat(SPECIFICATION_DESCRIPTION_CHARS_MAX),
+            version: four_byte_char.repeat(SPECIFICATION_VERSION_CHARS_MAX),
+            iris: vec![longest_iri; SPECIFICATION_IRIS_MAX],
             definition: vec![0; SPECIFICATION_DEFINITION_BYTES_MAX],
         };
-        assert!(largest.encode().len() <= crate::limits::DESCRIPTION_BYTES_MAX);
-        assert_eq!(SpecificationBody::decode(&largest.encode()), Ok(largest));
+
+        let encoded = largest.encode();
+
+        assert!(encoded.len() <= crate::limits::DESCRIPTION_BYTES_MAX);
+        assert_eq!(SpecificationBody::decode(&encoded), Ok(largest));
     }
 
     #[test]
     fn a_field_beyond_its_limits_is_refused() {
-        let long = |max: usize| "x".repeat(max + 1);
-        let iris = |iris: Vec<String>| SpecificationBody { iris, ..body() };
-        let title = |title: String| SpecificationBody { title, ..body() };
-        let description = long(SPECIFICATION_DESCRIPTION_CHARS_MAX);
-        let version = long(SPECIFICATION_VERSION_CHARS_MAX);
-        let definition = long(SPECIFICATION_DEFINITION_BYTES_MAX).into_bytes();
-        for (field, body) in [
-            (Field::Title, title(" ".to_owned())),
-            (Field::Title, title("a\u{202e}b".to_owned())),
-            (Field::Title, title(long(SPECIFICATION_TITLE_CHARS_MAX))),
-            (Field::Description, SpecificationBody { description, ..body() }),
-            (Field::Version, SpecificationBody { version, ..body() }),
-            (Field::Iris, iris(vec!["urn:a b".to_owned()])),
-            (Field::Iris, iris(vec!["urn:x".to_owned(); SPECIFICATION_IRIS_MAX + 1])),
-            (Field::Definition, SpecificationBody { definition, ..body() }),
-        ] {
+        type Spoil = fn(&mut SpecificationBody);
+        fn longer_than(max: usize) -> String {
+            "x".repeat(max + 1)
+        }
+        let defects: [(Field, Spoil); 8] = [
+            (Field::Title, |body| body.title = " ".to_owned()),
+            (Field::Title, |body| body.title = "a\u{202e}b".to_owned()),
+            (Field::Title, |body| body.title = longer_than(SPECIFICATION_TITLE_CHARS_MAX)),
+            (Field::Description, |body| {
+                body.description = longer_than(SPECIFICATION_DESCRIPTION_CHARS_MAX);
+            }),
+            (Field::Version, |body| body.version = longer_than(SPECIFICATION_VERSION_CHARS_MAX)),
+            (Field::Iris, |body| body.iris = vec!["urn:a b".to_owned()]),
+            (Field::Iris, |body| body.iris = vec!["urn:x".to_owned(); SPECIFICATION_IRIS_MAX + 1]),
+            (Field::Definition, |body| {
+                body.definition = longer_than(SPECIFICATION_DEFINITION_BYTES_MAX).into_bytes();
+            }),
+        ];
+
+        for (field, spoil) in defects {
+            let mut body = valid_body();
+            spoil(&mut body);
+
             assert_eq!(body.invalid_field(), Some(field));
             assert!(SpecificationBody::decode(&body.encode()).is_err(), "{field:?}");
         }

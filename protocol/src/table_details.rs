@@ -245,7 +245,7 @@ impl TableDetails {
 mod tests {
     use super::*;
 
-    fn details() -> TableDetails {
+    fn details_with_one_part_for_days_0_to_30() -> TableDetails {
         let part = StatedPart {
             file: Digest::from_bytes([1; 32]),
             period: Some((0, 30)),
@@ -263,41 +263,50 @@ mod tests {
         TableDetails { dataset: EntityId::from_bytes([3; 16]), tables: vec![table], moved }
     }
 
-    fn parts(body: &mut TableDetails) -> &mut Vec<StatedPart> {
+    fn parts_mut(body: &mut TableDetails) -> &mut Vec<StatedPart> {
         &mut body.tables[0].calendar.as_mut().unwrap().parts
     }
 
     #[test]
     fn the_encoding_is_fixed() {
-        let expected: [&[u8]; 8] = [
+        let details = details_with_one_part_for_days_0_to_30();
+        let cbor: [&[u8]; 8] = [
             b"\x83\x50",
-            &[3; 16],
+            &[3; 16], // the dataset
             b"\x81\x84\x61t\xf6\x83\x65month\xf4\x81\x84\x58\x20",
-            &[1; 32],
+            &[1; 32], // the part's file
             b"\x82\x00\x18\x1e\x82\x00\x0b\xf5\xf4\x81\x82\x58\x20",
-            &[2; 32],
+            &[2; 32], // the first file of a move
             b"\x58\x20",
-            &[4; 32],
+            &[4; 32], // the second file of the move
         ];
-        assert_eq!(details().encode(), expected.concat());
-        assert_eq!(TableDetails::decode(&expected.concat()), Ok(details()));
+
+        assert_eq!(details.encode(), cbor.concat());
+        assert_eq!(TableDetails::decode(&cbor.concat()), Ok(details));
         assert_eq!(TableDetails::KIND.number(), 20);
     }
 
     #[test]
     fn an_ambiguous_or_oversized_body_is_refused() {
-        let faults: [fn(&mut TableDetails); 6] = [
-            |body| body.tables[0].name = "*".to_owned(),
-            |body| parts(body).push(StatedPart::new(Digest::from_bytes([1; 32]))),
-            |body| parts(body)[0].period = Some((30, 0)),
-            |body| parts(body)[0].period = Some((0, i64::MAX)),
-            |body| parts(body)[0].covered = Some((0, 31)),
-            |body| body.moved = vec![body.moved[0]; TABLE_DETAILS_BYTES_MAX / 64],
+        type Spoil = fn(&mut TableDetails);
+        let defects: [(&str, Spoil); 6] = [
+            ("an invalid table name", |body| body.tables[0].name = "*".to_owned()),
+            ("a file in two parts", |body| {
+                let same_file = parts_mut(body)[0].file;
+                parts_mut(body).push(StatedPart::new(same_file));
+            }),
+            ("a reversed period", |body| parts_mut(body)[0].period = Some((30, 0))),
+            ("an endless period", |body| parts_mut(body)[0].period = Some((0, i64::MAX))),
+            ("coverage beyond the period", |body| parts_mut(body)[0].covered = Some((0, 31))),
+            ("too many bytes", |body| {
+                body.moved = vec![body.moved[0]; TABLE_DETAILS_BYTES_MAX / 64];
+            }),
         ];
-        for fault in faults {
-            let mut body = details();
-            fault(&mut body);
-            assert!(TableDetails::decode(&body.encode()).is_err());
+
+        for (defect, spoil) in defects {
+            let mut body = details_with_one_part_for_days_0_to_30();
+            spoil(&mut body);
+            assert!(TableDetails::decode(&body.encode()).is_err(), "{defect}");
         }
     }
 }

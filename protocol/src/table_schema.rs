@@ -89,15 +89,14 @@ mod tests {
 
     #[test]
     fn the_encoding_is_fixed() {
-        let expected = [
-            &[0x84, 0x50][..],
-            &[3; 16],
-            b"\x65a.csv\x81\x61b\x81\x82\x58\x20",
-            &[1; 32],
-            b"\x62{}",
-        ];
-        assert_eq!(schemas().encode(), expected.concat());
-        assert_eq!(FileSchemas::decode(&expected.concat()), Ok(schemas()));
+        let mut schemas = FileSchemas::new(EntityId::from_bytes([3; 16]), "a.csv");
+        schemas.former_names.push("b".to_owned());
+        schemas.editions.push((FileId::from_bytes([1; 32]), "{}".to_owned()));
+        let cbor: [&[u8]; 5] =
+            [&[0x84, 0x50], &[3; 16], b"\x65a.csv\x81\x61b\x81\x82\x58\x20", &[1; 32], b"\x62{}"];
+
+        assert_eq!(schemas.encode(), cbor.concat());
+        assert_eq!(FileSchemas::decode(&cbor.concat()), Ok(schemas));
         assert_eq!(FileSchemas::KIND.number(), 9);
     }
 

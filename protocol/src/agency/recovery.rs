@@ -255,82 +255,147 @@ impl RecoveryDraft {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::{agency, keys, secret};
+    use super::super::tests::{
+        RECOVERY_A, RECOVERY_B, RECOVERY_C, agency_recovered_to_key_50_by, agency_with_key_1,
+        keys_of, secret_key,
+    };
     use super::*;
 
-    fn draft() -> RecoveryDraft {
-        RecoveryDraft::begin(agency(), "Ekby".to_owned(), keys(50)).unwrap()
+    /// Returns an unsigned draft, which needs two of the three recovery keys.
+    fn draft_of_recovery_to_key_50() -> RecoveryDraft {
+        RecoveryDraft::begin(agency_with_key_1(), "Ekby".to_owned(), keys_of(50)).unwrap()
     }
 
-    fn passed_on(draft: &RecoveryDraft) -> RecoveryDraft {
+    /// Returns a draft as the next holder reads it from a file.
+    fn sent_as_file(draft: &RecoveryDraft) -> RecoveryDraft {
         RecoveryDraft::decode(&draft.encode()).unwrap()
     }
 
     #[test]
-    fn a_recovery_is_signed_by_one_holder_at_a_time() {
-        let mut one = passed_on(&draft());
-        let mut other = passed_on(&draft());
-        one.sign(&secret(103)).unwrap();
-        one.sign(&secret(103)).unwrap();
-        let refused = AgencyError::Signatures { signed: 1, needed: 2 };
-        assert_eq!(one.finish(), Err(RecoveryError::Agency(refused)), "one holder, twice");
-        other.sign(&secret(101)).unwrap();
-        let mut all = passed_on(&one);
-        all.join(passed_on(&other)).unwrap();
-        let recovered = passed_on(&all).finish().unwrap();
-        assert_eq!((recovered.id(), recovered.key_index()), (agency().id(), 1));
-        assert_eq!(recovered.current(), &keys(50));
-        // The result is the same as when all holders sign at once.
-        let table = agency().sign_recovery(&keys(50), &[secret(101), secret(103)]);
-        let mut same = agency();
-        same.follow(table).unwrap();
-        assert_eq!(same.current(), recovered.current());
-        all.sign(&secret(102)).unwrap();
-        assert_eq!(all.finish().unwrap().current(), &keys(50), "no more than it takes is stated");
+    fn drafts_that_two_holders_sign_separately_are_joined_into_a_recovery() {
+        let draft = draft_of_recovery_to_key_50();
+        let mut signed_by_a = sent_as_file(&draft);
+        signed_by_a.sign(&secret_key(RECOVERY_A)).unwrap();
+        let mut signed_by_c = sent_as_file(&draft);
+        signed_by_c.sign(&secret_key(RECOVERY_C)).unwrap();
+
+        let mut joined = sent_as_file(&signed_by_c);
+        joined.join(sent_as_file(&signed_by_a)).unwrap();
+        let recovered = sent_as_file(&joined).finish().unwrap();
+
+        assert_eq!(recovered.id(), agency_with_key_1().id());
+        assert_eq!(recovered.key_index(), 1);
+        assert_eq!(recovered.current(), &keys_of(50));
+        let signed_at_once = agency_recovered_to_key_50_by(&[RECOVERY_A, RECOVERY_C]);
+        assert_eq!(recovered.current(), signed_at_once.current());
     }
 
     #[test]
-    fn a_draft_accepts_only_holders_signatures_of_its_own_payload() {
-        let mut draft = draft();
-        let stranger = secret(1);
-        let refused = RecoveryError::NotAHolder(Box::new(stranger.public()));
-        assert_eq!(draft.sign(&stranger), Err(refused), "not the agency's own key either");
-        let other = RecoveryDraft::begin(agency(), String::new(), keys(60)).unwrap();
-        assert_eq!(draft.clone().join(other), Err(RecoveryError::OtherDraft));
-        draft.sign(&secret(101)).unwrap();
+    fn a_holder_who_signs_twice_counts_once() {
+        let mut draft = draft_of_recovery_to_key_50();
+
+        draft.sign(&secret_key(RECOVERY_C)).unwrap();
+        draft.sign(&secret_key(RECOVERY_C)).unwrap();
+
+        let too_few = AgencyError::Signatures { signed: 1, needed: 2 };
+        assert_eq!(draft.finish(), Err(RecoveryError::Agency(too_few)));
+    }
+
+    #[test]
+    fn a_draft_with_more_signatures_than_the_threshold_can_be_finished() {
+        let mut draft = draft_of_recovery_to_key_50();
+        for holder in [RECOVERY_C, RECOVERY_A, RECOVERY_B] {
+            draft.sign(&secret_key(holder)).unwrap();
+        }
+
+        assert_eq!(draft.finish().unwrap().current(), &keys_of(50));
+    }
+
+    #[test]
+    fn the_agencys_own_key_cannot_sign_a_draft() {
+        let own_key = secret_key(1);
+
+        let refused = draft_of_recovery_to_key_50().sign(&own_key);
+
+        assert_eq!(refused, Err(RecoveryError::NotAHolder(Box::new(own_key.public()))));
+    }
+
+    #[test]
+    fn drafts_for_different_keys_cannot_be_joined() {
+        let to_key_60 =
+            RecoveryDraft::begin(agency_with_key_1(), String::new(), keys_of(60)).unwrap();
+
+        assert_eq!(draft_of_recovery_to_key_50().join(to_key_60), Err(RecoveryError::OtherDraft));
+    }
+
+    #[test]
+    fn a_flipped_bit_never_changes_the_payload_of_a_signed_draft() {
+        let mut draft = draft_of_recovery_to_key_50();
+        draft.sign(&secret_key(RECOVERY_A)).unwrap();
         let bytes = draft.encode();
-        for at in 0..bytes.len() {
+
+        for offset in 0..bytes.len() {
             let mut damaged = bytes.clone();
-            damaged[at] ^= 1;
-            // The name is not signed, and nothing depends on it.
-            let read = RecoveryDraft::decode(&damaged);
-            assert!(read.is_err() || read.unwrap().payload == draft.payload, "byte {at}");
+            damaged[offset] ^= 1;
+
+            // Damage to the agency's name goes unnoticed, because the name is not signed.
+            if let Ok(decoded) = RecoveryDraft::decode(&damaged) {
+                assert_eq!(decoded.payload, draft.payload, "byte {offset}");
+            }
         }
     }
 
     #[test]
     fn a_draft_needs_an_agency_with_recovery_keys() {
-        let without = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys(1) };
-        let agency = Agency::open(vec![without.sign_inception(&secret(1))]).unwrap();
-        let begun = RecoveryDraft::begin(agency, String::new(), keys(50));
+        let without = Keys { recovery_threshold: 0, recovery_keys: Vec::new(), ..keys_of(1) };
+        let agency = Agency::open(vec![without.sign_inception(&secret_key(1))]).unwrap();
+        let begun = RecoveryDraft::begin(agency, String::new(), keys_of(50));
         assert_eq!(begun, Err(RecoveryError::NoRecoveryKeys));
     }
 
     #[test]
-    fn recovery_keys_must_be_distinct_and_reach_their_threshold() {
-        let [one, two] = [secret(101).public(), secret(102).public()];
-        let threshold = |threshold| RecoveryKeys::new(threshold, vec![one, two]);
-        assert!(threshold(1).is_ok() && threshold(2).is_ok());
-        assert_eq!(threshold(0), Err(RecoveryKeysError::Threshold { threshold: 0, keys: 2 }));
-        assert_eq!(threshold(3), Err(RecoveryKeysError::Threshold { threshold: 3, keys: 2 }));
-        let twice = RecoveryKeys::new(2, vec![one, two, one]);
-        assert_eq!(twice, Err(RecoveryKeysError::Twice(Box::new(one))));
-        let many = vec![one; RECOVERY_KEYS_MAX + 1];
-        assert_eq!(RecoveryKeys::new(1, many), Err(RecoveryKeysError::TooMany { keys: 17 }));
-        let mut own = keys(101);
-        let refused = threshold(1).unwrap().name_in(&mut own);
-        assert_eq!(refused, Err(RecoveryKeysError::Own(Box::new(one))));
-        RecoveryKeys::none().name_in(&mut own).unwrap();
-        assert_eq!((own.recovery_threshold, own.recovery_keys.len()), (0, 0));
+    fn the_threshold_must_be_between_one_and_the_number_of_recovery_keys() {
+        let two_keys = vec![secret_key(RECOVERY_A).public(), secret_key(RECOVERY_B).public()];
+        let with_threshold = |threshold| RecoveryKeys::new(threshold, two_keys.clone());
+
+        assert_eq!(with_threshold(0), Err(RecoveryKeysError::Threshold { threshold: 0, keys: 2 }));
+        assert!(with_threshold(1).is_ok());
+        assert!(with_threshold(2).is_ok());
+        assert_eq!(with_threshold(3), Err(RecoveryKeysError::Threshold { threshold: 3, keys: 2 }));
+    }
+
+    #[test]
+    fn recovery_keys_must_be_distinct() {
+        let [a, b] = [RECOVERY_A, RECOVERY_B].map(|it| secret_key(it).public());
+
+        let refused = RecoveryKeys::new(2, vec![a, b, a]);
+
+        assert_eq!(refused, Err(RecoveryKeysError::Twice(Box::new(a))));
+    }
+
+    #[test]
+    fn the_number_of_recovery_keys_is_limited() {
+        let too_many = vec![secret_key(RECOVERY_A).public(); RECOVERY_KEYS_MAX + 1];
+        assert_eq!(RecoveryKeys::new(1, too_many), Err(RecoveryKeysError::TooMany { keys: 17 }));
+    }
+
+    #[test]
+    fn the_agencys_own_key_cannot_be_a_recovery_key() {
+        let mut keys = keys_of(RECOVERY_A);
+        let recovery_keys = RecoveryKeys::new(1, vec![keys.key, secret_key(RECOVERY_B).public()]);
+
+        let refused = recovery_keys.unwrap().name_in(&mut keys);
+
+        assert_eq!(refused, Err(RecoveryKeysError::Own(Box::new(keys.key))));
+    }
+
+    #[test]
+    fn naming_no_recovery_keys_removes_the_present_ones() {
+        let mut keys = keys_of(RECOVERY_A);
+
+        RecoveryKeys::none().name_in(&mut keys).unwrap();
+
+        assert_eq!(keys.recovery_threshold, 0);
+        assert_eq!(keys.recovery_keys, []);
     }
 }

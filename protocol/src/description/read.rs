@@ -249,7 +249,7 @@ mod tests {
     }
 
     /// Decodes with the CBOR crate, following the module's invariant literally.
-    fn by_definition(bytes: &[u8]) -> Option<Description> {
+    fn decode_by_definition(bytes: &[u8]) -> Option<Description> {
         let graph: Graph = codec::decode(bytes, DESCRIPTION_BYTES_MAX).ok()?;
         let (RawTerm::Iri(entity), _) = graph.first()? else { return None };
         let mut triples = Vec::new();
@@ -268,15 +268,15 @@ mod tests {
     }
 
     /// Returns whether the bytes are a description, and asserts that all three decoders agree.
-    fn is_accepted(bytes: &[u8]) -> bool {
-        let expected = by_definition(bytes);
+    fn accepted_by_all_decoders(bytes: &[u8]) -> bool {
+        let expected = decode_by_definition(bytes);
         assert_eq!(Description::decode(bytes).ok(), expected, "{bytes:02x?}");
         assert_eq!(Description::validate(bytes).ok(), expected.as_ref().map(Description::iri));
         expected.is_some()
     }
 
-    #[test]
-    fn the_parser_agrees_with_the_definition_for_any_single_byte_edit() {
+    /// Returns a description with every form of term, and every width of number and of length.
+    fn description_with_every_form() -> Description {
         let objects = [0, 24, 256, 65_536].map(Object::Blank).into_iter().chain([
             Object::Iri("å".to_owned()),
             Object::plain("a"),
@@ -288,40 +288,77 @@ mod tests {
         let others =
             [a, b.clone(), c, Node::Blank(1)].map(|name| (name, "q".to_owned(), Object::Blank(1)));
         let triples = objects.map(|object| (b.clone(), "p".to_owned(), object)).chain(others);
-        let bytes = Description::new("b", triples).unwrap().encode();
-        assert!(is_accepted(&bytes));
-        for at in 0..=bytes.len() {
-            let (before, from) = bytes.split_at(at);
-            let after = from.get(1..).unwrap_or_default();
-            is_accepted(before);
-            is_accepted(&[before, after].concat());
+        Description::new("b", triples).unwrap()
+    }
+
+    fn assert_decoders_agree(bytes: &[u8]) {
+        accepted_by_all_decoders(bytes);
+    }
+
+    #[test]
+    fn the_parser_agrees_with_the_definition_for_any_single_byte_edit() {
+        let bytes = description_with_every_form().encode();
+        assert!(accepted_by_all_decoders(&bytes));
+
+        for offset in 0..=bytes.len() {
+            let (before, rest) = bytes.split_at(offset);
+            let after = rest.get(1..).unwrap_or_default();
+
+            let truncated = before;
+            let deleted = [before, after].concat();
+            assert_decoders_agree(truncated);
+            assert_decoders_agree(&deleted);
             for byte in 0..=u8::MAX {
-                is_accepted(&[before, &[byte], after].concat());
-                is_accepted(&[before, &[byte], from].concat());
+                let replaced = [before, &[byte], after].concat();
+                let inserted = [before, &[byte], rest].concat();
+                assert_decoders_agree(&replaced);
+                assert_decoders_agree(&inserted);
             }
         }
     }
 
+    /// Returns whether a description with one subject and one predicate is accepted.
+    fn accepts(subject: &str, predicate: &str, objects: Vec<RawTerm>) -> bool {
+        accepted_by_all_decoders(&codec::encode(&[(subject, [(predicate, objects)])]))
+    }
+
     #[test]
-    fn limits_are_exact_and_empty_lists_are_rejected() {
-        let accepts = |subject: &str, predicate: &str, objects: Vec<RawTerm>| {
-            is_accepted(&codec::encode(&[(subject, [(predicate, objects)])]))
-        };
-        for (more, is_within) in [(0, true), (1, false)] {
-            let long = "a".repeat(IRI_BYTES_MAX + more);
-            assert_eq!(accepts(&long, "p", vec![RawTerm::Blank(0)]), is_within);
-            assert_eq!(accepts("s", &long, vec![RawTerm::Blank(u32::MAX)]), is_within);
-            let text = Some(long.clone());
-            assert!(accepts("s", "p", vec![RawTerm::Literal(vec![text.clone()])]));
-            let literals = [vec![text.clone(); 2], vec![text.clone(), None, text]];
-            for object in literals.map(RawTerm::Literal).into_iter().chain([RawTerm::Iri(long)]) {
-                assert_eq!(accepts("s", "p", vec![object]), is_within);
-            }
-            let many = (0..).map(RawTerm::Blank).take(TRIPLES_MAX + more).collect();
-            assert_eq!(accepts("s", "p", many), is_within);
+    fn the_limit_on_iris_is_exact_for_every_term_but_a_plain_text() {
+        for (bytes, is_within_limit) in [(IRI_BYTES_MAX, true), (IRI_BYTES_MAX + 1, false)] {
+            let long = "a".repeat(bytes);
+            let part = || Some(long.clone());
+            let plain_text = RawTerm::Literal(vec![part()]);
+            let with_language = RawTerm::Literal(vec![part(), part()]);
+            let with_datatype = RawTerm::Literal(vec![part(), None, part()]);
+
+            assert_eq!(accepts(&long, "p", vec![RawTerm::Blank(0)]), is_within_limit);
+            assert_eq!(accepts("s", &long, vec![RawTerm::Blank(u32::MAX)]), is_within_limit);
+            assert_eq!(accepts("s", "p", vec![RawTerm::Iri(long.clone())]), is_within_limit);
+            assert_eq!(accepts("s", "p", vec![with_language]), is_within_limit);
+            assert_eq!(accepts("s", "p", vec![with_datatype]), is_within_limit);
+            assert!(accepts("s", "p", vec![plain_text]));
         }
-        assert!(!accepts("s", "p", Vec::new()));
-        assert!(!is_accepted(&codec::encode(&[("s", Graph::new())])));
-        assert!(!is_accepted(&codec::encode(&[(0, [("p", [0])])])));
+    }
+
+    #[test]
+    fn the_limit_on_triples_is_exact() {
+        let objects = |count| (0..).map(RawTerm::Blank).take(count).collect();
+
+        assert!(accepts("s", "p", objects(TRIPLES_MAX)));
+        assert!(!accepts("s", "p", objects(TRIPLES_MAX + 1)));
+    }
+
+    #[test]
+    fn empty_lists_are_rejected() {
+        let no_objects = Vec::new();
+        let no_predicates = codec::encode(&[("s", Graph::new())]);
+
+        assert!(!accepts("s", "p", no_objects));
+        assert!(!accepted_by_all_decoders(&no_predicates));
+    }
+
+    #[test]
+    fn a_blank_node_cannot_be_the_entity() {
+        assert!(!accepted_by_all_decoders(&codec::encode(&[(0, [("p", [0])])])));
     }
 }

@@ -214,50 +214,58 @@ mod tests {
     use super::*;
     use crate::agency::Keys;
 
-    fn secret(byte: u8) -> SecretKey {
+    fn secret_key(byte: u8) -> SecretKey {
         SecretKey::from_bytes(&[byte; 32])
     }
 
-    fn agency() -> Agency {
+    fn agency_with_key_1() -> Agency {
         let keys = Keys {
-            key: secret(1).public(),
-            next_key_commitment: secret(2).public().commitment(),
+            key: secret_key(1).public(),
+            next_key_commitment: secret_key(2).public().commitment(),
             recovery_threshold: 0,
             recovery_keys: Vec::new(),
             issued_at: Timestamp::from_millis(1),
         };
-        Agency::open(vec![keys.sign_inception(&secret(1))]).unwrap()
+        Agency::open(vec![keys.sign_inception(&secret_key(1))]).unwrap()
     }
 
-    fn statement() -> CardStatement {
+    fn valid_statement() -> CardStatement {
         CardStatement {
             federation: FederationId::ANY,
             name: "Exempelby kommun".to_owned(),
             organisation_number: "212000-0142".to_owned(),
             domain: "exempelby.example".to_owned(),
-            council_key: secret(3).public(),
+            council_key: secret_key(3).public(),
             issued_at: Timestamp::from_millis(2),
         }
     }
 
     #[test]
     fn a_card_is_self_contained() {
-        let card = Card::sign(&agency(), &secret(1), statement()).unwrap();
-        let read = Card::decode(card.bytes().to_vec()).unwrap();
-        assert_eq!(read, card);
-        assert_eq!((read.id(), read.statement()), (agency().id(), &statement()));
+        let agency = agency_with_key_1();
+        let card = Card::sign(&agency, &secret_key(1), valid_statement()).unwrap();
+
+        let decoded = Card::decode(card.bytes().to_vec()).unwrap();
+
+        assert_eq!(decoded, card);
+        assert_eq!(decoded.id(), agency.id());
+        assert_eq!(decoded.statement(), &valid_statement());
     }
 
     #[test]
-    fn a_card_with_a_wrong_key_or_an_invalid_name_is_rejected() {
-        assert!(matches!(
-            Card::sign(&agency(), &secret(2), statement()),
-            Err(CardError::Signature(KeyError::BadSignature))
-        ));
-        let long = "ö".repeat(CARD_TEXT_BYTES_MAX);
-        for name in ["", "  ", "a\u{1b}[2J", long.as_str()] {
-            let statement = CardStatement { name: name.to_owned(), ..statement() };
-            let refused = Card::sign(&agency(), &secret(1), statement);
+    fn a_card_signed_with_another_key_is_rejected() {
+        let refused = Card::sign(&agency_with_key_1(), &secret_key(2), valid_statement());
+        assert!(matches!(refused, Err(CardError::Signature(KeyError::BadSignature))));
+    }
+
+    #[test]
+    fn a_card_with_an_invalid_name_is_rejected() {
+        let too_long = "ö".repeat(CARD_TEXT_BYTES_MAX);
+        for name in ["", "  ", "a\u{1b}[2J", &too_long] {
+            let statement = CardStatement { name: name.to_owned(), ..valid_statement() };
+
+            let refused = Card::sign(&agency_with_key_1(), &secret_key(1), statement);
+
             assert!(matches!(refused, Err(CardError::Codec(_))), "{name}: {refused:?}");
         }
     }

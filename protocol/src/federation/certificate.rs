@@ -85,37 +85,70 @@ mod tests {
     use crate::agency::Keys;
     use crate::key::SecretKey;
 
-    #[test]
-    fn a_certificate_is_valid_for_one_node_federation_and_period() {
-        let secret = |byte| SecretKey::from_bytes(&[byte; 32]);
-        let keys = |byte: u8| Keys {
-            key: secret(byte).public(),
-            next_key_commitment: secret(byte + 1).public().commitment(),
+    /// Returns key `number` with a commitment to the next.
+    fn keys_of(number: u8) -> Keys {
+        Keys {
+            key: secret_key(number).public(),
+            next_key_commitment: secret_key(number + 1).public().commitment(),
             recovery_threshold: 0,
             recovery_keys: Vec::new(),
             issued_at: Timestamp::from_millis(1),
-        };
-        let mut agency = Agency::open(vec![keys(1).sign_inception(&secret(1))]).unwrap();
-        let signer = Signer::new(&agency, secret(1)).unwrap();
+        }
+    }
+
+    fn secret_key(number: u8) -> SecretKey {
+        SecretKey::from_bytes(&[number; 32])
+    }
+
+    const NODE: NodeId = NodeId::from_bytes([7; 32]);
+    const NOW: Timestamp = Timestamp::from_millis(1_000_000_000);
+
+    fn agency_with_key_1() -> (Agency, Signer) {
+        let agency = Agency::open(vec![keys_of(1).sign_inception(&secret_key(1))]).unwrap();
+        let signer = Signer::new(&agency, secret_key(1)).unwrap();
+        (agency, signer)
+    }
+
+    #[test]
+    fn a_certificate_is_valid_only_for_its_node_in_its_federation() {
+        let (agency, signer) = agency_with_key_1();
         let here = FederationId::open("here");
-        let now = Timestamp::from_millis(1_000_000_000);
-        let node = NodeId::from_bytes([7; 32]);
-        let other = NodeId::from_bytes([8; 32]);
-        let bytes = sign(&signer, &here, node, now);
-        let shown = |agency: &Agency, federation: &FederationId, node, now| {
-            verify(&bytes, agency, federation, node, now)
-        };
-        assert_eq!(shown(&agency, &here, node, now), Ok(()));
-        assert_eq!(shown(&agency, &here, other, now), Err(CertificateError::Another));
-        let elsewhere = shown(&agency, &FederationId::open("there"), node, now);
-        assert_eq!(elsewhere, Err(KeyError::BadSignature.into()));
-        let late = shown(&agency, &here, node, now.after(CERTIFICATE_LIFETIME));
-        assert!(matches!(late, Err(CertificateError::NotNow { .. })), "{late:?}");
-        let early = now.since(Timestamp::default().after(CLOCK_SKEW_MAX * 2));
-        let early = shown(&agency, &here, node, Timestamp::default().after(early));
-        assert!(matches!(early, Err(CertificateError::NotNow { .. })), "{early:?}");
-        agency.follow(agency.sign_rotation(&keys(2), &secret(1), &secret(2))).unwrap();
-        let old = shown(&agency, &here, node, now);
-        assert_eq!(old, Err(KeyError::BadSignature.into()), "the key was replaced");
+        let elsewhere = FederationId::open("there");
+        let other_node = NodeId::from_bytes([8; 32]);
+
+        let certificate = sign(&signer, &here, NODE, NOW);
+
+        let verify_for = |federation, node| verify(&certificate, &agency, federation, node, NOW);
+        assert_eq!(verify_for(&here, NODE), Ok(()));
+        assert_eq!(verify_for(&here, other_node), Err(CertificateError::Another));
+        assert_eq!(verify_for(&elsewhere, NODE), Err(KeyError::BadSignature.into()));
+    }
+
+    #[test]
+    fn a_certificate_is_invalid_outside_its_period() {
+        let (agency, signer) = agency_with_key_1();
+        let federation = FederationId::open("here");
+        let skew_max_millis = u64::try_from(CLOCK_SKEW_MAX.as_millis()).unwrap();
+        let too_early = Timestamp::from_millis(NOW.as_millis() - 2 * skew_max_millis);
+        let too_late = NOW.after(CERTIFICATE_LIFETIME);
+
+        let certificate = sign(&signer, &federation, NODE, NOW);
+
+        for time in [too_early, too_late] {
+            let refused = verify(&certificate, &agency, &federation, NODE, time);
+            assert!(matches!(refused, Err(CertificateError::NotNow { .. })), "{refused:?}");
+        }
+    }
+
+    #[test]
+    fn a_certificate_is_invalid_once_its_key_is_replaced() {
+        let (mut agency, signer) = agency_with_key_1();
+        let federation = FederationId::open("here");
+        let certificate = sign(&signer, &federation, NODE, NOW);
+
+        agency.follow(agency.sign_rotation(&keys_of(2), &secret_key(1), &secret_key(2))).unwrap();
+
+        let refused = verify(&certificate, &agency, &federation, NODE, NOW);
+        assert_eq!(refused, Err(KeyError::BadSignature.into()));
     }
 }

@@ -183,16 +183,26 @@ mod tests {
     }
 
     #[test]
-    fn the_rule_of_a_dataset_beats_that_of_its_agency() {
-        let agency = Scope::Agency(AGENCY);
-        let dataset = Scope::Dataset(DATASET);
-        let rules =
-            Rules { pins: [dataset].into(), exclusions: [agency].into(), ..Rules::default() };
+    fn a_pinned_dataset_beats_the_exclusion_of_its_agency() {
+        let rules = Rules {
+            pins: [Scope::Dataset(DATASET)].into(),
+            exclusions: [Scope::Agency(AGENCY)].into(),
+            ..Rules::default()
+        };
+
         assert_eq!(rules.verdict(&AGENCY, &[DATASET]), Verdict::Pinned);
-        assert_eq!(rules.verdict(&AGENCY, &[]), Verdict::Excluded);
-        let rules =
-            Rules { pins: [agency].into(), exclusions: [dataset].into(), ..Rules::default() };
+        assert_eq!(rules.verdict(&AGENCY, &[]), Verdict::Excluded, "a file outside the dataset");
+    }
+
+    #[test]
+    fn an_excluded_dataset_beats_the_pin_of_its_agency() {
+        let rules = Rules {
+            pins: [Scope::Agency(AGENCY)].into(),
+            exclusions: [Scope::Dataset(DATASET)].into(),
+            ..Rules::default()
+        };
+
         assert_eq!(rules.verdict(&AGENCY, &[DATASET]), Verdict::Excluded);
-        assert_eq!(rules.verdict(&AGENCY, &[]), Verdict::Pinned);
+        assert_eq!(rules.verdict(&AGENCY, &[]), Verdict::Pinned, "a file outside the dataset");
     }
 }

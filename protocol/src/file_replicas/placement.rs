@@ -195,12 +195,16 @@ mod tests {
         AgencyId::from_bytes(*hash("agency", number).first_chunk().unwrap())
     }
 
-    fn offers(numbers: core::ops::Range<u32>) -> Offers {
-        let offer = |number| Offer::new(NodeId::from_bytes(hash("node", number)), 1, true);
+    fn node(number: u32) -> NodeId {
+        NodeId::from_bytes(hash("node", number))
+    }
+
+    fn offers_of_agencies(numbers: core::ops::Range<u32>) -> Offers {
+        let offer = |number| Offer::new(node(number), 1, true);
         numbers.map(|number| (agency(number), offer(number))).collect()
     }
 
-    fn key(number: u32) -> FileKey {
+    fn file_of_agency_0(number: u32) -> FileKey {
         FileKey { file: FileId::from_bytes(hash("file", number)), agency: agency(0) }
     }
 
@@ -212,57 +216,105 @@ mod tests {
 
     #[test]
     fn files_are_spread_evenly_over_all_but_the_publisher() {
-        let offers = offers(0..101);
-        let mut held = BTreeMap::<AgencyId, u32>::new();
-        for number in 0..10_000 {
-            for holder in offers.order(&key(number)).into_iter().take(3) {
-                *held.entry(holder).or_default() += 1;
+        let offers = offers_of_agencies(0..101);
+        let replicas = 3;
+
+        let mut files_held = BTreeMap::<AgencyId, u32>::new();
+        for file in (0..10_000).map(file_of_agency_0) {
+            for holder in offers.order(&file).into_iter().take(replicas) {
+                *files_held.entry(holder).or_default() += 1;
             }
         }
-        assert!(!held.contains_key(&agency(0)));
-        assert_eq!(held.len(), 100);
-        assert!(held.values().all(|count| (240..=360).contains(count)), "{held:?}");
+
+        assert!(!files_held.contains_key(&agency(0)));
+        assert_eq!(files_held.len(), 100);
+        // The mean is 300 files each.
+        assert!(files_held.values().all(|count| (240..=360).contains(count)), "{files_held:?}");
     }
 
     #[test]
     fn a_newcomer_does_not_reorder_the_others() {
-        let before = offers(0..20);
-        let after = offers(0..21);
-        for key in (0..100).map(key) {
-            let mut order = after.order(&key);
-            let place = order.iter().position(|it| *it == agency(20)).unwrap();
-            assert_eq!(after.is_among_first(3, &key, &agency(20)), place < 3);
-            order.remove(place);
-            assert_eq!(order, before.order(&key));
+        let before = offers_of_agencies(0..20);
+        let after = offers_of_agencies(0..21);
+        let newcomer = agency(20);
+
+        for file in (0..100).map(file_of_agency_0) {
+            let mut order = after.order(&file);
+            order.retain(|agency| *agency != newcomer);
+            assert_eq!(order, before.order(&file));
+        }
+    }
+
+    #[test]
+    fn is_among_first_agrees_with_the_sorted_order() {
+        let offers = offers_of_agencies(0..21);
+        let candidate = agency(20);
+
+        for file in (0..100).map(file_of_agency_0) {
+            let place = offers.order(&file).iter().position(|agency| *agency == candidate).unwrap();
+            assert_eq!(offers.is_among_first(3, &file, &candidate), place < 3);
         }
     }
 
     #[test]
     fn a_node_without_room_is_no_candidate_but_the_last_source() {
-        let mut offers = offers(0..5);
+        let mut offers = offers_of_agencies(0..5);
         offers.by_agency.get_mut(&agency(3)).unwrap().room_bytes = 0;
-        assert!(!offers.order(&key(1)).contains(&agency(3)));
-        let sources = offers.sources(&key(1));
-        let node = |it| NodeId::from_bytes(hash("node", it));
-        assert_eq!((sources.len(), sources[0], sources[4]), (5, node(0), node(3)));
+        let file = file_of_agency_0(1);
+
+        assert!(!offers.order(&file).contains(&agency(3)));
+
+        let sources = offers.sources(&file);
+        assert_eq!(sources.len(), 5);
+        assert_eq!(sources.first(), Some(&node(0)), "the publisher comes first");
+        assert_eq!(sources.last(), Some(&node(3)));
+    }
+
+    /// Returns the host of an agency or its node. Those numbered 0 to 5 are in pairs on three hosts.
+    fn host_of(id: &[u8; 32]) -> Option<u8> {
+        (id[0] < 6).then_some(id[0] / 2)
+    }
+
+    fn located_agency(number: u8) -> AgencyId {
+        AgencyId::from_bytes([number; 32])
+    }
+
+    fn offers_of_two_nodes_on_each_of_three_hosts_and_three_leaves() -> Offers {
+        let offer = |number| Offer::new(NodeId::from_bytes([number; 32]), 1, true);
+        let offers: Offers = (0..9).map(|number| (located_agency(number), offer(number))).collect();
+        offers.located(|node| host_of(node.as_bytes()))
+    }
+
+    fn twenty_files_of(agency: AgencyId) -> impl Iterator<Item = FileKey> {
+        (0..20).map(move |number| FileKey { file: FileId::from_bytes([number; 32]), agency })
     }
 
     #[test]
-    fn each_host_comes_once_before_spare_nodes_and_leaves() {
-        let id = |number: u8| AgencyId::from_bytes([number; 32]);
-        let offer = |number| (id(number), Offer::new(NodeId::from_bytes([number; 32]), 1, true));
-        // Nodes 0 to 5 are on three hosts, and the others are leaves.
-        let host = |bytes: &[u8; 32]| bytes.first().filter(|it| **it < 6).map(|it| it / 2);
-        let offers = (0..9).map(offer).collect::<Offers>().located(|node| host(node.as_bytes()));
-        for number in 0..20 {
-            let key = FileKey { file: FileId::from_bytes([number; 32]), agency: id(0) };
-            let order = offers.order(&key);
-            let counted: Vec<_> = order.iter().copied().filter(offers.counting(&id(0))).collect();
-            let hosts: BTreeSet<_> = counted.iter().map(|it| host(it.as_bytes())).collect();
-            assert_eq!((counted.len(), hosts), (2, [Some(1), Some(2)].into()));
-            assert!(order.starts_with(&counted));
-            assert_eq!(order.iter().position(|it| offers.is_leaf(it)), Some(5));
-            assert_eq!(offers.order(&FileKey { agency: id(8), ..key }).len(), 6);
+    fn each_other_host_comes_once_before_spare_nodes_and_leaves() {
+        let offers = offers_of_two_nodes_on_each_of_three_hosts_and_three_leaves();
+        let publisher_on_host_0 = located_agency(0);
+
+        for file in twenty_files_of(publisher_on_host_0) {
+            let order = offers.order(&file);
+
+            let counts_as_replica = offers.counting(&publisher_on_host_0);
+            let counted: Vec<_> = order.iter().copied().filter(counts_as_replica).collect();
+            assert_eq!(counted, order[..2]);
+            let hosts: BTreeSet<_> =
+                counted.iter().map(|agency| host_of(agency.as_bytes())).collect();
+            assert_eq!(hosts, [Some(1), Some(2)].into());
+            let first_leaf = order.iter().position(|agency| offers.is_leaf(agency));
+            assert_eq!(first_leaf, Some(5), "the five other nodes with a host come first");
+        }
+    }
+
+    #[test]
+    fn a_leafs_files_are_placed_only_on_nodes_that_can_be_dialled() {
+        let offers = offers_of_two_nodes_on_each_of_three_hosts_and_three_leaves();
+        let leaf = located_agency(8);
+
+        for file in twenty_files_of(leaf) {
+            assert_eq!(offers.order(&file).len(), 6);
         }
     }
 }

@@ -126,46 +126,68 @@ fn index(number: u64) -> Option<usize> {
 mod tests {
     use super::*;
 
-    fn content(bytes: usize) -> (Vec<u8>, FileId, Leaves) {
-        let mut content = vec![0; bytes];
-        blake3::Hasher::new().finalize_xof().fill(&mut content);
-        let mut leaves = Leaves::default();
-        content.chunks(1 << 20).for_each(|piece| leaves.push(piece));
-        let file = FileId::from_bytes(*blake3::hash(&content).as_bytes());
-        (content, file, leaves)
+    const PIECE: usize = 1 << 20;
+    const CHUNKS_PER_PIECE: u32 = 1_024;
+
+    struct TestFile {
+        content: Vec<u8>,
+        id: FileId,
+        bytes: u64,
+        leaves: Leaves,
     }
 
-    fn prove(content: &[u8], leaves: &Leaves, chunk: u32) -> Option<Proof> {
-        let piece = content.chunks(1 << 20).nth(Proof::piece_of(chunk) as usize);
-        Proof::build(leaves, content.len() as u64, chunk, piece.unwrap_or_default())
+    impl TestFile {
+        fn of_size(bytes: usize) -> Self {
+            let mut content = vec![0; bytes];
+            blake3::Hasher::new().finalize_xof().fill(&mut content);
+            let mut leaves = Leaves::default();
+            content.chunks(PIECE).for_each(|piece| leaves.push(piece));
+            let id = FileId::from_bytes(*blake3::hash(&content).as_bytes());
+            Self { content, id, bytes: bytes as u64, leaves }
+        }
+
+        fn prove(&self, chunk: u32) -> Option<Proof> {
+            let piece = self.content.chunks(PIECE).nth(Proof::piece_of(chunk) as usize);
+            Proof::build(&self.leaves, self.bytes, chunk, piece.unwrap_or_default())
+        }
+
+        fn passes_audit_of(&self, chunk: u32) -> bool {
+            self.prove(chunk).unwrap().verify(&self.id, self.bytes, chunk)
+        }
     }
 
     #[test]
-    fn chunks_of_files_of_every_shape_are_proved() {
-        for bytes in [0, 1, 1024, 1025, 5_000, 1 << 20, (1 << 20) + 1, (5 << 20) + 70_000] {
-            let (content, file, leaves) = content(bytes);
-            let count = Proof::chunks(bytes as u64);
+    fn a_proof_holds_for_exactly_its_chunk_and_size_in_files_of_every_shape() {
+        for size in [0, 1, 1024, 1025, 5_000, PIECE, PIECE + 1, 5 * PIECE + 70_000] {
+            let file = TestFile::of_size(size);
+            let count = Proof::chunks(file.bytes);
+
             for chunk in [0, count / 3, count / 2, count.saturating_sub(2), count - 1] {
-                let proof = prove(&content, &leaves, chunk).unwrap();
-                assert!(proof.verify(&file, bytes as u64, chunk), "chunk {chunk} of {bytes} bytes");
-                assert!(!proof.verify(&file, bytes as u64, chunk + 1));
-                assert!(!proof.verify(&file, bytes as u64 + 1, chunk));
+                let proof = file.prove(chunk).unwrap();
+                assert!(proof.verify(&file.id, file.bytes, chunk), "chunk {chunk} of {size} bytes");
+                assert!(!proof.verify(&file.id, file.bytes, chunk + 1));
+                assert!(!proof.verify(&file.id, file.bytes + 1, chunk));
             }
-            assert_eq!(prove(&content, &leaves, count), None);
+            assert_eq!(file.prove(count), None, "the chunk is beyond the end");
         }
     }
 
     #[test]
     fn damage_anywhere_in_the_piece_fails_the_proof() {
-        let (mut content, file, leaves) = content(3 << 20);
-        content[(1 << 20) + 900_000] ^= 1;
-        let passes = |chunk| prove(&content, &leaves, chunk).unwrap().verify(&file, 3 << 20, chunk);
-        assert!(passes(1_023) && !passes(1_024) && !passes(2_047) && passes(2_048));
+        let mut file = TestFile::of_size(3 * PIECE);
+        let second_piece = CHUNKS_PER_PIECE..2 * CHUNKS_PER_PIECE;
+
+        file.content[PIECE + 900_000] ^= 1;
+
+        assert!(file.passes_audit_of(second_piece.start - 1));
+        assert!(!file.passes_audit_of(second_piece.start));
+        assert!(!file.passes_audit_of(second_piece.end - 1));
+        assert!(file.passes_audit_of(second_piece.end));
     }
 
     #[test]
     fn a_truncated_piece_gives_no_proof() {
-        let (content, _, leaves) = content(5_000);
-        assert_eq!(Proof::build(&leaves, 5_000, 0, &content[..4_999]), None);
+        let file = TestFile::of_size(5_000);
+        assert_eq!(Proof::build(&file.leaves, file.bytes, 0, &file.content[..4_999]), None);
     }
 }

@@ -202,22 +202,35 @@ mod tests {
         AgencyId::from_bytes([number; AgencyId::BYTES])
     }
 
+    struct Filled {
+        admitted: usize,
+        refusal: NoRoom,
+    }
+
     /// Admits files of 1 MiB until one is refused.
-    fn fill(room: &mut Room, role: Role, number: u8) -> (usize, NoRoom) {
-        let mut results = core::iter::repeat_with(|| room.admit(role, &agency(number), MIB));
-        let count = results.by_ref().take_while(Result::is_ok).count();
-        (count, results.next().unwrap().unwrap_err())
+    fn fill_with_1_mib_files(room: &mut Room, role: Role, agency: &AgencyId) -> Filled {
+        let mut results = core::iter::repeat_with(|| room.admit(role, agency, MIB));
+        let admitted = results.by_ref().take_while(Result::is_ok).count();
+        Filled { admitted, refusal: results.next().unwrap().unwrap_err() }
     }
 
     #[test]
     fn greedy_agencies_leave_everybody_else_their_reserve() {
-        let mut room = Room::new(10 << 30, 100);
-        assert_eq!(fill(&mut room, Role::Replica, 1), (2_331, NoRoom::OverShare));
-        assert_eq!(fill(&mut room, Role::Replica, 2), (2_331, NoRoom::OverShare));
-        for number in 3..=100 {
-            let (count, refusal) = fill(&mut room, Role::Replica, number);
-            assert!((45..=47).contains(&count), "{count} files of agency {number}");
-            assert_eq!(refusal, NoRoom::Full);
+        // Replicas get 9 of the 10 GiB. Half of that is reserved, about 46 MiB for each agency, and an
+        // agency can also take half of the other 4,608 MiB. Each file has a little overhead.
+        let agencies = 100;
+        let mut room = Room::new(10 << 30, agencies);
+
+        for greedy in [1, 2].map(agency) {
+            let filled = fill_with_1_mib_files(&mut room, Role::Replica, &greedy);
+            assert_eq!(filled.admitted, 2_331);
+            assert_eq!(filled.refusal, NoRoom::OverShare);
+        }
+
+        for other in (3..=100).map(agency) {
+            let filled = fill_with_1_mib_files(&mut room, Role::Replica, &other);
+            assert!((45..=47).contains(&filled.admitted), "{} files of {other}", filled.admitted);
+            assert_eq!(filled.refusal, NoRoom::Full);
         }
         assert!(room.used <= room.bytes - room.bytes / 10);
     }
@@ -231,11 +244,30 @@ mod tests {
 
     #[test]
     fn pins_have_no_share_but_stay_within_the_room() {
-        let mut room = Room::new(100 * cost(MIB), 10);
-        assert_eq!(fill(&mut room, Role::Pinned, 1), (100, NoRoom::Full));
-        assert_eq!(fill(&mut room, Role::Replica, 2), (0, NoRoom::Full));
-        assert!(room.reassign(Role::Pinned, Role::Replica, &agency(1), MIB));
+        let agencies = 10;
+        let mut room = Room::new(100 * cost(MIB), agencies);
+
+        let pins = fill_with_1_mib_files(&mut room, Role::Pinned, &agency(1));
+        assert_eq!(pins.admitted, 100);
+        assert_eq!(pins.refusal, NoRoom::Full);
+
+        let replicas = fill_with_1_mib_files(&mut room, Role::Replica, &agency(2));
+        assert_eq!(replicas.admitted, 0);
+        assert_eq!(replicas.refusal, NoRoom::Full);
+    }
+
+    #[test]
+    fn a_pin_that_becomes_a_replica_and_is_released_frees_room_for_one_file() {
+        let agencies = 10;
+        let mut room = Room::new(100 * cost(MIB), agencies);
+        fill_with_1_mib_files(&mut room, Role::Pinned, &agency(1));
+
+        let is_reassigned = room.reassign(Role::Pinned, Role::Replica, &agency(1), MIB);
+        assert!(is_reassigned);
         room.release(Role::Replica, &agency(1), MIB);
-        assert_eq!(fill(&mut room, Role::SmallCopy, 2), (1, NoRoom::Full));
+
+        let small_copies = fill_with_1_mib_files(&mut room, Role::SmallCopy, &agency(2));
+        assert_eq!(small_copies.admitted, 1);
+        assert_eq!(small_copies.refusal, NoRoom::Full);
     }
 }

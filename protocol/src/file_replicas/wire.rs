@@ -193,36 +193,61 @@ mod tests {
         agency: AgencyId::from_bytes([2; AgencyId::BYTES]),
     };
 
-    #[test]
-    fn messages_keep_their_encoding() {
-        let hex = |bytes: Vec<u8>| HEXLOWER.encode(&bytes);
-        let file = hex(codec::encode(&KEY.file));
-        let agency = hex(codec::encode(&KEY.agency));
-        let audit = Question::Audit(vec![Challenge { key: KEY, chunk: 7, is_wanted: true }]);
-        assert_eq!(hex(audit.encode()), format!("828184{file}{agency}0701f6"));
-        let position = Position { epoch: 1, seq: 9 };
-        let removal = Question::Removal { agency: KEY.agency, position, files: vec![KEY.file] };
-        assert_eq!(hex(removal.encode()), format!("828084{agency}010981{file}"));
-        assert_eq!(Question::decode(&removal.encode()), Ok(removal));
-        let proof = Reply::Proof(Proof { bytes: 1, chunk: vec![0xaa], path: Vec::new() });
-        let answer =
-            Answer { agency: KEY.agency, replies: vec![proof, Reply::Fetching, Reply::Kept] };
-        assert_eq!(hex(answer.encode()), format!("82{agency}838200830141aa808201f68209f6"));
-        let all = Answer { agency: KEY.agency, replies: Reply::PLAIN.to_vec() };
-        assert_eq!(Answer::decode(&all.encode()), Ok(all));
+    /// Returns the CBOR encoding of a value, in hexadecimal.
+    fn cbor_hex(value: &impl serde::Serialize) -> String {
+        HEXLOWER.encode(&codec::encode(value))
     }
 
     #[test]
-    fn the_largest_messages_fit_and_larger_ones_are_refused() {
-        let challenge = Challenge { key: KEY, chunk: u32::MAX, is_wanted: true };
-        let question = |count| Question::Audit(vec![challenge; count]);
-        assert_eq!(Question::decode(&question(CHALLENGES_MAX).encode()), Ok(question(64)));
-        assert_eq!(Question::decode(&question(65).encode()), Err(INVALID_QUESTION));
-        let proof = Proof { bytes: u64::MAX, chunk: vec![0; 1024], path: vec![[0; 32]; PATH_MAX] };
-        let answer = |count| Answer {
-            agency: KEY.agency,
-            replies: vec![Reply::Proof(proof.clone()); count],
-        };
+    fn an_audit_keeps_its_encoding() {
+        let audit = Question::Audit(vec![Challenge { key: KEY, chunk: 7, is_wanted: true }]);
+
+        let expected = format!("828184{}{}0701f6", cbor_hex(&KEY.file), cbor_hex(&KEY.agency));
+        assert_eq!(HEXLOWER.encode(&audit.encode()), expected);
+    }
+
+    #[test]
+    fn a_removal_keeps_its_encoding() {
+        let position = Position { epoch: 1, seq: 9 };
+        let removal = Question::Removal { agency: KEY.agency, position, files: vec![KEY.file] };
+
+        let expected = format!("828084{}010981{}", cbor_hex(&KEY.agency), cbor_hex(&KEY.file));
+        assert_eq!(HEXLOWER.encode(&removal.encode()), expected);
+        assert_eq!(Question::decode(&removal.encode()), Ok(removal));
+    }
+
+    #[test]
+    fn an_answer_keeps_its_encoding() {
+        let proof = Reply::Proof(Proof { bytes: 1, chunk: vec![0xaa], path: Vec::new() });
+        let answer =
+            Answer { agency: KEY.agency, replies: vec![proof, Reply::Fetching, Reply::Kept] };
+
+        let expected = format!("82{}838200830141aa808201f68209f6", cbor_hex(&KEY.agency));
+        assert_eq!(HEXLOWER.encode(&answer.encode()), expected);
+    }
+
+    #[test]
+    fn every_plain_reply_survives_a_round_trip() {
+        let answer = Answer { agency: KEY.agency, replies: Reply::PLAIN.to_vec() };
+        assert_eq!(Answer::decode(&answer.encode()), Ok(answer));
+    }
+
+    #[test]
+    fn an_audit_has_at_most_64_challenges() {
+        let largest = Challenge { key: KEY, chunk: u32::MAX, is_wanted: true };
+        let audit = |count| Question::Audit(vec![largest; count]);
+
+        assert_eq!(Question::decode(&audit(CHALLENGES_MAX).encode()), Ok(audit(64)));
+        assert_eq!(Question::decode(&audit(65).encode()), Err(INVALID_QUESTION));
+    }
+
+    #[test]
+    fn an_answer_has_at_most_64_of_the_largest_proofs() {
+        let largest =
+            Proof { bytes: u64::MAX, chunk: vec![0; 1024], path: vec![[0; 32]; PATH_MAX] };
+        let reply = Reply::Proof(largest);
+        let answer = |count| Answer { agency: KEY.agency, replies: vec![reply.clone(); count] };
+
         assert_eq!(Answer::decode(&answer(CHALLENGES_MAX).encode()), Ok(answer(64)));
         assert_eq!(Answer::decode(&answer(65).encode()), Err(INVALID_ANSWER));
     }

@@ -301,21 +301,32 @@ mod tests {
         federation
     }
 
+    #[derive(Debug, PartialEq)]
+    struct Reached {
+        members: usize,
+        charters: usize,
+        rivals: usize,
+    }
+
+    fn reached_by(scenario: &[u8]) -> Reached {
+        let federation = run_script(scenario);
+        Reached {
+            members: federation.members().count(),
+            charters: federation.charters().count(),
+            rivals: federation.rivals().len(),
+        }
+    }
+
     /// Otherwise no fuzzer would reach the vote counting.
     #[test]
     fn the_corpus_reaches_members_charters_and_rivals() {
-        let summarise = |scenario| {
-            let federation = run_script(scenario);
-            let members = federation.members().count();
-            let charters = federation.charters().count();
-            (members, charters, federation.rivals().len())
-        };
+        // Each script starts with three members and one charter.
         let admitted = include_bytes!("../../../testnet/fuzz/corpus/act/admitted-and-suspended");
-        assert_eq!(summarise(admitted), (4, 1, 0));
-        assert_eq!(
-            summarise(include_bytes!("../../../testnet/fuzz/corpus/act/amended")),
-            (4, 2, 0)
-        );
-        assert_eq!(summarise(include_bytes!("../../../testnet/fuzz/corpus/act/rivals")), (3, 2, 2));
+        let amended = include_bytes!("../../../testnet/fuzz/corpus/act/amended");
+        let rivals = include_bytes!("../../../testnet/fuzz/corpus/act/rivals");
+
+        assert_eq!(reached_by(admitted), Reached { members: 4, charters: 1, rivals: 0 });
+        assert_eq!(reached_by(amended), Reached { members: 4, charters: 2, rivals: 0 });
+        assert_eq!(reached_by(rivals), Reached { members: 3, charters: 2, rivals: 2 });
     }
 }

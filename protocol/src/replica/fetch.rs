@@ -658,14 +658,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crowd_that_knows_only_the_head_displaces_neither_its_origin_nor_an_untried_source() {
+    fn new_sources_replace_failed_ones_but_not_the_origin_unless_they_are_the_new_origin() {
         let peer = |number| NodeId::from_bytes([number; 32]);
-        let sources = (0..8).map(peer).collect();
         let origin = Some(peer(0));
-        let mut fetch = Fetch { sources, origin, waits: 1, ..Fetch::default() };
+        let mut fetch =
+            Fetch { sources: (0..8).map(peer).collect(), origin, waits: 1, ..Fetch::default() };
+        // The origin fails and moves to the end, so peer 1 is the source in use.
         fetch.wait(Timestamp::default());
-        (8..200).for_each(|number| fetch.replace_source(peer(number)));
+
+        // The first six of the crowd replace peers 2 to 7. They are untried, so the rest find no place.
+        for newcomer in (8..200).map(peer) {
+            fetch.replace_source(newcomer);
+        }
         assert_eq!(fetch.sources, [1, 8, 9, 10, 11, 12, 13, 0].map(peer));
+
         fetch.origin = Some(peer(200));
         fetch.replace_source(peer(200));
         assert_eq!(fetch.sources, [1, 8, 9, 10, 11, 12, 13, 200].map(peer));

@@ -566,12 +566,17 @@ mod tests {
 
     #[test]
     fn scattered_records_cost_more_than_adjacent_ones() {
-        let [neighbours, scattered] = [1, 2].map(|step| {
-            let positions = (1..).step_by(step).map(|seq| Position { epoch: 0, seq });
-            let positions = positions.take(10 * RUNS_PER_UNIT).collect();
-            let agency = AgencyId::from_bytes([1; 32]);
+        let agency = AgencyId::from_bytes([1; 32]);
+        let work_for_every_nth = |n| {
+            let seqs = (1..).step_by(n).take(10 * RUNS_PER_UNIT);
+            let positions = seqs.map(|seq| Position { epoch: 0, seq }).collect();
             work(&Request::Records { agency, positions }, &Response::NotReady)
-        });
-        assert_eq!(scattered, neighbours + 10);
+        };
+
+        // Adjacent records are one run, and each scattered record is a run of its own.
+        let adjacent = work_for_every_nth(1);
+        let scattered = work_for_every_nth(2);
+
+        assert_eq!(scattered, adjacent + 10);
     }
 }

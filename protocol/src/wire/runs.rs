@@ -162,15 +162,19 @@ mod tests {
         }
     }
 
+    fn dense_positions_and_one_outlier() -> impl Strategy<Value = Vec<Position>> {
+        let dense = prop::collection::vec((0_u32..4, 1_u64..200), 0..200);
+        (dense, any::<(u32, u64)>()).prop_map(|(mut pairs, outlier)| {
+            pairs.push(outlier);
+            pairs.sort_unstable();
+            pairs.dedup();
+            pairs.into_iter().map(|(epoch, seq)| Position { epoch, seq }).collect()
+        })
+    }
+
     proptest! {
         #[test]
-        fn positions_survive_a_round_trip(mut places in prop::collection::vec((0_u32..4, 1_u64..200), 0..200),
-                               high in any::<(u32, u64)>()) {
-            places.push(high);
-            let mut positions: Vec<Position> =
-                places.into_iter().map(|(epoch, seq)| Position { epoch, seq }).collect();
-            positions.sort_unstable();
-            positions.dedup();
+        fn positions_survive_a_round_trip(positions in dense_positions_and_one_outlier()) {
             prop_assert_eq!(decode(&encode(&positions), 1000).unwrap(), positions);
         }
 

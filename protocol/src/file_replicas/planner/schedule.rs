@@ -83,36 +83,43 @@ mod tests {
 
     const START: Timestamp = Timestamp::from_millis(20_000 * 86_400_000);
 
-    fn schedule(seed: u8) -> Schedule {
+    fn schedule_with_seed(seed: u8) -> Schedule {
         Schedules::new(&[seed; 32]).of(AgencyId::from_bytes([1; AgencyId::BYTES]))
     }
 
-    fn hours(times: impl IntoIterator<Item = Timestamp>) -> BTreeSet<u64> {
+    fn hours_of_day(times: impl IntoIterator<Item = Timestamp>) -> BTreeSet<u64> {
         times.into_iter().map(|at| at.since(START).as_secs() / 3_600 % 24).collect()
     }
 
     #[test]
     fn each_day_has_one_round_at_any_hour() {
-        let next = |at: &Timestamp| Some(schedule(0).round_after(*at, DAY));
-        let rounds: Vec<_> = successors(next(&START), next).take(300).collect();
-        assert!(rounds.iter().map(|at| at.since(START).as_secs() / 86_400).eq(0..300));
-        assert_eq!(hours(rounds), (0..24).collect());
+        let next_round = |after: &Timestamp| Some(schedule_with_seed(0).round_after(*after, DAY));
+
+        let rounds: Vec<_> = successors(next_round(&START), next_round).take(300).collect();
+
+        let days = rounds.iter().map(|round| round.since(START).as_secs() / DAY.as_secs());
+        assert!(days.eq(0..300));
+        assert_eq!(hours_of_day(rounds), (0..24).collect());
     }
 
     #[test]
     fn the_auditors_of_one_holder_come_at_different_hours() {
-        let rounds = (0..=255).map(|seed| schedule(seed).round_after(START, DAY));
-        assert_eq!(hours(rounds), (0..24).collect());
+        let rounds = (0..=255).map(|seed| schedule_with_seed(seed).round_after(START, DAY));
+        assert_eq!(hours_of_day(rounds), (0..24).collect());
+    }
+
+    /// Returns the times of the polls between `from` and the end of the first day.
+    fn polls_every(interval: Duration, from: Timestamp) -> BTreeSet<Timestamp> {
+        let next = |at: &Timestamp| Some(schedule_with_seed(0).poll_after(*at, interval));
+        successors(next(&from), next).take_while(|at| *at < START.after(DAY)).collect()
     }
 
     #[test]
-    fn the_checks_of_promised_files_coincide() {
-        let polls = |wait: Duration, from: Timestamp| {
-            let next = move |at: &Timestamp| Some(schedule(0).poll_after(*at, wait));
-            successors(next(&from), next).take_while(|at| *at < START.after(DAY)).collect()
-        };
-        let often: BTreeSet<_> = polls(HOUR / 7, START);
-        let seldom: BTreeSet<_> = polls(HOUR, START.after(HOUR / 3));
-        assert!(seldom.len() >= 23 && seldom.is_subset(&often));
+    fn polls_coincide_whatever_their_interval_and_start() {
+        let frequent = polls_every(HOUR / 7, START);
+        let hourly = polls_every(HOUR, START.after(HOUR / 3));
+
+        assert!(hourly.len() >= 23);
+        assert!(hourly.is_subset(&frequent));
     }
 }
