@@ -356,54 +356,63 @@ pub(crate) fn peer_of(node: &NodeId) -> Option<PeerId> {
 mod tests {
     use super::*;
 
-    fn refused(text: &str) -> String {
+    fn refusal_to_dial(text: &str) -> String {
         parse(text, Purpose::Dial, TransportKind::Tcp).unwrap_err().to_string()
     }
 
     #[test]
     fn an_invalid_address_is_reported_with_a_valid_example() {
         assert_eq!(
-            refused("kattegatt.example:4001"),
+            refusal_to_dial("kattegatt.example:4001"),
             "kattegatt.example:4001 is not a valid peer address: invalid multiaddr; \
              use an address like /dns/kattegatt.example/tcp/4001"
         );
         assert_eq!(
-            refused("192.0.2.7:4001"),
+            refusal_to_dial("192.0.2.7:4001"),
             "192.0.2.7:4001 is not a valid peer address: invalid multiaddr; \
              use an address like /ip4/192.0.2.7/tcp/4001"
         );
         assert_eq!(
-            refused("/ip4/192.0.2.7/udp/4001/quic-v1"),
+            refusal_to_dial("/ip4/192.0.2.7/udp/4001/quic-v1"),
             "/ip4/192.0.2.7/udp/4001/quic-v1 is not a valid peer address: its transport is not \
              supported; use an address like /dns/node.example.org/tcp/4001"
-        );
-        assert!(refused("/ip4/0.0.0.0/tcp/4001").contains("not a specific host and port"));
-        assert!(
-            parse("/ip4/0.0.0.0/tcp/0", Purpose::Listen, TransportKind::Tcp).is_ok(),
-            "any interface and any port are fine to listen on"
         );
     }
 
     #[test]
-    fn a_websocket_is_dialled_at_the_root_of_its_host_and_not_listened_on() {
-        let read = |text: &str, purpose| parse(text, purpose, TransportKind::Tcp);
-        for form in ["wss", "ws", "tls/ws"] {
-            let text = format!("/dns4/data.exempelby.example/tcp/443/{form}");
-            assert!(read(&text, Purpose::Dial).is_ok(), "{text}");
-            assert_eq!(reach(&text.parse().unwrap()), Reach::World);
+    fn a_wildcard_address_can_be_listened_on_but_not_dialled() {
+        assert!(parse("/ip4/0.0.0.0/tcp/0", Purpose::Listen, TransportKind::Tcp).is_ok());
+        assert!(refusal_to_dial("/ip4/0.0.0.0/tcp/4001").contains("not a specific host and port"));
+    }
+
+    #[test]
+    fn a_websocket_is_dialled_only_at_the_root_of_its_host() {
+        let address = |suffix| format!("/dns4/data.exempelby.example/tcp/443/{suffix}");
+        let can_dial = |suffix| parse(&address(suffix), Purpose::Dial, TransportKind::Tcp).is_ok();
+
+        for valid in ["wss", "ws", "tls/ws"] {
+            assert!(can_dial(valid), "{valid}");
+            assert_eq!(reach(&address(valid).parse().unwrap()), Reach::World);
         }
-        for other in ["x-parity-wss/%2Fadmin", "wss/ws", "tls", "wss/tcp/1"] {
-            let text = format!("/dns4/data.exempelby.example/tcp/443/{other}");
-            assert!(read(&text, Purpose::Dial).is_err(), "{text}");
+        for invalid in ["x-parity-wss/%2Fadmin", "wss/ws", "tls", "wss/tcp/1"] {
+            assert!(!can_dial(invalid), "{invalid}");
         }
-        assert!(read("/ip4/0.0.0.0/tcp/4802/ws", Purpose::Listen).is_err());
+    }
+
+    #[test]
+    fn a_websocket_is_not_listened_on() {
+        assert!(parse("/ip4/0.0.0.0/tcp/4802/ws", Purpose::Listen, TransportKind::Tcp).is_err());
     }
 
     #[test]
     fn a_node_that_is_not_named_by_an_ed25519_key_is_refused() {
         // A peer id that is the SHA-256 of a key.
         let hashed = "/ip4/192.0.2.7/tcp/1/p2p/QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N";
-        assert!(refused(hashed).contains("not an Ed25519 key"), "{}", refused(hashed));
+        assert!(
+            refusal_to_dial(hashed).contains("not an Ed25519 key"),
+            "{}",
+            refusal_to_dial(hashed)
+        );
     }
 
     #[test]
@@ -415,56 +424,79 @@ mod tests {
         assert_eq!(peer_of(&node), Some(peer));
     }
 
+    const LOOPBACK: &str = "/ip4/127.0.0.1/tcp/1";
+    const PRIVATE: &str = "/ip4/10.1.2.3/tcp/1";
+    const PUBLIC: &str = "/ip4/192.0.2.7/tcp/1";
+
+    /// Returns whether an address is within the scope of a peer at `sender`.
+    fn is_accepted_from(sender: &str, address: &str) -> bool {
+        reach(&sender.parse().unwrap()) <= reach_of_all(&[address.parse().unwrap()])
+    }
+
     #[test]
     fn addresses_are_accepted_only_from_peers_within_their_scope() {
-        let address = |text: &str| text.parse::<Multiaddr>().unwrap();
-        let suits = |address: &Multiaddr, peer: &Multiaddr| {
-            reach(peer) <= reach_of_all(std::slice::from_ref(address))
-        };
-        let machine = address("/ip4/127.0.0.1/tcp/1");
-        let site = address("/ip4/10.1.2.3/tcp/1");
-        let world = address("/ip4/192.0.2.7/tcp/1");
-        assert!(suits(&machine, &machine) && suits(&site, &machine) && suits(&world, &machine));
-        assert!(!suits(&machine, &site) && suits(&site, &site) && suits(&world, &site));
-        assert!(!suits(&machine, &world) && !suits(&site, &world) && suits(&world, &world));
-        assert!(!suits(&address("/ip6/::ffff:127.0.0.1/tcp/1"), &world));
-        assert!(!suits(&address("/ip6/fd00::1/tcp/1"), &world));
-        assert!(!suits(&address("/ip4/100.64.0.1/tcp/1"), &world));
-        assert!(!suits(&address("/dns/localhost/tcp/1"), &site));
-        assert!(!suits(&address("/dns4/database/tcp/1"), &world));
-        assert!(suits(&address("/dns4/node.example.org/tcp/1"), &world));
+        for (sender, address, is_accepted) in [
+            (LOOPBACK, LOOPBACK, true),
+            (LOOPBACK, PRIVATE, true),
+            (LOOPBACK, PUBLIC, true),
+            (PRIVATE, LOOPBACK, false),
+            (PRIVATE, "/dns/localhost/tcp/1", false),
+            (PRIVATE, PRIVATE, true),
+            (PRIVATE, PUBLIC, true),
+            (PUBLIC, LOOPBACK, false),
+            (PUBLIC, "/ip6/::ffff:127.0.0.1/tcp/1", false),
+            (PUBLIC, PRIVATE, false),
+            (PUBLIC, "/ip6/fd00::1/tcp/1", false),
+            (PUBLIC, "/ip4/100.64.0.1/tcp/1", false),
+            (PUBLIC, "/dns4/database/tcp/1", false),
+            (PUBLIC, PUBLIC, true),
+            (PUBLIC, "/dns4/node.example.org/tcp/1", true),
+        ] {
+            assert_eq!(is_accepted_from(sender, address), is_accepted, "{address} from {sender}");
+        }
     }
 
     #[test]
     fn a_node_signs_only_its_addresses_of_the_widest_scope() {
         let widest_of = |texts: &[&str]| widest(texts.iter().map(|text| text.parse().unwrap()));
-        let machine = "/ip4/127.0.0.1/tcp/1";
-        let site = "/ip4/10.1.2.3/tcp/1";
-        let world = "/ip4/192.0.2.7/tcp/1";
-        assert_eq!(widest_of(&[machine, site, world, world]), [world]);
-        assert_eq!(widest_of(&[machine, site, "/ip4/0.0.0.0/tcp/1"]), [site]);
-        assert_eq!(widest_of(&[machine]), [machine]);
+
+        assert_eq!(widest_of(&[LOOPBACK, PRIVATE, PUBLIC, PUBLIC]), [PUBLIC]);
+        assert_eq!(widest_of(&[LOOPBACK, PRIVATE, "/ip4/0.0.0.0/tcp/1"]), [PRIVATE]);
+        assert_eq!(widest_of(&[LOOPBACK]), [LOOPBACK]);
         assert_eq!(widest_of(&[]), Vec::<String>::new());
-        let long = |n: usize| format!("/dns/{n}{}.example/tcp/1", "x".repeat(200));
-        let many: Vec<_> = (0..9).map(|n| long(n).parse::<Multiaddr>().unwrap()).collect();
-        assert_eq!(widest(many.into_iter()).len(), 3, "as many as a record has room for");
     }
 
     #[test]
-    fn addresses_are_grouped_by_prefix_and_domain() {
-        let of = |text: &str| group(&text.parse().unwrap());
-        assert_eq!(of("/ip4/192.0.2.7/tcp/1"), of("/ip4/192.0.77.1/tcp/9"));
-        assert_ne!(of("/ip4/192.0.2.7/tcp/1"), of("/ip4/192.1.2.7/tcp/1"));
-        assert_eq!(of("/dns/a.example.se/tcp/1"), of("/dns4/b.c.EXAMPLE.se./tcp/1"));
-        assert_eq!(of("/ip6/2001:db8::1/tcp/1"), of("/ip6/2001:db8:ffff::1/tcp/1"));
-        assert_eq!(of("/ip4/10.0.0.1/tcp/1"), None);
-        assert_eq!(of("/memory/5"), None);
+    fn a_node_signs_no_more_addresses_than_its_record_has_room_for() {
+        let long_address =
+            |n| format!("/dns/{n}{}.example/tcp/1", "x".repeat(200)).parse().unwrap();
 
-        let of = |text: &str| network(&text.parse().unwrap());
-        assert_eq!(of("/ip4/192.0.2.7/tcp/1"), of("/ip6/::ffff:192.0.2.99/tcp/9"));
-        assert_ne!(of("/ip4/192.0.2.7/tcp/1"), of("/ip4/192.0.3.7/tcp/1"));
-        assert_eq!(of("/ip6/2001:db8:1:2::1/tcp/1"), of("/ip6/2001:db8:1:3::1/tcp/1"));
-        assert_ne!(of("/ip6/2001:db8:1::1/tcp/1"), of("/ip6/2001:db8:2::1/tcp/1"));
-        assert_eq!(of("/ip4/127.0.0.1/tcp/1"), of("/ip4/127.0.0.1/tcp/2"));
+        assert_eq!(widest((0..9).map(long_address)).len(), 3);
+    }
+
+    #[test]
+    fn a_group_is_a_public_ipv4_16_or_ipv6_32_prefix_or_a_domain() {
+        let group_of = |text: &str| group(&text.parse().unwrap());
+
+        assert_eq!(group_of("/ip4/192.0.2.7/tcp/1"), group_of("/ip4/192.0.77.1/tcp/9"));
+        assert_ne!(group_of("/ip4/192.0.2.7/tcp/1"), group_of("/ip4/192.1.2.7/tcp/1"));
+        assert_eq!(group_of("/ip6/2001:db8::1/tcp/1"), group_of("/ip6/2001:db8:ffff::1/tcp/1"));
+        assert_eq!(group_of("/dns/a.example.se/tcp/1"), group_of("/dns4/b.c.EXAMPLE.se./tcp/1"));
+        assert_eq!(group_of("/ip4/10.0.0.1/tcp/1"), None);
+        assert_eq!(group_of("/memory/5"), None);
+    }
+
+    #[test]
+    fn a_network_is_an_ipv4_24_or_ipv6_48_prefix() {
+        let network_of = |text: &str| network(&text.parse().unwrap());
+
+        assert_eq!(network_of("/ip4/192.0.2.7/tcp/1"), network_of("/ip6/::ffff:192.0.2.99/tcp/9"));
+        assert_ne!(network_of("/ip4/192.0.2.7/tcp/1"), network_of("/ip4/192.0.3.7/tcp/1"));
+        assert_eq!(
+            network_of("/ip6/2001:db8:1:2::1/tcp/1"),
+            network_of("/ip6/2001:db8:1:3::1/tcp/1")
+        );
+        assert_ne!(network_of("/ip6/2001:db8:1::1/tcp/1"), network_of("/ip6/2001:db8:2::1/tcp/1"));
+        assert_eq!(network_of("/ip4/127.0.0.1/tcp/1"), network_of("/ip4/127.0.0.1/tcp/2"));
     }
 }

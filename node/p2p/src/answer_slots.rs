@@ -113,37 +113,54 @@ mod tests {
     use super::*;
 
     /// Takes every slot for a piece that a peer can get.
-    fn take_all(peer: &PeerSlots) -> Vec<Vec<OwnedSemaphorePermit>> {
+    fn take_all_piece_slots(peer: &PeerSlots) -> Vec<Vec<OwnedSemaphorePermit>> {
         std::iter::from_fn(|| peer.for_piece().now_or_never().map(Result::unwrap)).collect()
     }
 
     #[test]
     fn slow_readers_leave_a_slot_for_each_other_peer() {
         let shared = SharedSlots::new();
-        let slow: Vec<_> = (1..FIRST_PIECES_MAX).map(|_| take_all(&shared.for_peer())).collect();
-        assert_eq!(slow[0].len(), PIECES_PER_PEER_MAX);
-        let taken: usize = slow.iter().map(Vec::len).sum();
-        assert_eq!(taken, FIRST_PIECES_MAX - 1 + FURTHER_PIECES_MAX);
+        let slow_reader_count = FIRST_PIECES_MAX - 1;
 
-        let peer = shared.for_peer();
-        let last = take_all(&peer);
-        assert_eq!(last.len(), 1);
-        assert!(peer.is_sending());
-        assert!(take_all(&shared.for_peer()).is_empty(), "the total is limited");
-        drop((slow, last));
-        assert!(!peer.is_sending());
-        assert_eq!(take_all(&peer).len(), PIECES_PER_PEER_MAX);
+        // Each peer has a slot for its first piece, and all compete for the further ones.
+        let slow_readers: Vec<_> =
+            (0..slow_reader_count).map(|_| take_all_piece_slots(&shared.for_peer())).collect();
+        let slots_taken: usize = slow_readers.iter().map(Vec::len).sum();
+        assert_eq!(slow_readers[0].len(), PIECES_PER_PEER_MAX);
+        assert_eq!(slots_taken, slow_reader_count + FURTHER_PIECES_MAX);
+
+        let last_peer = shared.for_peer();
+        let last_peers_slots = take_all_piece_slots(&last_peer);
+        assert_eq!(last_peers_slots.len(), 1);
+        assert!(last_peer.is_sending());
+        let beyond_the_total = take_all_piece_slots(&shared.for_peer());
+        assert!(beyond_the_total.is_empty());
+
+        drop((slow_readers, last_peers_slots));
+        assert!(!last_peer.is_sending());
+        let after_release = take_all_piece_slots(&last_peer);
+        assert_eq!(after_release.len(), PIECES_PER_PEER_MAX);
     }
 
     #[test]
     fn a_peer_has_one_question_answered_at_a_time() {
+        let peer = SharedSlots::new().for_peer();
+
+        let first_slot = peer.for_question().now_or_never();
+        let second_slot = peer.for_question().now_or_never();
+
+        assert!(first_slot.is_some());
+        assert!(second_slot.is_none());
+    }
+
+    #[test]
+    fn the_questions_of_all_peers_share_a_limit() {
         let shared = SharedSlots::new();
         let peers: Vec<_> = (0..=QUESTIONS_MAX).map(|_| shared.for_peer()).collect();
-        let first = peers[0].for_question().now_or_never();
-        assert!(first.is_some());
-        assert!(peers[0].for_question().now_or_never().is_none());
-        let others: Vec<_> =
+
+        let slots: Vec<_> =
             peers.iter().filter_map(|peer| peer.for_question().now_or_never()).collect();
-        assert_eq!(others.len(), QUESTIONS_MAX - 1);
+
+        assert_eq!(slots.len(), QUESTIONS_MAX);
     }
 }

@@ -266,7 +266,7 @@ mod tests {
 
     #[test]
     fn a_message_is_named_by_its_topic_and_all_its_bytes() {
-        let message = |topic: &str, data: &[u8]| {
+        let id_of = |topic: &str, data: &[u8]| {
             message_id(&gossipsub::Message {
                 source: None,
                 data: data.to_vec(),
@@ -274,8 +274,9 @@ mod tests {
                 topic: TopicHash::from_raw(topic),
             })
         };
-        assert_eq!(message("a", b"data"), message("a", b"data"));
-        assert_ne!(message("a", b"data"), message("a", b"date"));
-        assert_ne!(message("a", b"data"), message("b", b"data"));
+
+        assert_eq!(id_of("a", b"data"), id_of("a", b"data"));
+        assert_ne!(id_of("a", b"data"), id_of("a", b"date"));
+        assert_ne!(id_of("a", b"data"), id_of("b", b"data"));
     }
 }

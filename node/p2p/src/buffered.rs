@@ -81,24 +81,29 @@ mod tests {
 
     use super::*;
 
-    fn sent(socket: &BufferedSocket<Cursor<Vec<u8>>>) -> usize {
+    fn bytes_sent(socket: &BufferedSocket<Cursor<Vec<u8>>>) -> usize {
         socket.inner.get_ref().get_ref().get_ref().len()
     }
 
     #[test]
     fn a_small_message_is_sent_at_once_and_large_ones_together() {
         let mut socket = BufferedSocket::new(Cursor::new(Vec::<u8>::new()));
-        block_on(socket.write_all(b"ping")).unwrap();
-        assert!(socket.flush().now_or_never().is_some());
-        assert_eq!(sent(&socket), 4);
+        let small = b"ping";
+        let large = vec![7; BULK_BYTES];
 
-        let frame = vec![7; BULK_BYTES];
-        block_on(socket.write_all(&frame)).unwrap();
-        assert!(socket.flush().now_or_never().is_none());
-        block_on(socket.write_all(&frame)).unwrap();
-        assert_eq!(sent(&socket), 4);
+        block_on(socket.write_all(small)).unwrap();
+        let flush_of_small = socket.flush().now_or_never();
+        assert!(flush_of_small.is_some());
+        assert_eq!(bytes_sent(&socket), small.len());
+
+        block_on(socket.write_all(&large)).unwrap();
+        let flush_of_large = socket.flush().now_or_never();
+        assert!(flush_of_large.is_none(), "it is postponed");
+        block_on(socket.write_all(&large)).unwrap();
+        assert_eq!(bytes_sent(&socket), small.len());
+
         // This would hang if the postponed flush did not wake its task.
         block_on(socket.flush()).unwrap();
-        assert_eq!(sent(&socket), 4 + 2 * BULK_BYTES);
+        assert_eq!(bytes_sent(&socket), small.len() + 2 * large.len());
     }
 }

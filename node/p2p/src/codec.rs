@@ -393,91 +393,138 @@ impl<Q: Body, A: Body> request_response::Codec for StreamCodec<Q, A> {
 
 #[cfg(test)]
 mod tests {
+    use dela_protocol::key::SecretKey;
+    use dela_protocol::node_record::NodeStatement;
+    use dela_protocol::time::Timestamp;
     use dela_protocol::wire::Page;
     use futures::executor::block_on;
     use futures::io::Cursor;
+    use request_response::Codec as _;
 
     use super::*;
 
-    fn written(payload: &[u8]) -> Vec<u8> {
+    fn frame_of(payload: &[u8]) -> Vec<u8> {
         let mut io = Cursor::new(Vec::new());
         block_on(write_frame(&mut io, payload, MESSAGE_BYTES_MAX)).unwrap();
         io.into_inner()
     }
 
-    fn read(frame: &[u8]) -> Result<Vec<u8>, io::Error> {
+    fn payload_of(frame: &[u8]) -> Result<Vec<u8>, io::Error> {
         block_on(read_frame(&mut Cursor::new(frame), MESSAGE_BYTES_MAX))
     }
 
-    fn blamed(frame: &[u8]) -> Malformed {
-        blame(&read(frame).unwrap_err()).expect("the peer is to blame").clone()
+    fn fault_in(frame: &[u8]) -> Malformed {
+        blame(&payload_of(frame).unwrap_err()).expect("the peer is to blame").clone()
     }
 
-    fn header(kind: u8, body: u32, payload: u32) -> Vec<u8> {
-        let mut frame = vec![kind];
-        frame.extend(body.to_be_bytes());
-        frame.extend(payload.to_be_bytes());
-        frame
+    /// The start of a frame, with the lengths that it claims.
+    struct Header {
+        kind: u8,
+        body_bytes: usize,
+        payload_bytes: usize,
+    }
+
+    impl Header {
+        fn encode(&self) -> Vec<u8> {
+            let mut frame = vec![self.kind];
+            frame.extend(u32::try_from(self.body_bytes).unwrap().to_be_bytes());
+            frame.extend(u32::try_from(self.payload_bytes).unwrap().to_be_bytes());
+            frame
+        }
+    }
+
+    fn optional_frame_of(data: Option<Vec<u8>>, compress: bool) -> Vec<u8> {
+        let mut io = Cursor::new(Vec::new());
+        let frame = OptionalFrame::new(data, compress, MESSAGE_BYTES_MAX).unwrap();
+        block_on(frame.write(&mut io)).unwrap();
+        io.into_inner()
+    }
+
+    fn optional_data_of(frame: &[u8]) -> Result<Option<Vec<u8>>, io::Error> {
+        block_on(OptionalFrame::read(&mut Cursor::new(frame), MESSAGE_BYTES_MAX))
+    }
+
+    fn without_last_byte(frame: &[u8]) -> &[u8] {
+        &frame[..frame.len() - 1]
     }
 
     #[test]
-    fn frames_round_trip_and_long_ones_are_packed() {
+    fn frames_round_trip_and_long_ones_are_compressed() {
         for length in [0, 1, COMPRESS_FROM - 1, COMPRESS_FROM, MESSAGE_BYTES_MAX] {
-            let payload = b"dcat:Dataset ".iter().copied().cycle().take(length).collect::<Vec<_>>();
-            let frame = written(&payload);
-            assert_eq!(read(&frame).unwrap(), payload);
-            assert_eq!(frame.len() < length, length >= COMPRESS_FROM, "{length} bytes");
+            let payload: Vec<u8> = b"dcat:Dataset ".iter().copied().cycle().take(length).collect();
+
+            let frame = frame_of(&payload);
+
+            assert_eq!(payload_of(&frame).unwrap(), payload);
+            let is_compressed = frame.len() < length;
+            assert_eq!(is_compressed, length >= COMPRESS_FROM, "{length} bytes");
         }
     }
 
     #[test]
     fn an_optional_frame_is_an_ordinary_frame_with_a_flag() {
-        let read_optional = |frame: &[u8]| {
-            block_on(OptionalFrame::read(&mut Cursor::new(frame), MESSAGE_BYTES_MAX))
-        };
-        for data in [None, Some(Vec::new()), Some(vec![7]), Some(vec![7; 100_000])] {
-            let mut payload = vec![u8::from(data.is_some())];
-            payload.extend(data.iter().flatten());
-            assert_eq!(read_optional(&written(&payload)).unwrap(), data);
+        let long = vec![7; 100_000];
+        for (data, payload) in [
+            (None, vec![0]),
+            (Some(vec![]), vec![1]),
+            (Some(vec![7]), vec![1, 7]),
+            (Some(long.clone()), [vec![1], long].concat()),
+        ] {
+            assert_eq!(optional_data_of(&frame_of(&payload)).unwrap(), data);
+
             for compress in [false, true] {
-                let mut io = Cursor::new(Vec::new());
-                let frame = OptionalFrame::new(data.clone(), compress, MESSAGE_BYTES_MAX).unwrap();
-                block_on(frame.write(&mut io)).unwrap();
-                let frame: Vec<u8> = io.into_inner();
-                assert_eq!(read(&frame).unwrap(), payload);
-                assert_eq!(read_optional(&frame).unwrap(), data);
-                assert!(read_optional(frame.split_last().unwrap().1).is_err());
-                assert_eq!(frame.len() < payload.len(), compress && payload.len() > COMPRESS_FROM);
+                let frame = optional_frame_of(data.clone(), compress);
+                assert_eq!(payload_of(&frame).unwrap(), payload);
+                assert_eq!(optional_data_of(&frame).unwrap(), data);
+                assert!(optional_data_of(without_last_byte(&frame)).is_err());
+                let is_compressed = frame.len() < payload.len();
+                assert_eq!(is_compressed, compress && payload.len() > COMPRESS_FROM);
             }
         }
-        assert_eq!(read_optional(&header(PLAIN, 0, 0)).unwrap(), None);
+    }
+
+    #[test]
+    fn an_empty_frame_has_no_optional_data() {
+        let empty = Header { kind: PLAIN, body_bytes: 0, payload_bytes: 0 };
+        assert_eq!(optional_data_of(&empty.encode()).unwrap(), None);
     }
 
     #[test]
     fn a_frame_longer_than_allowed_is_refused_by_its_header() {
-        let too_long = u32::try_from(MESSAGE_BYTES_MAX + 1).unwrap();
-        let error =
-            Malformed::TooLarge { bytes: MESSAGE_BYTES_MAX + 1, bytes_max: MESSAGE_BYTES_MAX };
-        assert_eq!(blamed(&header(PLAIN, too_long, 1)), error);
-        assert_eq!(blamed(&header(ZSTD, 1, too_long)), error);
-        assert_eq!(blamed(&header(7, 1, 1)), Malformed::Kind(7));
+        let too_long = MESSAGE_BYTES_MAX + 1;
+        let long_body = Header { kind: PLAIN, body_bytes: too_long, payload_bytes: 1 };
+        let long_payload = Header { kind: ZSTD, body_bytes: 1, payload_bytes: too_long };
+
+        let too_large = Malformed::TooLarge { bytes: too_long, bytes_max: MESSAGE_BYTES_MAX };
+        assert_eq!(fault_in(&long_body.encode()), too_large);
+        assert_eq!(fault_in(&long_payload.encode()), too_large);
     }
 
     #[test]
-    fn a_bomb_unpacks_to_no_more_than_it_admits() {
+    fn a_frame_of_an_unknown_kind_is_refused() {
+        let header = Header { kind: 7, body_bytes: 1, payload_bytes: 1 };
+        assert_eq!(fault_in(&header.encode()), Malformed::Kind(7));
+    }
+
+    #[test]
+    fn a_compression_bomb_unpacks_to_no_more_than_its_header_claims() {
         let bomb = zstd::bulk::compress(&vec![0; 64 * 1024 * 1024], 1).unwrap();
-        let length = u32::try_from(bomb.len()).unwrap();
-        for admitted in [1, u32::try_from(MESSAGE_BYTES_MAX).unwrap()] {
-            let mut frame = header(ZSTD, length, admitted);
-            frame.extend(&bomb);
-            assert_eq!(blamed(&frame), Malformed::Unpack(usize::try_from(admitted).unwrap()));
+
+        for claimed_bytes in [1, MESSAGE_BYTES_MAX] {
+            let header =
+                Header { kind: ZSTD, body_bytes: bomb.len(), payload_bytes: claimed_bytes };
+            let frame = [header.encode(), bomb.clone()].concat();
+
+            assert_eq!(fault_in(&frame), Malformed::Unpack(claimed_bytes));
         }
     }
 
     #[test]
     fn an_honest_frame_cut_short_is_nobodys_fault() {
-        let frame = written(b"half a page");
-        let error = read(frame.split_last().unwrap().1).unwrap_err();
+        let frame = frame_of(b"half a page");
+
+        let error = payload_of(without_last_byte(&frame)).unwrap_err();
+
         assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
         assert_eq!(blame(&error), None);
     }
@@ -487,57 +534,52 @@ mod tests {
         let mut random = oorandom::Rand32::new(1);
         for _ in 0..500 {
             let frame: Vec<u8> = (0..64).map(|_| random.rand_u32().to_be_bytes()[0]).collect();
-            assert!(read(&frame).is_err());
+            assert!(payload_of(&frame).is_err());
         }
     }
 
     #[test]
     fn requests_have_a_lower_size_limit_than_responses() {
-        use request_response::Codec as _;
-
         let mut codec = SyncCodec::new(FederationId::open("here"));
-        let page = Page { head: vec![1], records: vec![vec![7; 1_500_000]], more: false };
-        let bytes = Response::Page(page).encode();
-        let mut io = Cursor::new(Vec::new());
-        block_on(write_frame(&mut io, &bytes, MESSAGE_BYTES_MAX)).unwrap();
         let protocol = StreamProtocol::new("/test");
-        let frame = io.into_inner();
-        let read = block_on(codec.read_response(&protocol, &mut Cursor::new(&frame)));
-        assert!(read.is_ok());
-        let read = block_on(codec.read_request(&protocol, &mut Cursor::new(&frame))).unwrap();
-        assert_eq!(
-            read,
-            Err(Malformed::TooLarge { bytes: bytes.len(), bytes_max: REQUEST_BYTES_MAX })
-        );
+        let page = Page { head: vec![1], records: vec![vec![7; 1_500_000]], more: false };
+        let payload = Response::Page(page).encode();
+        let frame = frame_of(&payload);
+
+        let as_response = block_on(codec.read_response(&protocol, &mut Cursor::new(&frame)));
+        let as_request = block_on(codec.read_request(&protocol, &mut Cursor::new(&frame))).unwrap();
+
+        assert!(as_response.is_ok());
+        let too_large = Malformed::TooLarge { bytes: payload.len(), bytes_max: REQUEST_BYTES_MAX };
+        assert_eq!(as_request, Err(too_large));
     }
 
-    #[test]
-    fn a_node_record_is_read_only_with_its_nodes_signature_for_this_federation() {
-        use dela_protocol::key::SecretKey;
-        use dela_protocol::node_record::NodeStatement;
-        use dela_protocol::time::Timestamp;
-        use request_response::Codec as _;
-
+    /// Returns the frame of a response with one node record.
+    fn response_with_record_signed_for(federation: &FederationId) -> Cursor<Vec<u8>> {
         let statement = NodeStatement {
             agency: None,
             addresses: vec!["/ip4/192.0.2.1/tcp/1".to_owned()],
             issued_at: Timestamp::from_millis(1),
             expires_at: Timestamp::from_millis(2),
         };
+        let record =
+            NodeRecord::sign(&SecretKey::from_bytes(&[1; 32]), federation, &statement).unwrap();
+        let records = vec![record.bytes().to_vec()];
+        Cursor::new(frame_of(&NodesResponse::Records { records, more: false }.encode()))
+    }
+
+    #[test]
+    fn a_node_record_is_read_only_if_it_is_signed_for_this_federation() {
         let here = FederationId::open("here");
-        let elsewhere = FederationId::open("elsewhere");
-        let read = |federation: &FederationId| {
-            let key = SecretKey::from_bytes(&[1; 32]);
-            let record = NodeRecord::sign(&key, federation, &statement).unwrap();
-            let records = vec![record.bytes().to_vec()];
-            let frame = written(&NodesResponse::Records { records, more: false }.encode());
-            let mut codec = PeersCodec::new(here);
-            let protocol = StreamProtocol::new("/test");
-            block_on(codec.read_response(&protocol, &mut Cursor::new(frame)))
-        };
-        assert!(read(&here).is_ok());
-        let error = read(&elsewhere).unwrap_err();
-        let blamed = blame(&error).expect("the peer is to blame").to_string();
-        assert!(blamed.contains("the signature does not match"), "{blamed}");
+        let mut codec = PeersCodec::new(here);
+        let protocol = StreamProtocol::new("/test");
+        let mut own = response_with_record_signed_for(&here);
+        let mut foreign = response_with_record_signed_for(&FederationId::open("elsewhere"));
+
+        assert!(block_on(codec.read_response(&protocol, &mut own)).is_ok());
+
+        let error = block_on(codec.read_response(&protocol, &mut foreign)).unwrap_err();
+        let fault = blame(&error).expect("the peer is to blame").to_string();
+        assert!(fault.contains("the signature does not match"), "{fault}");
     }
 }

@@ -340,63 +340,78 @@ mod tests {
     use dela_protocol::time::Timestamp;
 
     use super::*;
+    use crate::{NetworkConfig, NetworkEvent, TransportKind};
 
-    #[test]
-    fn a_pause_shows_on_either_clock_and_a_clock_set_back_is_none() {
-        let start =
-            Now { wall: Timestamp::from_millis(1_790_000_000_000), instant: Instant::now() };
-        let later = |wall: u64, instant: u64| Now {
-            wall: start.wall.after(Duration::from_secs(wall)),
-            instant: start.instant + Duration::from_secs(instant),
-        };
-        let gap = |now: Now| {
-            let mut clock_jumps = ClockJumpDetector::default();
-            assert_eq!(clock_jumps.beat(start), Duration::ZERO, "the first tick is never late");
-            clock_jumps.beat(now)
-        };
-        assert!(gap(later(1, 1)) < SUSPEND_GAP);
-        assert!(gap(later(3_600, 1)) >= DISCONNECT_GAP, "asleep: the steady clock stood still");
-        assert!(gap(later(60, 60)) >= SUSPEND_GAP, "stopped: both went on");
-        let back = Now { wall: Timestamp::from_millis(1), ..later(0, 1) };
-        assert!(gap(back) < SUSPEND_GAP);
+    fn gap_between_ticks(first: Now, second: Now) -> Duration {
+        let mut detector = ClockJumpDetector::default();
+        assert_eq!(detector.beat(first), Duration::ZERO, "the first tick is never late");
+        detector.beat(second)
     }
 
-    #[tokio::test]
-    async fn connections_are_reopened_at_once_after_a_long_sleep() {
-        use crate::{NetworkConfig, NetworkEvent, TransportKind};
+    #[test]
+    fn a_pause_is_detected_on_either_clock_but_a_clock_set_back_is_not_one() {
+        let start =
+            Now { wall: Timestamp::from_millis(1_790_000_000_000), instant: Instant::now() };
+        let after = |secs| {
+            let elapsed = Duration::from_secs(secs);
+            Now { wall: start.wall.after(elapsed), instant: start.instant + elapsed }
+        };
+        let normal_tick = after(1);
+        let process_stopped = after(60);
+        let machine_asleep = Now { wall: after(3_600).wall, ..normal_tick };
+        let clock_set_back = Now { wall: Timestamp::from_millis(1), ..normal_tick };
 
-        let config = |number: u8| NetworkConfig {
+        assert!(gap_between_ticks(start, normal_tick) < SUSPEND_GAP);
+        assert!(gap_between_ticks(start, process_stopped) >= SUSPEND_GAP);
+        assert!(gap_between_ticks(start, machine_asleep) >= DISCONNECT_GAP);
+        assert!(gap_between_ticks(start, clock_set_back) < SUSPEND_GAP);
+    }
+
+    /// Starts a node that listens in memory.
+    fn start_node(number: u8) -> Network {
+        let config = NetworkConfig {
             transport: TransportKind::Memory,
             listen: vec!["/memory/0".to_owned()],
             ..NetworkConfig::new([number; 32], FederationId::open("test"))
         };
-        let mut other = Network::start(config(1)).unwrap();
-        let address = loop {
-            if let NetworkEvent::Listening { address } = other.next().await {
-                break address;
-            }
-        };
-        let mut network = Network::start(config(2)).unwrap();
-        network.dial(&address).unwrap();
-        let mut connected = 0;
-        let mut parted = 0;
-        while connected < 2 {
-            let event = tokio::select! {
-                event = network.next() => event,
-                _ = other.next() => continue,
-            };
-            match event {
-                NetworkEvent::Connected { .. } => {
-                    connected += 1;
-                    assert_eq!(connected, parted + 1);
-                    if connected == 1 {
-                        network.wake(DISCONNECT_GAP, Instant::now());
-                    }
-                }
-                NetworkEvent::Disconnected { .. } => parted += 1,
-                _ => {}
+        Network::start(config).unwrap()
+    }
+
+    async fn wait_for_address(network: &mut Network) -> String {
+        loop {
+            if let NetworkEvent::Listening { address } = network.next().await {
+                return address;
             }
         }
-        assert_eq!(parted, 1);
+    }
+
+    /// Runs both networks until the first reports a connection or a disconnection.
+    async fn next_connection_event(network: &mut Network, peer: &mut Network) -> NetworkEvent {
+        loop {
+            let event = tokio::select! {
+                event = network.next() => event,
+                _ = peer.next() => continue,
+            };
+            if matches!(event, NetworkEvent::Connected { .. } | NetworkEvent::Disconnected { .. }) {
+                return event;
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn connections_are_reopened_at_once_after_a_long_sleep() {
+        let mut peer = start_node(1);
+        let address = wait_for_address(&mut peer).await;
+        let mut sleeper = start_node(2);
+        sleeper.dial(&address).unwrap();
+        let before_sleep = next_connection_event(&mut sleeper, &mut peer).await;
+        assert!(matches!(before_sleep, NetworkEvent::Connected { .. }));
+
+        sleeper.wake(DISCONNECT_GAP, Instant::now());
+
+        let first = next_connection_event(&mut sleeper, &mut peer).await;
+        let second = next_connection_event(&mut sleeper, &mut peer).await;
+        assert!(matches!(first, NetworkEvent::Disconnected { .. }), "{first:?}");
+        assert!(matches!(second, NetworkEvent::Connected { .. }), "{second:?}");
     }
 }

@@ -154,17 +154,21 @@ impl Network {
 mod tests {
     use super::*;
 
+    fn secs_until_next_test(address: &str, failures: u32) -> u64 {
+        let places = vec![address.parse().unwrap()];
+        Test { at: Instant::now(), places, has_reached: None, failures }.valid_for().as_secs()
+    }
+
     #[test]
     fn a_failure_is_tested_again_soon_and_then_less_often() {
-        let seconds = |place: &str| {
-            [0, 1, 2, 99].map(|failures| {
-                let places = vec![place.parse().unwrap()];
-                Test { at: Instant::now(), places, has_reached: None, failures }
-                    .valid_for()
-                    .as_secs()
-            })
-        };
-        assert_eq!(seconds("/dns4/hub.example/tcp/443/wss"), [3600, 20, 40, 120]);
-        assert_eq!(seconds("/ip4/192.0.2.1/tcp/4801"), [3600, 20, 40, 3600]);
+        let web = "/dns4/hub.example/tcp/443/wss";
+        let tcp = "/ip4/192.0.2.1/tcp/4801";
+
+        for (failures, web_secs, tcp_secs) in
+            [(0, 3600, 3600), (1, 20, 20), (2, 40, 40), (99, 120, 3600)]
+        {
+            assert_eq!(secs_until_next_test(web, failures), web_secs, "{failures} failures");
+            assert_eq!(secs_until_next_test(tcp, failures), tcp_secs, "{failures} failures");
+        }
     }
 }

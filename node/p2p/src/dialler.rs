@@ -220,86 +220,107 @@ mod tests {
         "/ip4/192.0.2.1/tcp/4001".parse().unwrap()
     }
 
-    /// Fails every dial and returns the waits between them.
-    fn waits(has_enough_peers: bool, count: usize) -> Vec<Duration> {
-        let mut rng = Rng::seeded(7);
+    const WITH_ENOUGH_PEERS: bool = true;
+    const WITH_FEW_PEERS: bool = false;
+
+    /// The step in which the simulated time advances.
+    const TICK: Duration = Duration::from_millis(100);
+
+    fn nobody_is_connected(_: &PeerId) -> bool {
+        false
+    }
+
+    fn dialler_with_one_target(now: Instant) -> Dialler {
         let mut dialler = Dialler::default();
-        let mut now = Instant::now();
         dialler.add(place(), None, now);
+        dialler
+    }
+
+    /// Fails twenty dials in a row, and returns the wait before each.
+    fn waits_before_twenty_failed_dials(has_enough_peers: bool) -> Vec<Duration> {
+        let mut rng = Rng::seeded(7);
+        let mut now = Instant::now();
+        let mut dialler = dialler_with_one_target(now);
         let mut waits = Vec::new();
         let mut last = now;
-        while waits.len() < count {
-            if let Some((opts, _)) = dialler.due(|_| false, now) {
+        while waits.len() < 20 {
+            if let Some((dial, _)) = dialler.due(nobody_is_connected, now) {
                 waits.push(now - last);
                 last = now;
-                dialler.failed(opts.connection_id(), has_enough_peers, &mut rng, now);
+                dialler.failed(dial.connection_id(), has_enough_peers, &mut rng, now);
             }
-            now += Duration::from_millis(100);
+            now += TICK;
         }
         waits
     }
 
     #[test]
     fn a_peer_that_is_down_is_dialled_at_once_and_then_with_backoff() {
-        let waits = waits(false, 20);
+        let waits = waits_before_twenty_failed_dials(WITH_FEW_PEERS);
+
         assert_eq!(waits[0], Duration::ZERO);
         assert!(waits[1] <= Duration::from_millis(1_600));
-        let longest = RETRY_AFTER_MAX * 3 / 2 + Duration::from_millis(100);
-        assert!(waits.iter().all(|wait| *wait <= longest), "{waits:?}");
+        // Jitter makes each wait between half and one and a half times the backoff.
+        assert!(waits.iter().all(|wait| *wait <= RETRY_AFTER_MAX * 3 / 2 + TICK), "{waits:?}");
         assert!(waits[15..].iter().all(|wait| *wait >= RETRY_AFTER_MAX / 2), "{waits:?}");
     }
 
     #[test]
     fn the_backoff_is_longer_with_enough_connections() {
-        assert!(waits(true, 20)[15] >= RETRY_AFTER_MAX_WITH_PEERS / 2);
+        let waits = waits_before_twenty_failed_dials(WITH_ENOUGH_PEERS);
+        assert!(waits[15] >= RETRY_AFTER_MAX_WITH_PEERS / 2);
     }
 
     #[test]
-    fn a_connection_that_ends_is_made_again_and_short_ones_count_as_failures() {
+    fn short_connections_count_as_failures_until_one_lasts() {
         let mut rng = Rng::seeded(7);
         let mut now = Instant::now();
-        let mut dialler = Dialler::default();
-        dialler.add(place(), None, now);
+        let mut dialler = dialler_with_one_target(now);
         let peer = PeerId::random();
-        for round in 0..6 {
-            let (opts, _) = dialler.due(|_| false, now).expect("a dial is due");
-            dialler.connected(opts.connection_id(), peer, now);
-            assert!(dialler.due(|_| false, now).is_none());
+
+        for short_connections in 1..=6 {
+            let (dial, _) = dialler.due(nobody_is_connected, now).expect("a dial is due");
+            dialler.connected(dial.connection_id(), peer, now);
+            assert!(dialler.due(nobody_is_connected, now).is_none());
+
             now += Duration::from_secs(1);
-            dialler.disconnected(&peer, false, &mut rng, now);
-            assert_eq!(dialler.targets[0].failures, round + 1);
+            dialler.disconnected(&peer, WITH_FEW_PEERS, &mut rng, now);
+            assert_eq!(dialler.targets[0].failures, short_connections);
             now += RETRY_AFTER_MAX;
         }
         assert!(dialler.wants(&peer));
-        assert!(dialler.due(|_| true, now).is_none(), "it dialled us in the meantime");
-        now += LASTING;
-        dialler.disconnected(&peer, false, &mut rng, now);
-        assert_eq!(dialler.targets[0].failures, 1);
+
+        // The peer connects by itself, and this time the connection lasts.
+        let peer_is_connected = |_: &PeerId| true;
+        assert!(dialler.due(peer_is_connected, now).is_none());
+        dialler.disconnected(&peer, WITH_FEW_PEERS, &mut rng, now + LASTING);
+        assert_eq!(dialler.targets[0].failures, 1, "the count starts again");
     }
 
     #[test]
     fn a_peer_is_dialled_at_once_after_a_backoff_reset() {
         let mut rng = Rng::seeded(7);
-        let mut dialler = Dialler::default();
-        let now = Instant::now();
-        dialler.add(place(), None, now);
-        for round in 0..10 {
-            let later = now + 2 * RETRY_AFTER_MAX * round;
-            let (opts, _) = dialler.due(|_| false, later).expect("a dial is due");
-            dialler.failed(opts.connection_id(), false, &mut rng, later);
+        let mut now = Instant::now();
+        let mut dialler = dialler_with_one_target(now);
+        for _ in 0..10 {
+            now += 2 * RETRY_AFTER_MAX;
+            let (dial, _) = dialler.due(nobody_is_connected, now).expect("a dial is due");
+            dialler.failed(dial.connection_id(), WITH_FEW_PEERS, &mut rng, now);
         }
-        let now = now + 2 * RETRY_AFTER_MAX * 9;
-        assert!(dialler.due(|_| false, now).is_none());
+        assert!(dialler.due(nobody_is_connected, now).is_none());
+
         dialler.reset_backoff(now);
-        assert!(dialler.due(|_| false, now).is_some());
+
+        assert!(dialler.due(nobody_is_connected, now).is_some());
     }
 
     #[test]
     fn our_own_address_is_given_up() {
-        let mut dialler = Dialler::default();
         let now = Instant::now();
-        dialler.add(place(), None, now);
+        let mut dialler = dialler_with_one_target(now);
+
         dialler.give_up(&place());
-        assert!(dialler.due(|_| false, now).is_none());
+
+        assert!(dialler.due(nobody_is_connected, now).is_none());
     }
 }

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     /// Returns how many full pieces are compressed before the next one is timed.
-    fn compressed(compression: &Compression) -> u32 {
+    fn count_compressed_full_pieces(compression: &Compression) -> u32 {
         let mut count = 0;
         while compression.applies_to(FULL_PIECE_BYTES) {
             count += 1;
@@ -168,12 +168,18 @@ mod tests {
     #[test]
     fn pieces_are_compressed_while_the_link_is_slow() {
         let compression = Compression::default();
-        assert_eq!(compressed(&compression), COMPRESSED_AT_FIRST);
+        assert_eq!(count_compressed_full_pieces(&compression), COMPRESSED_AT_FIRST);
+
         compression.observe(FAST_WRITE / 2);
-        assert_eq!(compressed(&compression), 0);
-        assert!(compression.applies_to(FULL_PIECE_BYTES - 1), "small files always are");
+        assert_eq!(count_compressed_full_pieces(&compression), 0);
+        assert!(
+            compression.applies_to(FULL_PIECE_BYTES - 1),
+            "a shorter piece is always compressed"
+        );
+
+        // A fast write does not cancel the effect of a slow one.
         compression.observe(FAST_WRITE * 5);
         compression.observe(Duration::ZERO);
-        assert_eq!(compressed(&compression), 5 * COMPRESSED_PER_DELAY);
+        assert_eq!(count_compressed_full_pieces(&compression), 5 * COMPRESSED_PER_DELAY);
     }
 }

@@ -135,19 +135,23 @@ mod tests {
     #[test]
     fn the_oldest_of_the_largest_network_gives_way() {
         let mut pending = PendingHandshakes { all: VecDeque::new(), count_max: 3 };
-        let begin = |pending: &mut PendingHandshakes, network| {
-            pending.begin(Some(network), futures::future::pending::<()>())
-        };
-        let alone = begin(&mut pending, 1);
-        let first = begin(&mut pending, 2);
-        let second = begin(&mut pending, 2);
-        let third = begin(&mut pending, 2);
-        let aborted = [&alone, &first, &second, &third].map(Abortable::is_aborted);
-        assert_eq!(aborted, [false, true, false, false]);
-        // A finished handshake frees its slot, so none is aborted.
-        drop(third);
-        let fourth = begin(&mut pending, 3);
-        let aborted = [&alone, &second, &fourth].map(Abortable::is_aborted);
-        assert_eq!(aborted, [false; 3]);
+        let mut begin_from_network =
+            |network| pending.begin(Some(network), futures::future::pending::<()>());
+
+        let alone = begin_from_network(1);
+        let oldest_of_crowd = begin_from_network(2);
+        let second_of_crowd = begin_from_network(2);
+        let over_the_limit = begin_from_network(2);
+        assert!(oldest_of_crowd.is_aborted());
+        for survivor in [&alone, &second_of_crowd, &over_the_limit] {
+            assert!(!survivor.is_aborted());
+        }
+
+        // A finished handshake frees its slot.
+        drop(over_the_limit);
+        let newcomer = begin_from_network(3);
+        for survivor in [&alone, &second_of_crowd, &newcomer] {
+            assert!(!survivor.is_aborted());
+        }
     }
 }

@@ -182,22 +182,29 @@ mod tests {
 
     #[tokio::test]
     async fn the_tunnel_sends_connect_and_keeps_the_bytes_after_the_header() {
-        let answer = "HTTP/1.1 200 Connection established\r\nVia: x\r\n\r\nfrom the node";
-        let (request, received) = connect_through_mock(answer).await;
-        let wanted = "CONNECT data.havsvik.example:443 HTTP/1.1\r\n\
+        let response = "HTTP/1.1 200 Connection established\r\nVia: x\r\n\r\nfrom the node";
+
+        let (request, tunnelled) = connect_through_mock(response).await;
+
+        // The mock is asked for this host, with the credentials "a:b".
+        let expected_request = "CONNECT data.havsvik.example:443 HTTP/1.1\r\n\
                       Host: data.havsvik.example:443\r\nProxy-Authorization: Basic YTpi\r\n\r\n";
-        assert_eq!((&*request, &*received.unwrap()), (wanted, "from the node"));
+        assert_eq!(request, expected_request);
+        assert_eq!(tunnelled.unwrap(), "from the node");
     }
 
     #[tokio::test]
     async fn a_proxy_that_refuses_is_quoted() {
-        for (answer, why) in [
+        for (response, reason) in [
             ("HTTP/1.1 403 Forbidden\r\n\r\n", "403 Forbidden"),
             ("SSH-2.0-OpenSSH\r\n\r\n", "SSH-2.0"),
             ("HTTP/1.1 200", "end of file"),
         ] {
-            let error = connect_through_mock(answer).await.1.unwrap_err().to_string();
-            assert!(error.contains(why) && error.contains("data.havsvik.example"), "{error}");
+            let (_request, result) = connect_through_mock(response).await;
+
+            let error = result.unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+            assert!(error.contains("data.havsvik.example"), "the target is not named: {error}");
         }
     }
 

@@ -87,21 +87,40 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mutes_are_limited_and_expire() {
+    fn a_second_mute_extends_the_first_until_it_expires() {
         let mut mutes = MutedPeers::default();
-        let now = Instant::now();
-        let second = Duration::from_secs(1);
         let peer = PeerId::random();
-        assert!(mutes.begin(peer, second, 0, now));
-        assert!(!mutes.begin(peer, second * 3, 0, now), "it is already");
-        for _ in 0..2 * MUTED_MAX {
-            mutes.begin(PeerId::random(), second * 9, 0, now);
-        }
-        assert_eq!(mutes.0.len(), MUTED_MAX);
-        assert!(mutes.ended(now + second * 2).is_empty());
+        let bytes_before = 0;
+        let now = Instant::now();
+
+        let is_first_new = mutes.begin(peer, Duration::from_secs(1), bytes_before, now);
+        let is_second_new = mutes.begin(peer, Duration::from_secs(3), bytes_before, now);
+        assert!(is_first_new);
+        assert!(!is_second_new);
+
+        let ended_after_two_seconds = mutes.ended(now + Duration::from_secs(2));
+        assert_eq!(ended_after_two_seconds, []);
         assert!(mutes.is_muted(&peer));
-        assert_eq!(mutes.ended(now + second * 3), [peer]);
+
+        let ended_after_three_seconds = mutes.ended(now + Duration::from_secs(3));
+        assert_eq!(ended_after_three_seconds, [peer]);
         assert!(!mutes.is_muted(&peer));
+    }
+
+    #[test]
+    fn mutes_beyond_the_limit_displace_no_earlier_one() {
+        let mut mutes = MutedPeers::default();
+        let first_peer = PeerId::random();
+        let bytes_before = 0;
+        let now = Instant::now();
+        mutes.begin(first_peer, Duration::from_secs(3), bytes_before, now);
+
+        for _ in 0..2 * MUTED_MAX {
+            mutes.begin(PeerId::random(), Duration::from_secs(9), bytes_before, now);
+        }
+
+        assert_eq!(mutes.0.len(), MUTED_MAX);
+        assert!(mutes.is_muted(&first_peer));
     }
 
     #[test]
@@ -109,11 +128,17 @@ mod tests {
         let mut mutes = MutedPeers::default();
         let quiet = PeerId::random();
         let loud = PeerId::random();
-        let now = Instant::now();
-        mutes.begin(quiet, Duration::from_secs(1), 5_000, now);
-        mutes.begin(loud, Duration::from_secs(1), 5_000, now);
-        let received = |peer: &PeerId| if *peer == loud { 5_001 + FLOOD_BYTES } else { 6_000 };
-        assert_eq!(mutes.flooding(received), [loud]);
-        assert_eq!(mutes.flooding(received), [], "closed once for the same bytes");
+        let bytes_before = 5_000;
+        for peer in [quiet, loud] {
+            mutes.begin(peer, Duration::from_secs(1), bytes_before, Instant::now());
+        }
+        let bytes_received =
+            |peer: &PeerId| bytes_before + if *peer == loud { FLOOD_BYTES + 1 } else { 1_000 };
+
+        let first_check = mutes.flooding(bytes_received);
+        let second_check = mutes.flooding(bytes_received);
+
+        assert_eq!(first_check, [loud]);
+        assert_eq!(second_check, [], "the same bytes are reported once");
     }
 }

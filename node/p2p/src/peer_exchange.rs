@@ -353,11 +353,25 @@ mod tests {
             assert!(exchange.serves(peer, now));
         }
         assert!(!exchange.serves(peer, now));
+
+        // The peer disconnects.
         exchange.forget(&peer, now);
+
         assert!(!exchange.serves(peer, now));
-        assert!(exchange.serves(PeerId::random(), now));
+        assert!(exchange.serves(PeerId::random(), now), "other peers are unaffected");
         assert!(exchange.serves(peer, now + RATE_WINDOW));
+    }
+
+    #[test]
+    fn a_disconnection_clears_the_counts_of_past_windows() {
+        let mut exchange = Exchange::default();
+        let peer = PeerId::random();
+        let now = Instant::now();
+        exchange.serves(PeerId::random(), now);
+        exchange.serves(peer, now + RATE_WINDOW);
+
         exchange.forget(&peer, now + 3 * RATE_WINDOW);
-        assert!(exchange.served.0.is_empty(), "nobody is remembered for ever");
+
+        assert!(exchange.served.0.is_empty());
     }
 }

@@ -233,8 +233,8 @@ mod tests {
 
     use super::*;
 
-    fn waiting(n: usize, from: PeerId) -> PendingAnnouncement {
-        PendingAnnouncement { message: MessageId::new(&n.to_be_bytes()), from }
+    fn announcement(number: usize, from: PeerId) -> PendingAnnouncement {
+        PendingAnnouncement { message: MessageId::new(&number.to_be_bytes()), from }
     }
 
     #[test]
@@ -242,112 +242,150 @@ mod tests {
         let mut table = Announcements::default();
         let quiet = PeerId::random();
         let loud = PeerId::random();
-        let (first, _) = table.push(waiting(0, quiet));
-        for n in 0..ANNOUNCEMENTS_PER_PEER_MAX {
-            assert_eq!(table.push(waiting(n, loud)).1, None);
+        let (quiet_token, _) = table.push(announcement(0, quiet));
+
+        for number in 0..ANNOUNCEMENTS_PER_PEER_MAX {
+            let (_, evicted) = table.push(announcement(number, loud));
+            assert_eq!(evicted, None);
         }
-        for n in 0..10 {
-            let pushed_out = table.push(waiting(ANNOUNCEMENTS_PER_PEER_MAX + n, loud)).1;
-            assert_eq!(pushed_out, Some(waiting(n, loud)));
+        for oldest in 0..10 {
+            let (_, evicted) = table.push(announcement(ANNOUNCEMENTS_PER_PEER_MAX + oldest, loud));
+            assert_eq!(evicted, Some(announcement(oldest, loud)));
         }
-        assert_eq!(table.take(first), Some(waiting(0, quiet)));
-        assert_eq!(table.take(first), None, "judged once");
+
+        assert_eq!(table.take(quiet_token), Some(announcement(0, quiet)));
+        assert_eq!(table.take(quiet_token), None, "it can be taken only once");
     }
 
     #[test]
     fn a_full_table_evicts_from_the_peer_with_most_announcements() {
         let mut table = Announcements::default();
-        let loud: Vec<PeerId> = (0..16).map(|_| PeerId::random()).collect();
-        for n in 0..ANNOUNCEMENTS_MAX {
-            assert_eq!(table.push(waiting(n, loud[n % loud.len()])).1, None);
+        let loud_peers: Vec<PeerId> = (0..16).map(|_| PeerId::random()).collect();
+        for (number, peer) in (0..ANNOUNCEMENTS_MAX).zip(loud_peers.iter().cycle()) {
+            let (_, evicted) = table.push(announcement(number, *peer));
+            assert_eq!(evicted, None);
         }
+
         let quiet = PeerId::random();
-        for n in 0..16 {
-            let pushed_out = table.push(waiting(n, quiet)).1.unwrap();
-            assert!(loud.contains(&pushed_out.from));
+        for number in 0..16 {
+            let (_, evicted) = table.push(announcement(number, quiet));
+            assert!(loud_peers.contains(&evicted.unwrap().from));
         }
+
+        let indexed_by_peer: usize = table.by_peer.values().map(VecDeque::len).sum();
         assert_eq!(table.waiting.len(), ANNOUNCEMENTS_MAX);
-        assert_eq!(table.by_peer.values().map(VecDeque::len).sum::<usize>(), ANNOUNCEMENTS_MAX);
+        assert_eq!(indexed_by_peer, ANNOUNCEMENTS_MAX);
     }
 
-    fn status() -> Request {
+    fn status_request() -> Request {
         Request::Status { root: Digest::from_bytes([1; 32]) }
     }
 
-    fn since() -> Request {
+    /// Returns the token of a request that is to be answered at once.
+    #[track_caller]
+    fn expect_asked(outcome: &PushOutcome) -> u64 {
+        let PushOutcome::Ask(token, _) = outcome else { panic!("{outcome:?}") };
+        *token
+    }
+
+    fn page_request() -> Request {
         Request::Since { agency: AgencyId::from_bytes([1; 32]), after: Position::START }
     }
 
     #[test]
-    fn a_peer_that_floods_with_questions_leaves_room_for_others() {
-        let mut table: PendingRequests<u32, ()> = PendingRequests::default();
+    fn a_peer_that_floods_with_requests_leaves_room_for_others() {
+        let mut table: PendingRequests<usize, ()> = PendingRequests::default();
         let loud = PeerId::random();
-        let other = PeerId::random();
         for id in 0..100 {
-            let pushed = table.push(id, loud, status(), ());
-            let fits = usize::try_from(id).unwrap() < QUESTIONS_PER_PEER_MAX;
-            assert_eq!(pushed != PushOutcome::Dropped, fits, "{id}");
+            let is_dropped = table.push(id, loud, status_request(), ()) == PushOutcome::Dropped;
+            assert_eq!(is_dropped, id >= QUESTIONS_PER_PEER_MAX, "request {id}");
         }
-        let PushOutcome::Ask(token, request) = table.push(100, other, status(), ()) else {
-            panic!("no room for the other")
-        };
-        assert_eq!(request, status());
-        assert_eq!((table.take(token), table.take(token)), (Some(()), None), "answered once");
+
+        let of_other_peer = table.push(100, PeerId::random(), status_request(), ());
+
+        let PushOutcome::Ask(token, request) = of_other_peer else { panic!("{of_other_peer:?}") };
+        assert_eq!(request, status_request());
+        assert_eq!(table.take(token), Some(()));
+        assert_eq!(table.take(token), None, "it can be answered only once");
     }
 
     #[test]
-    fn two_pages_at_once_go_to_a_peer_and_the_next_when_one_is_sent() {
+    fn only_a_peers_requests_for_more_than_two_pages_are_held() {
         let mut table: PendingRequests<u32, ()> = PendingRequests::default();
         let slow = PeerId::random();
         let other = PeerId::random();
-        let mut tokens = Vec::new();
+
         for id in 0..2 {
-            let PushOutcome::Ask(token, _) = table.push(id, slow, since(), ()) else {
-                panic!("held")
-            };
-            tokens.push(token);
+            assert!(matches!(table.push(id, slow, page_request(), ()), PushOutcome::Ask(..)));
         }
         for id in 2..5 {
-            assert_eq!(table.push(id, slow, since(), ()), PushOutcome::Held);
+            assert_eq!(table.push(id, slow, page_request(), ()), PushOutcome::Held);
         }
-        assert!(matches!(table.push(9, slow, status(), ()), PushOutcome::Ask(..)), "no page");
-        assert!(matches!(table.push(10, other, since(), ()), PushOutcome::Ask(..)));
-        assert_eq!(table.take(tokens[0]), Some(()), "answered, and not sent yet");
-        assert_eq!(table.next_held(), None);
-        table.ended(0);
-        table.ended(2); // has waited too long
-        let ReleasedRequest { peer, token, request } = table.next_held().unwrap();
-        assert_eq!((peer, request), (slow, since()));
-        assert_eq!(table.next_held(), None);
-        assert_eq!(table.take(token), Some(()));
-        table.ended(3);
-        assert!(table.next_held().is_some());
-        for id in [1, 4, 9, 10] {
+        assert!(matches!(table.push(9, slow, status_request(), ()), PushOutcome::Ask(..)));
+        assert!(matches!(table.push(10, other, page_request(), ()), PushOutcome::Ask(..)));
+
+        for id in [0, 1, 2, 3, 4, 9, 10] {
             table.ended(id);
         }
-        assert!(table.waiting.is_empty() && table.held.is_empty() && table.pages.is_empty());
+        assert!(table.waiting.is_empty());
+        assert!(table.held.is_empty());
+        assert!(table.pages.is_empty());
+    }
+
+    #[test]
+    fn one_held_request_is_released_for_each_page_that_has_been_sent() {
+        let mut table: PendingRequests<&str, ()> = PendingRequests::default();
+        let peer = PeerId::random();
+        let first_token = expect_asked(&table.push("first", peer, page_request(), ()));
+        for id in ["second", "held until it times out", "held third", "held fourth"] {
+            table.push(id, peer, page_request(), ());
+        }
+
+        // A page that has been answered still counts until it has been sent.
+        assert_eq!(table.take(first_token), Some(()));
+        assert_eq!(table.next_held(), None);
+
+        table.ended("first");
+        table.ended("held until it times out");
+        let third = table.next_held().unwrap();
+        assert_eq!(third.peer, peer);
+        assert_eq!(third.request, page_request());
+        assert_eq!(table.next_held(), None);
+
+        assert_eq!(table.take(third.token), Some(()));
+        table.ended("held third");
+        assert!(table.next_held().is_some());
     }
 
     #[test]
     fn all_slow_readers_together_hold_a_bounded_number_of_pages() {
         let mut table: PendingRequests<usize, ()> = PendingRequests::default();
         for id in 0..PAGES_MAX {
-            assert!(matches!(table.push(id, PeerId::random(), since(), ()), PushOutcome::Ask(..)));
+            let outcome = table.push(id, PeerId::random(), page_request(), ());
+            assert!(matches!(outcome, PushOutcome::Ask(..)));
         }
-        assert_eq!(table.push(PAGES_MAX, PeerId::random(), since(), ()), PushOutcome::Held);
-        table.ended(7);
+
+        let over_the_limit = table.push(PAGES_MAX, PeerId::random(), page_request(), ());
+        assert_eq!(over_the_limit, PushOutcome::Held);
+
+        let any_earlier_request = 7;
+        table.ended(any_earlier_request);
         assert!(table.next_held().is_some());
     }
 
     #[test]
-    fn the_list_of_blocked_nodes_is_bounded() {
+    fn a_full_block_list_evicts_its_oldest_node() {
         let mut blocked = BlockList::default();
-        let first = PeerId::random();
-        assert_eq!(blocked.push(first), None);
-        assert_eq!(blocked.push(first), None);
-        for _ in 1..BLOCKED_MAX {
-            assert_eq!(blocked.push(PeerId::random()), None);
+        let oldest = PeerId::random();
+        let others = (1..BLOCKED_MAX).map(|_| PeerId::random());
+        // A node that is blocked twice takes one place.
+        for peer in [oldest, oldest].into_iter().chain(others) {
+            let evicted = blocked.push(peer);
+            assert_eq!(evicted, None);
         }
-        assert_eq!(blocked.push(PeerId::random()), Some(first));
+
+        let evicted_when_full = blocked.push(PeerId::random());
+
+        assert_eq!(evicted_when_full, Some(oldest));
     }
 }

@@ -85,17 +85,21 @@ mod tests {
     async fn a_name_is_resolved_once_the_machine_has_a_resolver() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let at = |host: &str| format!("{host}/tcp/{port}").parse::<Multiaddr>().unwrap();
+        let by_name: Multiaddr = format!("/dns4/localhost/tcp/{port}").parse().unwrap();
+        let by_ip: Multiaddr = format!("/ip4/127.0.0.1/tcp/{port}").parse().unwrap();
         let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
+
+        // Without a resolver, only IP addresses can be dialled.
         let mut transport =
             ResolvingTcp { plain: tcp(), resolver: |_| Err(io::ErrorKind::NotFound.into()) };
-        assert!(transport.dial(at("/dns4/localhost"), options).is_err());
-        transport.dial(at("/ip4/127.0.0.1"), options).unwrap().await.unwrap();
+        assert!(transport.dial(by_name.clone(), options).is_err());
+        transport.dial(by_ip, options).unwrap().await.unwrap();
 
+        // A resolver without servers still knows `localhost`.
         transport.resolver = |tcp| {
             let without_servers = dns::ResolverConfig::from_parts(None, Vec::new(), Vec::new());
             Ok(dns::tokio::Transport::custom(tcp, without_servers, dns::ResolverOpts::default()))
         };
-        transport.dial(at("/dns4/localhost"), options).unwrap().await.unwrap();
+        transport.dial(by_name, options).unwrap().await.unwrap();
     }
 }

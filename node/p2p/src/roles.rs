@@ -228,19 +228,18 @@ mod tests {
 
     #[test]
     fn a_greeting_that_arrives_late_does_not_undo_the_result_of_a_test() {
+        let greeting =
+            RoleMessage { is_hub: None, addresses: Vec::new(), has_reached: None, machine: None };
+        let test_result =
+            RoleMessage { is_hub: Some(true), has_reached: Some(false), ..greeting.clone() };
         let mut role = PeerRole::default();
-        for (is_hub, has_reached) in [(Some(true), Some(false)), (None, None)] {
-            role.update(Some(RoleMessage {
-                is_hub,
-                addresses: Vec::new(),
-                has_reached,
-                machine: None,
-            }));
-        }
-        assert_eq!(
-            role.report.map(|it| (it.is_hub, it.has_reached)),
-            Some((Some(true), Some(false)))
-        );
+
+        role.update(Some(test_result));
+        role.update(Some(greeting));
+
+        let report = role.report.unwrap();
+        assert_eq!(report.is_hub, Some(true));
+        assert_eq!(report.has_reached, Some(false));
     }
 
     #[test]

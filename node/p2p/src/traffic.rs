@@ -192,19 +192,22 @@ mod tests {
     #[test]
     fn bytes_are_counted_by_peer_and_forgotten_with_its_last_connection() {
         let traffic = Traffic::default();
-        let one = PeerId::random();
-        let other = PeerId::random();
-        let mut first = traffic.count(one, Cursor::new(vec![0_u8; 10]));
-        let mut second = traffic.count(one, Cursor::new(vec![0_u8; 10]));
-        let mut read = [0; 4];
-        block_on(first.read_exact(&mut read)).unwrap();
-        block_on(second.write_all(&[1; 3])).unwrap();
-        assert_eq!(traffic.of(&one), Bytes { received: 4, sent: 3 });
-        assert_eq!(traffic.of(&other), Bytes::default());
-        drop((first, second));
-        assert_eq!(traffic.of(&one), Bytes::default());
-        drop(traffic.count(other, Cursor::new(Vec::<u8>::new())));
-        assert_eq!(traffic.peers.lock().len(), 1, "who left is forgotten");
+        let peer = PeerId::random();
+        let other_peer = PeerId::random();
+        let mut first_connection = traffic.count(peer, Cursor::new(vec![0_u8; 10]));
+        let mut second_connection = traffic.count(peer, Cursor::new(vec![0_u8; 10]));
+
+        block_on(first_connection.read_exact(&mut [0; 4])).unwrap();
+        block_on(second_connection.write_all(&[1; 3])).unwrap();
+        assert_eq!(traffic.of(&peer), Bytes { received: 4, sent: 3 });
+        assert_eq!(traffic.of(&other_peer), Bytes::default());
+
+        drop((first_connection, second_connection));
+        assert_eq!(traffic.of(&peer), Bytes::default());
+
+        // The next connection removes the entry of the departed peer, but its bytes stay in the total.
+        drop(traffic.count(other_peer, Cursor::new(Vec::<u8>::new())));
+        assert_eq!(traffic.peers.lock().len(), 1);
         assert_eq!(traffic.total(), Bytes { received: 4, sent: 3 });
     }
 }

@@ -37,14 +37,14 @@ const MISSING: FileId = FileId::from_bytes([4; 32]);
 
 /// Serves three files. Reading [`STUCK`] blocks until the channel's sender is dropped.
 #[derive(Debug)]
-struct Holder(Mutex<mpsc::Receiver<()>>);
+struct TestFiles(Mutex<mpsc::Receiver<()>>);
 
 /// Returns 1 MiB of content that is unique to the piece's number.
 fn large_piece(number: u32) -> Vec<u8> {
     format!("{number:015}\n").into_bytes().repeat(1024 * 1024 / 16)
 }
 
-impl FileService for Holder {
+impl FileService for TestFiles {
     fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
         let PieceQuestion::Piece(file, number) = *question else { return None };
         if file == STUCK {
@@ -53,8 +53,7 @@ impl FileService for Holder {
         if file == LARGE {
             return Some(large_piece(number));
         }
-        // Any other piece consists of its own number.
-        (file != MISSING).then(|| number.to_be_bytes().to_vec())
+        (file != MISSING).then(|| small_piece(number))
     }
 
     fn answer(&self, from: NodeId, question: Question) -> Answer {
@@ -65,7 +64,23 @@ impl FileService for Holder {
     }
 }
 
-fn config(number: u8) -> NetworkConfig {
+/// Returns a service whose reads never block.
+fn test_files() -> Arc<TestFiles> {
+    Arc::new(TestFiles(Mutex::new(mpsc::channel().1)))
+}
+
+/// Returns a service, and the sender whose drop releases its reads of [`STUCK`].
+fn test_files_with_stuck_reads() -> (Arc<TestFiles>, mpsc::Sender<()>) {
+    let (release, blocked) = mpsc::channel();
+    (Arc::new(TestFiles(Mutex::new(blocked))), release)
+}
+
+/// Returns a piece of [`SMALL`], which consists of its own number.
+fn small_piece(number: u32) -> Vec<u8> {
+    number.to_be_bytes().to_vec()
+}
+
+fn config_of_node(number: u8) -> NetworkConfig {
     NetworkConfig {
         transport: TransportKind::Memory,
         ..NetworkConfig::new([number; 32], FederationId::open("test"))
@@ -73,16 +88,16 @@ fn config(number: u8) -> NetworkConfig {
 }
 
 /// Starts a node that accepts no connections.
-fn start(config: NetworkConfig) -> Network {
+fn start_dial_only(config: NetworkConfig) -> Network {
     let mut network = Network::start(config).unwrap();
-    network.serve_files(Arc::new(Holder(Mutex::new(mpsc::channel().1))));
+    network.serve_files(test_files());
     network
 }
 
 /// Starts a node that listens and dials nobody, and returns it with its address.
-async fn listen(config: NetworkConfig, at: &str) -> (Network, Multiaddr) {
+async fn start_listening(config: NetworkConfig, at: &str) -> (Network, Multiaddr) {
     let config = NetworkConfig { listen: vec![at.to_owned()], discover: false, ..config };
-    let mut network = start(config);
+    let mut network = start_dial_only(config);
     loop {
         if let NetworkEvent::Listening { address } = network.next().await {
             return (network, address::split(address.parse().unwrap()).0);
@@ -90,8 +105,8 @@ async fn listen(config: NetworkConfig, at: &str) -> (Network, Multiaddr) {
     }
 }
 
-async fn holder(number: u8) -> (Network, Multiaddr) {
-    listen(config(number), "/memory/0").await
+async fn start_holder(number: u8) -> (Network, Multiaddr) {
+    start_listening(config_of_node(number), "/memory/0").await
 }
 
 fn peer_id(network: &Network) -> PeerId {
@@ -99,7 +114,7 @@ fn peer_id(network: &Network) -> PeerId {
 }
 
 /// Adds a node to the address book, but excludes it from the random peer selection.
-fn introduce(network: &mut Network, peer: PeerId, place: &Multiaddr) {
+fn add_to_address_book(network: &mut Network, peer: PeerId, place: &Multiaddr) {
     let now = network.now();
     network.book.saw(peer, place.clone(), now.wall);
     network.book.foreign(&peer, now.instant);
@@ -125,12 +140,12 @@ async fn run_with<T>(
     }
 }
 
-async fn run<T>(networks: &mut [&mut Network], until: impl Future<Output = T>) -> T {
+async fn run_until_done<T>(networks: &mut [&mut Network], until: impl Future<Output = T>) -> T {
     run_with(networks, until, |_, _| {}).await
 }
 
 /// Runs networks until `find` returns something for an event.
-async fn run_until<T>(
+async fn run_until_event<T>(
     networks: &mut [&mut Network],
     mut find: impl FnMut(&mut Network, NetworkEvent) -> Option<T>,
 ) -> T {
@@ -143,21 +158,21 @@ async fn run_until<T>(
     run_with(networks, found.recv(), handle).await.unwrap()
 }
 
-async fn until_disconnected(networks: &mut [&mut Network], from: NodeId) {
+async fn run_until_disconnected(networks: &mut [&mut Network], from: NodeId) {
     let gone = NetworkEvent::Disconnected { node: from };
-    run_until(networks, |_, event| (event == gone).then_some(())).await;
+    run_until_event(networks, |_, event| (event == gone).then_some(())).await;
 }
 
 type PieceReceiver = oneshot::Receiver<Option<Vec<u8>>>;
 
-fn ask(network: &mut Network, node: NodeId, file: FileId, number: u32) -> PieceReceiver {
+fn request_piece(network: &mut Network, node: NodeId, file: FileId, number: u32) -> PieceReceiver {
     let (reply, piece) = oneshot::channel();
     network.ask_piece(node, PieceQuestion::Piece(file, number), reply);
     piece
 }
 
 /// Sends an audit with `count` challenges to a node.
-fn audit(network: &Network, node: NodeId, count: usize) -> oneshot::Receiver<Answer> {
+fn send_audit(network: &Network, node: NodeId, count: usize) -> oneshot::Receiver<Answer> {
     let key = FileKey { file: SMALL, agency: AgencyId::from_bytes([9; 32]) };
     let challenges = (0..count).map(|_| Challenge { key, chunk: 0, is_wanted: true }).collect();
     let (reply, answer) = oneshot::channel();
@@ -166,220 +181,283 @@ fn audit(network: &Network, node: NodeId, count: usize) -> oneshot::Receiver<Ans
     answer
 }
 
-/// Downloads a small piece from `from`.
-async fn download(network: &mut Network, from: &mut Network) {
-    let piece = ask(network, from.node_id(), SMALL, 7);
-    assert_eq!(run(&mut [network, from], piece).await, Ok(Some(vec![0, 0, 0, 7])));
+/// Runs two networks until the first has the second's answer to an audit.
+async fn audit(auditor: &mut Network, audited: &mut Network, challenges: usize) -> Option<Answer> {
+    let answer = send_audit(auditor, audited.node_id(), challenges);
+    run_until_done(&mut [auditor, audited], answer).await.ok()
 }
 
-/// Returns a node and a holder to which it has an on-demand connection.
-async fn connected_on_demand() -> (Network, Network, Multiaddr) {
-    let mut a = start(config(1));
-    let (mut b, place) = holder(2).await;
-    introduce(&mut a, peer_id(&b), &place);
-    download(&mut a, &mut b).await;
-    (a, b, place)
+/// Runs two networks until the first has the second's response to a request for a file's first piece.
+async fn download_first_piece(
+    to: &mut Network,
+    from: &mut Network,
+    file: FileId,
+) -> Option<Vec<u8>> {
+    let piece = request_piece(to, from.node_id(), file, 0);
+    run_until_done(&mut [to, from], piece).await.unwrap()
+}
+
+/// Downloads a small piece from `from`, and checks its content.
+async fn download_a_piece(to: &mut Network, from: &mut Network) {
+    let piece = request_piece(to, from.node_id(), SMALL, 7);
+    assert_eq!(run_until_done(&mut [to, from], piece).await, Ok(Some(small_piece(7))));
+}
+
+/// Returns a client, a holder that it knows but has not dialled, and the holder's address.
+async fn client_that_knows_a_holder() -> (Network, Network, Multiaddr) {
+    let mut client = start_dial_only(config_of_node(1));
+    let (holder, address) = start_holder(2).await;
+    add_to_address_book(&mut client, peer_id(&holder), &address);
+    (client, holder, address)
+}
+
+/// Returns a client, a holder to which it has an on-demand connection, and the holder's address.
+async fn client_connected_on_demand() -> (Network, Network, Multiaddr) {
+    let (mut client, mut holder, address) = client_that_knows_a_holder().await;
+    download_a_piece(&mut client, &mut holder).await;
+    (client, holder, address)
 }
 
 #[tokio::test]
-async fn a_node_is_dialled_for_an_audit_and_downloads_over_the_same_connection() {
-    let mut a = start(config(1));
-    let (mut b, place) = holder(2).await;
-    introduce(&mut a, peer_id(&b), &place);
-    let answer = audit(&a, b.node_id(), CHALLENGES_MAX);
-    let answer = run(&mut [&mut a, &mut b], answer).await.unwrap();
-    assert_eq!(answer.agency.as_bytes(), a.node_id().as_bytes());
+async fn a_connection_that_is_dialled_for_an_audit_serves_downloads_in_the_other_direction() {
+    let (mut client, mut holder, _) = client_that_knows_a_holder().await;
+
+    let answer = audit(&mut client, &mut holder, CHALLENGES_MAX).await.unwrap();
+    assert_eq!(answer.agency.as_bytes(), client.node_id().as_bytes(), "it echoes the auditor");
     assert_eq!(answer.replies.len(), CHALLENGES_MAX);
 
-    download(&mut b, &mut a).await;
-    let missing = ask(&mut b, a.node_id(), MISSING, 0);
-    assert_eq!(run(&mut [&mut a, &mut b], missing).await, Ok(None));
+    // The client does not listen, so the holder can use only the existing connection.
+    download_a_piece(&mut holder, &mut client).await;
+    let missing = download_first_piece(&mut holder, &mut client, MISSING).await;
+    assert_eq!(missing, None);
+}
+
+/// Returns a shelf in `folder` with one file, and the file's id.
+fn shelf_with_file(folder: &std::path::Path, content: &[u8]) -> (Files, FileId) {
+    let shelf = Files::own(folder).unwrap();
+    let draft = shelf.draft();
+    let tables = shelf.draft();
+    std::fs::write(draft.path(), content).unwrap();
+    Contents::default().write(&[], &mut std::fs::File::create(tables.path()).unwrap()).unwrap();
+    let received = Files::received(draft).unwrap();
+    shelf.keep(&received, &tables).unwrap();
+    (shelf, received.file)
 }
 
 #[tokio::test]
 async fn the_shelves_are_served_until_there_is_a_service() {
     let folder = tempfile::tempdir().unwrap();
-    let shelf = Files::own(folder.path()).unwrap();
-    let draft = shelf.draft();
-    let tables = shelf.draft();
-    std::fs::write(draft.path(), b"a;b\n1;2\n").unwrap();
-    Contents::default().write(&[], &mut std::fs::File::create(tables.path()).unwrap()).unwrap();
-    let received = Files::received(draft).unwrap();
-    shelf.keep(&received, &tables).unwrap();
+    let content = b"a;b\n1;2\n";
+    let (shelf, file) = shelf_with_file(folder.path(), content);
+    let config = NetworkConfig { shelves: vec![shelf], ..config_of_node(1) };
+    let mut owner = Network::start(config).unwrap();
+    let (mut peer, address) = start_holder(2).await;
+    add_to_address_book(&mut owner, peer_id(&peer), &address);
+    // This opens the connection.
+    download_a_piece(&mut owner, &mut peer).await;
 
-    let (mut b, place) = holder(2).await;
-    let mut a = Network::start(NetworkConfig { shelves: vec![shelf], ..config(1) }).unwrap();
-    introduce(&mut a, peer_id(&b), &place);
-    download(&mut a, &mut b).await;
-    let piece = ask(&mut b, a.node_id(), received.file, 0);
-    assert_eq!(run(&mut [&mut a, &mut b], piece).await, Ok(Some(b"a;b\n1;2\n".to_vec())));
-    let answer = audit(&b, a.node_id(), 1);
-    assert!(run(&mut [&mut a, &mut b], answer).await.is_err());
+    let piece = download_first_piece(&mut peer, &mut owner, file).await;
+    assert_eq!(piece, Some(content.to_vec()));
+    let answer = audit(&mut peer, &mut owner, 1).await;
+    assert!(answer.is_none(), "only a service answers audits");
 
-    a.serve_files(Arc::new(Holder(Mutex::new(mpsc::channel().1))));
-    download(&mut b, &mut a).await;
+    owner.serve_files(test_files());
+    download_a_piece(&mut peer, &mut owner).await;
 }
 
 #[tokio::test]
 async fn large_pieces_arrive_intact_over_tcp_in_both_directions_at_once() {
-    let over_tcp = |number: u8| NetworkConfig { transport: TransportKind::Tcp, ..config(number) };
-    let mut a = start(over_tcp(1));
-    let (mut b, place) = listen(over_tcp(2), "/ip4/127.0.0.1/tcp/0").await;
-    introduce(&mut a, peer_id(&b), &place);
-    download(&mut a, &mut b).await;
-    let mut pieces = Vec::new();
+    let over_tcp = |node| NetworkConfig { transport: TransportKind::Tcp, ..config_of_node(node) };
+    let mut client = start_dial_only(over_tcp(1));
+    let (mut holder, address) = start_listening(over_tcp(2), "/ip4/127.0.0.1/tcp/0").await;
+    add_to_address_book(&mut client, peer_id(&holder), &address);
+    download_a_piece(&mut client, &mut holder).await;
+
+    let mut requests = Vec::new();
     for number in 0..16 {
-        pieces.push(ask(&mut a, b.node_id(), LARGE, number));
-        pieces.push(ask(&mut b, a.node_id(), LARGE, number));
+        let to_holder = request_piece(&mut client, holder.node_id(), LARGE, number);
+        let to_client = request_piece(&mut holder, client.node_id(), LARGE, number);
+        requests.push(join_all([to_holder, to_client]));
     }
-    let pieces = run(&mut [&mut a, &mut b], join_all(pieces)).await;
-    for (index, piece) in (0_u32..).zip(pieces) {
-        let is_intact = piece == Ok(Some(large_piece(index / 2)));
-        assert!(is_intact, "response {index}");
+    let responses = run_until_done(&mut [&mut client, &mut holder], join_all(requests)).await;
+
+    for (number, both_directions) in (0..).zip(responses) {
+        let expected = Ok(Some(large_piece(number)));
+        assert!(both_directions.iter().all(|piece| *piece == expected), "piece {number}");
     }
 }
 
+#[track_caller]
+fn assert_request_fails_at_once(client: &mut Network, to: NodeId) {
+    let mut piece = request_piece(client, to, SMALL, 0);
+    client.send_waiting(Instant::now());
+    assert_eq!(piece.try_recv(), Err(TryRecvError::Closed));
+}
+
 #[tokio::test]
-async fn a_request_fails_at_once_without_an_address_that_may_be_dialled() {
-    let (mut b, place) = holder(2).await;
-    let mut a = start(config(1));
-    let mut unknown = ask(&mut a, b.node_id(), SMALL, 0);
-    a.send_waiting(Instant::now());
-    assert_eq!(unknown.try_recv(), Err(TryRecvError::Closed));
+async fn a_request_needs_an_address_that_may_be_dialled() {
+    let (mut holder, address) = start_holder(2).await;
 
-    let mut a = start(NetworkConfig { discover: false, ..config(1) });
-    introduce(&mut a, peer_id(&b), &place);
-    let mut unconfigured = ask(&mut a, b.node_id(), SMALL, 0);
-    a.send_waiting(Instant::now());
-    assert_eq!(unconfigured.try_recv(), Err(TryRecvError::Closed));
+    let mut without_address = start_dial_only(config_of_node(1));
+    assert_request_fails_at_once(&mut without_address, holder.node_id());
 
-    // A configured peer is dialled even during its backoff.
-    a.dialler.add(place, Some(peer_id(&b)), Instant::now() + 2 * PATIENCE);
-    download(&mut a, &mut b).await;
-    // The connection counts as an ordinary one that this node chose, and not as on demand.
-    assert_eq!((a.ordinary(), a.chosen()), (1, 1));
+    // Without discovery, an entry in the address book is not enough.
+    let mut client = start_dial_only(NetworkConfig { discover: false, ..config_of_node(1) });
+    add_to_address_book(&mut client, peer_id(&holder), &address);
+    assert_request_fails_at_once(&mut client, holder.node_id());
+
+    // A configured peer is dialled even during its backoff, and not as an on-demand connection.
+    let end_of_backoff = Instant::now() + 2 * PATIENCE;
+    client.dialler.add(address, Some(peer_id(&holder)), end_of_backoff);
+    download_a_piece(&mut client, &mut holder).await;
+    assert_eq!(client.ordinary(), 1);
+    assert_eq!(client.chosen(), 1);
 }
 
 #[tokio::test]
 async fn a_request_expires_if_the_handshake_never_ends() {
     // The holder is never polled, so it does not accept the connection.
-    let mut a = start(config(1));
-    let (b, place) = holder(2).await;
-    introduce(&mut a, peer_id(&b), &place);
-    let mut piece = ask(&mut a, b.node_id(), SMALL, 0);
-    a.send_waiting(Instant::now());
+    let (mut client, holder, _) = client_that_knows_a_holder().await;
+    let mut piece = request_piece(&mut client, holder.node_id(), SMALL, 0);
+
+    client.send_waiting(Instant::now());
     assert_eq!(piece.try_recv(), Err(TryRecvError::Empty));
-    a.send_waiting(Instant::now() + CONNECT_TIMEOUT);
+
+    client.send_waiting(Instant::now() + CONNECT_TIMEOUT);
     assert_eq!(piece.try_recv(), Err(TryRecvError::Closed));
 }
 
 #[tokio::test]
 async fn a_restarted_node_is_reached_again() {
-    let (mut a, b, place) = connected_on_demand().await;
-    let node = b.node_id();
-    b.shutdown().await;
-    // This is sent on the closed connection first, and then dials.
-    let piece = ask(&mut a, node, SMALL, 0);
-    assert!(run(&mut [&mut a], piece).await.is_err());
+    let (mut client, holder, address) = client_connected_on_demand().await;
+    let holder_id = holder.node_id();
 
-    let (mut b, _) = listen(config(2), &place.to_string()).await;
-    let piece = ask(&mut a, node, SMALL, 1);
-    a.send_waiting(Instant::now() + RETRY_AFTER);
-    assert_eq!(run(&mut [&mut a, &mut b], piece).await, Ok(Some(vec![0, 0, 0, 1])));
+    holder.shutdown().await;
+    let request = request_piece(&mut client, holder_id, SMALL, 0);
+    let while_down = run_until_done(&mut [&mut client], request).await;
+    assert!(while_down.is_err());
+
+    let (mut restarted, _) = start_listening(config_of_node(2), &address.to_string()).await;
+    let retry = request_piece(&mut client, holder_id, SMALL, 1);
+    client.send_waiting(Instant::now() + RETRY_AFTER);
+    let after_restart = run_until_done(&mut [&mut client, &mut restarted], retry).await;
+    assert_eq!(after_restart, Ok(Some(small_piece(1))));
 }
 
 #[tokio::test]
 async fn a_node_is_not_dialled_again_right_after_a_failure() {
-    let mut a = start(config(1));
-    let (b, _) = holder(2).await;
-    introduce(&mut a, peer_id(&b), &"/memory/1".parse().unwrap());
-    let before = Instant::now();
-    let piece = ask(&mut a, b.node_id(), SMALL, 0);
-    assert!(run(&mut [&mut a], piece).await.is_err());
-    let mut piece = ask(&mut a, b.node_id(), SMALL, 0);
-    a.send_waiting(before);
-    assert_eq!(piece.try_recv(), Err(TryRecvError::Closed));
-    assert!(!a.on_demand.has(&peer_id(&b)));
+    let mut client = start_dial_only(config_of_node(1));
+    let (holder, _) = start_holder(2).await;
+    let wrong_address = "/memory/1".parse().unwrap();
+    add_to_address_book(&mut client, peer_id(&holder), &wrong_address);
+    let start = Instant::now();
+    let first = request_piece(&mut client, holder.node_id(), SMALL, 0);
+    let first_result = run_until_done(&mut [&mut client], first).await;
+    assert!(first_result.is_err());
+
+    let mut second = request_piece(&mut client, holder.node_id(), SMALL, 0);
+    client.send_waiting(start);
+
+    assert_eq!(second.try_recv(), Err(TryRecvError::Closed));
+    assert!(!client.on_demand.has(&peer_id(&holder)), "no dial has begun");
 }
 
 #[tokio::test]
 async fn a_request_survives_a_connection_that_closes_under_it() {
-    let (mut a, mut b, _) = connected_on_demand().await;
-    b.disconnect(a.node_id());
-    download(&mut a, &mut b).await;
+    let (mut client, mut holder, _) = client_connected_on_demand().await;
+    holder.disconnect(client.node_id());
+    download_a_piece(&mut client, &mut holder).await;
 }
 
 #[tokio::test]
 async fn an_on_demand_connection_counts_only_once_the_random_choice_falls_on_it() {
-    let (mut a, b, place) = connected_on_demand().await;
-    assert_eq!((a.links.len(), a.ordinary(), a.chosen()), (1, 0, 0));
-    assert_eq!(a.reflection().clock, None, "its clock is not trusted");
-    a.publish_known_nodes();
-    assert_eq!(a.known().borrow()[0].reached_at, None);
+    let (mut client, holder, address) = client_connected_on_demand().await;
+    client.publish_known_nodes();
+    assert_eq!(client.links.len(), 1);
+    assert_eq!(client.ordinary(), 0);
+    assert_eq!(client.chosen(), 0);
+    assert_eq!(client.reflection().clock, None, "the holder's clock is not trusted");
+    assert_eq!(client.known().borrow()[0].reached_at, None);
 
-    // A new book, in which the holder is not excluded, lets the random selection pick it.
-    let now = a.now();
-    a.book = crate::AddressBook::new(peer_id(&a), TransportKind::Memory);
-    a.book.saw(peer_id(&b), place, now.wall);
-    a.dial_from_book();
-    assert_eq!((a.links.len(), a.ordinary(), a.chosen()), (1, 1, 1));
-    assert!(a.book_dials.is_empty() && !a.on_demand.has(&peer_id(&b)));
+    // In a new book, the holder is the only candidate for the random choice.
+    let now = client.now();
+    client.book = crate::AddressBook::new(peer_id(&client), TransportKind::Memory);
+    client.book.saw(peer_id(&holder), address, now.wall);
+    client.dial_from_book();
+
+    assert_eq!(client.links.len(), 1);
+    assert!(client.book_dials.is_empty(), "the existing connection is used");
+    assert_eq!(client.ordinary(), 1);
+    assert_eq!(client.chosen(), 1);
+    assert!(!client.on_demand.has(&peer_id(&holder)));
 }
 
 #[tokio::test]
 async fn a_connection_is_closed_once_it_is_idle_in_both_directions() {
-    let (mut a, mut b, _) = connected_on_demand().await;
-    let own_use = Instant::now();
-    download(&mut b, &mut a).await;
-    a.close_idle_on_demand(own_use + IDLE_TIMEOUT);
-    assert!(a.on_demand.has(&peer_id(&b)), "the peer has used it since");
+    let (mut client, mut holder, _) = client_connected_on_demand().await;
+    let holder_id = holder.node_id();
+    let last_own_use = Instant::now();
 
-    let node = b.node_id();
-    let answer = audit(&a, node, 0);
-    run(&mut [&mut a, &mut b], answer).await.unwrap();
-    a.close_idle_on_demand(Instant::now() + IDLE_TIMEOUT);
-    until_disconnected(&mut [&mut a, &mut b], node).await;
+    download_a_piece(&mut holder, &mut client).await;
+    client.close_idle_on_demand(last_own_use + IDLE_TIMEOUT);
+    assert!(client.on_demand.has(&peer_id(&holder)), "the holder has used it since");
+
+    audit(&mut client, &mut holder, 0).await.unwrap();
+    client.close_idle_on_demand(Instant::now() + IDLE_TIMEOUT);
+    run_until_disconnected(&mut [&mut client, &mut holder], holder_id).await;
+}
+
+async fn start_holders_known_to(client: &mut Network, count: u8) -> Vec<Network> {
+    let mut holders = Vec::new();
+    for number in 2..2 + count {
+        let (holder, address) = start_holder(number).await;
+        add_to_address_book(client, peer_id(&holder), &address);
+        holders.push(holder);
+    }
+    holders
+}
+
+/// Returns the indices of the holders to which a client has an on-demand connection.
+fn connected_holders(client: &Network, holders: &[Network]) -> Vec<usize> {
+    (0..holders.len()).filter(|&index| client.on_demand.has(&peer_id(&holders[index]))).collect()
 }
 
 #[tokio::test]
 async fn the_least_recently_used_connection_makes_room_for_a_new_one() {
     // Three fifths of the outbound limit, here three connections, may be on demand.
     let limits = Limits { outbound: 5, ..Limits::default() };
-    let mut a = start(NetworkConfig { limits, ..config(1) });
-    let mut holders = Vec::new();
-    for number in 2..6 {
-        let (other, place) = holder(number).await;
-        introduce(&mut a, peer_id(&other), &place);
-        holders.push(other);
-    }
-
-    let before = Instant::now();
-    // Holder 0 is used again at the end, which leaves holder 1 as the least recently used.
+    let mut client = start_dial_only(NetworkConfig { limits, ..config_of_node(1) });
+    let mut holders = start_holders_known_to(&mut client, 4).await;
+    let start = Instant::now();
     for index in [0, 1, 2, 0] {
-        download(&mut a, &mut holders[index]).await;
+        download_a_piece(&mut client, &mut holders[index]).await;
     }
-    let open = |a: &Network, holders: &[Network]| -> Vec<bool> {
-        holders.iter().map(|other| a.on_demand.has(&peer_id(other))).collect()
-    };
 
     // The fourth connection must wait for `EVICT_AFTER` before it replaces another.
-    let piece = ask(&mut a, holders[3].node_id(), SMALL, 0);
-    a.send_waiting(before);
-    assert_eq!(open(&a, &holders), [true, true, true, false]);
-    a.send_waiting(Instant::now() + EVICT_AFTER);
-    assert_eq!(open(&a, &holders), [true, false, true, true]);
-    assert_eq!(run(&mut [&mut a, &mut holders[3]], piece).await, Ok(Some(vec![0; 4])));
+    let request = request_piece(&mut client, holders[3].node_id(), SMALL, 0);
+    client.send_waiting(start);
+    assert_eq!(connected_holders(&client, &holders), [0, 1, 2]);
+
+    client.send_waiting(Instant::now() + EVICT_AFTER);
+    assert_eq!(connected_holders(&client, &holders), [0, 2, 3]);
+    let piece = run_until_done(&mut [&mut client, &mut holders[3]], request).await;
+    assert_eq!(piece, Ok(Some(small_piece(0))));
 }
 
 #[tokio::test]
 async fn the_queue_has_a_limit_for_each_node() {
-    let (mut a, mut b, _) = connected_on_demand().await;
-    let pieces: Vec<_> =
-        (0..=WAITING_PER_PEER_MAX).map(|_| ask(&mut a, b.node_id(), SMALL, 0)).collect();
-    let mut pieces = run(&mut [&mut a, &mut b], join_all(pieces)).await;
-    assert!(pieces.pop().unwrap().is_err());
-    assert!(pieces.iter().all(Result::is_ok));
-    assert!(a.outbox.sent.is_empty() && a.outbox.in_flight.is_empty());
+    let (mut client, mut holder, _) = client_connected_on_demand().await;
+
+    let requests: Vec<_> = (0..=WAITING_PER_PEER_MAX)
+        .map(|_| request_piece(&mut client, holder.node_id(), SMALL, 0))
+        .collect();
+    let results = run_until_done(&mut [&mut client, &mut holder], join_all(requests)).await;
+
+    let (over_limit, within_limit) = results.split_last().unwrap();
+    assert!(within_limit.iter().all(Result::is_ok));
+    assert!(over_limit.is_err());
+    assert!(client.outbox.sent.is_empty());
+    assert!(client.outbox.in_flight.is_empty());
 }
 
 fn greet(network: &mut Network, node: NodeId) {
@@ -391,39 +469,48 @@ fn hello() -> Response {
     Response::Membership(membership::Answer::Hello(membership::Introduction::default()))
 }
 
-#[tokio::test]
-async fn a_request_is_not_sent_before_the_greeting_is_answered() {
-    let mut a = start(config(1));
-    let (mut b, place) = holder(2).await;
-    introduce(&mut a, peer_id(&b), &place);
-    let holder = b.node_id();
-    let piece = ask(&mut a, holder, SMALL, 0);
-    let token = run_until(&mut [&mut a, &mut b], |network, event| match event {
-        NetworkEvent::Connected { node, .. } if node == holder => {
+/// Makes the client greet the holder as soon as they connect, and returns the token with which the
+/// holder can respond.
+async fn run_until_greeting_reaches(holder: &mut Network, client: &mut Network) -> u64 {
+    let holder_id = holder.node_id();
+    run_until_event(&mut [client, holder], |network, event| match event {
+        NetworkEvent::Connected { node, .. } if node == holder_id => {
             greet(network, node);
             None
         }
         NetworkEvent::Requested { token, .. } => Some(token),
         _ => None,
     })
-    .await;
-    assert_eq!((a.outbox.waiting.len(), a.outbox.sent.len()), (1, 0));
-    b.respond(token, hello());
-    assert_eq!(run(&mut [&mut a, &mut b], piece).await, Ok(Some(vec![0; 4])));
+    .await
 }
 
-/// Sends a request for a piece and an audit from `a` to `b`, which greets `a` and decides on its
+#[tokio::test]
+async fn a_request_is_not_sent_before_the_greeting_is_answered() {
+    let (mut client, mut holder, _) = client_that_knows_a_holder().await;
+
+    let request = request_piece(&mut client, holder.node_id(), SMALL, 0);
+    let greeting = run_until_greeting_reaches(&mut holder, &mut client).await;
+    assert_eq!(client.outbox.waiting.len(), 1);
+    assert_eq!(client.outbox.sent.len(), 0);
+
+    holder.respond(greeting, hello());
+    let piece = run_until_done(&mut [&mut client, &mut holder], request).await;
+    assert_eq!(piece, Ok(Some(small_piece(0))));
+}
+
+/// Sends a request for a piece and an audit to a holder, which greets the client and decides on its
 /// membership only when the answer arrives, after the requests. Returns the responses.
-async fn ask_before_the_proof(is_member: bool) -> (Option<Vec<u8>>, Option<Answer>) {
-    let (mut a, mut b, _) = connected_on_demand().await;
-    greet(&mut b, a.node_id());
-    let token = run_until(&mut [&mut a, &mut b], |_, event| match event {
+async fn request_before_membership_is_proved(is_member: bool) -> (Option<Vec<u8>>, Option<Answer>) {
+    let (mut client, mut holder, _) = client_connected_on_demand().await;
+    greet(&mut holder, client.node_id());
+    let token = run_until_event(&mut [&mut client, &mut holder], |_, event| match event {
         NetworkEvent::Requested { token, .. } => Some(token),
         _ => None,
     })
     .await;
-    let piece = ask(&mut a, b.node_id(), SMALL, 0);
-    let answer = audit(&a, b.node_id(), 1);
+    let piece = request_piece(&mut client, holder.node_id(), SMALL, 0);
+    let answer = send_audit(&client, holder.node_id(), 1);
+
     let may_read = Cell::new(false);
     let was_checked = tokio::sync::Notify::new();
     // The gate decides whether a peer may read. Its first use triggers the delayed answer.
@@ -440,10 +527,10 @@ async fn ask_before_the_proof(is_member: bool) -> (Option<Vec<u8>>, Option<Answe
                 return (piece.unwrap(), answer.ok());
             }
             () = was_checked.notified(), if token.is_some() => {
-                a.respond(token.take().unwrap(), hello());
+                client.respond(token.take().unwrap(), hello());
             }
-            _ = a.next() => {}
-            event = b.next_gated(&gate) => {
+            _ = client.next() => {}
+            event = holder.next_gated(&gate) => {
                 if matches!(event, NetworkEvent::Answered { .. }) {
                     may_read.set(is_member);
                 }
@@ -454,29 +541,26 @@ async fn ask_before_the_proof(is_member: bool) -> (Option<Vec<u8>>, Option<Answe
 
 #[tokio::test]
 async fn a_request_that_overtakes_the_proof_of_membership_is_served() {
-    let (piece, answer) = ask_before_the_proof(true).await;
-    assert_eq!(piece, Some(vec![0; 4]));
+    let is_member = true;
+    let (piece, answer) = request_before_membership_is_proved(is_member).await;
+
+    assert_eq!(piece, Some(small_piece(0)));
     assert_eq!(answer.unwrap().replies.len(), 1);
 }
 
 #[tokio::test]
 async fn a_peer_that_may_not_read_learns_nothing() {
-    let (piece, answer) = ask_before_the_proof(false).await;
+    let is_member = false;
+    let (piece, answer) = request_before_membership_is_proved(is_member).await;
+
     assert_eq!(piece, None);
     assert!(answer.is_none());
 }
 
-#[tokio::test]
-async fn stuck_pieces_delay_neither_sync_nor_audits_nor_other_peers() {
-    let (mut a, mut b, place) = connected_on_demand().await;
-    let (release, blocked) = mpsc::channel();
-    b.serve_files(Arc::new(Holder(Mutex::new(blocked))));
-    let stuck: Vec<_> = (0..20).map(|number| ask(&mut a, b.node_id(), STUCK, number)).collect();
-    let answer = audit(&a, b.node_id(), 1);
-    run(&mut [&mut a, &mut b], answer).await.unwrap();
-
-    a.request(b.node_id(), 1, Request::Status { root: Digest::from_bytes([0; 32]) });
-    let response = run_until(&mut [&mut a, &mut b], |network, event| match event {
+/// Sends a status request, to which the holder responds with `Same`, and returns the response.
+async fn exchange_status(client: &mut Network, holder: &mut Network) -> Response {
+    client.request(holder.node_id(), 1, Request::Status { root: Digest::from_bytes([0; 32]) });
+    run_until_event(&mut [client, holder], |network, event| match event {
         NetworkEvent::Requested { token, .. } => {
             network.respond(token, Response::Same);
             None
@@ -484,20 +568,35 @@ async fn stuck_pieces_delay_neither_sync_nor_audits_nor_other_peers() {
         NetworkEvent::Answered { response, .. } => Some(response),
         _ => None,
     })
-    .await;
-    assert_eq!(response, Response::Same);
+    .await
+}
 
-    let mut c = start(config(3));
-    introduce(&mut c, peer_id(&b), &place);
-    download(&mut c, &mut b).await;
+#[tokio::test]
+async fn stuck_pieces_delay_neither_sync_nor_audits_nor_other_peers() {
+    let (mut client, mut holder, address) = client_connected_on_demand().await;
+    let (files, release) = test_files_with_stuck_reads();
+    holder.serve_files(files);
+    let stuck: Vec<_> =
+        (0..20).map(|number| request_piece(&mut client, holder.node_id(), STUCK, number)).collect();
+
+    let answer = audit(&mut client, &mut holder, 1).await;
+    assert!(answer.is_some());
+
+    let status = exchange_status(&mut client, &mut holder).await;
+    assert_eq!(status, Response::Same);
+
+    let mut other_client = start_dial_only(config_of_node(3));
+    add_to_address_book(&mut other_client, peer_id(&holder), &address);
+    download_a_piece(&mut other_client, &mut holder).await;
 
     drop(release);
-    assert!(run(&mut [&mut a, &mut b], join_all(stuck)).await.iter().all(Result::is_ok));
+    let released = run_until_done(&mut [&mut client, &mut holder], join_all(stuck)).await;
+    assert!(released.iter().all(Result::is_ok));
 }
 
 /// Starts a node that, like those of 7a183b7, accepts eight streams for files and does not know the
 /// replica protocol.
-async fn old_node() -> (PeerId, Multiaddr) {
+async fn start_old_node() -> (PeerId, Multiaddr) {
     let key = identity::Keypair::ed25519_from_bytes([7; 32]).unwrap();
     let transport = MemoryTransport::new()
         .upgrade(Version::V1Lazy)
@@ -533,19 +632,23 @@ async fn old_node() -> (PeerId, Multiaddr) {
 }
 
 #[tokio::test]
-async fn an_old_node_rejects_audits_stays_connected_and_gets_no_more_streams_than_it_accepts() {
-    let mut a = start(config(1));
-    let (peer, place) = old_node().await;
-    let node = address::node_of(&peer).unwrap();
-    introduce(&mut a, peer, &place);
-    let stays = |_: &mut Network, event: NetworkEvent| {
-        assert_ne!(event, NetworkEvent::Disconnected { node });
+async fn an_old_node_that_knows_no_audits_still_serves_pieces_on_the_same_connection() {
+    let mut client = start_dial_only(config_of_node(1));
+    let (old_peer, address) = start_old_node().await;
+    let old_node = address::node_of(&old_peer).unwrap();
+    add_to_address_book(&mut client, old_peer, &address);
+    let assert_stays_connected = |_: &mut Network, event: NetworkEvent| {
+        assert_ne!(event, NetworkEvent::Disconnected { node: old_node });
     };
-    let answer = audit(&a, node, 1);
-    assert!(run_with(&mut [&mut a], answer, stays).await.is_err());
 
-    let pieces: Vec<_> = (0..40).map(|number| ask(&mut a, node, SMALL, number)).collect();
-    let pieces = run_with(&mut [&mut a], join_all(pieces), stays).await;
+    let audit = send_audit(&client, old_node, 1);
+    let answer = run_with(&mut [&mut client], audit, assert_stays_connected).await;
+    assert!(answer.is_err());
+
+    // The old node accepts only eight streams at once, and responds to every request with `[1]`.
+    let requests: Vec<_> =
+        (0..40).map(|number| request_piece(&mut client, old_node, SMALL, number)).collect();
+    let pieces = run_with(&mut [&mut client], join_all(requests), assert_stays_connected).await;
     assert!(pieces.iter().all(|piece| *piece == Ok(Some(vec![1]))));
-    assert_eq!(a.dropped(), crate::Dropped::default());
+    assert_eq!(client.dropped(), crate::Dropped::default());
 }
