@@ -74,19 +74,115 @@ fn held_name(machine: &Machine) -> String {
     machine.state().closed_period(CLOSED).map_or(PART, |hold| &hold.name).to_owned()
 }
 
-/// Tries to rename the file, and updates `name` if that succeeds.
-fn rename(machine: &mut Machine, name: &mut String, to: String) {
-    let rename = Event::Rename { from: name.clone(), to: to.clone(), is_undone: false };
-    if machine.run(vec![rename]) == Ok(true) {
-        *name = to;
-    }
+/// A machine with a closed period, and what random events have done to it.
+struct Scenario {
+    machine: Machine,
+    random: Rand32,
+    /// The present name of the public file.
+    name: String,
+    is_masked: bool,
+    is_erased: bool,
 }
 
-fn trash_closed_edition(machine: &mut Machine, name: &str) {
-    let disposal = Disposal::Trash;
-    let targets = machine.state().targets(name, Some(CLOSED), disposal, &machine.removals);
-    if !targets.is_empty() {
-        drop(machine.run(vec![Event::Remove { targets, whole_file: None, disposal }]));
+impl Scenario {
+    fn with_held_closed_period(seed: u64) -> Self {
+        Self {
+            machine: with_closed_period(),
+            random: Rand32::new(seed),
+            name: "a.csv".to_owned(),
+            is_masked: false,
+            is_erased: false,
+        }
+    }
+
+    /// Runs one event. `step` makes its names and hashes unique.
+    fn run_random_event_with_crashes(&mut self, step: u8) {
+        // In one step of three, the machine is set to crash within its next eight effects.
+        let crashes = self.random.rand_range(0..3) == 0;
+        self.machine.crash_after = crashes.then(|| self.random.rand_range(0..8));
+
+        let held_name = held_name(&self.machine);
+        match self.random.rand_range(0..16) {
+            0 => self.rename_file(format!("{step}.csv")),
+            1 => self.mask_file(),
+            2 => self.erase_file(),
+            3 => self.withdraw_and_republish(),
+            // Cases 4 to 6 try to take the held period's name by an upload, a rename and a hold.
+            4 => self.upload_as(&held_name, step),
+            5 => self.rename_file(held_name),
+            6 => self.hold_as(held_name, step),
+            7 => self.trash_closed_edition(),
+            _ => self.upload_as(&self.name.clone(), step),
+        }
+    }
+
+    /// Returns whether an event has happened, and was neither refused nor lost in a crash.
+    fn try_event(&mut self, event: Event) -> bool {
+        self.machine.run(vec![event]) == Ok(true)
+    }
+
+    fn upload_as(&mut self, name: &str, number: u8) {
+        self.try_event(upload(&self.machine, name, number));
+    }
+
+    fn hold_as(&mut self, name: String, number: u8) {
+        let hold = hold(&self.machine, &name, FileId::from_bytes([number; 32]));
+        self.try_event(Event::Hold { name, hold, origin: Origin::Upload });
+    }
+
+    fn rename_file(&mut self, to: String) {
+        let rename = Event::Rename { from: self.name.clone(), to: to.clone(), is_undone: false };
+        if self.try_event(rename) {
+            self.name = to;
+        }
+    }
+
+    fn mask_file(&mut self) {
+        let mut redaction = Box::new(Redaction::default());
+        redaction.rules = mask();
+        let since = self.machine.now;
+        let name = self.name.clone();
+        let change = Event::ChangeRules {
+            name,
+            redaction,
+            changed_at: Some(since),
+            settled_at: None,
+            since,
+        };
+        self.is_masked |= self.try_event(change);
+    }
+
+    fn erase_file(&mut self) {
+        let disposal = Disposal::PersonalData;
+        let machine = &self.machine;
+        let targets = machine.state().targets(&self.name, None, disposal, &machine.removals);
+        let whole_file = Some(self.name.clone());
+        self.is_erased |= self.try_event(Event::Remove { targets, whole_file, disposal });
+    }
+
+    fn withdraw_and_republish(&mut self) {
+        self.machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
+        self.machine.standing = Standing::Public { is_stated: true };
+    }
+
+    fn trash_closed_edition(&mut self) {
+        let disposal = Disposal::Trash;
+        let machine = &self.machine;
+        let targets =
+            machine.state().targets(&self.name, Some(CLOSED), disposal, &machine.removals);
+        if !targets.is_empty() {
+            self.try_event(Event::Remove { targets, whole_file: None, disposal });
+        }
+    }
+
+    fn holds_closed_period(&self) -> bool {
+        self.machine.disk.bytes.contains(&(CLOSED, Place::Held))
+    }
+
+    fn try_to_publish_closed_period_unmasked(&mut self) -> bool {
+        self.machine.crash_after = None;
+        let unmasked = submission(&self.machine, &held_name(&self.machine), CLOSED, Vec::new());
+        self.try_event(Event::Accept(unmasked))
     }
 }
 
@@ -94,69 +190,21 @@ fn trash_closed_edition(machine: &mut Machine, name: &str) {
 fn a_closed_period_is_kept_until_it_is_erased_and_never_escapes_a_mask() {
     let mut endings = BTreeSet::new();
     for seed in 0..500 {
-        let mut random = Rand32::new(seed);
-        let mut machine = with_closed_period();
-        let mut name = "a.csv".to_owned();
-        let mut is_masked = false;
-        let mut is_erased = false;
-
+        let mut scenario = Scenario::with_held_closed_period(seed);
+        // The numbers 0 and 1 belong to the editions of the fixture.
         for step in 2..12 {
-            // In one step of three, the machine is set to crash within its next eight effects.
-            machine.crash_after = (random.rand_range(0..3) == 0).then(|| random.rand_range(0..8));
-            match random.rand_range(0..16) {
-                0 => rename(&mut machine, &mut name, format!("{step}.csv")),
-                1 => {
-                    let mut redaction = Box::new(Redaction::default());
-                    redaction.rules = mask();
-                    let since = machine.now;
-                    let name = name.clone();
-                    let rules = Event::ChangeRules {
-                        name,
-                        redaction,
-                        changed_at: Some(since),
-                        settled_at: None,
-                        since,
-                    };
-                    is_masked |= machine.run(vec![rules]) == Ok(true);
-                }
-                2 => {
-                    let disposal = Disposal::PersonalData;
-                    let targets = machine.state().targets(&name, None, disposal, &machine.removals);
-                    let removal =
-                        Event::Remove { targets, whole_file: Some(name.clone()), disposal };
-                    is_erased |= machine.run(vec![removal]) == Ok(true);
-                }
-                3 => {
-                    machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
-                    machine.standing = Standing::Public { is_stated: true };
-                }
-                // Cases 4 to 6 try to take the held period's name by an upload, a rename and a
-                // hold.
-                4 => drop(machine.run(vec![upload(&machine, &held_name(&machine), step)])),
-                5 => {
-                    let taken = held_name(&machine);
-                    rename(&mut machine, &mut name, taken);
-                }
-                6 => {
-                    let name = held_name(&machine);
-                    let hold = hold(&machine, &name, FileId::from_bytes([step; 32]));
-                    drop(machine.run(vec![Event::Hold { name, hold, origin: Origin::Upload }]));
-                }
-                7 => trash_closed_edition(&mut machine, &name),
-                _ => drop(machine.run(vec![upload(&machine, &name, step)])),
-            }
-            let is_held = machine.disk.bytes.contains(&(CLOSED, Place::Held));
-            assert_eq!(is_held, !is_erased, "seed {seed}, step {step}");
+            scenario.run_random_event_with_crashes(step);
+            assert_eq!(
+                scenario.holds_closed_period(),
+                !scenario.is_erased,
+                "seed {seed}, step {step}"
+            );
         }
 
-        machine.crash_after = None;
-        let unmasked =
-            Event::Accept(submission(&machine, &held_name(&machine), CLOSED, Vec::new()));
-        let is_published = machine.run(vec![unmasked]) == Ok(true);
-        assert_eq!(is_published, !is_masked && !is_erased, "seed {seed}");
-        endings.insert((is_masked, is_erased));
-    }
+        let is_published = scenario.try_to_publish_closed_period_unmasked();
 
-    // Every combination of masked and erased has occurred.
-    assert_eq!(endings.len(), 4);
+        assert_eq!(is_published, !scenario.is_masked && !scenario.is_erased, "seed {seed}");
+        endings.insert((scenario.is_masked, scenario.is_erased));
+    }
+    assert_eq!(endings.len(), 4, "every combination of masked and erased occurs");
 }

@@ -28,35 +28,43 @@ const FOUND_SEEDS: [u64; 10] = [
 ];
 
 #[expect(clippy::disallowed_methods, reason = "a longer run chooses its seeds")]
-fn setting(name: &str, default: u64) -> u64 {
+fn env_or(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
+}
+
+/// Runs one sequence of random events, checks the invariants after each, and returns its world.
+fn run_and_check_invariants(seed: u64) -> World {
+    let mut world = World::new(seed);
+    // A few sequences are long enough for editions to expire and names to be used again.
+    let steps = if seed.is_multiple_of(200) { 20 * STEPS } else { STEPS };
+    for _ in 0..steps {
+        if let Err(violation) = world.step() {
+            panic!("seed {seed}: {violation}\n{}", world.log());
+        }
+    }
+    world
 }
 
 #[test]
 fn no_upload_is_lost_nothing_removed_or_masked_returns_and_no_file_is_public_twice() {
-    let first = setting("DELA_SEED", 0);
-    let count = setting("DELA_SEEDS", SEQUENCES);
-    println!("seeds from {first}");
+    let first_seed = env_or("DELA_SEED", 0);
+    let seed_count = env_or("DELA_SEEDS", SEQUENCES);
+    println!("seeds from {first_seed}");
 
-    let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
-    for seed in (first..first + count).chain(FOUND_SEEDS) {
-        let mut world = World::new(seed);
-        // A few sequences are long enough for editions to expire and names to be used again.
-        let steps = if seed % 200 == 0 { 20 * STEPS } else { STEPS };
-        for _ in 0..steps {
-            if let Err(violation) = world.step() {
-                panic!("seed {seed}: {violation}\n{}", world.log());
-            }
-        }
-        for name in world.happenings() {
-            *counts.entry(name).or_default() += 1;
+    let mut occurrences: BTreeMap<&str, u64> = BTreeMap::new();
+    for seed in (first_seed..first_seed + seed_count).chain(FOUND_SEEDS) {
+        let world = run_and_check_invariants(seed);
+        for happening in world.happenings() {
+            *occurrences.entry(happening).or_default() += 1;
         }
     }
+    println!("{occurrences:#?}");
 
-    println!("{counts:#?}");
-    if count >= SEQUENCES {
-        let rare: Vec<_> =
-            operations::EXPECTED.iter().filter(|it| counts.get(*it) < Some(&100)).collect();
-        assert!(rare.is_empty(), "these hardly happened: {rare:?}");
+    // A full run proves little about something that hardly happened in it.
+    if seed_count >= SEQUENCES {
+        for happening in operations::EXPECTED {
+            let count = occurrences.get(happening).copied().unwrap_or(0);
+            assert!(count >= 100, "{happening} happened only {count} times");
+        }
     }
 }

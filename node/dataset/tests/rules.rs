@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use dela_dataset::{
-    Event, Origin, OwnEdition, Place, Refusal, SignedFile, Standing, Submission, Supplier,
-    TrashReason,
+    Disposal, Event, Origin, OwnEdition, Place, Refusal, SignedFile, Standing, Submission,
+    Supplier, TrashReason,
 };
 use dela_protocol::id::FileId;
 use dela_protocol::limits::{DATASET_FILES_MAX, EDITIONS_PER_FILE_MAX};
@@ -27,7 +27,7 @@ fn edition(machine: &Machine, number: u8) -> OwnEdition {
 }
 
 /// Uploads an edition whose hash is made from `number`.
-fn upload(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal> {
+fn upload_edition(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal> {
     let edition = edition(machine, number);
     let submission = Submission {
         name: name.to_owned(),
@@ -41,14 +41,45 @@ fn upload(machine: &mut Machine, name: &str, number: u8) -> Result<bool, Refusal
     machine.run(vec![Event::Submit { submission, origin: Origin::Upload }])
 }
 
+/// Returns a machine with `count` files. Each has the editions with these numbers, the newest first.
+fn machine_with_files(count: usize, editions: &[u8]) -> Machine {
+    let mut machine = Machine::new();
+    let file = |number: usize| SignedFile {
+        name: format!("{number}.csv"),
+        former_names: Vec::new(),
+        editions: editions.iter().map(|number| edition(&machine, *number)).collect(),
+    };
+    let files = (0..count).map(file).collect();
+    machine.run(vec![Event::HandOver(files)]).unwrap();
+    machine
+}
+
+fn erase_file(machine: &mut Machine, name: &str) {
+    let disposal = Disposal::Erase;
+    let targets = machine.state().targets(name, None, disposal, &machine.removals);
+    let whole_file = Some(name.to_owned());
+    machine.run(vec![Event::Remove { targets, whole_file, disposal }]).unwrap();
+}
+
+#[test]
+fn uploading_the_same_bytes_again_makes_no_new_edition() {
+    let mut machine = Machine::new();
+    for number in 0..20 {
+        upload_edition(&mut machine, "a.csv", number).unwrap();
+        let before = machine.public();
+
+        upload_edition(&mut machine, "a.csv", number).unwrap();
+
+        assert_eq!(machine.public(), before);
+    }
+}
+
 #[test]
 fn a_file_keeps_its_latest_editions_and_remembers_the_others() {
     let mut machine = Machine::new();
+
     for number in 0..20 {
-        upload(&mut machine, "a.csv", number).unwrap();
-        let before = machine.public();
-        upload(&mut machine, "a.csv", number).unwrap();
-        assert_eq!(machine.public(), before, "the same bytes are no new edition");
+        upload_edition(&mut machine, "a.csv", number).unwrap();
     }
 
     let [file] = &machine.public()[..] else { panic!("{machine:?}") };
@@ -56,56 +87,49 @@ fn a_file_keeps_its_latest_editions_and_remembers_the_others() {
     assert_eq!(file.editions[0].hash, hash(19));
     // The limit is 12 editions, so the first 8 of the 20 have expired.
     assert_eq!(machine.state().expired_of("a.csv"), (0..8).map(hash).collect());
-    assert_eq!(machine.disk.bytes, (8..20).map(|it| (hash(it), Place::Shared)).collect());
+    assert_eq!(machine.disk.bytes, (8..20).map(|number| (hash(number), Place::Shared)).collect());
 }
 
 #[test]
 fn the_number_of_files_in_a_dataset_is_limited() {
-    let mut machine = Machine::new();
-    let file = |number: usize| SignedFile {
-        name: format!("{number}.csv"),
-        former_names: Vec::new(),
-        editions: vec![edition(&machine, 1)],
-    };
-    // This leaves room for exactly one more file.
-    let files = (1..DATASET_FILES_MAX).map(file).collect();
-    machine.run(vec![Event::HandOver(files)]).unwrap();
-    assert_eq!(upload(&mut machine, "last", 1), Ok(true));
-    assert_eq!(upload(&mut machine, "x", 1), Err(Refusal::TooManyFiles));
+    let mut machine = machine_with_files(DATASET_FILES_MAX - 1, &[1]);
+
+    let last_that_fits = upload_edition(&mut machine, "last", 1);
+    let one_too_many = upload_edition(&mut machine, "x", 1);
+
+    assert_eq!(last_that_fits, Ok(true));
+    assert_eq!(one_too_many, Err(Refusal::TooManyFiles));
 }
 
 #[test]
 fn emptying_the_trash_of_a_large_dataset_signs_a_removal_for_every_file() {
-    const FILES: usize = 70;
-    let mut machine = Machine::new();
-    let file = |number: usize| {
-        let editions = (0..12).rev().map(|it| edition(&machine, it)).collect();
-        SignedFile { name: format!("{number}.csv"), former_names: Vec::new(), editions }
-    };
-    let files = (0..FILES).map(file).collect();
-    machine.run(vec![Event::HandOver(files)]).unwrap();
+    let file_count = 70;
+    let editions_newest_first: Vec<u8> = (0..12).rev().collect();
+    let mut machine = machine_with_files(file_count, &editions_newest_first);
     machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
 
     let entries = machine.state().trash.iter().map(|entry| entry.id.clone()).collect();
     machine.run(vec![Event::EmptyTrash { entries }]).unwrap();
-    // Of the 840 editions, 768 get a removal: three quarters of the limit, and newest first.
-    assert_eq!(machine.removals.of_dataset().count(), 768, "an agency keeps 1,024");
-    assert_eq!(machine.removals.of_dataset().filter(|it| it.file == hash(11)).count(), FILES);
+
+    // The 840 editions may use three quarters of an agency's 1,024 removals, the newest first.
+    assert_eq!(machine.removals.of_dataset().count(), 768);
+    let newest = hash(editions_newest_first[0]);
+    let removals_of_newest = machine.removals.of_dataset().filter(|removal| removal.file == newest);
+    assert_eq!(removals_of_newest.count(), file_count);
     assert!(machine.disk.bytes.is_empty());
 }
 
 #[test]
-fn the_number_of_past_files_is_limited() {
+fn a_dataset_remembers_at_most_256_past_files() {
     let mut machine = Machine::new();
-    for number in 0..300 {
-        let name = format!("{number}.csv");
-        upload(&mut machine, &name, 1).unwrap();
-        let disposal = dela_dataset::Disposal::Erase;
-        let targets = machine.state().targets(&name, None, disposal, &machine.removals);
-        machine.run(vec![Event::Remove { targets, whole_file: Some(name), disposal }]).unwrap();
+
+    for name in (0..300).map(|number| format!("{number}.csv")) {
+        upload_edition(&mut machine, &name, 1).unwrap();
+        erase_file(&mut machine, &name);
     }
 
-    // A dataset remembers 256 past files, and an erased one loses its name.
-    assert_eq!(machine.state().files.len(), 256);
-    assert!(machine.state().file("299.csv").is_some_and(|file| file.name.is_empty()));
+    let state = machine.state();
+    assert_eq!(state.files.len(), 256);
+    let last_erased = state.file("299.csv").unwrap();
+    assert_eq!(last_erased.name, "", "an erased file loses its name");
 }
