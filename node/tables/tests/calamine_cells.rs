@@ -7,7 +7,7 @@ use dela_tables::schema::TableSchema;
 use dela_tables::{Hint, Table, read_with};
 use oorandom::Rand32;
 
-use crate::workbooks::writer::{Cell, Style, text, workbooks};
+use crate::workbooks::writer::{Cell, Sheet, Style, text_cell, workbook_in_each_format};
 
 /// Returns the cells of each visible sheet with content, without blank rows and columns.
 fn calamine_sheets(bytes: &[u8]) -> Vec<(String, Vec<Vec<Data>>)> {
@@ -61,7 +61,7 @@ fn is_same(ours: &str, theirs: &Data) -> bool {
 }
 
 /// Returns the number of cells that were compared.
-fn assert_same_cells(bytes: &[u8], case: &str) -> usize {
+fn assert_same_cells_as_calamine(bytes: &[u8], case: &str) -> usize {
     let theirs = calamine_sheets(bytes);
     let ours = our_sheets(bytes, theirs.iter().map(|(name, _)| name));
     assert_eq!(ours.len(), theirs.len(), "{case}: sheets");
@@ -86,7 +86,8 @@ fn fixtures_have_the_cells_that_calamine_reads() {
         ("xls", include_bytes!("fixtures/badplatser.xls")),
         ("ods", include_bytes!("fixtures/badplatser.ods")),
     ] {
-        assert!(assert_same_cells(bytes, name) >= 24, "{name}");
+        let compared_cells = assert_same_cells_as_calamine(bytes, name);
+        assert!(compared_cells >= 24, "{name}: only {compared_cells} cells were compared");
     }
 }
 
@@ -106,24 +107,29 @@ fn random_cell(random: &mut Rand32) -> Cell {
         5 => Cell::Number(digits + 61.0, Style::Date),
         6 => Cell::Number(digits, Style::PostalCode),
         7 => Cell::Number(digits / 1_000.0, Style::Industry),
-        _ => text(TEXTS[random.rand_range(0..8) as usize]),
+        _ => text_cell(TEXTS[random.rand_range(0..8) as usize]),
     }
+}
+
+fn random_sheet<'a>(name: &'a str, random: &mut Rand32) -> Sheet<'a> {
+    let rows = random.rand_range(2..60);
+    let columns = random.rand_range(2..9);
+    let row = |_| (0..columns).map(|_| random_cell(random)).collect();
+    (name, (0..rows).map(row).collect())
 }
 
 #[test]
 fn generated_workbooks_have_the_cells_that_calamine_reads() {
-    let mut count = 0;
+    let mut compared_cells = 0;
     for seed in 0..25 {
         let mut random = Rand32::new(seed);
-        let sheets = ["Första", "Andra"].map(|name| {
-            let rows = random.rand_range(2..60);
-            let columns = random.rand_range(2..9);
-            let row = |_| (0..columns).map(|_| random_cell(&mut random)).collect();
-            (name, (0..rows).map(row).collect())
-        });
-        for (format, bytes) in workbooks(&sheets) {
-            count += assert_same_cells(&bytes, &format!("seed {seed}, {format}"));
+        let sheets = ["Första", "Andra"].map(|name| random_sheet(name, &mut random));
+
+        for (format, bytes) in workbook_in_each_format(&sheets) {
+            let case = format!("seed {seed}, {format}");
+            compared_cells += assert_same_cells_as_calamine(&bytes, &case);
         }
     }
-    assert!(count > 10_000, "only {count} cells were compared");
+
+    assert!(compared_cells > 10_000, "only {compared_cells} cells were compared");
 }

@@ -1,12 +1,14 @@
 //! Tests of the inference of column types: odd cells, decimal marks and the order of dates.
 
 use dela_tables::limits::WARNED_COLUMNS_MAX;
-use dela_tables::{Csv, Kind, Query, Table, write_csv, write_json_value};
+use dela_tables::{Csv, Kind, Query, Table, Warning, write_json_value};
 
-use crate::first_table;
+use crate::questions::page_as_csv;
+use crate::stored::stored_table;
+use crate::{NO_WARNINGS, assert_contains, column_kind, read_table, warning_messages};
 
 /// Returns the cells of a column as JSON, separated by spaces.
-pub(crate) fn json(table: &Table, key: &str) -> String {
+pub(crate) fn cells_as_json(table: &Table, key: &str) -> String {
     let column = table.column(key).unwrap();
     let cell = |row| {
         let mut out = Vec::new();
@@ -17,13 +19,15 @@ pub(crate) fn json(table: &Table, key: &str) -> String {
 }
 
 /// Returns the code and column of each warning.
-pub(crate) fn warnings(table: &Table) -> Vec<String> {
-    let warnings = table.warnings().iter();
-    warnings.map(|one| format!("{} {}", one.code, one.column.as_deref().unwrap_or("-"))).collect()
+pub(crate) fn warned_columns(table: &Table) -> Vec<String> {
+    let describe = |warning: &Warning| {
+        format!("{} {}", warning.code, warning.column.as_deref().unwrap_or("-"))
+    };
+    table.warnings().iter().map(describe).collect()
 }
 
 /// Makes a CSV file with a column of names, a column `A`, and a column `B` with one value.
-fn csv(delimiter: char, a: &[&str], b: &str) -> String {
+fn csv_with_columns_a_and_b(delimiter: char, a: &[&str], b: &str) -> String {
     let rows = a.iter().enumerate().map(|(row, a)| [format!("P{row}"), (*a).into(), b.into()]);
     let lines = [["Plats", "A", "B"].map(String::from)].into_iter().chain(rows);
     let line =
@@ -31,74 +35,130 @@ fn csv(delimiter: char, a: &[&str], b: &str) -> String {
     lines.map(line).collect::<Vec<_>>().join("\n")
 }
 
+/// Reads a file with semicolons, whose column `A` has these cells and whose column `B` is text.
+fn table_with_column_a(cells: &[&str]) -> Table {
+    read_table(&csv_with_columns_a_and_b(';', cells, "x"))
+}
+
+const NUMBERS_WITH_THREE_ODD_CELLS: [&str; 8] =
+    ["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"];
+
 #[test]
-fn odd_cells_are_kept_marked_and_counted() {
-    let table =
-        first_table(&csv(';', &["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"], "x"));
+fn odd_cells_among_numbers_are_marked() {
+    let table = table_with_column_a(&["0,45", "<0,5", "12,1", "..", "12 kr", "", "<0,5", "3"]);
     let column = table.column("A").unwrap();
-    // Only "12 kr" and the two "<0,5" are odd. The blank and ".." are missing values.
-    assert_eq!((column.kind(), column.odd_cells()), (Kind::Number, 3));
-    let odd: Vec<&str> = column.different().filter(|value| column.is_odd(value)).collect();
-    assert_eq!(odd, ["12 kr", "<0,5"]);
-    assert_eq!(json(&table, "A"), r#"0.45 "<0,5" 12.1 ".." "12 kr" null "<0,5" 3"#);
-    assert_eq!(warnings(&table), ["odd-cells A"]);
-    let message = &table.warnings()[0].message.english;
-    assert!(message.contains("“A”, 3 cells") && message.contains("12 kr"), "{message}");
-    assert!(!table.column("B").unwrap().is_odd("<0,5"), "a text column has no odd cells");
+
+    let odd_values: Vec<&str> = column.different().filter(|value| column.is_odd(value)).collect();
+
+    // The blank and ".." are missing values, which are not odd.
+    assert_eq!(odd_values, ["12 kr", "<0,5"]);
+    assert_eq!(column.odd_cells(), 3);
+    assert_eq!(column.kind(), Kind::Number);
+}
+
+#[test]
+fn a_text_column_has_no_odd_cells() {
+    let table = table_with_column_a(&NUMBERS_WITH_THREE_ODD_CELLS);
+
+    assert!(!table.column("B").unwrap().is_odd("<0,5"));
+}
+
+#[test]
+fn odd_cells_are_strings_in_json() {
+    let table = table_with_column_a(&NUMBERS_WITH_THREE_ODD_CELLS);
+
+    assert_eq!(cells_as_json(&table, "A"), r#"0.45 "<0,5" 12.1 ".." "12 kr" null "<0,5" 3"#);
+}
+
+#[test]
+fn odd_cells_are_counted_in_a_warning() {
+    let table = table_with_column_a(&NUMBERS_WITH_THREE_ODD_CELLS);
+
+    assert_eq!(warned_columns(&table), ["odd-cells A"]);
+    assert_contains(warning_messages(&table)[0], "“A”, 3 cells");
+    assert_contains(warning_messages(&table)[0], "12 kr");
+}
+
+#[test]
+fn odd_cells_survive_storage() {
+    let table = table_with_column_a(&NUMBERS_WITH_THREE_ODD_CELLS);
+
     assert_eq!(Table::decode(&table.encode()).as_ref(), Ok(&table));
 }
 
 #[test]
 fn csv_has_odd_cells_and_missing_markers_as_they_stand() {
-    let table = first_table(&csv(';', &["1 200,5", "2,5", "3,5", "4,5", "4.5", "7 %", ".."], "x"));
-    let query = Query::parse([("_columns", "A")]).unwrap();
-    let mut out = Vec::new();
-    write_csv(&table.query(&query).unwrap(), Csv::Comma, &mut out).unwrap();
-    let out = String::from_utf8(out).unwrap();
-    let expected = ["A", "1200.5", "2.5", "3.5", "4.5", "4.5", "7 %", ".."];
-    assert_eq!(out.lines().collect::<Vec<_>>(), expected);
+    let table = table_with_column_a(&["1 200,5", "2,5", "3,5", "4,5", "4.5", "7 %", ".."]);
+    let only_a = Query::parse([("_columns", "A")]).unwrap();
+
+    let csv = page_as_csv(&table.query(&only_a).unwrap(), Csv::Comma);
+
+    let lines: Vec<&str> = csv.lines().collect();
+    assert_eq!(lines, ["A", "1200.5", "2.5", "3.5", "4.5", "4.5", "7 %", ".."]);
     // The odd cells are "4.5", with the other decimal mark, and "7 %".
     assert_eq!(table.column("A").unwrap().odd_cells(), 2);
 }
 
 #[test]
 fn a_bare_number_among_percentages_is_odd() {
-    let table = first_table(&csv(';', &["12 %", "13,5 %", "0,5"], "x"));
+    let table = table_with_column_a(&["12 %", "13,5 %", "0,5"]);
     let column = table.column("A").unwrap();
-    assert_eq!((column.kind(), column.unit()), (Kind::Number, Some("%")));
-    assert_eq!(json(&table, "A"), r#""12 %" "13,5 %" "0,5""#);
-    assert!(column.is_odd("0,5") && !column.is_odd("12 %"));
+
+    assert_eq!(column.kind(), Kind::Number);
+    assert_eq!(column.unit(), Some("%"));
+    assert!(column.is_odd("0,5"));
+    assert!(!column.is_odd("12 %"));
+    assert_eq!(cells_as_json(&table, "A"), r#""12 %" "13,5 %" "0,5""#);
+}
+
+/// Checks the numbers that are read from `cells`, beside a column that has `neighbour` in each row.
+#[track_caller]
+fn assert_read_without_warning(delimiter: char, cells: &[&str], neighbour: &str, numbers: &str) {
+    let csv = csv_with_columns_a_and_b(delimiter, cells, neighbour);
+    let table = read_table(&csv);
+    assert_eq!(cells_as_json(&table, "A"), numbers, "{csv}");
+    assert_eq!(warned_columns(&table), NO_WARNINGS, "{csv}");
 }
 
 #[test]
-fn evidence_settles_the_decimal_mark_without_a_warning() {
+fn the_delimiter_settles_the_decimal_mark() {
+    assert_read_without_warning(';', &["1,250", "3"], "x", "1.250 3");
+    assert_read_without_warning(',', &["1.250", "3"], "x", "1.250 3");
+}
+
+#[test]
+fn other_cells_of_the_column_settle_the_decimal_mark() {
     let grouped = ["2,666", "498", "3,108", "22,927", "577", "1,611", "14,230"];
-    // Each case has the delimiter, the cells of A, the value of B, and the numbers read from A.
-    for (delimiter, a, b, expected) in [
-        (';', &["1,250", "3"][..], "x", "1.250 3"),
-        (',', &["1.250", "3"], "x", "1.250 3"),
-        (',', &["1,250", "18,5"], "x", "1.250 18.5"),
-        (',', &["1,250", "18.5"], "x", "1250 18.5"),
-        (';', &["1.200", "18,5"], "x", "1200 18.5"),
-        (';', &["1.200", "18.5"], "x", "1.200 18.5"),
-        (';', &["1,250", "1,234,567"], "x", "1250 1234567"),
-        (',', &["1,250", "3"], "18,5", "1.250 3"),
-        (',', &["1,250", "2,500"], "18.5", "1250 2500"),
-        (';', &["1.200", "850"], "18,5", "1200 850"),
-        (';', &["1.200", "2.500"], "1.234,5", "1200 2500"),
-        (';', &["1.200", "850"], "18.5", "1.200 850"),
-        (',', &["566,216", "1176"], "1,130,345", "566216 1176"),
-        (',', &grouped, "x", "2666 498 3108 22927 577 1611 14230"),
+    let neighbour = "x";
+    for (delimiter, cells, numbers) in [
+        (',', &["1,250", "18,5"][..], "1.250 18.5"),
+        (',', &["1,250", "18.5"], "1250 18.5"),
+        (';', &["1.200", "18,5"], "1200 18.5"),
+        (';', &["1.200", "18.5"], "1.200 18.5"),
+        (';', &["1,250", "1,234,567"], "1250 1234567"),
+        (',', &grouped, "2666 498 3108 22927 577 1611 14230"),
     ] {
-        let table = first_table(&csv(delimiter, a, b));
-        assert_eq!(json(&table, "A"), expected, "{delimiter} {a:?} {b}");
-        assert_eq!(warnings(&table), [""; 0], "{delimiter} {a:?} {b}");
+        assert_read_without_warning(delimiter, cells, neighbour, numbers);
+    }
+}
+
+#[test]
+fn a_number_in_another_column_settles_the_decimal_mark() {
+    for (delimiter, cells, neighbour, numbers) in [
+        (',', ["1,250", "3"], "18,5", "1.250 3"),
+        (',', ["1,250", "2,500"], "18.5", "1250 2500"),
+        (';', ["1.200", "850"], "18,5", "1200 850"),
+        (';', ["1.200", "2.500"], "1.234,5", "1200 2500"),
+        (';', ["1.200", "850"], "18.5", "1.200 850"),
+        (',', ["566,216", "1176"], "1,130,345", "566216 1176"),
+    ] {
+        assert_read_without_warning(delimiter, &cells, neighbour, numbers);
     }
 }
 
 #[test]
 fn a_number_with_two_readings_stays_text() {
-    for (delimiter, a, b) in [
+    for (delimiter, cells_of_a, value_of_b) in [
         (',', &["1,250", "2,375", "3"][..], "x"),
         (';', &["1.250", "850"], "x"),
         (';', &["1,250", "3"], "18.5"),
@@ -110,32 +170,40 @@ fn a_number_with_two_readings_stays_text() {
         (';', &["1.250", "18,5", "19,5", "2.5"], "x"),
         (';', &["1.250", "850"], "01,5"),
     ] {
-        let table = first_table(&csv(delimiter, a, b));
-        assert_eq!(table.column("A").unwrap().kind(), Kind::Text, "{delimiter} {a:?} {b}");
-        assert_eq!(warnings(&table), ["ambiguous-number A"], "{delimiter} {a:?} {b}");
+        let csv = csv_with_columns_a_and_b(delimiter, cells_of_a, value_of_b);
+
+        let table = read_table(&csv);
+
+        assert_eq!(column_kind(&table, "A"), Kind::Text, "{csv}");
+        assert_eq!(warned_columns(&table), ["ambiguous-number A"], "{csv}");
         let message = &table.warnings()[0].message;
-        assert!(message.english.contains("1.25 or 1250"), "{message}");
-        assert!(message.swedish.contains("1,25 eller 1250"), "{message:?}");
+        assert_contains(&message.english, "1.25 or 1250");
+        assert_contains(&message.swedish, "1,25 eller 1250");
     }
 }
 
 #[test]
-fn typed_numbers_say_nothing_about_numbers_in_text_cells() {
-    let typed = first_table(r#"[{"A":1.234,"B":"18,5"},{"A":2.345,"B":"3"}]"#);
-    assert_eq!((json(&typed, "A"), warnings(&typed)), ("1.234 2.345".to_owned(), vec![]));
+fn json_numbers_keep_their_point_beside_strings_with_a_decimal_comma() {
+    let table = read_table(r#"[{"A":1.234,"B":"18,5"},{"A":2.345,"B":"3"}]"#);
+
+    assert_eq!(cells_as_json(&table, "A"), "1.234 2.345");
+    assert_eq!(table.warnings(), []);
+}
+
+#[test]
+fn json_numbers_do_not_settle_the_decimal_mark_of_strings() {
     for file in [
         r#"[{"A":"1,250","B":18.5},{"A":"3","B":2}]"#,
         r#"[{"A":"1,250","B":1},{"A":18.5,"B":2}]"#,
         r#"[{"A":1.234,"B":1},{"A":"18,5","B":2}]"#,
     ] {
-        assert_eq!(warnings(&first_table(file)), ["ambiguous-number A"], "{file}");
+        assert_eq!(warned_columns(&read_table(file)), ["ambiguous-number A"], "{file}");
     }
 }
 
 #[test]
 fn evidence_settles_the_order_of_day_and_month() {
-    // Each case has the cells of A, the value of B, and the earliest date in A.
-    for (a, b, first) in [
+    for (cells_of_a, value_of_b, earliest_in_a) in [
         (["01/02/2025", "02/01/2025", "13/03/2025"], "x", "02/01/2025"),
         (["01/02/2025", "02/01/2025", "03/13/2025"], "x", "01/02/2025"),
         (["01/02/2025", "02/01/2025", "03/03/2025"], "31/12/2024", "02/01/2025"),
@@ -144,99 +212,124 @@ fn evidence_settles_the_order_of_day_and_month() {
         (["02/02/2025", "01/01/2025", "2025-03-04"], "x", "01/01/2025"),
         (["1 maj 2025", "March 3, 2025", "12 dec. 2024"], "x", "12 dec. 2024"),
     ] {
-        let table = first_table(&csv(';', &a, b));
-        let column = table.column("A").unwrap();
-        assert_eq!((column.kind(), column.different().next()), (Kind::Date, Some(first)), "{a:?}");
-        assert_eq!(warnings(&table), [""; 0], "{a:?}");
+        let csv = csv_with_columns_a_and_b(';', &cells_of_a, value_of_b);
+
+        let table = read_table(&csv);
+
+        let mut sorted_values = table.column("A").unwrap().different();
+        assert_eq!(sorted_values.next(), Some(earliest_in_a), "{csv}");
+        assert_eq!(column_kind(&table, "A"), Kind::Date, "{csv}");
+        assert_eq!(table.warnings(), [], "{csv}");
     }
 }
 
 #[test]
 fn a_date_with_two_readings_stays_text() {
-    for a in [&["01/02/2025", "03/03/2025"][..], &["01-02-2025", "13-02-2025", "02-13-2025"]] {
-        let table = first_table(&csv(';', a, "x"));
-        assert_eq!(table.column("A").unwrap().kind(), Kind::Text);
-        assert_eq!(warnings(&table), ["ambiguous-date A"]);
-        assert!(table.warnings()[0].message.english.contains("2025-02-01 or 2025-01-02"));
+    let without_evidence = ["01/02/2025", "03/03/2025"];
+    let with_both_orders = ["01-02-2025", "13-02-2025", "02-13-2025"];
+    for cells in [&without_evidence[..], &with_both_orders] {
+        let table = table_with_column_a(cells);
+
+        assert_eq!(column_kind(&table, "A"), Kind::Text);
+        assert_eq!(warned_columns(&table), ["ambiguous-date A"]);
+        assert_contains(warning_messages(&table)[0], "2025-02-01 or 2025-01-02");
     }
 }
 
 #[test]
-fn other_reasons_for_text_are_named() {
-    for (a, warning) in [
+fn a_warning_says_why_numbers_or_dates_are_read_as_text() {
+    for (cells, warning) in [
         (["1,5", "2.5"], "mixed-numbers A"),
         (["13/02/2025", "02/13/2025"], "mixed-dates A"),
         (["1 200 kr", "900 kr"], "currency-in-cells A"),
     ] {
-        let table = first_table(&csv(';', &a, "x"));
-        assert_eq!(table.column("A").unwrap().kind(), Kind::Text);
-        assert_eq!(warnings(&table), [warning]);
+        let table = table_with_column_a(&cells);
+
+        assert_eq!(column_kind(&table, "A"), Kind::Text);
+        assert_eq!(warned_columns(&table), [warning]);
     }
 }
 
 #[test]
-fn the_warnings_of_a_wide_table_count_all_columns() {
-    let row = |cell: &str| format!("x{}\n", format!(";{cell}").repeat(40));
-    let names: Vec<String> = (0..=40).map(|column| format!("Halt {column}")).collect();
-    let table = first_table(&[names.join(";") + "\n", row("1"), row("<1"), row("2")].concat());
-    assert_eq!(table.warnings().len(), WARNED_COLUMNS_MAX + 1);
-    let last = &table.warnings()[WARNED_COLUMNS_MAX].message.english;
-    assert!(last.contains(&format!("{} more columns", 40 - WARNED_COLUMNS_MAX)), "{last}");
+fn columns_beyond_the_limit_of_warnings_are_counted_in_a_last_one() {
+    let odd_columns = 40;
+    let names: Vec<String> = (0..=odd_columns).map(|column| format!("Halt {column}")).collect();
+    let row_of = |cell: &str| format!("x{}\n", format!(";{cell}").repeat(odd_columns));
+    let csv = [names.join(";") + "\n", row_of("1"), row_of("<1"), row_of("2")].concat();
+
+    let table = read_table(&csv);
+
+    let messages = warning_messages(&table);
+    assert_eq!(messages.len(), WARNED_COLUMNS_MAX + 1);
+    let unnamed = odd_columns - WARNED_COLUMNS_MAX;
+    assert_contains(messages[WARNED_COLUMNS_MAX], &format!("{unnamed} more columns"));
 }
 
 #[test]
 fn missing_and_repeated_names_are_warnings() {
-    let table = first_table("Plats;Antal;Antal;;Djup\nÅviken;1;2;3;4\nAlsjön;5;6;7;8\n");
-    assert_eq!(warnings(&table), ["unnamed-columns -", "duplicate-names Antal_3"]);
+    let table = read_table("Plats;Antal;Antal;;Djup\nÅviken;1;2;3;4\nAlsjön;5;6;7;8\n");
+    assert_eq!(warned_columns(&table), ["unnamed-columns -", "duplicate-names Antal_3"]);
 }
 
 #[test]
 fn tabs_say_nothing_about_the_decimal_mark() {
-    let alone = &crate::tables(b"Plats\tHalt\nA\t1,250\nB\t2,500\n")[0];
-    assert_eq!(
-        (alone.columns()[1].kind(), &*alone.warnings()[0].code),
-        (Kind::Text, "ambiguous-number")
-    );
-    let beside = &crate::tables(b"Djup\tHalt\n0,5\t1,250\n1,5\t2,500\n")[0];
-    assert_eq!((beside.columns()[1].kind(), beside.warnings()), (Kind::Number, &[][..]));
+    let table = read_table("Plats\tHalt\nA\t1,250\nB\t2,500\n");
+
+    assert_eq!(column_kind(&table, "Halt"), Kind::Text);
+    assert_eq!(table.warnings()[0].code, "ambiguous-number");
+}
+
+#[test]
+fn another_column_settles_the_decimal_mark_in_a_file_with_tabs() {
+    let table = read_table("Djup\tHalt\n0,5\t1,250\n1,5\t2,500\n");
+
+    assert_eq!(column_kind(&table, "Halt"), Kind::Number);
+    assert_eq!(table.warnings(), []);
 }
 
 #[test]
 fn dates_saved_as_serial_numbers_get_a_warning() {
     for name in ["Datum", "Provdatum", "Sample date", "Uppdaterad"] {
-        let table = first_table(&format!("Plats;{name}\nA;45444\nB;45451,5\n"));
-        assert_eq!(warnings(&table), [format!("serial-dates {name}")]);
-        assert!(table.warnings()[0].message.english.contains("“45444” would be 2024-06-01"));
-    }
+        let table = read_table(&format!("Plats;{name}\nA;45444\nB;45451,5\n"));
 
+        assert_eq!(warned_columns(&table), [format!("serial-dates {name}")]);
+        assert_contains(warning_messages(&table)[0], "“45444” would be 2024-06-01");
+    }
+}
+
+#[test]
+fn counts_and_days_of_the_month_are_not_taken_for_serial_dates() {
     for (name, value) in [("Antal per dag", 45444), ("Invånare", 45444), ("Dag", 17)] {
-        let table = first_table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
-        assert_eq!(warnings(&table), [""; 0], "{name}");
+        let table = read_table(&format!("Plats;{name}\nA;{value}\nB;{}\n", value + 1));
+
+        assert_eq!(table.warnings(), [], "{name}");
     }
 }
 
 #[test]
-fn numbers_that_follow_much_text_still_decide_the_type() {
-    let kind = |texts: usize| {
-        let cell = |row| if row < texts { format!("se bilaga {row}") } else { format!("{row},5") };
-        let rows: Vec<String> = (0..100).map(|row| format!("Plats {row};{}", cell(row))).collect();
-        let file = format!("Plats;Halt\n{}\n", rows.join("\n"));
-        first_table(&file).columns()[1].kind()
-    };
-    // The type follows the majority of the 100 cells.
-    assert_eq!(kind(49), Kind::Number);
-    assert_eq!(kind(51), Kind::Text);
+fn the_majority_of_cells_decides_the_type_even_if_text_comes_first() {
+    for (text_rows, number_rows, expected) in [(49, 51, Kind::Number), (51, 49, Kind::Text)] {
+        let texts = (0..text_rows).map(|row| format!("Plats {row};se bilaga {row}\n"));
+        let numbers = (text_rows..).take(number_rows).map(|row| format!("Plats {row};{row},5\n"));
+        let rows: String = texts.chain(numbers).collect();
+
+        let table = read_table(&format!("Plats;Halt\n{rows}"));
+
+        assert_eq!(column_kind(&table, "Halt"), expected);
+    }
 }
 
 #[test]
-fn a_ledger_has_codes_and_payments() {
-    let file = crate::stored::stored(
+fn a_ledgers_columns_are_told_apart_as_codes_quantities_and_payments() {
+    let ledger = stored_table(
         "Supplier,Transaction Number,Total (excludes VAT),Number of items\n\
          Alm,1907259897,1200.50,3\nBerg,5100234,(75.25),1200\nDal,1907259911,310,14\n",
     );
-    assert_eq!(file.field("Transaction Number").unwrap().column().kind(), Kind::Code);
-    assert_eq!(file.quantities().unwrap(), ["Total (excludes VAT)", "Number of items"]);
 
-    let payments = file.fields().iter().filter(|field| field.has_payments());
-    assert!(payments.map(dela_tables::Field::key).eq(["Total (excludes VAT)"]));
+    let payments = ledger.fields().iter().filter(|field| field.has_payments());
+    let payment_keys: Vec<&str> = payments.map(dela_tables::Field::key).collect();
+
+    assert_eq!(ledger.field("Transaction Number").unwrap().column().kind(), Kind::Code);
+    assert_eq!(ledger.quantities().unwrap(), ["Total (excludes VAT)", "Number of items"]);
+    assert_eq!(payment_keys, ["Total (excludes VAT)"]);
 }

@@ -1,12 +1,12 @@
 //! A property test: random tables, written in random dialects, are read back unchanged or with a
 //! warning.
 
-use dela_tables::{Column, Hint, Table, read, read_with};
+use dela_tables::{Column, Hint, Table, read};
 use encoding_rs::{MACINTOSH, WINDOWS_1252};
 use oorandom::Rand32;
 
-use crate::layouts::codes;
-use crate::shown;
+use crate::layouts::layout_warnings;
+use crate::{column_values, read_table, read_with_schema, title_header_and_rows};
 
 const SEEDS: u64 = 800;
 
@@ -115,7 +115,7 @@ impl Random {
 }
 
 /// Writes a table as text, with titles above it and notes below.
-fn write(rows: &[Vec<String>], random: &mut Random) -> String {
+fn write_in_random_dialect(rows: &[Vec<String>], random: &mut Random) -> String {
     let delimiter = random.pick(&[";", ",", "\t", "|"]);
     let quotes_all = random.one_in(3);
     // Without a quotation mark, nothing shows that backslashes are escapes.
@@ -156,7 +156,7 @@ fn write(rows: &[Vec<String>], random: &mut Random) -> String {
 }
 
 /// Encodes text in a random encoding, with or without a byte order mark.
-fn encode(text: &str, random: &mut Random) -> Vec<u8> {
+fn encode_randomly(text: &str, random: &mut Random) -> Vec<u8> {
     let marked = format!("\u{feff}{text}");
     match random.below(8) {
         0 => marked.into_bytes(),
@@ -169,7 +169,7 @@ fn encode(text: &str, random: &mut Random) -> Vec<u8> {
     }
 }
 
-fn values(table: &Table) -> Vec<Vec<String>> {
+fn header_and_cells(table: &Table) -> Vec<Vec<String>> {
     let names = table.columns().iter().map(Column::name).map(str::to_owned).collect();
     let rows = (0..table.rows()).map(|row| table.row(row).map(str::to_owned).collect());
     [names].into_iter().chain(rows).collect()
@@ -177,36 +177,41 @@ fn values(table: &Table) -> Vec<Vec<String>> {
 
 #[test]
 fn values_are_unchanged_or_there_is_a_warning() {
-    let mut wrong = Vec::new();
-    let mut warned = Vec::new();
+    let mut warned_files = Vec::new();
     for seed in 0..SEEDS {
         let mut random = Random(Rand32::new(seed));
-        let rows = random.table();
-        let text = write(&rows, &mut random);
-        let file = encode(&text, &mut random);
-        let tables = read(&file, Hint::default());
-        let table = &tables.unwrap_or_else(|error| panic!("seed {seed}: {error}"))[0];
+        let written_cells = random.table();
+        let text = write_in_random_dialect(&written_cells, &mut random);
+        let file = encode_randomly(&text, &mut random);
+        let case = format!("seed {seed}: {text:?}");
+
+        let tables = read(&file, Hint::default()).unwrap_or_else(|error| panic!("{case}: {error}"));
+        let table = &tables[0];
+
         // A warning about the type of a column does not excuse a changed value.
-        if !codes(table).is_empty() {
-            warned.push(format!("seed {seed}: {} {text:?}", codes(table)));
-        } else if values(table) != rows {
-            wrong.push(format!("seed {seed}: {text:?} gave {:?}", values(table)));
+        if layout_warnings(table).is_empty() {
+            assert_eq!(header_and_cells(table), written_cells, "{case}");
+        } else {
+            warned_files.push(format!("{case}: {}", layout_warnings(table)));
         }
-        let again = &read_with(&file, Hint::default(), &[table.schema()]).unwrap()[0];
-        assert_eq!(shown(again), shown(table), "seed {seed}: {text:?}");
+
+        let read_again = read_with_schema(&file, table.schema());
+        assert_eq!(title_header_and_rows(&read_again), title_header_and_rows(table), "{case}");
     }
-    assert!(wrong.is_empty(), "{} changed silently:\n{}", wrong.len(), wrong.join("\n"));
-    // At most one file in twenty may get a warning.
-    assert!(warned.len() as u64 * 20 <= SEEDS, "{} warned:\n{}", warned.len(), warned.join("\n"));
+
+    let one_in_twenty = SEEDS / 20;
+    assert!(warned_files.len() as u64 <= one_in_twenty, "{warned_files:#?}");
 }
 
 #[test]
 fn the_semicolon_of_a_geometry_is_no_delimiter() {
     let point = "SRID=3011;POINT(153984.71 6579432.51)";
-    for (header, start) in [("namn,geom", "Slottet,"), ("geom", "")] {
-        let file = format!("{header}\n{}", format!("{start}{point}\n").repeat(100));
-        let tables = read(file.as_bytes(), Hint::default()).unwrap();
-        assert_eq!(tables[0].columns().last().unwrap().value(0), point);
-        assert_eq!(codes(&tables[0]), "");
+    for (header, row) in
+        [("namn,geom", format!("Slottet,{point}\n")), ("geom", format!("{point}\n"))]
+    {
+        let table = read_table(&format!("{header}\n{}", row.repeat(100)));
+
+        assert_eq!(column_values(&table, "geom")[0], point);
+        assert_eq!(layout_warnings(&table), "");
     }
 }

@@ -1,23 +1,27 @@
 //! Tests of whole files on disk: their tables, default charts and map locations.
 //!
 //! The fictional files in `fixtures/` are always tested. If `DELA_FILES` is set, it must name a
-//! folder with the real agency files listed in `FILES`, and those are tested too.
+//! folder with the real agency files listed in `REAL_TABLES`, and those are tested too.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use dela_tables::{Column, Hint, Kind, Wish, findings, read};
+use dela_tables::{Hint, Kind, Table, Wish, findings, read};
 
-use super::summaries::told;
+use crate::summaries::{all_rows, describe_summary};
+use crate::{column_kinds, read_table};
 
 /// The expected result: the file, its widest table's rows and columns, and one cell by its row and
 /// the key of its column.
 type Expected = (&'static str, usize, usize, (usize, &'static str, &'static str));
 
 /// The file, its default chart, and the number of rows that have a map location.
-type Picture = (&'static str, &'static str, usize);
+type ChartAndMap = (&'static str, &'static str, usize);
 
-const FIXTURES: [Expected; 5] = [
+/// Stands for the key of a table's first column.
+const FIRST_COLUMN: &str = "";
+
+const FIXTURE_TABLES: [Expected; 5] = [
     ("andelar.txt", 4, 2, (0, "Plats", "Åviken")),
     ("badplatser.geojson", 3, 2, (1, "namn", "Alsjön")),
     ("badplatser.xlsx", 3, 6, (0, "Kod", "0164")),
@@ -25,14 +29,14 @@ const FIXTURES: [Expected; 5] = [
     ("flyttningar.px", 18, 4, (17, "Flyttningar", "2")),
 ];
 
-const FIXTURE_PICTURES: [Picture; 4] = [
+const FIXTURE_CHARTS_AND_MAPS: [ChartAndMap; 4] = [
     ("andelar.txt", "nothing", 0),
     ("badplatser.geojson", "nothing", 3),
     ("befolkning.csv", "Each of Antal along År", 0),
     ("flyttningar.px", "nothing", 0),
 ];
 
-const FILES: [Expected; 18] = [
+const REAL_TABLES: [Expected; 18] = [
     ("BE0101A1hier.px", 9984, 5, (9983, "Population", "986")),
     ("COVID-19-Todesfaelle_Bundeslaender.csv", 5376, 5, (0, "Region_Id", "01")),
     ("Fotnoter.px", 3240, 6, (3239, "region", "0115 Vallentuna")),
@@ -43,7 +47,7 @@ const FILES: [Expected; 18] = [
     ("dataset_popolazione.csv", 6, 21, (0, "Anno", " 2019")),
     ("excel_pasting.csv", 14, 9, (0, "2000", "2,666")),
     ("file.xls", 5, 8, (0, "CP", "75005")),
-    ("file.xlsx", 5, 36, (0, "", "01")),
+    ("file.xlsx", 5, 36, (0, FIRST_COLUMN, "01")),
     ("mapping_station.txt", 794, 3, (0, "Stnreg", "13/9 VISBY/VÄSTERV")),
     ("parameeter.csv", 3536, 21, (0, "vaartus", "0.80")), // typos: svenska
     ("sharkweb_data_2017_B1.txt", 225, 125, (0, "Checked by", "Leverantör och Datavärd")),
@@ -54,7 +58,7 @@ const FILES: [Expected; 18] = [
 ];
 
 /// The expected chart of all rows, and the number of rows on the map.
-const PICTURES: [Picture; 18] = [
+const REAL_CHARTS_AND_MAPS: [ChartAndMap; 18] = [
     ("BE0101A1hier.px", "nothing", 0),
     ("COVID-19-Todesfaelle_Bundeslaender.csv", "nothing", 0),
     ("Fotnoter.px", "nothing", 0),
@@ -81,7 +85,7 @@ const PICTURES: [Picture; 18] = [
 ];
 
 /// Pairs each case with its folder: the fixtures, then the extra cases if `DELA_FILES` is set.
-fn cases<T: Copy>(fixtures: &[T], extra: &[T]) -> Vec<(PathBuf, T)> {
+fn cases_with_folders<T: Copy>(fixtures: &[T], extra: &[T]) -> Vec<(PathBuf, T)> {
     let within = |folder: &Path, cases: &[T]| -> Vec<(PathBuf, T)> {
         let has_files = fs::read_dir(folder).is_ok_and(|mut files| files.next().is_some());
         assert!(
@@ -99,69 +103,68 @@ fn cases<T: Copy>(fixtures: &[T], extra: &[T]) -> Vec<(PathBuf, T)> {
     all
 }
 
+/// Reads a file, and returns the table with most columns. Prints it, for the case of a failure.
+fn read_widest_table(folder: &Path, name: &str) -> Table {
+    let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let tables = read(&bytes, Hint { name: Some(name), media_type: None });
+    let tables = tables.unwrap_or_else(|error| panic!("{name}: {error}"));
+    let findings = findings(&tables);
+    let table = tables.into_iter().max_by_key(|table| table.columns().len()).unwrap();
+
+    println!("{name}: {:?}", table.title());
+    for column in table.columns() {
+        println!("    {:?} {:?}", column.kind(), column.key());
+    }
+    for note in table.notes() {
+        println!("    {}", note.swedish);
+    }
+    for finding in findings {
+        println!("    finding: {}", finding.message.swedish);
+    }
+    table
+}
+
+/// Describes the default summary of a table, without the plotted values.
+fn describe_axes(table: &Table) -> String {
+    let summary = table.summary(&all_rows(table), &Wish::default());
+    let description = summary.map_or("nothing".to_owned(), |summary| describe_summary(&summary));
+    description.split(';').next().unwrap_or_default().to_owned()
+}
+
+fn cell_at<'t>(table: &'t Table, row: usize, key: &str) -> &'t str {
+    let column = if key == FIRST_COLUMN { table.columns().first() } else { table.column(key) };
+    column.map_or("no such column", |column| column.value(row))
+}
+
 #[test]
 fn files_get_the_expected_chart_and_map() {
-    let mut wrong = Vec::new();
-    for (folder, (name, chart, places)) in cases(&FIXTURE_PICTURES, &PICTURES) {
-        let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let tables = read(&bytes, Hint { name: Some(name), media_type: None }).unwrap();
-        let table = tables.iter().max_by_key(|table| table.columns().len()).unwrap();
-        let rows: Vec<u32> = (0..u32::try_from(table.rows()).unwrap()).collect();
-        let summary = table.summary(&rows, &Wish::default());
-        let told = summary.map_or_else(|| "nothing".to_owned(), |summary| told(&summary));
-        // The plotted values are not compared.
-        let told = told.split(';').next().unwrap_or_default();
-        let found = table.places(&rows).map_or(0, |places| places.rows);
-        if (told, found) != (chart, places) {
-            wrong.push(format!("{name}: {told}; {found} places"));
-        }
+    let cases = cases_with_folders(&FIXTURE_CHARTS_AND_MAPS, &REAL_CHARTS_AND_MAPS);
+    for (folder, (name, expected_chart, expected_rows_on_map)) in cases {
+        let table = read_widest_table(&folder, name);
+
+        let rows_on_map = table.places(&all_rows(&table)).map_or(0, |places| places.rows);
+
+        assert_eq!(describe_axes(&table), expected_chart, "{name}");
+        assert_eq!(rows_on_map, expected_rows_on_map, "{name}");
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
 fn files_give_the_expected_tables() {
-    let mut wrong = Vec::new();
-    for (folder, (name, rows, columns, (row, key, value))) in cases(&FIXTURES, &FILES) {
-        let bytes = fs::read(folder.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let tables = read(&bytes, Hint { name: Some(name), media_type: None });
-        let tables = tables.unwrap_or_else(|error| panic!("{name}: {error}"));
-        let table = tables.iter().max_by_key(|table| table.columns().len()).unwrap();
+    for (folder, expected) in cases_with_folders(&FIXTURE_TABLES, &REAL_TABLES) {
+        let (name, row_count, column_count, (row, key, value)) = expected;
 
-        println!("{name}: {:?}", table.title());
-        for column in table.columns() {
-            println!("    {:?} {:?}", column.kind(), column.key());
-        }
-        for note in table.notes() {
-            println!("    {}", note.swedish);
-        }
+        let table = read_widest_table(&folder, name);
 
-        // An empty key stands for the first column.
-        let column = match table.column(key) {
-            None if key.is_empty() => table.columns().first(),
-            named => named,
-        };
-        let found = column.map_or("no such column", |column| column.value(row));
-        if (table.rows(), table.columns().len(), found) != (rows, columns, value) {
-            wrong.push(format!(
-                "{name}: {} rows, {} columns, {found:?}",
-                table.rows(),
-                table.columns().len()
-            ));
-        }
-
-        for finding in findings(&tables) {
-            println!("    finding: {}", finding.message.swedish);
-        }
+        assert_eq!(table.rows(), row_count, "{name}");
+        assert_eq!(table.columns().len(), column_count, "{name}");
+        assert_eq!(cell_at(&table, row, key), value, "{name}");
     }
-
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
 fn codes_of_real_files_stay_codes() {
-    let bytes = b"Region_Id,Antal\n01,5\n16,7\n";
-    let tables = read(bytes, Hint::default()).unwrap();
-    let kinds: Vec<Kind> = tables[0].columns().iter().map(Column::kind).collect();
-    assert_eq!(kinds, [Kind::Code, Kind::Number]);
+    let table = read_table("Region_Id,Antal\n01,5\n16,7\n");
+
+    assert_eq!(column_kinds(&table), [Kind::Code, Kind::Number]);
 }

@@ -2,9 +2,21 @@
 
 use dela_tables::Hidden;
 
-use crate::privacy::{messages, report};
-use crate::workbooks::writer;
-use crate::{shown, tables};
+use crate::privacy::{NO_FINDINGS, privacy_findings, privacy_report};
+use crate::workbooks::writer::{text_cell, xls};
+use crate::{
+    assert_contains, assert_has_warning, column_values, read_table, title_header_and_rows,
+};
+
+// The types of records.
+const PAGE_HEADER: u16 = 0x0014;
+const COMMENT: u16 = 0x001c;
+const FILE_PASSWORD: u16 = 0x002f;
+const CONTINUATION: u16 = 0x003c;
+const LINKED_CELL: u16 = 0x005a;
+const MERGED_CELLS: u16 = 0x00e5;
+const IMAGES: u16 = 0x00eb;
+const TEXT_BOX: u16 = 0x01b6;
 
 /// Returns a record of Excel's binary format (BIFF): its type, its length and its body.
 pub(crate) fn record(form: u16, body: &[u8]) -> Vec<u8> {
@@ -31,7 +43,7 @@ fn number(row: u16, column: u16, value: f64) -> Vec<u8> {
 }
 
 /// Returns an xls file with one sheet, and `globals` before it.
-fn xls(globals: &[Vec<u8>], sheet: &[Vec<u8>]) -> Vec<u8> {
+fn xls_with(globals: &[Vec<u8>], sheet: &[Vec<u8>]) -> Vec<u8> {
     // The globals state where the sheet begins, so they are written once to find their length.
     let head = |at: u32| {
         let entry = record(0x0085, &[&at.to_le_bytes()[..], b"\0\0\x05\0Blad1"].concat());
@@ -64,61 +76,94 @@ fn xls(globals: &[Vec<u8>], sheet: &[Vec<u8>]) -> Vec<u8> {
     [file, stream].concat()
 }
 
-fn cells() -> Vec<u8> {
+fn xls_of_records(sheet: &[Vec<u8>]) -> Vec<u8> {
+    xls_with(&[], sheet)
+}
+
+fn chart(records: &[Vec<u8>]) -> Vec<u8> {
+    substream(0x0020, records)
+}
+
+fn text_box(text: &str) -> Vec<u8> {
+    let wide = words(&text.encode_utf16().collect::<Vec<_>>());
+    [record(TEXT_BOX, &[0; 18]), record(CONTINUATION, &[&[1], &wide[..]].concat())].concat()
+}
+
+/// Returns the records of the rows `Ort|Antal`, `Provby|5` and `|7`.
+fn two_row_table() -> Vec<u8> {
     let names = [label(0, 0, "Ort"), label(0, 1, "Antal"), label(1, 0, "Provby")];
     [names.concat(), number(1, 1, 5.0), number(2, 1, 7.0)].concat()
 }
 
 #[test]
 fn an_embedded_chart_changes_no_cell_and_the_records_after_it_count() {
-    let chart = substream(0x0020, &[number(0, 0, 1.0), label(1, 1, "Serie"), number(5, 0, 3.0)]);
-    let comment = record(0x001c, &[0; 8]);
-    // This merges one range, rows 1 to 2 of column 0, so "Provby" also fills the last row.
-    let merge = record(0x00e5, &words(&[1, 1, 2, 0, 0]));
-    let tables = tables(&xls(&[], &[cells(), chart.clone(), chart, comment, merge]));
-    assert_eq!(shown(&tables[0]), ["Blad1", "Ort|Antal", "Provby|5", "Provby|7"]);
-    assert_eq!(tables[0].hidden(), [Hidden::Comments(1)]);
-    assert_eq!(tables[0].notes(), []);
+    // The sheet has the rows "Provby|5" and "|7". The chart has cells of its own.
+    let chart = chart(&[number(0, 0, 1.0), label(1, 1, "Serie"), number(5, 0, 3.0)]);
+    let comment = record(COMMENT, &[0; 8]);
+    let merge_of_a2_and_a3 = record(MERGED_CELLS, &words(&[1, 1, 2, 0, 0]));
+    let records = [two_row_table(), chart.clone(), chart, comment, merge_of_a2_and_a3];
+
+    let table = read_table(&xls_of_records(&records));
+
+    assert_eq!(title_header_and_rows(&table), ["Blad1", "Ort|Antal", "Provby|5", "Provby|7"]);
+    assert_eq!(table.hidden(), [Hidden::Comments(1)]);
+    assert_eq!(table.notes(), []);
+}
+
+#[test]
+fn a_plain_xls_file_has_no_privacy_findings() {
+    assert_eq!(privacy_findings(&xls_of_records(&[two_row_table()]), "a.xls"), NO_FINDINGS);
 }
 
 #[test]
 fn identity_numbers_are_found_outside_the_cells() {
-    let wide = words(&"Se 121212–1212".encode_utf16().collect::<Vec<_>>());
-    let value = 191_212_121_212.0_f64;
-    assert_eq!(messages(&xls(&[], &[cells()]), "a.xls"), [""; 0]);
-    for (place, extra) in [
-        ("page header", record(0x0014, b"\x0d\0\0&C121212-1212")),
-        (
-            "text box",
-            [record(0x01b6, &[0; 18]), record(0x003c, &[&[1], &wide[..]].concat())].concat(),
-        ),
-        ("chart", substream(0x0020, &[number(0, 0, value)])),
-        ("linked cell", record(0x005a, &[&[0, 0, 0, 0, 1][..], &value.to_le_bytes()].concat())),
+    let as_number = 191_212_121_212.0_f64;
+    let linked_cell = [&[0, 0, 0, 0, 1][..], &as_number.to_le_bytes()].concat();
+    for (place, extra_record) in [
+        ("page header", record(PAGE_HEADER, b"\x0d\0\0&C121212-1212")),
+        ("text box", text_box("Se 121212–1212")),
+        ("chart", chart(&[number(0, 0, as_number)])),
+        ("linked cell", record(LINKED_CELL, &linked_cell)),
     ] {
-        let found = messages(&xls(&[], &[cells(), extra]), "a.xls");
-        assert_eq!(found, ["The file contains 1 personal identity number."], "{place}");
+        let findings = privacy_findings(&xls_of_records(&[two_row_table(), extra_record]), "a.xls");
+
+        assert_eq!(findings, ["The file contains 1 personal identity number."], "{place}");
     }
 }
 
 #[test]
-fn encryption_and_truncation_are_findings_and_images_are_warnings() {
-    // The record 0x002F (FilePass) marks an encrypted workbook.
-    assert!(
-        messages(&xls(&[record(0x002f, &[0; 6])], &[cells()]), "a.xls")[0].contains("encrypted")
-    );
-    assert!(messages(&xls(&[], &[cells()])[..1650], "a.xls")[0].contains("damaged"));
-    // The record 0x00EB (MsoDrawingGroup) holds the workbook's images.
-    let with_image = report(&xls(&[record(0x00eb, b"\x1f\0\x01\xf0")], &[cells()]), "a.xls");
-    assert_eq!((with_image.findings.len(), with_image.warnings.len()), (0, 1));
+fn an_encrypted_xls_file_is_a_finding() {
+    let file = xls_with(&[record(FILE_PASSWORD, &[0; 6])], &[two_row_table()]);
+
+    assert_contains(&privacy_findings(&file, "a.xls")[0], "encrypted");
+}
+
+#[test]
+fn a_truncated_xls_file_is_a_finding() {
+    let file = xls_of_records(&[two_row_table()]);
+
+    assert_contains(&privacy_findings(&file[..1650], "a.xls")[0], "damaged");
+}
+
+#[test]
+fn an_image_in_an_xls_file_is_only_a_warning() {
+    let file = xls_with(&[record(IMAGES, b"\x1f\0\x01\xf0")], &[two_row_table()]);
+
+    let report = privacy_report(&file, "a.xls");
+
+    assert_eq!(report.findings, []);
+    assert_eq!(report.warnings.len(), 1);
 }
 
 #[test]
 fn a_truncated_file_gives_its_first_rows_and_is_still_searched() {
     let values = ["Text", "Provby", "19121212-1212"].into_iter().chain(["Exempelby"; 500]);
-    let whole = writer::xls(&[("Blad1", values.map(|value| vec![writer::text(value)]).collect())]);
+    let whole = xls(&[("Blad1", values.map(|value| vec![text_cell(value)]).collect())]);
     let cut = &whole[..whole.len() - 4_096];
-    let table = &tables(cut)[0];
-    assert_eq!(table.columns()[0].value(0), "Provby");
-    assert!(table.warnings().iter().any(|warning| warning.code == "sheet-cut-off"));
-    assert!(messages(cut, "a.xls")[0].contains("column “Text”"));
+
+    let table = read_table(cut);
+
+    assert_eq!(column_values(&table, "Text")[0], "Provby");
+    assert_has_warning(&table, "sheet-cut-off");
+    assert_contains(&privacy_findings(cut, "a.xls")[0], "column “Text”");
 }

@@ -4,22 +4,21 @@ use std::fmt::Write as _;
 
 use dela_tables::{ValueType, export_type};
 
-use crate::stored::{request, run, stored};
+use crate::stored::{query_rows, query_warnings, stored_table};
 
 /// Returns the sum of some cells. It must have no warning.
-fn sum(cells: &str) -> String {
+fn sum_of(cells: &str) -> String {
     let mut text = "Ort,Värde\n".to_owned();
     for cell in cells.split(' ') {
         writeln!(text, "Aby,{cell}").unwrap();
     }
-    let file = stored(&text);
-    let request = request(&file, "Värde__sum");
-    assert_eq!(file.run(&request).unwrap().warnings(), [], "{cells}");
-    run(&file, &request).unwrap().remove(0).1
+    let file = stored_table(&text);
+    assert_eq!(query_warnings(&file, "Värde__sum"), [], "{cells}");
+    query_rows(&file, "Värde__sum").remove(0)
 }
 
 #[test]
-fn a_residue_is_rounded_to_the_scale_of_the_other_cells() {
+fn a_floating_point_residue_is_rounded_to_the_scale_of_the_other_cells() {
     for (cells, expected) in [
         ("8999999.25 -3.46945E-18 100.50", "9000099.75"),
         ("12 1.1E-13 30 -7.27596E-12", "42"),
@@ -30,7 +29,7 @@ fn a_residue_is_rounded_to_the_scale_of_the_other_cells() {
         ("0.500000000000000 1234.560000000000173", "1235.06"),
         ("0.3333333333333333 -3.46945E-18 1", "1.3333333333333333"),
     ] {
-        assert_eq!(sum(cells), expected, "{cells}");
+        assert_eq!(sum_of(cells), expected, "{cells}");
     }
 }
 
@@ -45,7 +44,7 @@ fn small_and_precise_measurements_keep_their_values() {
         ("0.123456789012 5", "5.123456789012"),
         ("1.5000000000 2.2500000000", "3.7500000000"),
     ] {
-        assert_eq!(sum(cells), expected, "{cells}");
+        assert_eq!(sum_of(cells), expected, "{cells}");
     }
 }
 
@@ -55,11 +54,10 @@ fn a_long_column_with_a_residue_is_exact_in_sql_and_keeps_its_cells() {
     for row in 1..=20_000 {
         writeln!(text, "Aby,{row}000.01").unwrap();
     }
-    let file = stored(&text);
-    let cells = |parameters| run(&file, &request(&file, parameters)).unwrap().remove(0).1;
+    let file = stored_table(&text);
 
-    assert_eq!(cells("Belopp__sum"), "200010000200.00");
-    assert_eq!(cells("Ort=Beby"), "Beby|-3.46945E-18");
+    assert_eq!(query_rows(&file, "Belopp__sum"), ["200010000200.00"]);
+    assert_eq!(query_rows(&file, "Ort=Beby"), ["Beby|-3.46945E-18"]);
     let expected = ValueType::Decimal { precision: 10, scale: 2 };
     assert_eq!(export_type(file.field("Belopp").unwrap()), expected);
 }

@@ -1,9 +1,12 @@
 //! A column of many timestamps gives the same results as a column of their days.
 
-use dela_tables::{Hint, How, Query, TableFile, Wish, read};
+use dela_tables::{How, Query, TableFile, Wish};
+
+use crate::column_values;
+use crate::stored::{parse_request, query_rows, stored_table};
 
 /// Returns readings from 2025 with their days. `zone` gives the suffix for a month and a row.
-fn readings(rows: u32, zone: fn(u32, u32) -> &'static str) -> TableFile {
+fn readings_with_time_and_day(rows: u32, zone: fn(u32, u32) -> &'static str) -> TableFile {
     let line = |row: u32| {
         // The rows are spread evenly over twelve months of 28 days.
         let second = row * (336 * 86_400 / rows);
@@ -13,72 +16,91 @@ fn readings(rows: u32, zone: fn(u32, u32) -> &'static str) -> TableFile {
         format!("{day}T{time}{};{day};{}\n", zone(month, row), row % 97)
     };
     let text = format!("Tid;Dag;Belopp\n;;5\n{}", (0..rows).map(line).collect::<String>());
-    TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0])
+    stored_table(&text)
 }
 
-fn sums(table: &TableFile, name: &str, value: &str) -> Vec<String> {
-    let request = table.request([(name, value), ("Belopp__sum", ""), ("_limit", "1000")]).unwrap();
-    let batch = table.run(&request).unwrap().next_batch().unwrap().unwrap();
-    (0..batch.table().rows())
-        .map(|row| batch.table().row(row).collect::<Vec<_>>().join(" "))
-        .collect()
+fn sums(file: &TableFile, parameter: &str) -> Vec<String> {
+    query_rows(file, &format!("{parameter}&Belopp__sum&_limit=1000"))
+}
+
+#[track_caller]
+fn assert_times_give_the_same_sums_as_days(file: &TableFile) {
+    for rest in
+        ["__groupby=day", "__groupby=quarter", "=2025-05-26", "__less=2025-03", "__differs=2025-07"]
+    {
+        assert_eq!(sums(file, &format!("Tid{rest}")), sums(file, &format!("Dag{rest}")), "{rest}");
+    }
+}
+
+/// Compares a stored table with one in memory, which has no index of days.
+#[track_caller]
+fn assert_same_chart_as_in_memory(table: &TableFile) {
+    let rows = table.matching_rows(&Query::default()).unwrap();
+    let wish =
+        Wish { along: Some("Tid"), measure: Some("Belopp"), how: Some(How::Sum), by: Some("") };
+    let loaded = table.load().unwrap();
+    let expected = loaded.chart(&loaded.matching(&Query::default()).unwrap(), &wish).unwrap();
+    assert_eq!(table.chart(&rows, &wish).unwrap(), Some(expected));
 }
 
 #[test]
 fn filters_groups_and_charts_go_by_the_written_day() {
-    for table in [
-        readings(530_000, |_, _| ""),
-        readings(40_000, |month, _| if (4..11).contains(&month) { "+02:00" } else { "+01:00" }),
-        readings(40_000, |_, row| if row % 2 == 0 { "Z" } else { "+02:00" }),
-        readings(40_000, |_, row| if row % 2 == 0 { "-08:00" } else { "+09:00" }),
+    let no_zone = |_, _| "";
+    let swedish_time = |month, _| if (4..11).contains(&month) { "+02:00" } else { "+01:00" };
+    let near_zones = |_, row: u32| ["Z", "+02:00"][row as usize % 2];
+    let distant_zones = |_, row: u32| ["-08:00", "+09:00"][row as usize % 2];
+
+    for file in [
+        readings_with_time_and_day(530_000, no_zone),
+        readings_with_time_and_day(40_000, swedish_time),
+        readings_with_time_and_day(40_000, near_zones),
+        readings_with_time_and_day(40_000, distant_zones),
     ] {
-        for (suffix, value) in [
-            ("__groupby", "day"),
-            ("__groupby", "quarter"),
-            ("", "2025-05-26"),
-            ("__less", "2025-03"),
-            ("__differs", "2025-07"),
-        ] {
-            let [times, days] =
-                ["Tid", "Dag"].map(|name| sums(&table, &format!("{name}{suffix}"), value));
-            assert_eq!(times, days, "{suffix}={value}");
-        }
-        let rows = table.matching_rows(&Query::default()).unwrap();
-        let wish =
-            Wish { along: Some("Tid"), measure: Some("Belopp"), how: Some(How::Sum), by: Some("") };
-        // A table in memory has no index.
-        let loaded = table.load().unwrap();
-        let expected = loaded.chart(&loaded.matching(&Query::default()).unwrap(), &wish).unwrap();
-        assert_eq!(table.chart(&rows, &wish).unwrap(), Some(expected));
+        assert_times_give_the_same_sums_as_days(&file);
+        assert_same_chart_as_in_memory(&file);
     }
 }
 
-#[test]
-fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
+/// The sum and the number of one day's amounts.
+#[derive(Clone, Copy, Default)]
+struct DayTotal {
+    sum: u32,
+    count: u32,
+}
+
+/// Returns `Tid;Belopp` for four days in order, with the true total of each day. Every 1,001st row
+/// strays into the last day, and some rows in the second half have no amount.
+fn four_days_with_stray_rows_and_gaps(rows: u32) -> (TableFile, [DayTotal; 4]) {
     let mut text = "Tid;Belopp\n".to_owned();
-    // Each of the four days has a sum and a count of amounts.
-    let mut expected = [(0, 0); 4];
-    for row in 0..40_000 {
-        // Every 1,001st row strays into the last day, and some rows in the second half have no
-        // amount.
-        let day = if row % 1_001 == 0 { 3 } else { row / 10_000 };
-        let amount = (row < 20_000 || row % 777 != 0).then_some(row % 97);
-        expected[day].0 += amount.unwrap_or(0);
-        expected[day].1 += usize::from(amount.is_some());
+    let mut totals = [DayTotal::default(); 4];
+    for row in 0..rows {
+        let day = if row % 1_001 == 0 { 3 } else { (row * 4 / rows) as usize };
+        let amount = (row < rows / 2 || row % 777 != 0).then_some(row % 97);
+        totals[day].sum += amount.unwrap_or(0);
+        totals[day].count += u32::from(amount.is_some());
         let time = format!("{:02}:{:02}:{:02}", row / 3_600, row / 60 % 60, row % 60);
         let amount = amount.map_or_default(|amount| amount.to_string());
         text.extend([format!("2025-01-0{} {time};{amount}\n", day + 1)]);
     }
-    let table = TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0]);
-    let request =
-        table.request([("Tid__groupby", "day"), ("Belopp__sum", ""), ("Belopp__avg", "")]).unwrap();
-    let batch = table.run(&request).unwrap().next_batch().unwrap().unwrap();
-    let counted: usize = expected.iter().map(|(_, count)| count).sum();
-    assert_eq!(table.tally(&request).unwrap().1.files[0].unread, 40_000 - counted as u64);
-    for (day, (sum, count)) in expected.into_iter().enumerate() {
-        let cells: Vec<_> = batch.table().row(day).collect();
-        assert_eq!(cells[1], sum.to_string());
-        let [sum, count] = [sum, count].map(|number| f64::from(u32::try_from(number).unwrap()));
-        assert!((cells[2].parse::<f64>().unwrap() - sum / count).abs() < 1e-6, "{cells:?}");
+    (stored_table(&text), totals)
+}
+
+#[test]
+fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
+    let rows = 40_000;
+    let (file, true_totals) = four_days_with_stray_rows_and_gaps(rows);
+    let request = parse_request(&file, "Tid__groupby=day&Belopp__sum&Belopp__avg");
+
+    let batch = file.run(&request).unwrap().next_batch().unwrap().unwrap();
+    let sums = column_values(batch.table(), "Belopp__sum");
+    let means = column_values(batch.table(), "Belopp__avg");
+    for (day, total) in true_totals.iter().enumerate() {
+        assert_eq!(sums[day], total.sum.to_string());
+        let mean: f64 = means[day].parse().unwrap();
+        assert!((mean - f64::from(total.sum) / f64::from(total.count)).abs() < 1e-6, "{mean}");
     }
+
+    let rows_with_amount: u32 = true_totals.iter().map(|total| total.count).sum();
+    let (_, tally) = file.tally(&request).unwrap();
+    assert_eq!(tally.files[0].unread, u64::from(rows - rows_with_amount));
 }

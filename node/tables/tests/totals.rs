@@ -2,24 +2,29 @@
 
 use std::fmt::Write as _;
 
-use crate::stored::{request, stored};
+use crate::advised_filters;
+use crate::stored::{query_warning_codes, query_warnings, stored_table};
 
 /// Returns the remedies of the warnings about totals in a sum of `Belopp`.
-fn remedies(text: &str, filter: &str) -> Vec<String> {
-    let file = stored(text);
-    let cursor = file.run(&request(&file, &format!("Belopp__sum&{filter}"))).unwrap();
-    let warnings = cursor.warnings().iter().filter(|warning| warning.code == "includes-totals");
-    let remedies = warnings.flat_map(|warning| {
-        assert!(!warning.remedies.is_empty(), "{warning:?}");
-        &warning.remedies
-    });
-    remedies.map(|remedy| format!("{}={}", remedy.parameter, remedy.value)).collect()
+fn advice_with_filter(text: &str, filter: &str) -> Vec<String> {
+    let mut advice = Vec::new();
+    for warning in query_warnings(&stored_table(text), &format!("Belopp__sum&{filter}")) {
+        if warning.code == "includes-totals" {
+            assert!(!warning.remedies.is_empty(), "{warning:?}");
+            advice.extend(advised_filters(&warning));
+        }
+    }
+    advice
 }
 
-const NONE: [&str; 0] = [];
+fn advice_about_totals(text: &str) -> Vec<String> {
+    advice_with_filter(text, "")
+}
+
+const NO_ADVICE: [&str; 0] = [];
 
 /// Returns rows with these amounts, each with a name of its own.
-fn rows(name: &str, amounts: &[u32]) -> String {
+fn named_rows(name: &str, amounts: &[u32]) -> String {
     let mut text = String::new();
     for (letter, amount) in ('A'..).zip(amounts) {
         writeln!(text, "{letter}{name};{amount}").unwrap();
@@ -27,96 +32,116 @@ fn rows(name: &str, amounts: &[u32]) -> String {
     text
 }
 
-/// They add up to 30,000.
-const SIZES: [u32; 10] = [2_113, 4_790, 1_307, 3_571, 2_950, 1_019, 4_441, 3_203, 2_707, 3_899];
+const TEN_AMOUNTS_THAT_SUM_TO_30_000: [u32; 10] =
+    [2_113, 4_790, 1_307, 3_571, 2_950, 1_019, 4_441, 3_203, 2_707, 3_899];
 
 #[test]
 fn a_first_or_last_value_near_the_sum_of_the_others_is_a_total() {
-    let parts = rows("by", &SIZES);
-    // The parts sum to 30,000, so these are within 1.5 % of it.
-    for total in [30_060, 30_450, 29_700] {
-        let first = format!("Namn;Belopp\nProvland;{total}\n{parts}");
-        let last = format!("Namn;Belopp\n{parts}Provland;{total}\n");
-        for text in [first, last] {
-            assert_eq!(remedies(&text, ""), ["Namn__exact=Provland", "Namn__differs=Provland"]);
-            assert_eq!(remedies(&text, "Namn=Provland"), NONE);
-            assert_eq!(remedies(&text, "Namn__differs=Provland"), NONE);
+    let parts = named_rows("by", &TEN_AMOUNTS_THAT_SUM_TO_30_000);
+    for near_total in [30_060, 30_450, 29_700] {
+        let total_first = format!("Namn;Belopp\nProvland;{near_total}\n{parts}");
+        let total_last = format!("Namn;Belopp\n{parts}Provland;{near_total}\n");
+
+        for csv in [total_first, total_last] {
+            assert_eq!(
+                advice_about_totals(&csv),
+                ["Namn__exact=Provland", "Namn__differs=Provland"]
+            );
+            assert_eq!(advice_with_filter(&csv, "Namn=Provland"), NO_ADVICE);
+            assert_eq!(advice_with_filter(&csv, "Namn__differs=Provland"), NO_ADVICE);
         }
     }
 }
 
 #[test]
 fn a_total_with_a_remainder_is_found_above_subtotals() {
-    let north = rows("by", &SIZES[..4]);
-    let south = rows("vik", &SIZES[4..]);
+    let north = named_rows("by", &TEN_AMOUNTS_THAT_SUM_TO_30_000[..4]);
+    let south = named_rows("vik", &TEN_AMOUNTS_THAT_SUM_TO_30_000[4..]);
     let text = format!("Namn;Belopp\nProvland;30150\nNorr;11781\n{north}Syd;18219\n{south}");
-    assert_eq!(remedies(&text, ""), ["Namn__exact=Provland", "Namn__notin=Norr,Provland,Syd"]);
+
+    let advice = advice_about_totals(&text);
+
+    assert_eq!(advice, ["Namn__exact=Provland", "Namn__notin=Norr,Provland,Syd"]);
 }
 
 #[test]
 fn a_large_value_is_no_total_if_chance_explains_it() {
-    let mut ranking = SIZES;
-    ranking.sort_unstable_by(|one, other| other.cmp(one));
-    let parts = rows("by", &SIZES);
-    // The cases are: 10 % too large, the top of a ranking, only four parts, one dominant part, the
-    // name of a company, and no large value at all.
-    for body in [
-        format!("Storby;33000\n{parts}"),
-        format!("Storby;30900\n{}", rows("by", &ranking)),
-        format!("Storby;11900\n{}", rows("by", &SIZES[..4])),
-        format!("Storby;30200\n{}", rows("by", &[310, 29_000, 120, 450, 95, 170])),
-        format!("Stora Bygg AB;30200\n{parts}"),
-        format!("{}{parts}", "Skolan;3020\n".repeat(10)),
+    let amounts = TEN_AMOUNTS_THAT_SUM_TO_30_000;
+    let mut descending = amounts;
+    descending.sort_unstable_by_key(|amount| std::cmp::Reverse(*amount));
+    let ten_equal_rows = ["Skolan;3020"; 10].join("\n");
+
+    for (explanation, first_rows, other_amounts) in [
+        ("10 % too large", "Storby;33000", &amounts[..]),
+        ("the top of a ranking", "Storby;30900", &descending),
+        ("only four parts", "Storby;11900", &amounts[..4]),
+        ("one dominant part", "Storby;30200", &[310, 29_000, 120, 450, 95, 170]),
+        ("the name of a company", "Stora Bygg AB;30200", &amounts),
+        ("large only when added up", &ten_equal_rows, &amounts),
     ] {
-        assert_eq!(remedies(&format!("Namn;Belopp\n{body}"), ""), NONE, "{body}");
+        let csv = format!("Namn;Belopp\n{first_rows}\n{}", named_rows("by", other_amounts));
+
+        assert_eq!(advice_about_totals(&csv), NO_ADVICE, "{explanation}");
     }
 }
 
 #[test]
-fn no_remedy_removes_a_supplier() {
+fn the_advice_removes_the_grand_total_but_no_supplier_named_total() {
+    let before = named_rows("firma", &TEN_AMOUNTS_THAT_SUM_TO_30_000[..4]);
+    let after = named_rows("bolag", &TEN_AMOUNTS_THAT_SUM_TO_30_000[4..]);
+
     for supplier in ["Total Hygiene Ltd", "Total Hygiene", "Bygg Total", "Total", "Total städ"] {
-        let [before, after] = [rows("firma", &SIZES[..4]), rows("bolag", &SIZES[4..])];
-        let text = format!("Namn;Belopp\n{before}{supplier};1500\n{after}Grand Total;31500\n");
+        let csv = format!("Namn;Belopp\n{before}{supplier};1500\n{after}Grand Total;31500\n");
+        let with_another_supplier = format!("Namn__in={supplier},Cfirma");
+
         let expected = ["Namn__exact=Grand Total", "Namn__differs=Grand Total"];
-        assert_eq!(remedies(&text, ""), expected, "{supplier}");
-        assert_eq!(remedies(&text, "Namn__differs=Grand Total"), NONE, "{supplier}");
-        assert_eq!(remedies(&text, &format!("Namn__in={supplier},Cfirma")), NONE, "{supplier}");
+        assert_eq!(advice_about_totals(&csv), expected, "{supplier}");
+        assert_eq!(advice_with_filter(&csv, "Namn__differs=Grand Total"), NO_ADVICE, "{supplier}");
+        assert_eq!(advice_with_filter(&csv, &with_another_supplier), NO_ADVICE, "{supplier}");
     }
-    assert_eq!(remedies("Namn;Belopp\nAlm;40\nTotal Olja AB;9000\nBerg;70\n", ""), NONE);
+}
+
+#[test]
+fn a_large_company_named_total_is_no_total() {
+    assert_eq!(
+        advice_about_totals("Namn;Belopp\nAlm;40\nTotal Olja AB;9000\nBerg;70\n"),
+        NO_ADVICE
+    );
 }
 
 #[test]
 fn a_subtotal_is_the_sum_of_its_own_rows() {
     let text = "Namn;Belopp\nLön;700\nTotal Hygiene;45\nHyra;320\nTotal Schools;1065\n\
         Lön;450\nMat;110\nTotal Care;560\nLön;830\nEl;95\nTotal Parks;925\n";
-    assert_eq!(remedies(text, ""), ["Namn__notin=Total Care,Total Parks,Total Schools"]);
-    assert_eq!(remedies(text, "Namn__in=Total Care,Mat"), ["Namn__exact=Total Care"]);
-    assert_eq!(remedies(text, "Namn__in=Total Care,Total Parks"), NONE);
-    assert_eq!(remedies(text, "Namn__in=Total Care,Hyra"), NONE);
+    assert_eq!(advice_about_totals(text), ["Namn__notin=Total Care,Total Parks,Total Schools"]);
+    assert_eq!(advice_with_filter(text, "Namn__in=Total Care,Mat"), ["Namn__exact=Total Care"]);
+    assert_eq!(advice_with_filter(text, "Namn__in=Total Care,Total Parks"), NO_ADVICE);
+    assert_eq!(advice_with_filter(text, "Namn__in=Total Care,Hyra"), NO_ADVICE);
 }
 
 #[test]
 fn subtotals_that_stand_apart_from_their_rows_are_found_together() {
     let text = "Namn;Belopp\nLön;700\nHyra;320\nMat;450\nEl;110\nLön;830\nResor;95\n\
         Summa Vård;560\nSumma Skola;1020\nSumma Park;925\n";
-    assert_eq!(remedies(text, ""), ["Namn__notin=Summa Park,Summa Skola,Summa Vård"]);
-    assert_eq!(remedies(text, "Namn__startswith=Summa"), NONE);
+    assert_eq!(advice_about_totals(text), ["Namn__notin=Summa Park,Summa Skola,Summa Vård"]);
+    assert_eq!(advice_with_filter(text, "Namn__startswith=Summa"), NO_ADVICE);
 }
 
 #[test]
 fn a_registration_mark_is_no_total() {
-    let file = stored("Beteckning;Vikt\nSE-SUL;700\nSE-SUM;880\nSE-TOT;9000\nSE-ABC;950\n");
-    assert_eq!(file.run(&request(&file, "Vikt__sum")).unwrap().warnings(), []);
-    assert_eq!(file.possible_totals("Beteckning").unwrap(), NONE);
+    let file = stored_table("Beteckning;Vikt\nSE-SUL;700\nSE-SUM;880\nSE-TOT;9000\nSE-ABC;950\n");
+
+    assert_eq!(query_warnings(&file, "Vikt__sum"), []);
+    assert!(file.possible_totals("Beteckning").unwrap().is_empty());
 }
 
 #[test]
 fn a_column_with_totals_has_no_warning_of_mixed_categories_too() {
-    let file = stored("Nyckeltal;Antal\nFlickor;40\nTotalt;85\nPojkar;45\n");
-    let codes = |parameters| {
-        let cursor = file.run(&request(&file, parameters)).unwrap();
-        cursor.warnings().iter().map(|warning| warning.code.clone()).collect::<Vec<_>>()
-    };
-    assert_eq!(codes("Antal__sum"), ["includes-totals"]);
-    assert_eq!(codes("Antal__sum&Nyckeltal__differs=Totalt"), ["mixed-categories"]);
+    let file = stored_table("Nyckeltal;Antal\nFlickor;40\nTotalt;85\nPojkar;45\n");
+
+    assert_eq!(query_warning_codes(&file, "Antal__sum"), ["includes-totals"]);
+    assert_eq!(
+        query_warning_codes(&file, "Antal__sum&Nyckeltal__differs=Totalt"),
+        ["mixed-categories"]
+    );
 }

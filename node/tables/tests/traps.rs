@@ -1,17 +1,20 @@
 //! Tests with small files that each have one quirk found in real files.
 
 use std::fmt::Write as _;
-use std::io::Write as _;
 
-use dela_tables::{Column, Hint, Kind, check_privacy, findings, read};
+use dela_tables::{Hint, Kind, check_privacy, findings, read};
 
-use crate::{shown, tables};
+use crate::privacy::gzip;
+use crate::{
+    NO_WARNINGS, assert_contains, assert_has_note, assert_single_message, column_kinds, read_error,
+    read_table, read_tables, title_header_and_rows,
+};
 
 /// A quirk, the file, the expected title, columns and rows (one per line), and a word from the
 /// expected note, if any.
 type Trap = (&'static str, &'static [u8], &'static [&'static str], &'static str);
 
-const TRAPS: [Trap; 59] = [
+const TRAPS: [Trap; 58] = [
     ("plain", b"a,b\n1,2\n", &["-", "a|b", "1|2"], ""),
     ("semicolons and decimal commas", b"a;b\n1,5;2,5\n3,5;4\n", &["-", "a|b", "1,5|2,5", "3,5|4"], ""),
     ("tabs with commas in names", b"a, x\tb, y\n1\t2\n", &["-", "a, x|b, y", "1|2"], ""),
@@ -69,7 +72,6 @@ const TRAPS: [Trap; 59] = [
     ("a name that begins like a comment", b"#id;b\n1;2\n", &["-", "#id|b", "1|2"], ""),
     ("spaces around values", b"a ;b\n 1;2 \n", &["-", "a|b", " 1|2 "], ""),
     ("empty rows inside", b"a;b\n1;2\n;\n\n3;4\n", &["-", "a|b", "1|2", "3|4"], ""),
-    ("one word among numbers", b"a;b\n1;1\n2;1\n3;1\n4;1\n5;1\n6;1\n7;1\n8;1\n9;1\n10;1\n11;1\n12;1\n13;1\n14;1\n15;1\n16;1\n17;1\n18;1\n19;1\nunclear;1\n", &["-", "a|b", "1|1"], "unclear"),
     ("letters of an old Mac", b"a;b\nMalm\x9a;\x8ckarp\n", &["-", "a|b", "Malmö|åkarp"], "Mac"),
     ("spaces of all widths between thousands", "a;b\n1\u{2009}234,5;1 234\n2\u{202f}345,5;2\u{a0}345\n".as_bytes(), &["-", "a|b", "1\u{2009}234,5|1 234", "2\u{202f}345,5|2\u{a0}345"], ""),
     ("commas for decimals and points too", b"a;b\nx;1,5\ny;2.5\n", &["-", "a|b", "x|1,5", "y|2.5"], "different ways"),
@@ -103,38 +105,47 @@ const TRAPS: [Trap; 59] = [
     ("lines of objects", b"{\"a\":\"01\"}\n{\"a\":\"02\"}\n", &["-", "a", "01", "02"], ""),
 ];
 
+fn read_as_named_csv(file: &[u8], quirk: &str) -> dela_tables::Table {
+    let hint = Hint { name: Some("tabell.csv"), media_type: None };
+    read(file, hint).unwrap_or_else(|error| panic!("{quirk}: {error}")).remove(0)
+}
+
 #[test]
-fn every_trap_is_stepped_over() {
-    let mut wrong = Vec::new();
-    for (name, file, expected, note) in TRAPS {
-        let hint = Hint { name: Some("tabell.csv"), media_type: None };
-        let table = &read(file, hint).unwrap_or_else(|error| panic!("{name}: {error}"))[0];
-        let mut found = shown(table);
-        // One case has twenty rows, of which only the first is compared.
-        found.truncate(expected.len().max(if name.starts_with("one word") {
-            3
+fn each_quirky_file_gives_its_expected_table_and_note() {
+    for (quirk, file, expected_lines, words_in_note) in TRAPS {
+        let table = read_as_named_csv(file, quirk);
+
+        assert_eq!(title_header_and_rows(&table), expected_lines, "{quirk}");
+        if words_in_note.is_empty() {
+            assert_eq!(table.notes(), [], "{quirk}");
         } else {
-            usize::MAX
-        }));
-        let notes: Vec<&str> = table.notes().iter().map(|note| &*note.english).collect();
-        let is_said = if note.is_empty() {
-            notes.is_empty()
-        } else {
-            notes.iter().any(|found| found.contains(note))
-        };
-        if found != expected || !is_said {
-            wrong.push(format!("{name}: {found:?} {notes:?}"));
+            assert_has_note(&table, words_in_note);
         }
     }
-    assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn one_word_among_numbers_is_quoted_in_a_note() {
+    let numbers: Vec<String> = (1..20).map(|number| format!("{number};1\n")).collect();
+    let csv = format!("a;b\n{}unclear;1\n", numbers.concat());
+
+    let table = read_as_named_csv(csv.as_bytes(), "one word among numbers");
+
+    assert_eq!(title_header_and_rows(&table)[..3], ["-", "a|b", "1|1"]);
+    assert_has_note(&table, "unclear");
+}
+
+#[test]
+fn an_empty_file_is_refused() {
+    for file in [&b""[..], b" \r\n\r\n"] {
+        assert_contains(&read_error(file), "empty");
+    }
 }
 
 #[test]
 fn a_file_without_a_table_is_refused_with_a_hint() {
-    for (file, word) in [
-        (&b""[..], "empty"),
-        (b" \r\n\r\n", "empty"),
-        (b"%PDF-1.7 ...", "PDF"),
+    for (file, word_in_message) in [
+        (&b"%PDF-1.7 ..."[..], "PDF"),
         (b"<!DOCTYPE html><html><body>Logga in</body></html>", "web page"),
         (b"<?xml version=\"1.0\"?><a xmlns=\"x\"/>", "XML"),
         (b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "image"),
@@ -153,20 +164,24 @@ fn a_file_without_a_table_is_refused_with_a_hint() {
         (b"\x1f\x8b\x08\0\0\0\0\0\0\x03 cut", "damaged"),
     ] {
         let refusal = read(file, Hint::default()).unwrap_err().0;
-        assert!(refusal.message.english.contains(word), "{refusal:?}");
-        assert!(refusal.hint.is_some() || word == "empty", "{refusal:?}");
+
+        assert_contains(&refusal.message.english, word_in_message);
+        assert!(refusal.hint.is_some(), "{refusal:?}");
     }
+}
+
+#[test]
+fn one_long_line_of_prose_is_refused() {
     let prose = "Det här är en text som bara fortsätter ".repeat(50);
+
     assert!(read(prose.as_bytes(), Hint::default()).is_err());
 }
 
-/// Files crafted to exhaust the stack, time or memory are read or refused. Quadratic work would
-/// make this test time out.
-#[test]
-fn files_made_to_harm_are_read_or_refused() {
+/// Returns files that are crafted to exhaust the stack, time or memory.
+fn deeply_nested_and_repetitive_files() -> [String; 13] {
     let deep = |open: &str, close: &str| open.repeat(100_000) + &close.repeat(100_000);
     let wide = "x;".repeat(20_000) + "\n";
-    let files = [
+    [
         deep("[", "]"),
         deep("{\"a\":", "}"),
         format!("[{{\"a\":{}}}]", deep("[", "]")),
@@ -187,13 +202,18 @@ fn files_made_to_harm_are_read_or_refused() {
             "1 ".repeat(100_000)
         ),
         "A(\"".repeat(200_000) + "=DATA",
-    ];
+    ]
+}
 
-    for file in files {
-        if let Ok(tables) = read(file.as_bytes(), Hint::default()) {
-            let cells = tables.iter().map(|table| table.rows() * table.columns().len());
-            assert!(cells.sum::<usize>() < 10 * (file.len() + (1 << 20)), "{:?}", file.get(..20));
-        }
+#[test]
+fn a_hostile_file_is_refused_or_gives_a_table_in_proportion_to_its_size() {
+    // Quadratic work would make this test time out.
+    for file in deeply_nested_and_repetitive_files() {
+        let Ok(tables) = read(file.as_bytes(), Hint::default()) else { continue };
+
+        let cells: usize = tables.iter().map(|table| table.rows() * table.columns().len()).sum();
+        let cells_max = 10 * (file.len() + (1 << 20));
+        assert!(cells < cells_max, "{:?}", file.get(..20));
     }
 }
 
@@ -201,76 +221,93 @@ fn files_made_to_harm_are_read_or_refused() {
 fn a_table_with_too_many_columns_shows_the_first_and_says_so() {
     let row = |text: &str| (0..16_390).map(|n| format!("{text}{n}")).collect::<Vec<_>>().join(";");
     let file = format!("{}\n{}\n", row("kolumn "), row("värde "));
-    let table = &tables(file.as_bytes())[0];
-    assert_eq!((table.rows(), table.columns().len()), (1, 16_384));
-    assert!(table.notes()[0].english.contains("columns are shown"), "{:?}", table.notes());
+
+    let table = read_table(&file);
+
+    assert_eq!(table.rows(), 1);
+    assert_eq!(table.columns().len(), 16_384);
+    assert_contains(&table.notes()[0].english, "columns are shown");
 }
 
 #[test]
-fn packed_tables_are_read_and_those_made_to_burst_are_not() {
-    let packed = |text: &[u8]| {
-        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
-        encoder.write_all(text).unwrap();
-        encoder.finish().unwrap()
-    };
-    let file = packed(b"a;b\n0164;2\n");
-    assert_eq!(shown(&tables(&file)[0]), ["-", "a|b", "0164|2"]);
-    assert!(read(&file[..file.len() - 9], Hint::default()).is_err(), "one that was cut off");
-    assert!(read(&packed(&file), Hint::default()).is_err(), "one in another");
-    let refusal = read(&packed(&b"1;2\n".repeat(5_000_000)), Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("too large"), "{refusal}");
+fn a_gzip_file_is_read() {
+    assert_eq!(title_header_and_rows(&read_table(&gzip(b"a;b\n0164;2\n"))), ["-", "a|b", "0164|2"]);
 }
 
 #[test]
-fn kinds_are_found_over_all_rows() {
+fn a_truncated_or_nested_gzip_file_is_refused() {
+    let file = gzip(b"a;b\n0164;2\n");
+
+    assert!(read(&file[..file.len() - 9], Hint::default()).is_err());
+    assert!(read(&gzip(&file), Hint::default()).is_err());
+}
+
+#[test]
+fn a_gzip_file_that_expands_too_much_is_refused() {
+    let bomb = gzip(&b"1;2\n".repeat(5_000_000));
+
+    assert_contains(&read_error(&bomb), "too large");
+}
+
+#[test]
+fn the_last_of_many_rows_can_change_the_kind_of_a_column() {
     let mut file = String::from("Kod;Antal;Dag;Klar\n");
     for row in 0..5_000 {
         writeln!(file, "{};{row};2024-01-{:02};ja", 1000 + row, row % 28 + 1).unwrap();
     }
-    let kinds = |file: &str| -> Vec<Kind> {
-        tables(file.as_bytes())[0].columns().iter().map(Column::kind).collect()
-    };
-    assert_eq!(kinds(&file), [Kind::Code, Kind::Number, Kind::Date, Kind::Boolean]);
+    let kinds_before = column_kinds(&read_table(&file));
+
     file.push_str("1;0114;i går;kanske\n");
-    assert_eq!(kinds(&file), [Kind::Code, Kind::Code, Kind::Date, Kind::Text]);
+    let kinds_after = column_kinds(&read_table(&file));
+
+    // A leading zero makes a code, and an unknown word ends a boolean. A date tolerates an odd cell.
+    assert_eq!(kinds_before, [Kind::Code, Kind::Number, Kind::Date, Kind::Boolean]);
+    assert_eq!(kinds_after, [Kind::Code, Kind::Code, Kind::Date, Kind::Text]);
 }
 
-/// The personal number is the usual fictional Swedish example, and the company's number is one of a
-/// series.
 #[test]
 fn numbers_of_persons_are_found_and_those_of_companies_pass() {
+    // The first number is a company's, and the second is the usual fictional person's.
     let file =
         "Leverantör;Orgnr;Belopp\nProvby Bygg AB;556036-0793;100\nTolvans Taxi;121212-1212;50\n";
-    let found = findings(&tables(file.as_bytes()));
+
+    let found = findings(&read_tables(file));
+
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].column.as_deref(), Some("Orgnr"));
-    assert!(found[0].message.english.contains("in 1 row, starting at row 2"), "{found:?}");
+    assert_contains(&found[0].message.english, "in 1 row, starting at row 2");
     assert!(!format!("{found:?}").contains("1212"), "a finding does not repeat the number");
+}
 
-    // Telephone numbers have valid check digits by chance.
+#[test]
+fn phone_numbers_that_have_a_valid_check_digit_by_chance_are_no_finding() {
     let mut phones = String::from("Namn;Telefon\n");
     for number in 0..2_000 {
         writeln!(phones, "X;070{:07}", number * 617).unwrap();
     }
-    assert_eq!(findings(&tables(phones.as_bytes())), []);
+
+    assert_eq!(findings(&read_tables(&phones)), []);
 }
 
-/// Reading a truncated or corrupted file always returns tables or a refusal.
 #[test]
-fn damaged_files_never_end_the_reader() {
+fn a_truncated_or_corrupted_file_never_causes_a_panic() {
     let files: [&[u8]; 4] = [
         include_bytes!("fixtures/badplatser.xlsx"),
         include_bytes!("fixtures/badplatser.xls"),
         b"CHARSET=\"ANSI\";STUB=\"a\";VALUES(\"a\")=\"1\",\"2\";KEYS(\"a\")=VALUES;DATA=\"1\" 2 \"2\" 3;",
         "\"a\";b\n\"å\"\"ä\n1;2,5\n".as_bytes(),
     ];
+
     for file in files {
-        let step = (file.len() / 300).max(1);
-        for at in (0..file.len()).step_by(step) {
-            let mut changed = file.to_vec();
-            changed[at] ^= 0xff;
-            for bytes in [&file[..at], &file[at..], &changed] {
-                check_privacy(bytes, "", &read(bytes, Hint::default()));
+        let positions_to_try = 300;
+        for at in (0..file.len()).step_by((file.len() / positions_to_try).max(1)) {
+            let (start, end) = file.split_at(at);
+            let mut corrupted = file.to_vec();
+            corrupted[at] ^= 0xff;
+
+            for damaged in [start, end, &corrupted] {
+                let tables = read(damaged, Hint::default());
+                check_privacy(damaged, "", &tables);
             }
         }
     }
@@ -280,41 +317,49 @@ fn damaged_files_never_end_the_reader() {
 fn named_entities_are_decoded_in_cells() {
     let page =
         "<table><tr><td>Namn<td>Antal</tr><tr><td>R&D &rdquo;Provby&rdquo;<td>1</tr></table>";
-    assert_eq!(shown(&tables(page.as_bytes())[0]), ["-", "Namn|Antal", "R&D ”Provby”|1"]);
+    assert_eq!(
+        title_header_and_rows(&read_tables(page.as_bytes())[0]),
+        ["-", "Namn|Antal", "R&D ”Provby”|1"]
+    );
 }
 
 #[test]
 fn a_gzip_file_of_several_members_is_read_whole() {
     // The file ends with the length of its last member only.
     let members = ["a;b\n".to_owned() + &"1;2\n".repeat(20_000), "3;4\n".to_owned()];
-    let file = members.map(|member| crate::privacy::gzip(member.as_bytes())).concat();
-    assert_eq!(tables(&file)[0].rows(), 20_001);
+    let file = members.map(|member| gzip(member.as_bytes())).concat();
+    assert_eq!(read_tables(&file)[0].rows(), 20_001);
 }
 
 #[test]
 fn a_cell_that_no_query_can_return_has_a_warning() {
     let cell = "x".repeat(dela_tables::limits::CELL_BYTES_MAX + 1);
-    let table = tables(format!(r#"[{{"Ort":"Provby","Text":"{cell}"}}]"#).as_bytes()).remove(0);
+    let table = read_table(&format!(r#"[{{"Ort":"Provby","Text":"{cell}"}}]"#));
+
     let warning = table.warnings().iter().find(|warning| warning.code == "cell-too-large");
     assert_eq!(warning.unwrap().column.as_deref(), Some("Text"));
 }
 
+/// Returns the warnings about unclosed quotes in a file that has `rows` from its row 3 on.
+fn unclosed_quote_warnings(rows: &str) -> Vec<String> {
+    let text = format!("nr;namn;antal\n1;Alm;5\n{rows}9;Ek;8\n");
+    let table = read_tables(text.as_bytes()).remove(0);
+    let unclosed = table.warnings().iter().filter(|warning| warning.code == "quote-unclosed");
+    unclosed.map(|warning| warning.message.english.clone()).collect::<Vec<_>>()
+}
+
 #[test]
 fn a_quotation_mark_that_merges_rows_has_a_warning_that_names_both() {
-    let warnings = |rows: &str| {
-        let text = format!("nr;namn;antal\n1;Alm;5\n{rows}9;Ek;8\n");
-        let table = crate::tables(text.as_bytes()).remove(0);
-        let unclosed = table.warnings().iter().filter(|warning| warning.code == "quote-unclosed");
-        unclosed.map(|warning| warning.message.english.clone()).collect::<Vec<_>>()
-    };
-    for (rows, expected) in [
-        ("2;\"Berg;6\n3;\"Dal\";7\n", "from row 3 to row 4"),
-        ("2;\"Berg;6\n3;Dal;7\n\"4\";Al;2\n", "from row 3 to row 5"),
-    ] {
-        let found = warnings(rows);
-        assert!(matches!(&found[..], [only] if only.contains(expected)), "{found:?}");
-    }
+    let closed_in_row_4 = "2;\"Berg;6\n3;\"Dal\";7\n";
+    let closed_in_row_5 = "2;\"Berg;6\n3;Dal;7\n\"4\";Al;2\n";
+
+    assert_single_message(&unclosed_quote_warnings(closed_in_row_4), "from row 3 to row 4");
+    assert_single_message(&unclosed_quote_warnings(closed_in_row_5), "from row 3 to row 5");
+}
+
+#[test]
+fn a_quoted_cell_of_two_lines_with_inner_quotation_marks_has_no_warning() {
     for rows in ["2;\"Berg\n\"\"Dal\"\" AB\";6\n", "2;\"Berg\n\"Dal\" AB\";6\n"] {
-        assert_eq!(warnings(rows), [""; 0], "{rows}");
+        assert_eq!(unclosed_quote_warnings(rows), NO_WARNINGS, "{rows}");
     }
 }

@@ -6,12 +6,16 @@ pub(crate) mod writer;
 use std::fmt::Write as _;
 use std::io::Write as _;
 
-use dela_tables::{Column, Hidden, Hint, Kind, findings, read};
+use dela_tables::{Hidden, Hint, Kind, Table, findings, read};
 
-use crate::{shown, tables};
+use crate::privacy::privacy_findings;
+use crate::{
+    assert_contains, assert_has_note, assert_single_message, column_kinds, read_error, read_table,
+    read_tables, title_header_and_rows,
+};
 
-/// Packs files as a workbook does.
-pub(crate) fn packed(files: &[(&str, &[u8])]) -> Vec<u8> {
+/// Returns a zip archive of these files, which may have the same name.
+pub(crate) fn zip_archive(files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut list = Vec::new();
     for (name, content) in files {
@@ -68,38 +72,56 @@ const BATHS: [&str; 5] = [
     "Ängsby|1480|1999-12-31|-3|1|TRUE",
 ];
 
-/// Written by openpyxl and xlwt.
+// Written by openpyxl and xlwt. Both files have a hidden row, a hidden column and the hidden sheet
+// "Löner". The xlsx file also has a comment, and the xls file has a second sheet with long texts.
+const BATHS_XLSX: &[u8] = include_bytes!("fixtures/badplatser.xlsx");
+const BATHS_XLS: &[u8] = include_bytes!("fixtures/badplatser.xls");
+
 #[test]
-fn a_workbook_gives_displayed_values_and_reports_hidden_content() {
-    // Both files have a hidden row, a hidden column and the hidden sheet "Löner". The xlsx file
-    // also has a comment, and the xls file has a second sheet with long texts.
-    let new = tables(include_bytes!("fixtures/badplatser.xlsx"));
-    let old = tables(include_bytes!("fixtures/badplatser.xls"));
-    assert_eq!((new.len(), old.len()), (1, 2), "hidden and empty sheets are no tables");
-    for table in [&new[0], &old[0]] {
-        assert_eq!(shown(table), BATHS);
-        let kinds: Vec<Kind> = table.columns().iter().map(Column::kind).collect();
-        assert_eq!(
-            kinds,
-            [Kind::Text, Kind::Code, Kind::Date, Kind::Number, Kind::Number, Kind::Boolean]
-        );
-        assert!(table.notes()[0].english.contains("Badplatser 2024"), "{:?}", table.notes());
+fn hidden_and_empty_sheets_are_no_tables() {
+    assert_eq!(read_tables(BATHS_XLSX).len(), 1);
+    assert_eq!(read_tables(BATHS_XLS).len(), 2);
+}
+
+#[test]
+fn a_workbook_gives_its_displayed_values() {
+    use Kind::{Boolean, Code, Date, Number, Text};
+    for table in [read_table(BATHS_XLSX), read_table(BATHS_XLS)] {
+        assert_eq!(title_header_and_rows(&table), BATHS);
+        assert_eq!(column_kinds(&table), [Text, Code, Date, Number, Number, Boolean]);
+        assert_contains(&table.notes()[0].english, "Badplatser 2024");
+    }
+}
+
+#[test]
+fn a_workbook_reports_its_hidden_row_column_and_sheet() {
+    for table in [read_table(BATHS_XLSX), read_table(BATHS_XLS)] {
         for hidden in [Hidden::Rows(1), Hidden::Columns(1), Hidden::Sheet("Löner".to_owned())] {
             assert!(table.hidden().contains(&hidden), "{:?}", table.hidden());
         }
     }
-    assert!(new[0].hidden().contains(&Hidden::Comments(1)));
-    assert_eq!(findings(&new).len(), 4);
+}
 
-    // A text that goes on in the next record, and changes the width of its letters.
-    assert_eq!(old[1].rows(), 60);
+#[test]
+fn a_comment_is_a_finding_like_the_three_other_kinds_of_hidden_content() {
+    let tables = read_tables(BATHS_XLSX);
+
+    assert!(tables[0].hidden().contains(&Hidden::Comments(1)));
+    assert_eq!(findings(&tables).len(), 4);
+}
+
+#[test]
+fn an_xls_text_may_continue_in_the_next_record_with_letters_of_another_width() {
+    let long_texts = &read_tables(BATHS_XLS)[1];
+
+    assert_eq!(long_texts.rows(), 60);
     for row in 0..60 {
         let expected = if row % 2 == 0 { "ab" } else { "å–" }.repeat(90) + &row.to_string();
-        assert_eq!(old[1].columns()[1].value(row), expected);
+        assert_eq!(long_texts.columns()[1].value(row), expected);
     }
 }
 
-const SHEET: &str = r#"<worksheet><sheetData>
+const SHEET_WITH_MERGED_CELLS: &str = r#"<worksheet><sheetData>
     <row r="1"><c r="A1" t="inlineStr"><is><t>Kommun</t></is></c><c r="B1" t="inlineStr"><is><t>2023</t></is></c>
         <c r="D1" t="inlineStr"><is><t>2024</t></is></c></row>
     <row r="2"><c r="B2" t="inlineStr"><is><t>Kvinnor</t></is></c><c r="C2" t="inlineStr"><is><t>Män</t></is></c>
@@ -108,16 +130,16 @@ const SHEET: &str = r#"<worksheet><sheetData>
     <row r="4"><c r="B4"><v>5</v></c><c r="C4"><v>6</v></c><c r="D4"><v>7</v></c><c r="E4"><v>8</v></c></row>
     </sheetData><mergeCells><mergeCell ref="A1:A2"/><mergeCell ref="B1:C1"/><mergeCell ref="D1:E1"/><mergeCell ref="A3:A4"/></mergeCells></worksheet>"#;
 
-pub(crate) fn workbook(sheet: &[u8]) -> Vec<u8> {
-    workbook_with("", "", sheet)
+pub(crate) fn xlsx_with_sheet(sheet: &[u8]) -> Vec<u8> {
+    xlsx_with("", "", sheet)
 }
 
 /// Returns a workbook with something before its list of sheets, and some shared texts.
-fn workbook_with(before: &str, texts: &str, sheet: &[u8]) -> Vec<u8> {
+fn xlsx_with(before: &str, texts: &str, sheet: &[u8]) -> Vec<u8> {
     let book = format!(
         r#"<workbook>{before}<sheets><sheet name="Blad1" sheetId="1" r:id="rId1"/><sheet name="Module1" r:id=""/></sheets></workbook>"#
     );
-    packed(&[
+    zip_archive(&[
         ("xl/workbook.xml", book.as_bytes()),
         ("xl/_rels/workbook.xml.rels", br#"<Relationships><Relationship Id="rId1" Type="x/worksheet" Target="worksheets/sheet1.xml"/>
             <Relationship Id="rId2" Type="x/sharedStrings" Target="SharedStrings.xml"/>
@@ -129,7 +151,7 @@ fn workbook_with(before: &str, texts: &str, sheet: &[u8]) -> Vec<u8> {
 }
 
 /// Returns the rows of a sheet; a cell is its place, its form and its value.
-fn sheet(rows: &[&[(&str, &str, &str)]]) -> String {
+fn sheet_xml(rows: &[&[(&str, &str, &str)]]) -> String {
     let cell = |(place, form, value): &(&str, &str, &str)| {
         format!(r#"<c r="{place}" {form}><v>{value}</v></c>"#)
     };
@@ -140,52 +162,76 @@ fn sheet(rows: &[&[(&str, &str, &str)]]) -> String {
     )
 }
 
-const SHARED: &str = r#"t="s""#;
-const DAY: &str = r#"s="1""#;
+const SHARED_TEXT: &str = r#"t="s""#;
+const DATE_FORMAT: &str = r#"s="1""#;
 
-#[test]
-fn days_count_from_1900_or_1904_as_the_workbook_says() {
-    let days = sheet(&[
-        &[("A1", SHARED, "0"), ("B1", SHARED, "1")],
-        &[("A2", SHARED, "2"), ("B2", DAY, "45292")],
-        &[("A3", SHARED, "2"), ("B3", DAY, "61.5")],
+/// Returns a workbook with these settings, whose rows have the code "0164" and a serial date.
+fn workbook_of_serial_dates(settings: &str, [first, second]: [&str; 2]) -> Vec<u8> {
+    let days = sheet_xml(&[
+        &[("A1", SHARED_TEXT, "0"), ("B1", SHARED_TEXT, "1")],
+        &[("A2", SHARED_TEXT, "2"), ("B2", DATE_FORMAT, first)],
+        &[("A3", SHARED_TEXT, "2"), ("B3", DATE_FORMAT, second)],
     ]);
     let texts = "<sst><si><t>Kod</t></si><si><t>Dag</t></si><si><r><t>01</t></r><r><t>64</t></r></si></sst>";
-    for (before, first, second) in [
-        ("", "2024-01-01", "1900-03-01 12:00"),
-        (r#"<workbookPr date1904="1"/>"#, "2028-01-02", "1904-03-02 12:00"),
-    ] {
-        let book = workbook_with(before, texts, days.as_bytes());
-        let expected = ["Blad1", "Kod|Dag", &format!("0164|{first}"), &format!("0164|{second}")];
-        assert_eq!(shown(&tables(&book)[0]), expected);
-    }
+    xlsx_with(settings, texts, days.as_bytes())
 }
 
 #[test]
-fn a_workbook_that_lacks_a_text_or_was_changed_on_its_way_is_refused() {
-    // The cell A2 refers to the eighth shared text, but there is only one.
-    let cells = sheet(&[
-        &[("A1", SHARED, "0"), ("B1", SHARED, "0")],
-        &[("A2", SHARED, "7"), ("B2", "", "1")],
+fn days_count_from_1900_or_1904_as_the_workbook_says() {
+    let serial_dates = ["45292", "61.5"];
+    let from_1900 = read_table(&workbook_of_serial_dates("", serial_dates));
+    let from_1904 =
+        read_table(&workbook_of_serial_dates(r#"<workbookPr date1904="1"/>"#, serial_dates));
+
+    assert_eq!(
+        title_header_and_rows(&from_1900),
+        ["Blad1", "Kod|Dag", "0164|2024-01-01", "0164|1900-03-01 12:00"]
+    );
+    assert_eq!(
+        title_header_and_rows(&from_1904),
+        ["Blad1", "Kod|Dag", "0164|2028-01-02", "0164|1904-03-02 12:00"]
+    );
+}
+
+/// Returns a workbook with one shared text, whose cell A2 refers to the text at `index`.
+fn workbook_with_one_shared_text(text: &str, index: &str) -> Vec<u8> {
+    let cells = sheet_xml(&[
+        &[("A1", SHARED_TEXT, "0"), ("B1", SHARED_TEXT, "0")],
+        &[("A2", SHARED_TEXT, index), ("B2", "", "1")],
     ]);
-    let texts = "<sst><si><t>a_x000D_b_x005F_x000D_</t></si></sst>";
-    let refusal = read(&workbook_with("", texts, cells.as_bytes()), Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("damaged"), "{refusal}");
+    xlsx_with("", &format!("<sst><si><t>{text}</t></si></sst>"), cells.as_bytes())
+}
 
-    let whole = workbook_with("", texts, cells.replace(">7<", ">0<").as_bytes());
-    assert_eq!(tables(&whole)[0].columns()[0].value(0), "a\rb_x000D_");
+const TEXT_WITH_ESCAPES: &str = "a_x000D_b_x005F_x000D_";
 
-    // Flipping a bit in any byte almost always gives a refusal or the same table.
-    let mut wrong = 0;
-    for at in 0..whole.len() {
-        let mut changed = whole.clone();
+#[test]
+fn a_workbook_that_refers_to_a_missing_shared_text_is_refused() {
+    assert_contains(&read_error(&workbook_with_one_shared_text(TEXT_WITH_ESCAPES, "7")), "damaged");
+}
+
+#[test]
+fn escapes_in_a_shared_text_are_decoded_once() {
+    let table = read_table(&workbook_with_one_shared_text(TEXT_WITH_ESCAPES, "0"));
+
+    assert_eq!(table.columns()[0].value(0), "a\rb_x000D_");
+}
+
+#[test]
+fn a_flipped_bit_almost_always_gives_a_refusal_or_the_same_table() {
+    let workbook = workbook_with_one_shared_text(TEXT_WITH_ESCAPES, "0");
+    let original = title_header_and_rows(&read_table(&workbook));
+    let differs = |table: &Table| title_header_and_rows(table) != original;
+
+    let mut unnoticed = 0;
+    for at in 0..workbook.len() {
+        let mut changed = workbook.clone();
         changed[at] ^= 1;
-        if let Ok(read) = read(&changed, Hint::default()) {
-            wrong +=
-                usize::from(read.iter().any(|table| shown(table) != shown(&tables(&whole)[0])));
+        if read(&changed, Hint::default()).is_ok_and(|tables| tables.iter().any(differs)) {
+            unnoticed += 1;
         }
     }
-    assert!(wrong < 20, "{wrong} of {} changes give other tables", whole.len());
+
+    assert!(unnoticed < 20, "{unnoticed} of {} changes give other tables", workbook.len());
 }
 
 #[test]
@@ -193,51 +239,60 @@ fn formulas_without_results_are_reported() {
     let cells = r#"<worksheet><sheetData><row><c r="A1" t="inlineStr"><is><t>Plats</t></is></c><c r="B1" t="inlineStr"><is><t>Summa</t></is></c></row>
         <row><c r="A2" t="inlineStr"><is><t>X</t></is></c><c r="B2"><f>SUM(C1:C9)</f></c></row>
         <row><c r="A3" t="inlineStr"><is><t>Y</t></is></c><c r="B3"><f>1+1</f><v>2</v></c></row></sheetData></worksheet>"#;
-    let tables = tables(&workbook(cells.as_bytes()));
-    assert_eq!(shown(&tables[0]), ["Blad1", "Plats|Summa", "X|", "Y|2"]);
-    assert!(
-        tables[0].notes()[0].english.contains("1 cells have formulas"),
-        "{:?}",
-        tables[0].notes()
-    );
+
+    let table = read_table(&xlsx_with_sheet(cells.as_bytes()));
+
+    assert_eq!(title_header_and_rows(&table), ["Blad1", "Plats|Summa", "X|", "Y|2"]);
+    assert_contains(&table.notes()[0].english, "1 cells have formulas");
 }
 
-/// Excel writes them where a format was given to whole columns.
-#[test]
-fn empty_rows_to_the_very_last_and_all_columns_cost_nothing() {
-    let mut rows = String::from("<worksheet><sheetData>");
-    for (row, text) in [(1, "namn"), (2, "värde"), (3, "värde")] {
-        write!(rows, r#"<row r="{row}">"#).unwrap();
-        for column in 0..16_384 {
-            write!(rows, "<c t=\"inlineStr\"><is><t>{text} {column}</t></is></c>").unwrap();
-        }
-        rows.push_str("</row>");
+/// Returns the XML of a row whose cells have `text` and the index of their column.
+fn row_xml(row: u32, text: &str, columns: usize) -> String {
+    let mut xml = format!(r#"<row r="{row}">"#);
+    for column in 0..columns {
+        write!(xml, "<c t=\"inlineStr\"><is><t>{text} {column}</t></is></c>").unwrap();
     }
+    xml + "</row>"
+}
+
+#[test]
+fn empty_rows_to_the_end_of_the_widest_sheet_are_ignored() {
+    let all_columns = 16_384;
+    let mut rows = row_xml(1, "namn", all_columns);
+    rows += &row_xml(2, "värde", all_columns);
+    rows += &row_xml(3, "värde", all_columns);
+    // Excel writes such rows where a format was given to whole columns.
     for row in (16..=1_048_576).step_by(20) {
         write!(rows, r#"<row r="{row}" s="7"/>"#).unwrap();
     }
-    rows.push_str("</sheetData></worksheet>");
-    let tables = tables(&workbook(rows.as_bytes()));
-    assert_eq!((tables[0].rows(), tables[0].columns().len()), (2, 16_384));
-    assert_eq!(tables[0].columns()[16_383].value(1), "värde 16383");
-    assert!(tables[0].notes().is_empty(), "{:?}", tables[0].notes());
+    let sheet = format!("<worksheet><sheetData>{rows}</sheetData></worksheet>");
+
+    let table = read_table(&xlsx_with_sheet(sheet.as_bytes()));
+
+    assert_eq!(table.rows(), 2);
+    assert_eq!(table.columns().len(), all_columns);
+    assert_eq!(table.columns()[all_columns - 1].value(1), "värde 16383");
+    assert_eq!(table.notes(), []);
 }
 
 #[test]
 fn merged_cells_count_for_all_that_they_cover() {
-    let tables = tables(&workbook(SHEET.as_bytes()));
+    // Each year is merged over two columns, and "Kommun" and "Provby" over two rows.
+    let table = read_table(&xlsx_with_sheet(SHEET_WITH_MERGED_CELLS.as_bytes()));
+
     let expected = [
         "Blad1",
         "Kommun|2023 Kvinnor|2023 Män|2024 Kvinnor|2024 Män",
         "Provby|1|2|3|4",
         "Provby|5|6|7|8",
     ];
-    assert_eq!(shown(&tables[0]), expected);
-    assert!(tables[0].notes().is_empty(), "{:?}", tables[0].notes());
+    assert_eq!(title_header_and_rows(&table), expected);
+    assert_eq!(table.notes(), []);
 }
 
-#[test]
-fn an_open_document_gives_displayed_values() {
+/// Returns an ods file with a repeated row that has a comment, a hidden row, a hidden column, empty
+/// rows to the end of the sheet, and the hidden sheet "Dolt".
+fn ods_with_hidden_content() -> Vec<u8> {
     let content = r#"<office:document-content><office:automatic-styles>
         <style:style style:name="ta1"><style:table-properties table:display="true"/></style:style>
         <style:style style:name="ta2"><style:table-properties table:display="false"/></style:style>
@@ -252,38 +307,56 @@ fn an_open_document_gives_displayed_values() {
         <table:table-row table:number-rows-repeated="1048572"><table:table-cell table:number-columns-repeated="16384"/></table:table-row>
         </table:table><table:table table:name="Dolt" table:style-name="ta2"><table:table-row/></table:table>
         </office:spreadsheet></office:document-content>"#;
-    let tables = tables(&packed(&[("mimetype", b"x"), ("content.xml", content.as_bytes())]));
+    zip_archive(&[("mimetype", b"x"), ("content.xml", content.as_bytes())])
+}
+
+#[test]
+fn an_open_document_gives_displayed_values() {
+    let table = read_table(&ods_with_hidden_content());
+
     let expected = ["Synligt", "Kod|Dag & tid", "0164|2024-01-31", "0164|2024-01-31", "1234.567|"];
-    assert_eq!(shown(&tables[0]), expected);
+    assert_eq!(title_header_and_rows(&table), expected);
+}
+
+#[test]
+fn an_open_document_reports_its_hidden_content() {
+    let table = read_table(&ods_with_hidden_content());
+
     let hidden = [
         Hidden::Rows(1),
         Hidden::Columns(1),
         Hidden::Comments(1),
         Hidden::Sheet("Dolt".to_owned()),
     ];
-    assert_eq!(tables[0].hidden(), hidden);
+    assert_eq!(table.hidden(), hidden);
 }
 
 #[test]
-fn tables_packed_together_are_read_one_by_one() {
-    let file = packed(&[
+fn each_table_in_an_archive_has_its_file_name_as_its_title() {
+    let file = zip_archive(&[
         ("gtfs/stops.txt", b"stop_id,stop_name\n01,X\n"),
         ("gtfs/routes.txt", b"route_id,route_name\n1,Y\n"),
         ("README.txt", b"Hej"),
         ("karta.png", b"\x89PNG"),
     ]);
-    let titles: Vec<String> = tables(&file).iter().map(|table| shown(table)[0].clone()).collect();
-    assert_eq!(titles, ["routes.txt", "stops.txt"]);
-    let refusal = read(&packed(&[("a.shp", b"x")]), Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("“a.shp”"), "{refusal}");
+
+    let tables = read_tables(&file);
+
+    let titles: Vec<_> = tables.iter().map(Table::title).collect();
+    assert_eq!(titles, [Some("routes.txt"), Some("stops.txt")]);
+}
+
+#[test]
+fn an_archive_with_only_a_broken_shapefile_is_refused_by_that_name() {
+    assert_contains(&read_error(&zip_archive(&[("a.shp", b"x")])), "“a.shp”");
 }
 
 #[test]
 fn files_that_expand_too_much_are_refused() {
     // 20 MB of spaces in 20 KB.
-    let bomb = workbook(&b" ".repeat(20_000_000));
-    let refusal = read(&bomb, Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("too large"), "{refusal}");
+    let bomb = xlsx_with_sheet(&b" ".repeat(20_000_000));
+
+    assert_contains(&read_error(&bomb), "too large");
 }
 
 #[test]
@@ -292,46 +365,54 @@ fn repeated_cells_on_many_sheets_are_cut_off_with_a_note() {
     let sheet = r#"<table:table table:name="x"><table:table-row table:number-rows-repeated="1000">
         <table:table-cell table:number-columns-repeated="1000"><text:p>1</text:p></table:table-cell>
         </table:table-row></table:table>"#;
-    let many = tables(&packed(&[("content.xml", sheet.repeat(1_000).as_bytes())]));
-    let cells: usize = many.iter().map(|table| table.rows() * table.columns().len()).sum();
-    assert!(cells < 10_000_000 && many.len() < 400, "{cells} cells on {} sheets", many.len());
-    assert!(many[0].notes().iter().any(|note| note.english.contains("sheets are not shown")));
+    let ods = zip_archive(&[("content.xml", sheet.repeat(1_000).as_bytes())]);
+
+    let tables = read_tables(&ods);
+
+    let cells: usize = tables.iter().map(|table| table.rows() * table.columns().len()).sum();
+    assert!(cells < 10_000_000, "{cells} cells");
+    assert!(tables.len() < 400, "{} sheets", tables.len());
+    assert_has_note(&tables[0], "sheets are not shown");
 }
 
 #[test]
 fn a_long_text_in_endlessly_repeated_cells_is_refused() {
-    // One long text, in every cell of a row that is repeated for ever.
     let content = format!(
         r#"<table:table table:name="x"><table:table-row table:number-rows-repeated="1048576">
         <table:table-cell table:number-columns-repeated="16384"><text:p>{}</text:p></table:table-cell>
         </table:table-row></table:table>"#,
         "x".repeat(100_000)
     );
-    let refusal =
-        read(&packed(&[("content.xml", content.as_bytes())]), Hint::default()).unwrap_err();
-    assert!(refusal.to_string().contains("too large"), "{refusal}");
+    let ods = zip_archive(&[("content.xml", content.as_bytes())]);
+
+    assert_contains(&read_error(&ods), "too large");
+}
+
+fn ods_cell(text: &str) -> String {
+    format!(
+        r#"<table:table-cell office:value-type="string" calcext:value-type="string"><text:p>{text}</text:p></table:table-cell>"#
+    )
+}
+
+/// Returns the XML of a row that has a text, and then the cell `repeated` three times.
+fn ods_row(text: &str, repeated: &str) -> String {
+    format!("<table:table-row>{}{}</table:table-row>", ods_cell(text), repeated.repeat(3))
 }
 
 #[test]
 fn a_repetitive_sheet_is_read_and_checked_to_its_last_row() {
-    let cell = |text: &str| {
-        format!(
-            r#"<table:table-cell office:value-type="string" calcext:value-type="string"><text:p>{text}</text:p></table:table-cell>"#
-        )
-    };
-    let row = |first: &str, rest: &str| {
-        format!("<table:table-row>{}{}</table:table-row>", cell(first), rest.repeat(3))
-    };
-    let rows = row("Provby", &cell("Inköp")).repeat(40_000);
-    // Only the search of the XML sees an attribute.
-    let last = row("Havsvik", r#"<table:table-cell office:string-value="19121212-1212"/>"#);
-    let header = row("Ort", &cell("Konto"));
+    let header = ods_row("Ort", &ods_cell("Konto"));
+    let rows = ods_row("Provby", &ods_cell("Inköp")).repeat(40_000);
+    // The identity number is in an attribute, which only the search of the XML sees.
+    let last = ods_row("Havsvik", r#"<table:table-cell office:string-value="19121212-1212"/>"#);
     let content = format!(r#"<table:table table:name="x">{header}{rows}{last}</table:table>"#);
-    let file = packed(&[("mimetype", b"spreadsheet"), ("content.xml", content.as_bytes())]);
-    assert!(content.len() > (17 << 20).max(100 * file.len()), "it could be held in memory");
+    let file = zip_archive(&[("mimetype", b"spreadsheet"), ("content.xml", content.as_bytes())]);
+    let too_large_to_hold = (17 << 20).max(100 * file.len());
+    assert!(content.len() > too_large_to_hold);
 
-    let table = tables(&file).remove(0);
-    assert!(table.is_whole() && table.rows() >= 40_000, "{} rows", table.rows());
-    let found = crate::privacy::messages(&file, "a.ods");
-    assert!(matches!(&found[..], [only] if only.contains("1 personal")), "{found:?}");
+    let table = read_table(&file);
+
+    assert!(table.is_whole());
+    assert!(table.rows() >= 40_000, "{} rows", table.rows());
+    assert_single_message(&privacy_findings(&file, "a.ods"), "1 personal");
 }

@@ -3,12 +3,15 @@
 use dela_tables::schema::{ColumnRole, Status, Summing};
 use serde_json::{Value, json};
 
-use super::{assert_refused, count_refusals, lines, remarks, table, tables, warnings};
+use super::{
+    assert_refused, count_refused_corruptions, read_all_tables, read_single_table, remarks,
+};
+use crate::{assert_contains, column_values, header_and_rows, table_sources, warning_messages};
 
 const ROWS: [&str; 5] =
     ["region|Tid|value", "Länet|2023|100", "Länet|2024|101.5", "Provby|2023|", "Provby|2024|21"];
 
-fn dataset() -> Value {
+fn two_regions_in_two_years() -> Value {
     json!({
         "version": "2.0", "class": "dataset", "label": "Folkmängd", "source": "Provby kommun",
         "id": ["Region", "Tid"], "size": [2, 2], "role": { "time": ["Tid"] },
@@ -24,42 +27,72 @@ fn dataset() -> Value {
 }
 
 #[test]
-fn a_dataset_is_one_table_that_allows_no_sums() {
-    let table = table(dataset().to_string());
-    assert_eq!(lines(&table), ROWS);
-    assert_eq!((table.title(), table.status()), (Some("Folkmängd"), Status::Declared));
-    let [region, time, value] = [0, 1, 2].map(|index| table.columns()[index].meaning());
-    assert_eq!((region.role, region.never_added), (Some(ColumnRole::Category), true));
-    assert_eq!(region.totals, ["Länet"]);
-    assert_eq!(time.role, Some(ColumnRole::Time));
-    assert_eq!((value.role, value.summing), (Some(ColumnRole::Measure), Summing::Never));
-    assert_eq!((remarks(&table), warnings(&table)), (vec!["Source: Provby kommun"], vec![]));
+fn a_dataset_is_one_table_with_its_label_and_source() {
+    let table = read_single_table(two_regions_in_two_years().to_string());
+
+    assert_eq!(header_and_rows(&table), ROWS);
+    assert_eq!(table.title(), Some("Folkmängd"));
+    assert_eq!(remarks(&table), ["Source: Provby kommun"]);
+    assert_eq!(table.warnings(), []);
 }
 
 #[test]
-fn bundles_and_collections_have_a_table_for_each_dataset() {
+fn a_dataset_declares_the_roles_of_its_columns() {
+    let table = read_single_table(two_regions_in_two_years().to_string());
+
+    let roles: Vec<_> = table.columns().iter().map(|column| column.meaning().role).collect();
+    assert_eq!(roles, [ColumnRole::Category, ColumnRole::Time, ColumnRole::Measure].map(Some));
+    assert_eq!(table.status(), Status::Declared);
+}
+
+#[test]
+fn a_dataset_allows_no_sums_and_a_parent_category_is_a_total() {
+    let table = read_single_table(two_regions_in_two_years().to_string());
+
+    let region = table.column("region").unwrap().meaning();
+    assert!(region.never_added);
+    assert_eq!(region.totals, ["Länet"]);
+    assert_eq!(table.column("value").unwrap().meaning().summing, Summing::Never);
+}
+
+#[test]
+fn a_bundle_of_version_1_has_a_table_for_each_dataset() {
     // Version 1 has these members inside `dimension`.
-    let mut old = dataset();
+    let mut old = two_regions_in_two_years();
     for member in ["id", "size", "role"] {
         old["dimension"][member] = old.as_object_mut().unwrap().remove(member).unwrap();
     }
-    let inner = json!({ "class": "collection", "link": { "item": [dataset()] } });
-    let collection = json!({ "class": "collection", "link": { "item": [dataset(), inner] } });
-    for (file, sources) in [
-        (json!({ "a": old, "b": old }), ["a", "b"]),
-        (collection, ["link/item/0", "link/item/1/link/item/0"]),
-    ] {
-        let all = tables(file.to_string());
-        assert_eq!(all.iter().map(|table| table.schema().source).collect::<Vec<_>>(), sources);
-        assert!(all.iter().all(|table| lines(table) == ROWS));
-    }
+
+    let tables = read_all_tables(json!({ "a": old, "b": old }).to_string());
+
+    assert_eq!(table_sources(&tables), ["a", "b"]);
+    assert!(tables.iter().all(|table| header_and_rows(table) == ROWS));
 }
 
 #[test]
-fn sparse_values_and_statuses_find_their_cells() {
-    let mut file = dataset();
+fn nested_collections_have_a_table_for_each_dataset() {
+    let dataset = two_regions_in_two_years();
+    let inner = json!({ "class": "collection", "link": { "item": [dataset] } });
+    let outer = json!({ "class": "collection", "link": { "item": [dataset, inner] } });
+
+    let tables = read_all_tables(outer.to_string());
+
+    assert_eq!(table_sources(&tables), ["link/item/0", "link/item/1/link/item/0"]);
+    assert!(tables.iter().all(|table| header_and_rows(table) == ROWS));
+}
+
+#[test]
+fn sparse_values_find_their_cells() {
+    let mut file = two_regions_in_two_years();
     file["value"] = json!({ "3": 21, "0": 100, "1": 101.5 });
-    assert_eq!(lines(&table(file.to_string())), ROWS);
+    assert_eq!(header_and_rows(&read_single_table(file.to_string())), ROWS);
+}
+
+#[test]
+fn each_form_of_status_finds_its_cells() {
+    let mut file = two_regions_in_two_years();
+    file["value"] = json!({ "3": 21, "0": 100, "1": 101.5 });
+
     for (status, expected) in [
         (json!({ "2": ".." }), ["", "", "..", ""]),
         (json!(["a", null, "..", "e"]), ["a", "", "..", "e"]),
@@ -67,8 +100,8 @@ fn sparse_values_and_statuses_find_their_cells() {
         (json!(["e"]), ["e"; 4]),
     ] {
         file["status"] = status;
-        let table = table(file.to_string());
-        assert_eq!([0, 1, 2, 3].map(|row| table.column("status").unwrap().value(row)), expected);
+        let table = read_single_table(file.to_string());
+        assert_eq!(column_values(&table, "status"), expected);
     }
 }
 
@@ -79,33 +112,42 @@ fn a_very_sparse_cube_has_only_its_stated_cells() {
     let file = json!({ "id": ["a", "b", "c"], "size": [1_000, 1_000, 1_000],
         "dimension": { "a": dimension, "b": dimension, "c": dimension },
         "value": { "1002003": 7 } });
-    let table = table(file.to_string());
-    assert_eq!(lines(&table), ["a|b|c|value", "k1|k2|k3|7"]);
-    assert!(remarks(&table)[0].contains("have no row"));
+
+    let table = read_single_table(file.to_string());
+
+    assert_eq!(header_and_rows(&table), ["a|b|c|value", "k1|k2|k3|7"]);
+    assert_contains(remarks(&table)[0], "have no row");
 }
 
 #[test]
 fn the_values_have_a_unit_only_if_all_contents_agree() {
-    for (second, unit) in [("personer", Some("personer")), ("procent", None)] {
-        let mut file = dataset();
+    for (unit_of_provby, common_unit) in [("personer", Some("personer")), ("procent", None)] {
+        // The region "01" is Provby, and "99" is its county.
+        let mut file = two_regions_in_two_years();
         file["dimension"]["Region"]["category"]["unit"] =
-            json!({ "99": { "label": "personer" }, "01": { "base": second } });
-        let table = table(file.to_string());
-        assert_eq!(table.column("value").unwrap().unit(), unit);
-        assert_eq!(table.columns()[0].meaning().units["Provby"], second);
+            json!({ "99": { "label": "personer" }, "01": { "base": unit_of_provby } });
+
+        let table = read_single_table(file.to_string());
+
+        assert_eq!(table.column("value").unwrap().unit(), common_unit);
+        assert_eq!(table.column("region").unwrap().meaning().units["Provby"], unit_of_provby);
     }
 }
 
 #[test]
 fn notes_are_remarks_unless_they_are_marked_as_mandatory() {
-    let mut file = dataset();
+    let mut file = two_regions_in_two_years();
     file["note"] = json!(["Påhittat."]);
     let region = &mut file["dimension"]["Region"];
     region["category"]["note"] = json!({ "01": ["Liten.", "Ny gräns."] });
+    // The second note on the region "01", which is Provby, is mandatory.
     region["extension"] = json!({ "categoryNoteMandatory": { "01": { "1": true } } });
-    let table = table(file.to_string());
-    assert_eq!(remarks(&table)[1..], ["Note: Påhittat.", "Note on region = Provby: Liten."]);
-    assert_eq!(warnings(&table), ["Note on region = Provby: Ny gräns."]);
+
+    let table = read_single_table(file.to_string());
+
+    let remarks_after_source = &remarks(&table)[1..];
+    assert_eq!(remarks_after_source, ["Note: Påhittat.", "Note on region = Provby: Liten."]);
+    assert_eq!(warning_messages(&table), ["Note on region = Provby: Ny gräns."]);
 }
 
 #[test]
@@ -117,9 +159,13 @@ fn a_dataset_that_contradicts_itself_is_refused() {
         ("/id", json!(["Region", "Region"]), "dimensions"),
         ("/dimension/Region/category/index/01", json!(0), "dimensions"),
     ] {
-        let mut file = dataset();
+        let mut file = two_regions_in_two_years();
         *file.pointer_mut(pointer).unwrap() = value;
         assert_refused(file.to_string(), words);
     }
-    assert!(count_refusals(dataset().to_string().as_bytes(), <[u8]>::to_vec) > 0);
+}
+
+#[test]
+fn damage_never_causes_a_panic() {
+    assert!(count_refused_corruptions(two_regions_in_two_years().to_string().as_bytes()) > 0);
 }

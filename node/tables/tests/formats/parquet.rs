@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use dela_tables::Kind;
 use dela_tables::schema::Status;
-use dela_tables::{Column, Kind};
 use parquet::basic::{Compression, Encoding, GzipLevel, ZstdLevel};
 use parquet::column::writer::ColumnWriter;
 use parquet::data_type::{ByteArray, Int96};
@@ -14,8 +14,8 @@ use parquet::file::properties::{
 use parquet::file::writer::SerializedFileWriter;
 use parquet::schema::parser::parse_message_type;
 
-use super::{assert_refused, count_refusals, lines, remarks, table};
-use crate::warning_codes;
+use super::{assert_refused, count_refused_corruptions, read_single_table, remarks};
+use crate::{column_kinds, data_rows, header_and_rows};
 
 /// The values of a column with their definition and repetition levels.
 #[derive(Clone, Default)]
@@ -79,7 +79,11 @@ impl Leaf {
     }
 }
 
-fn write_with(fields: &str, groups: &[&[Leaf]], properties: WriterPropertiesBuilder) -> Vec<u8> {
+fn parquet_with_properties(
+    fields: &str,
+    groups: &[&[Leaf]],
+    properties: WriterPropertiesBuilder,
+) -> Vec<u8> {
     let schema = Arc::new(parse_message_type(&format!("message m {{ {fields} }}")).unwrap());
     let properties = Arc::new(properties.set_statistics_enabled(EnabledStatistics::None).build());
     let mut writer = SerializedFileWriter::new(Vec::new(), schema, properties).unwrap();
@@ -95,74 +99,98 @@ fn write_with(fields: &str, groups: &[&[Leaf]], properties: WriterPropertiesBuil
     writer.into_inner().unwrap()
 }
 
-fn write(fields: &str, leaves: &[Leaf]) -> Vec<u8> {
-    write_with(fields, &[leaves], WriterProperties::builder())
+fn parquet_with(fields: &str, leaves: &[Leaf]) -> Vec<u8> {
+    parquet_with_properties(fields, &[leaves], WriterProperties::builder())
+}
+
+/// Writes one column with a Parquet type, and checks the cells and the kind that are read.
+#[track_caller]
+fn assert_column_read_as(field: &str, values: Leaf, kind: Kind, cells: [&str; 2]) {
+    let table = read_single_table(parquet_with(&format!("required {field};"), &[values]));
+    assert_eq!(data_rows(&table), cells, "{field}");
+    assert_eq!(column_kinds(&table), [kind], "{field}");
+    assert_eq!(table.warnings(), [], "{field}");
+    assert_eq!(table.status(), Status::Declared);
 }
 
 #[test]
-fn values_are_exact_and_have_their_declared_kind() {
-    let number = Kind::Number;
-    let date = Kind::Date;
-    let text = Kind::Text;
+fn booleans_are_read_as_true_and_false() {
+    assert_column_read_as("boolean a", integers(&[1, 0]), Kind::Boolean, ["true", "false"]);
+}
+
+#[test]
+fn numbers_are_read_exactly() {
+    let half_floats = [[0, 0x3e], [0, 0xc0]];
     let wide = [(-1_234_567_890_123_456_789_012_345_i128).to_be_bytes(), 5_i128.to_be_bytes()];
-    let cases = [
-        ("boolean a", integers(&[1, 0]), ["true", "false"], Kind::Boolean),
-        ("int32 a", integers(&[-7, 20_240_621]), ["-7", "20240621"], number),
-        ("int32 a (INTEGER(32,false))", integers(&[-1, 0]), ["4294967295", "0"], number),
-        ("float a", floats(&[0.1, 1.25]), ["0.1", "1.25"], number),
-        ("double a", floats(&[1e300, f64::NAN]), ["1e+300", "NaN"], number),
-        (
-            "fixed_len_byte_array(2) a (FLOAT16)",
-            bytes(&[[0, 0x3e], [0, 0xc0]]),
-            ["1.5", "-2"],
-            number,
-        ),
-        ("int64 a (DECIMAL(9,3))", integers(&[1_250, -5]), ["1.250", "-0.005"], number),
+
+    for (field, values, cells) in [
+        ("int32 a", integers(&[-7, 20_240_621]), ["-7", "20240621"]),
+        ("int32 a (INTEGER(32,false))", integers(&[-1, 0]), ["4294967295", "0"]),
+        ("float a", floats(&[0.1, 1.25]), ["0.1", "1.25"]),
+        ("double a", floats(&[1e300, f64::NAN]), ["1e+300", "NaN"]),
+        ("fixed_len_byte_array(2) a (FLOAT16)", bytes(&half_floats), ["1.5", "-2"]),
+        ("int64 a (DECIMAL(9,3))", integers(&[1_250, -5]), ["1.250", "-0.005"]),
         (
             "fixed_len_byte_array(16) a (DECIMAL(38,2))",
             bytes(&wide),
             ["-12345678901234567890123.45", "0.05"],
-            number,
         ),
-        ("int32 a (DATE)", integers(&[19_895, -1]), ["2024-06-21", "1969-12-31"], date),
-        (
-            "int64 a (TIMESTAMP(MILLIS,true))",
-            integers(&[1_718_973_005_250, -1]),
-            ["2024-06-21T12:30:05.25Z", "1969-12-31T23:59:59.999Z"],
-            date,
-        ),
-        (
-            "int64 a (TIMESTAMP(NANOS,false))",
-            integers(&[1, 0]),
-            ["1970-01-01T00:00:00.000000001", "1970-01-01T00:00:00"],
-            date,
-        ),
-        (
-            "int96 a",
-            integers(&[1_718_973_005, 0]),
-            ["2024-06-21T12:30:05", "1970-01-01T00:00:00"],
-            date,
-        ),
-        (
-            "int32 a (TIME(MILLIS,false))",
-            integers(&[45_005_000, 1]),
-            ["12:30:05", "00:00:00.001"],
-            text,
-        ),
-        ("binary a (STRING)", bytes(&["1480", "1,250"]), ["1480", "1,250"], text),
-        ("binary a", bytes(&["Åsa".as_bytes(), b"\0\xff"]), ["Åsa", "0x00ff"], text),
-    ];
-
-    for (field, leaf, expected, kind) in cases {
-        let table = table(write(&format!("required {field};"), &[leaf]));
-        assert_eq!(lines(&table)[1..], expected, "{field}");
-        assert_eq!((table.columns()[0].kind(), warning_codes(&table)), (kind, vec![]), "{field}");
-        assert_eq!(table.status(), Status::Declared);
+    ] {
+        assert_column_read_as(field, values, Kind::Number, cells);
     }
 }
 
+#[test]
+fn dates_and_timestamps_are_read_in_iso_form() {
+    for (field, since_1970, cells) in [
+        ("int32 a (DATE)", [19_895, -1], ["2024-06-21", "1969-12-31"]),
+        (
+            "int64 a (TIMESTAMP(MILLIS,true))",
+            [1_718_973_005_250, -1],
+            ["2024-06-21T12:30:05.25Z", "1969-12-31T23:59:59.999Z"],
+        ),
+        (
+            "int64 a (TIMESTAMP(NANOS,false))",
+            [1, 0],
+            ["1970-01-01T00:00:00.000000001", "1970-01-01T00:00:00"],
+        ),
+        ("int96 a", [1_718_973_005, 0], ["2024-06-21T12:30:05", "1970-01-01T00:00:00"]),
+    ] {
+        assert_column_read_as(field, integers(&since_1970), Kind::Date, cells);
+    }
+}
+
+#[test]
+fn times_of_day_are_read_as_text() {
+    let times = integers(&[45_005_000, 1]);
+
+    assert_column_read_as(
+        "int32 a (TIME(MILLIS,false))",
+        times,
+        Kind::Text,
+        ["12:30:05", "00:00:00.001"],
+    );
+}
+
+#[test]
+fn strings_stay_text_even_if_they_look_like_numbers() {
+    assert_column_read_as(
+        "binary a (STRING)",
+        bytes(&["1480", "1,250"]),
+        Kind::Text,
+        ["1480", "1,250"],
+    );
+}
+
+#[test]
+fn bytes_are_read_as_utf_8_or_else_as_hex() {
+    let values = bytes(&["Åsa".as_bytes(), b"\0\xff"]);
+
+    assert_column_read_as("binary a", values, Kind::Text, ["Åsa", "0x00ff"]);
+}
+
 /// Returns files with one column in every encoding and page version, and their expected cells.
-fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
+fn files_in_every_encoding(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
     use Encoding::{
         BYTE_STREAM_SPLIT, DELTA_BINARY_PACKED, DELTA_BYTE_ARRAY, DELTA_LENGTH_BYTE_ARRAY, PLAIN,
         RLE,
@@ -208,7 +236,8 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
                     .set_data_page_row_count_limit(300)
                     .set_dictionary_enabled(encoding.is_none())
                     .set_encoding(*encoding.unwrap_or(&PLAIN));
-                let file = write_with(&format!("optional {field};"), &[&leaves], properties);
+                let file =
+                    parquet_with_properties(&format!("optional {field};"), &[&leaves], properties);
                 files.push((file, cells.clone()));
             }
         }
@@ -218,13 +247,17 @@ fn encoded(rows: usize) -> Vec<(Vec<u8>, Vec<String>)> {
 
 #[test]
 fn every_encoding_gives_what_the_crate_wrote() {
-    for (number, (file, cells)) in encoded(1_000).into_iter().enumerate() {
-        assert_eq!(lines(&table(file))[1..], cells, "file {number}");
+    for (number, (file, cells)) in files_in_every_encoding(1_000).into_iter().enumerate() {
+        assert_eq!(header_and_rows(&read_single_table(file))[1..], cells, "file {number}");
     }
 }
 
 #[test]
 fn every_codec_and_row_group_is_read() {
+    let fields = "required binary a (STRING); required int32 b;";
+    let first_group = [bytes(&["Åsa", "Ön"]), integers(&[1, 2])];
+    let second_group = [bytes(&["Viken"]), integers(&[3])];
+
     for codec in [
         Compression::SNAPPY,
         Compression::GZIP(GzipLevel::default()),
@@ -232,16 +265,17 @@ fn every_codec_and_row_group_is_read() {
         Compression::LZ4,
         Compression::LZ4_RAW,
     ] {
-        let groups: [&[Leaf]; 2] =
-            [&[bytes(&["Åsa", "Ön"]), integers(&[1, 2])], &[bytes(&["Viken"]), integers(&[3])]];
         let properties = WriterProperties::builder().set_compression(codec);
-        let file = write_with("required binary a (STRING); required int32 b;", &groups, properties);
-        assert_eq!(lines(&table(file)), ["a|b", "Åsa|1", "Ön|2", "Viken|3"], "{codec}");
+        let file = parquet_with_properties(fields, &[&first_group, &second_group], properties);
+
+        let table = read_single_table(file);
+
+        assert_eq!(header_and_rows(&table), ["a|b", "Åsa|1", "Ön|2", "Viken|3"], "{codec}");
     }
 }
 
 /// Returns a file with three rows of a group, a list, a list of lists and a map.
-fn nested() -> Vec<u8> {
+fn file_with_nested_columns() -> Vec<u8> {
     let list = |name: &str, element: &str| {
         format!("optional group {name} (LIST) {{ repeated group list {{ {element} }} }}")
     };
@@ -261,82 +295,128 @@ fn nested() -> Vec<u8> {
         bytes(&["x", "y"]).defined(&[1, 1, 0, 0]).repeated(&[0, 1, 0, 0]),
         integers(&[8, 9]).defined(&[1, 1, 0, 0]).repeated(&[0, 1, 0, 0]),
     ];
-    write(&fields.join(" "), &leaves)
+    parquet_with(&fields.join(" "), &leaves)
 }
 
 #[test]
 fn groups_become_columns_and_lists_become_json() {
+    // "adress" is a group, "ord" a list, "matris" a list of lists, and "djup" a map.
+    let table = read_single_table(file_with_nested_columns());
+
     let expected = [
         "adress.gata|adress.nr|ord|matris|djup.key|djup.value",
         r#"Provgatan|1|["a\"",null,"b"]|[[1,2],[],null]|["x","y"]|[8,9]"#,
         "|2|[]|[[3]]|[]|[]",
         "|||[]|[]|[]",
     ];
-    assert_eq!(lines(&table(nested())), expected);
+    assert_eq!(header_and_rows(&table), expected);
+}
+
+// In WKB, the first byte is the byte order, and the type follows it.
+
+fn wkb_point(x: f64, y: f64) -> Vec<u8> {
+    [&[1, 1, 0, 0, 0][..], &x.to_le_bytes(), &y.to_le_bytes()].concat()
+}
+
+fn big_endian_wkb_line_with_heights(ends: [[f64; 3]; 2]) -> Vec<u8> {
+    let corners: Vec<u8> = ends.concat().into_iter().flat_map(f64::to_be_bytes).collect();
+    [&[0][..], &1_002_u32.to_be_bytes(), &2_u32.to_be_bytes(), &corners].concat()
+}
+
+fn wkb_multi_point_of(point: &[u8]) -> Vec<u8> {
+    [&[1, 4, 0, 0, 0, 1, 0, 0, 0][..], point].concat()
+}
+
+fn geoparquet_in_epsg_3006(geometries: &[Vec<u8>]) -> Vec<u8> {
+    let geo =
+        r#"{"columns":{"g":{"encoding":"WKB","crs":{"id":{"authority":"EPSG","code":3006}}}}}"#;
+    let geo = vec![KeyValue::new("geo".to_owned(), geo.to_owned())];
+    let properties = WriterProperties::builder().set_key_value_metadata(Some(geo));
+    parquet_with_properties("required binary g;", &[&[bytes(geometries)]], properties)
 }
 
 #[test]
 fn geoparquet_geometries_become_geojson_on_the_map() {
     let [x, y] = [674_032.5_f64, 6_580_822.0];
-    // In WKB, the first byte is the byte order. Type 1 is a point, 1002 a line with heights, and 4
-    // a multi-point.
-    let point = [&[1, 1, 0, 0, 0][..], &x.to_le_bytes(), &y.to_le_bytes()].concat();
-    let corners = [x, y, 3.0, x + 900.0, y, 4.0].map(f64::to_be_bytes).concat();
-    let line = [&[0][..], &1_002_u32.to_be_bytes(), &2_u32.to_be_bytes(), &corners].concat();
-    let points = [&[1, 4, 0, 0, 0, 1, 0, 0, 0][..], &point].concat();
-    let geo =
-        r#"{"columns":{"g":{"encoding":"WKB","crs":{"id":{"authority":"EPSG","code":3006}}}}}"#;
-    let geo = vec![KeyValue::new("geo".to_owned(), geo.to_owned())];
-    let properties = WriterProperties::builder().set_key_value_metadata(Some(geo));
-    let table =
-        table(write_with("required binary g;", &[&[bytes(&[point, line, points])]], properties));
+    let point = wkb_point(x, y);
+    let line = big_endian_wkb_line_with_heights([[x, y, 3.0], [x + 900.0, y, 4.0]]);
+    let multi_point = wkb_multi_point_of(&point);
+
+    let table = read_single_table(geoparquet_in_epsg_3006(&[point, line, multi_point]));
+
     let expected = [
         r#"{"type":"Point","coordinates":[674032.5,6580822]}"#,
         r#"{"type":"LineString","coordinates":[[674032.5,6580822,3],[674932.5,6580822,4]]}"#,
         r#"{"type":"MultiPoint","coordinates":[[674032.5,6580822]]}"#,
     ];
-    assert_eq!(lines(&table)[1..], expected);
+    assert_eq!(data_rows(&table), expected);
     assert_eq!(table.places(&[0, 1, 2]).unwrap().rows, 3);
     assert_eq!(remarks(&table), ["The coordinates use EPSG 3006, not WGS 84."]);
 }
 
 #[test]
 fn a_file_without_rows_keeps_its_columns() {
-    let table = table(write_with("required int32 a;", &[], WriterProperties::builder()));
-    assert_eq!((table.columns().iter().map(Column::name).collect(), table.rows()), (vec!["a"], 0));
+    let table = read_single_table(parquet_with_properties(
+        "required int32 a;",
+        &[],
+        WriterProperties::builder(),
+    ));
+
+    assert_eq!(table.columns()[0].name(), "a");
+    assert_eq!(header_and_rows(&table), ["a"]);
 }
 
 #[test]
 fn an_unreadable_file_is_refused_with_its_reason() {
-    let mut file = write("required int32 kolumn;", &[integers(&[1, 2])]);
+    let file = parquet_with("required int32 kolumn;", &[integers(&[1, 2])]);
+
     assert_refused(&file[..file.len() - 1], "cut off");
     assert_refused([&file[..8], &file[20..]].concat(), "damaged");
     assert_refused(b"PARE\x01\x02\0\0\0\0PARE", "encrypted");
+}
 
+#[test]
+fn a_file_compressed_with_brotli_is_refused() {
+    let mut file = parquet_with("required int32 kolumn;", &[integers(&[1, 2])]);
     // The codec follows the path of the column in the footer.
     let codec = file.windows(8).rposition(|bytes| bytes == b"kolumn\x15\0").unwrap() + 7;
     // Brotli is codec 4, which Thrift's zigzag encoding writes as 8.
     file[codec] = 8;
-    assert_refused(&file, "Brotli");
 
-    // A CSV file that begins with Parquet's signature is still read as CSV.
-    assert_eq!(lines(&table("PAR1;PAR2\n1;2\n")), ["PAR1|PAR2", "1|2"]);
+    assert_refused(&file, "Brotli");
+}
+
+#[test]
+fn a_csv_file_that_begins_with_parquets_signature_is_read_as_csv() {
+    assert_eq!(header_and_rows(&read_single_table("PAR1;PAR2\n1;2\n")), ["PAR1|PAR2", "1|2"]);
 }
 
 #[test]
 fn a_file_that_expands_too_much_is_refused() {
     let properties =
         WriterProperties::builder().set_compression(Compression::ZSTD(ZstdLevel::default()));
-    let file = write_with("required binary a;", &[&[bytes(&[vec![b'a'; 17 << 20]])]], properties);
+    let file = parquet_with_properties(
+        "required binary a;",
+        &[&[bytes(&[vec![b'a'; 17 << 20]])]],
+        properties,
+    );
     assert_refused(file, "too large");
+}
 
+#[test]
+fn a_schema_that_is_nested_too_deeply_is_refused() {
     let deep = "required group g { ".repeat(40) + "required int32 a;" + &" }".repeat(40);
-    assert_refused(write(&deep, &[integers(&[1])]), "damaged");
+
+    assert_refused(parquet_with(&deep, &[integers(&[1])]), "damaged");
 }
 
 #[test]
 fn damage_never_causes_a_panic() {
-    for file in encoded(12).into_iter().map(|(file, _)| file).chain([nested()]) {
-        assert!(count_refusals(&file, <[u8]>::to_vec) > file.len() / 2);
+    for file in files_in_every_encoding(12)
+        .into_iter()
+        .map(|(file, _)| file)
+        .chain([file_with_nested_columns()])
+    {
+        assert!(count_refused_corruptions(&file) > file.len() / 2);
     }
 }

@@ -4,10 +4,11 @@
 
 use dela_tables::WarningCode;
 
-use super::capabilities::capabilities;
 use super::*;
+use crate::paging::capabilities::mapserver_capabilities;
+use crate::{column_kind, read_table};
 
-type Steps = Vec<(&'static str, Value)>;
+type Steps = Vec<Step>;
 
 const GML: &str = include_str!("../fixtures/mapserver/typed.gml");
 
@@ -24,27 +25,27 @@ const METADATA: &str = r#"<x:Edmx xmlns:x="http://docs.oasis-open.org/odata/ns/e
         <EntitySet Name="Öar" EntityType="P.Ort"/><EntitySet Name="Platser" EntityType="P.Plats"/>
     </EntityContainer></Schema></x:DataServices></x:Edmx>"#;
 
-const STATED: [Kind; 3] = [Kind::Text, Kind::Code, Kind::Number];
-const INFERRED: [Kind; 3] = [Kind::Number, Kind::Code, Kind::Number];
-const NEW_YEAR: &str = "2025-01-01T00:30:00+01:00";
+const KINDS_AS_DESCRIBED: [Kind; 3] = [Kind::Text, Kind::Code, Kind::Number];
+const KINDS_AS_INFERRED: [Kind; 3] = [Kind::Number, Kind::Code, Kind::Number];
+const NEW_YEAR_IN_SWEDISH_TIME: &str = "2025-01-01T00:30:00+01:00";
 
 /// Returns two rows whose `avsnitt` looks like a number, although "1.1" and "1.10" differ.
-fn records() -> [Value; 2] {
+fn two_records() -> [Value; 2] {
     [
         json!({ "avsnitt": "1.1", "kommun": "0180", "djup": "1.125", "tid": "2024-12-31T23:30:00Z" }),
         json!({ "avsnitt": "1.10", "kommun": "1480", "djup": "2.125", "tom": null, "Yta (m2)": 4 }),
     ]
 }
 
-fn feature_page() -> Value {
-    json!({ "features": records().map(|row| json!({ "properties": row, "geometry": null })) })
+fn page_of_two_features() -> Value {
+    json!({ "features": two_records().map(|row| json!({ "properties": row, "geometry": null })) })
 }
 
 /// Checks the types of `avsnitt`, `kommun` and `djup` in each format, and that the schema fits.
 #[track_caller]
-fn assert_kinds(api: Api, path: &str, dialogue: Dialogue<'_>, expected: [Kind; 3]) {
+fn assert_column_kinds(api: Api, path: &str, dialogue: Dialogue<'_>, expected: [Kind; 3]) {
     for format in [FileFormat::Csv, FileFormat::Json, FileFormat::GeoJson] {
-        let (collected, file) = play_as(format, api, path, dialogue).unwrap();
+        let (collected, file) = collect_table_as(format, api, path, dialogue).unwrap();
         let table = &read_with(file.as_bytes(), Hint::default(), &[collected.schema()]).unwrap()[0];
         let kinds = ["avsnitt", "kommun", "djup"].map(|name| table.column(name).unwrap().kind());
         assert_eq!(kinds, expected, "{file}");
@@ -60,13 +61,14 @@ fn assert_kinds(api: Api, path: &str, dialogue: Dialogue<'_>, expected: [Kind; 3
     }
 }
 
-fn entity_set(context: &str, metadata: Value) -> Steps {
-    let page = json!({ "@odata.context": context, "value": records() });
+fn odata_with_metadata(context: &str, metadata: Value) -> Steps {
+    let page = json!({ "@odata.context": context, "value": two_records() });
     vec![("$count=true", page), ("https://provby.example/$metadata", metadata)]
 }
 
 #[test]
 fn odata_types_are_found_for_each_form_of_context() {
+    // Each context leads to the entity type "Bad" in the metadata.
     for context in [
         "https://provby.example/$metadata#Bad",
         "http://intern.example/v4/$metadata#Bad",
@@ -75,114 +77,143 @@ fn odata_types_are_found_for_each_form_of_context() {
         "$metadata#%C3%96ar(nr=7)/Vikar",
         "$metadata#Collection(Provby.Data.Bad)",
     ] {
-        assert_kinds(Api::OData, "/Bad", &entity_set(context, json!(METADATA)), STATED);
+        let dialogue = odata_with_metadata(context, json!(METADATA));
+
+        assert_column_kinds(Api::OData, "/Bad", &dialogue, KINDS_AS_DESCRIBED);
     }
 }
 
 #[test]
-fn odata_strings_are_text_unless_they_are_described_as_numbers() {
-    for dialogue in [
-        entity_set("$metadata#Öar", json!(METADATA)),
-        entity_set("$metadata#Collection(Annan.Bad)", json!(METADATA)),
-        entity_set("$metadata#Bad", json!(404)),
-        entity_set("$metadata#Bad", odata(&[1], None)),
-    ] {
-        assert_kinds(Api::OData, "/Bad", &dialogue, [Kind::Text, Kind::Code, Kind::Text]);
-        assert!(lines(Api::OData, "/Bad", &dialogue).contains("23:30:00Z"));
+fn odata_strings_stay_text_without_a_description_of_their_type() {
+    let other_entity_type = odata_with_metadata("$metadata#Öar", json!(METADATA));
+    let unknown_namespace = odata_with_metadata("$metadata#Collection(Annan.Bad)", json!(METADATA));
+    let no_metadata = odata_with_metadata("$metadata#Bad", http_error(404));
+    let rows_in_place_of_metadata = odata_with_metadata("$metadata#Bad", odata_last_page(&[1]));
+
+    for dialogue in [other_entity_type, unknown_namespace, no_metadata, rows_in_place_of_metadata] {
+        // The first row has the strings "1.1", "0180", "1.125" and a time in UTC.
+        assert_column_kinds(Api::OData, "/Bad", &dialogue, [Kind::Text, Kind::Code, Kind::Text]);
+        assert_contains(&collected_lines(Api::OData, "/Bad", &dialogue), "23:30:00Z");
     }
 }
 
 #[test]
-fn times_in_utc_keep_their_swedish_day() {
+fn times_in_utc_are_converted_to_swedish_time_and_others_are_kept() {
     for (sent, expected) in [
-        ("2024-12-31T23:30:00Z", NEW_YEAR),
-        ("2024-12-31T23:30Z", NEW_YEAR),
+        ("2024-12-31T23:30:00Z", "2025-01-01T00:30:00+01:00"),
+        ("2024-12-31T23:30Z", "2025-01-01T00:30:00+01:00"),
         ("2025-06-30T22:00:00.1234567+00:00", "2025-07-01T00:00:00.1234567+02:00"),
         ("2025-01-01T00:30:00+02:00", "2025-01-01T00:30:00+02:00"),
         ("2024-12-31T23:30:00", "2024-12-31T23:30:00"),
         ("9999-12-31T23:59:59Z", "9999-12-31T23:59:59Z"),
         ("2025-03-01Z", "2025-03-01Z"),
     ] {
-        let mut dialogue = entity_set("$metadata#Bad", json!(METADATA));
-        dialogue[0].1["value"] = json!([{ "tid": sent }]);
-        assert_eq!(lines(Api::OData, "/Bad", &dialogue), format!("tid {expected}"));
-        let file = format!("nr,tid\n1,{expected}\n");
-        assert_eq!(crate::tables(file.as_bytes())[0].columns()[1].kind(), Kind::Date, "{file}");
+        let mut dialogue = odata_with_metadata("$metadata#Bad", json!(METADATA));
+        let (_, page) = &mut dialogue[0];
+        page["value"] = json!([{ "tid": sent }]);
+
+        assert_eq!(collected_lines(Api::OData, "/Bad", &dialogue), format!("tid {expected}"));
+
+        let read_back = read_table(&format!("nr,tid\n1,{expected}\n"));
+        assert_eq!(column_kind(&read_back, "tid"), Kind::Date, "{expected}");
     }
 }
 
 #[test]
 fn a_key_is_sent_for_the_description_but_is_not_quoted() {
-    let mut dialogue = entity_set("$metadata#Bad", json!("No quota for hemlig-nyckel"));
+    let mut dialogue = odata_with_metadata("$metadata#Bad", json!("No quota for hemlig-nyckel"));
     dialogue[1].0 = "/$metadata?key=hemlig-nyckel";
     assert_refused(Api::OData, "/Bad?$filter=a&key=hemlig-nyckel", &dialogue, "No quota for …");
 }
 
-fn wfs_start(page: Value, description: Value) -> Steps {
+fn wfs_up_to_description(page: Value, description: Value) -> Steps {
     let request = "?service=WFS&version=2.0.0&typeNames=bad&request=DescribeFeatureType";
-    vec![second_row(), hits(2), ("=0", page), (request, description)]
+    vec![probe_paging(), count_wfs(2), ("=0", page), (request, description)]
 }
 
-fn wfs_whole(page: Value, description: &str) -> Steps {
-    [wfs_start(page, json!(description)), vec![("=2", plain(&[])), hits(2)]].concat()
+fn wfs_with_description(page: Value, description: &str) -> Steps {
+    [
+        wfs_up_to_description(page, json!(description)),
+        vec![("=2", feature_page_of(&[])), count_wfs(2)],
+    ]
+    .concat()
 }
 
 #[test]
 fn mapserver_is_believed_only_if_it_has_types() {
     for (description, expected) in [
-        (include_str!("../fixtures/mapserver/typed.xsd"), STATED),
-        (include_str!("../fixtures/mapserver/untyped.xsd"), INFERRED),
-        (include_str!("../fixtures/mapserver/disabled.xml"), INFERRED),
-        (GML, INFERRED),
+        (include_str!("../fixtures/mapserver/typed.xsd"), KINDS_AS_DESCRIBED),
+        (include_str!("../fixtures/mapserver/untyped.xsd"), KINDS_AS_INFERRED),
+        (include_str!("../fixtures/mapserver/disabled.xml"), KINDS_AS_INFERRED),
+        (GML, KINDS_AS_INFERRED),
     ] {
-        assert_kinds(Api::Wfs, WFS, &wfs_whole(json!(GML), description), expected);
+        let dialogue = wfs_with_description(json!(GML), description);
+
+        assert_column_kinds(Api::Wfs, WFS, &dialogue, expected);
     }
 }
 
 #[test]
 fn local_times_that_mapserver_marks_as_utc_keep_their_day() {
-    let dialogue = wfs_whole(feature_page(), include_str!("../fixtures/mapserver/typed-1.1.xsd"));
-    assert!(lines(Api::Wfs, WFS, &dialogue).contains("2024-12-31T23:30:00Z"));
+    let dialogue = wfs_with_description(
+        page_of_two_features(),
+        include_str!("../fixtures/mapserver/typed-1.1.xsd"),
+    );
+    assert!(collected_lines(Api::Wfs, WFS, &dialogue).contains("2024-12-31T23:30:00Z"));
 }
 
 #[test]
 fn a_wfs_layer_is_found_among_others() {
+    // The layer "bad" has the type "Strand". The type "Hus" belongs to another layer.
     let schema = r#"<schema><element name="bad" type="k:Strand"/>
         <complexType name="Hus"><sequence><element name="djup" type="xsd:string"/></sequence></complexType>
         <complexType name="Strand"><sequence><element name="tid" type="xsd:dateTime"/>
         <element name="avsnitt"><simpleType><restriction base="xsd:string"/></simpleType></element>
         </sequence></complexType></schema>"#;
-    let dialogue = wfs_whole(feature_page(), schema);
-    assert_kinds(Api::Wfs, WFS, &dialogue, STATED);
-    assert!(lines(Api::Wfs, WFS, &dialogue).contains(NEW_YEAR));
-    assert_kinds(
-        Api::Wfs,
-        WFS,
-        &wfs_whole(feature_page(), &schema.replace("dateTime", "string")),
-        STATED,
-    );
+
+    let dialogue = wfs_with_description(page_of_two_features(), schema);
+    assert_column_kinds(Api::Wfs, WFS, &dialogue, KINDS_AS_DESCRIBED);
+    assert_contains(&collected_lines(Api::Wfs, WFS, &dialogue), NEW_YEAR_IN_SWEDISH_TIME);
+
+    let only_strings =
+        wfs_with_description(page_of_two_features(), &schema.replace("dateTime", "string"));
+    assert_column_kinds(Api::Wfs, WFS, &only_strings, KINDS_AS_DESCRIBED);
 }
 
 #[test]
-fn a_refused_wfs_description_fails_only_if_the_capabilities_offer_it() {
-    let start = wfs_start(plain(&[1, 2]), json!(400));
-    let offered = [start.clone(), vec![capabilities()]].concat();
-    assert_eq!(play(Api::Wfs, WFS, &offered).unwrap_err(), Failure::Request(Some(400)));
-    let rest = vec![("GetCapabilities", json!("<WFS_Capabilities/>")), ("=2", plain(&[])), hits(2)];
-    assert_eq!(lines(Api::Wfs, WFS, &[start, rest].concat()), "nr 1 2");
+fn a_refused_wfs_description_fails_the_table_if_the_capabilities_offer_it() {
+    let mut dialogue = wfs_up_to_description(feature_page_of(&[1, 2]), http_error(400));
+    dialogue.push(mapserver_capabilities());
+
+    assert_request_failed(Api::Wfs, WFS, &dialogue, 400);
+}
+
+#[test]
+fn a_refused_wfs_description_is_ignored_if_the_capabilities_do_not_offer_it() {
+    let mut dialogue = wfs_up_to_description(feature_page_of(&[1, 2]), http_error(400));
+    dialogue.push(reply("GetCapabilities", json!("<WFS_Capabilities/>")));
+    dialogue.extend([reply("startIndex=2", feature_page_of(&[])), count_wfs(2)]);
+
+    assert_eq!(collected_lines(Api::Wfs, WFS, &dialogue), "nr 1 2");
+}
+
+/// Returns each API that has a description, with a path and a server that gives this one.
+fn apis_that_describe_with(response: Value) -> [(Api, &'static str, Steps); 3] {
+    let link = json!({ "links": [{ "rel": "http://www.opengis.net/def/rel/ogc/1.0/schema" }] });
+    let items = vec![
+        reply(ANY_URL, feature_page_of(&[1])),
+        reply("/schema", response.clone()),
+        reply("/bad", link),
+    ];
+    [
+        (Api::Features, ITEMS, items),
+        (Api::OData, "/Bad", odata_with_metadata("$metadata#Bad", response.clone())),
+        (Api::Wfs, WFS, wfs_up_to_description(json!(GML), response)),
+    ]
 }
 
 #[test]
 fn a_description_that_fails_stops_the_run_and_is_quoted() {
-    let link = json!({ "links": [{ "rel": "http://www.opengis.net/def/rel/ogc/1.0/schema" }] });
-    let sources = |response: Value| {
-        let items = vec![("", plain(&[1])), ("/schema", response.clone()), ("/bad", link.clone())];
-        [
-            (Api::Features, ITEMS, items),
-            (Api::OData, "/Bad", entity_set("$metadata#Bad", response.clone())),
-            (Api::Wfs, WFS, wfs_start(json!(GML), response)),
-        ]
-    };
     for (response, expected) in [
         (json!("<ExceptionReport>Timed out</ExceptionReport>"), "says: Timed out"),
         (json!({ "error": { "message": "Timed out" } }), "Timed out"),
@@ -191,45 +222,75 @@ fn a_description_that_fails_stops_the_run_and_is_quoted() {
         (json!("<a>".repeat(100_000)), "no explanation"),
         (json!(""), "no explanation"),
     ] {
-        for (api, path, dialogue) in sources(response) {
+        for (api, path, dialogue) in apis_that_describe_with(response) {
             assert_refused(api, path, &dialogue, expected);
         }
-    }
-    for (api, path, dialogue) in sources(json!(500)) {
-        assert_eq!(play(api, path, &dialogue).unwrap_err(), Failure::Request(Some(500)));
     }
 }
 
 #[test]
-fn ogc_features_follow_their_schema_if_they_have_one() {
-    let dialogue = |lookup: Steps| {
-        [vec![("", feature_page())], lookup, vec![("limit=1", feature_page())]].concat()
-    };
-    let mut schema = json!({ "properties": { "avsnitt": { "type": ["string", "null"] } } });
-    assert_kinds(Api::Features, ITEMS, &dialogue(vec![("/schema", schema.clone())]), INFERRED);
-    schema["properties"]["tid"] = json!({ "type": "string", "format": "date-time" });
-    let typed = dialogue(vec![("/schema", schema)]);
-    assert_kinds(Api::Features, ITEMS, &typed, STATED);
-    assert!(lines(Api::Features, ITEMS, &typed).contains(NEW_YEAR));
-    for response in [json!(500), json!("<html></html>")] {
-        let lookup = vec![("/schema", response), ("/bad", json!({ "links": [] }))];
-        assert_kinds(Api::Features, ITEMS, &dialogue(lookup), INFERRED);
+fn a_server_error_for_the_description_stops_the_run() {
+    for (api, path, dialogue) in apis_that_describe_with(http_error(500)) {
+        assert_request_failed(api, path, &dialogue, 500);
+    }
+}
+
+/// Returns a collection of two features. `lookup` has the steps that look for its schema.
+fn ogc_features_with(lookup: Dialogue<'_>) -> Steps {
+    let page = page_of_two_features();
+    [&[reply(ANY_URL, page.clone())], lookup, &[reply("limit=1", page)]].concat()
+}
+
+#[test]
+fn ogc_features_follow_a_schema_that_has_types() {
+    let schema = json!({ "properties": {
+        "avsnitt": { "type": ["string", "null"] },
+        "tid": { "type": "string", "format": "date-time" },
+    } });
+    let dialogue = ogc_features_with(&[reply("/schema", schema)]);
+
+    assert_column_kinds(Api::Features, ITEMS, &dialogue, KINDS_AS_DESCRIBED);
+    assert_contains(&collected_lines(Api::Features, ITEMS, &dialogue), NEW_YEAR_IN_SWEDISH_TIME);
+}
+
+#[test]
+fn ogc_features_ignore_a_schema_of_only_strings() {
+    let schema = json!({ "properties": { "avsnitt": { "type": ["string", "null"] } } });
+    let dialogue = ogc_features_with(&[reply("/schema", schema)]);
+
+    assert_column_kinds(Api::Features, ITEMS, &dialogue, KINDS_AS_INFERRED);
+}
+
+#[test]
+fn ogc_features_ignore_a_failing_schema_that_the_collection_does_not_link_to() {
+    for failure in [http_error(500), json!("<html></html>")] {
+        let lookup = [reply("/schema", failure), reply("/bad", json!({ "links": [] }))];
+
+        assert_column_kinds(Api::Features, ITEMS, &ogc_features_with(&lookup), KINDS_AS_INFERRED);
     }
 }
 
 #[test]
 fn datastore_types_count_unless_every_column_is_text() {
-    for (depth, expected) in [("numeric", STATED), ("text", INFERRED)] {
-        let fields = [("_id", "int"), ("avsnitt", "text"), ("kommun", "text"), ("djup", depth)];
-        let fields = fields.map(|(name, kind)| json!({ "id": name, "type": kind }));
-        let page = json!({ "result": { "fields": fields, "records": records(), "total": 2 } });
-        assert_kinds(Api::DataStore, "/", &[("", page)], expected);
+    for (type_of_last_column, expected) in
+        [("numeric", KINDS_AS_DESCRIBED), ("text", KINDS_AS_INFERRED)]
+    {
+        let fields = json!([
+            { "id": "_id", "type": "int" },
+            { "id": "avsnitt", "type": "text" },
+            { "id": "kommun", "type": "text" },
+            { "id": "djup", "type": type_of_last_column },
+        ]);
+        let page = json!({ "result": { "fields": fields, "records": two_records(), "total": 2 } });
+
+        assert_column_kinds(Api::DataStore, "/", &[reply(ANY_URL, page)], expected);
     }
 }
 
 #[test]
 fn arcgis_strings_stay_text() {
     let fields = json!({ "fields": [{ "name": "avsnitt", "type": "esriFieldTypeString" }] });
-    let dialogue = [("f=json", fields), layer_count(2), ("=0", feature_page()), layer_count(2)];
-    assert_kinds(Api::ArcGis, LAYER, &dialogue, STATED);
+    let dialogue =
+        [("f=json", fields), count_layer(2), ("=0", page_of_two_features()), count_layer(2)];
+    assert_column_kinds(Api::ArcGis, LAYER, &dialogue, KINDS_AS_DESCRIBED);
 }

@@ -31,7 +31,7 @@ enum Start {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Total {
+enum StatedTotal {
     Absent,
     InBody,
     InHeader,
@@ -63,7 +63,7 @@ enum Beyond {
 struct Source {
     style: Style,
     start: Start,
-    total: Total,
+    total: StatedTotal,
     link: Link,
     beyond: Beyond,
     cap: usize,
@@ -137,11 +137,11 @@ impl Source {
         let mut headers = BTreeMap::new();
 
         match self.total {
-            Total::InBody => body["total"] = self.rows.into(),
-            Total::OnFirstPage if first == 0 => body["total"] = self.rows.into(),
-            Total::Capped => body["total"] = self.rows.min(2 * self.cap).into(),
-            Total::InHeader => drop(headers.insert("x-total-count", self.rows.to_string())),
-            Total::Absent | Total::OnFirstPage => {}
+            StatedTotal::InBody => body["total"] = self.rows.into(),
+            StatedTotal::OnFirstPage if first == 0 => body["total"] = self.rows.into(),
+            StatedTotal::Capped => body["total"] = self.rows.min(2 * self.cap).into(),
+            StatedTotal::InHeader => drop(headers.insert("x-total-count", self.rows.to_string())),
+            StatedTotal::Absent | StatedTotal::OnFirstPage => {}
         }
 
         let has_more = end < self.rows;
@@ -176,7 +176,7 @@ impl Source {
     /// Returns whether the URL or the first response shows that the source has pages.
     fn shows_paging(&self) -> bool {
         self.url().contains('?')
-            || self.total != Total::Absent
+            || self.total != StatedTotal::Absent
             || self.link != Link::Absent
             || !self.has_position_in_url()
     }
@@ -228,7 +228,13 @@ impl Source {
 fn sources(style: Style) -> Vec<Source> {
     let starts =
         [Start::Bare, Start::FirstPage, Start::HighLimit, Start::ExactLimit, Start::PageOne];
-    let totals = [Total::Absent, Total::InBody, Total::InHeader, Total::OnFirstPage, Total::Capped];
+    let totals = [
+        StatedTotal::Absent,
+        StatedTotal::InBody,
+        StatedTotal::InHeader,
+        StatedTotal::OnFirstPage,
+        StatedTotal::Capped,
+    ];
     let links = [Link::Absent, Link::InBody, Link::InHeader, Link::AfterFullPage, Link::Always];
     let ends = [
         Beyond::Empty,

@@ -12,30 +12,47 @@ fn a_link_in_the_body_is_followed_wherever_it_is() {
         |rows, next| json!({"data": rows, "links": {"next": next}}),
         |rows, next| json!({"columns": [{"name": "nr"}], "warnings": [], "next_url": next, "rows": rows}),
     ];
-    for page in shapes {
-        let dialogue = [
-            ("/bad", page(rows("nr", &[1, 2]), json!("/bad?p=2"))),
-            ("p=2", page(rows("nr", &[3]), Value::Null)),
-        ];
-        assert_eq!(lines(Api::Linked, "/bad", &dialogue), "nr 1 2 3");
+
+    for page_with_rows_and_link in shapes {
+        let first = page_with_rows_and_link(json_rows("nr", &[1, 2]), json!("/bad?p=2"));
+        let last = page_with_rows_and_link(json_rows("nr", &[3]), Value::Null);
+        let dialogue = [reply("/bad", first), reply("p=2", last)];
+
+        assert_eq!(collected_lines(Api::Linked, "/bad", &dialogue), "nr 1 2 3");
     }
 }
 
-#[test]
-fn without_a_link_the_page_number_is_advanced_or_the_table_is_refused() {
-    let page = |ids: &[u32]| json!({"total_count": 3, "items": rows("nr", ids)});
-    let numbered = [("page=1", page(&[1, 2])), ("page=2", page(&[3])), ("page=0", json!(404))];
-    assert_eq!(lines(Api::Linked, "/bad?page=1", &numbered), "nr 1 2 3");
+fn page_stating_three_rows(ids: &[u32]) -> Value {
+    json!({"total_count": 3, "items": json_rows("nr", ids)})
+}
 
-    let ignored =
-        ["/bad", "offset=2", "page=1", "page=2", "skip=2"].map(|end| (end, page(&[1, 2])));
-    assert_refused(Api::Linked, "/bad", &ignored, "states 3 rows");
-    assert_refused(
-        Api::Linked,
-        "/bad?page=2",
-        &[("page=2", page(&[3])), ("page=3", page(&[]))],
-        "states 3 rows",
-    );
+#[test]
+fn without_a_link_the_page_number_is_advanced() {
+    let dialogue = [
+        reply("page=1", page_stating_three_rows(&[1, 2])),
+        reply("page=2", page_stating_three_rows(&[3])),
+        reply("page=0", http_error(404)),
+    ];
+
+    assert_eq!(collected_lines(Api::Linked, "/bad?page=1", &dialogue), "nr 1 2 3");
+}
+
+#[test]
+fn a_server_that_ignores_every_paging_parameter_is_refused() {
+    let tried_urls = ["/bad", "offset=2", "page=1", "page=2", "skip=2"];
+    let dialogue = tried_urls.map(|url| reply(url, page_stating_three_rows(&[1, 2])));
+
+    assert_refused(Api::Linked, "/bad", &dialogue, "states 3 rows");
+}
+
+#[test]
+fn a_url_that_starts_at_the_second_page_is_refused() {
+    let dialogue = [
+        reply("page=2", page_stating_three_rows(&[3])),
+        reply("page=3", page_stating_three_rows(&[])),
+    ];
+
+    assert_refused(Api::Linked, "/bad?page=2", &dialogue, "states 3 rows");
 }
 
 #[test]
@@ -50,18 +67,19 @@ fn a_parameter_for_pages_is_recognised_in_any_spelling() {
 
 #[test]
 fn a_stated_page_size_is_respected() {
-    let mut requested = Vec::new();
-    let mut server = |PageRequest { url, .. }: &PageRequest| {
-        requested.push(url.clone());
-        Ok(PageResponse::new(url.clone(), None, datastore(&[1], 1).to_string().into()))
+    let mut requested_urls = Vec::new();
+    let mut server = |request: &PageRequest| {
+        requested_urls.push(request.url.clone());
+        let only_page = datastore_page(&[1], Total(1)).to_string();
+        Ok(PageResponse::new(request.url.clone(), None, only_page.into()))
     };
-    let task = Task::Pages(
-        Api::DataStore,
-        format!("{HOST}/datastore_search?resource_id=a&limit=100"),
-        FileFormat::Csv,
-    );
-    assert_eq!(collect(&task, &mut server, &mut Vec::new()).unwrap().rows, 1);
-    assert!(requested[0].split('&').any(|pair| pair == "limit=100"), "{requested:?}");
+    let url = format!("{HOST}/datastore_search?resource_id=a&limit=100");
+    let task = Task::Pages(Api::DataStore, url, FileFormat::Csv);
+
+    let table = collect(&task, &mut server, &mut Vec::new()).unwrap();
+
+    assert_eq!(table.rows, 1);
+    assert!(requested_urls[0].split('&').any(|pair| pair == "limit=100"), "{requested_urls:?}");
 }
 
 #[test]
@@ -73,17 +91,24 @@ fn the_codes_of_a_layer_get_their_labels() {
     ]);
     let feature =
         |nr: u32, typ: u32| json!({"type": "Feature", "properties": {"nr": nr, "typ": typ}});
+    let known_code = feature(1, 2);
+    let unknown_code = feature(2, 7);
     let dialogue = [
-        ("/0?f=json", json!({"maxRecordCount": 9, "fields": fields})),
-        layer_count(2),
-        ("resultOffset=0", json!({"features": [feature(1, 2), feature(2, 7)]})),
-        layer_count(2),
+        reply("/0?f=json", json!({"maxRecordCount": 9, "fields": fields})),
+        count_layer(2),
+        reply("resultOffset=0", json!({"features": [known_code, unknown_code]})),
+        count_layer(2),
     ];
-    assert_eq!(lines(Api::ArcGis, LAYER, &dialogue), "nr,typ,typ_label 1,2,Badplats 2,7,");
+
+    assert_eq!(
+        collected_lines(Api::ArcGis, LAYER, &dialogue),
+        "nr,typ,typ_label 1,2,Badplats 2,7,"
+    );
 }
 
 #[test]
 fn a_pxweb_table_without_codes_is_queried_by_position() {
+    // The description lists no values for "plats", so only the data shows them.
     let description = json!({"title": "Prov", "variables": [
         {"code": "plats", "text": "plats"},
         {"code": "tid", "text": "tid", "values": ["0"], "valueTexts": ["2025"]},
@@ -97,11 +122,9 @@ fn a_pxweb_table_without_codes_is_queried_by_position() {
             if request.body.is_some() { numbers.to_owned() } else { description.to_string() };
         Ok(PageResponse::new(HOST.to_owned(), None, body.into()))
     };
-    let task = Task::PxWeb {
-        urls: [HOST; 4].map(str::to_owned),
-        requests_max: 9,
-        format: Some(FileFormat::Csv),
-    };
-    assert_eq!(collect(&task, &mut server, &mut Vec::new()).unwrap().rows, 2);
+
+    let table = collect(&pxweb_task_for_csv(9), &mut server, &mut Vec::new()).unwrap();
+
+    assert_eq!(table.rows, 2);
     assert!(!last_query.contains("Viken"), "{last_query}");
 }

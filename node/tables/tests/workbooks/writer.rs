@@ -61,7 +61,7 @@ pub(crate) enum Cell {
     Boolean(bool),
 }
 
-pub(crate) fn text(text: &str) -> Cell {
+pub(crate) fn text_cell(text: &str) -> Cell {
     Cell::Text(text.to_owned())
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn text(text: &str) -> Cell {
 pub(crate) type Sheet<'a> = (&'a str, Vec<Vec<Cell>>);
 
 /// Returns the workbook in each format, with its extension.
-pub(crate) fn workbooks(sheets: &[Sheet<'_>]) -> [(&'static str, Vec<u8>); 3] {
+pub(crate) fn workbook_in_each_format(sheets: &[Sheet<'_>]) -> [(&'static str, Vec<u8>); 3] {
     [("xlsx", xlsx(sheets, "xl/workbook.xml")), ("xls", xls(sheets)), ("ods", ods(sheets))]
 }
 
