@@ -164,7 +164,7 @@ mod tests {
     use super::*;
     use crate::read::{Hint, read};
 
-    fn of(name: &str, file: &str) -> About {
+    fn about_file(name: &str, file: &str) -> About {
         about(name, &read(file.as_bytes(), Hint::default()).unwrap())
     }
 
@@ -185,14 +185,22 @@ mod tests {
     }
 
     #[test]
-    fn title_description_language_and_period_are_suggested() {
-        let found = of("a.csv", "Badplats;Datum;Halt\nÅviken;21/6/2024;1\nAlsjön;1/7/2023;2\n");
+    fn metadata_is_suggested_from_the_name_and_the_columns_of_a_file() {
+        let found =
+            about_file("a.csv", "Badplats;Datum;Halt\nÅviken;21/6/2024;1\nAlsjön;1/7/2023;2\n");
+
         assert_eq!(found.title, "A");
         assert!(found.is_swedish);
         assert_eq!(found.description.swedish, "Tabell med Badplats, Datum och Halt.");
         let period = ("2023-07-01".to_owned(), "2024-06-21".to_owned());
         assert_eq!(found.period, Some(period));
-        let found = of("a.csv", "Badplatser i Provby\n\nNamn;År\nAlsjön;2024\nAlsjön;2020\n");
+    }
+
+    #[test]
+    fn a_title_line_and_a_column_of_years_give_the_title_and_the_period() {
+        let found =
+            about_file("a.csv", "Badplatser i Provby\n\nNamn;År\nAlsjön;2024\nAlsjön;2020\n");
+
         assert_eq!(found.title, "Badplatser i Provby");
         assert_eq!(found.period, Some(("2020".to_owned(), "2024".to_owned())));
     }
@@ -202,22 +210,38 @@ mod tests {
         for label in ["Sheet 1", "Blad1 (2)", "Tabell 3.1", "2023 - 2024", "Data"] {
             assert!(!is_descriptive(label), "{label}");
         }
-        assert!(is_descriptive("Befolkning 2024") && is_descriptive("Tabell 1. Befolkning"));
-        assert_eq!(of("folk.csv", "Tabell 1\n\nLän;Antal\nSkåne;3\nKalmar;2\n").title, "Folk");
+        assert!(is_descriptive("Befolkning 2024"));
+        assert!(is_descriptive("Tabell 1. Befolkning"));
     }
 
     #[test]
-    fn uncertain_fields_are_left_empty() {
-        let found = of("a.csv", "Begonnen;Beendet;Ort\n2024-01-01;2024-02-01;Åbo Süd\n");
-        assert_eq!((found.period, found.is_swedish), (None, false));
+    fn the_name_of_the_file_replaces_a_numbered_title() {
+        assert_eq!(
+            about_file("folk.csv", "Tabell 1\n\nLän;Antal\nSkåne;3\nKalmar;2\n").title,
+            "Folk"
+        );
+    }
+
+    #[test]
+    fn two_date_columns_in_another_language_suggest_no_period_and_no_swedish() {
+        let found = about_file("a.csv", "Begonnen;Beendet;Ort\n2024-01-01;2024-02-01;Åbo Süd\n");
+
+        assert_eq!(found.period, None);
+        assert!(!found.is_swedish);
+    }
+
+    #[test]
+    fn a_file_without_tables_gets_a_title_but_no_description() {
         let found = about("a_b.pdf", &[]);
-        assert_eq!((found.title.as_str(), found.description.english.as_str()), ("A b", ""));
+
+        assert_eq!(found.title, "A b");
+        assert_eq!(found.description.english, "");
     }
 
     #[test]
     fn a_description_names_some_columns_and_counts_the_others() {
-        let found = of("a.csv", "a,b,c,d,e,f,g,h,i,j\n1,2,3,4,5,6,7,8,9,10\n");
+        let found = about_file("a.csv", "a,b,c,d,e,f,g,h,i,j\n1,2,3,4,5,6,7,8,9,10\n");
         assert_eq!(found.description.english, "Table with a, b, c, d, e, f, g, h and 2 more.");
-        assert_eq!(of("a.csv", "Namn\nEva\n").description.swedish, "Tabell med Namn.");
+        assert_eq!(about_file("a.csv", "Namn\nEva\n").description.swedish, "Tabell med Namn.");
     }
 }

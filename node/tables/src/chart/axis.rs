@@ -377,52 +377,64 @@ const fn common(mut one: i64, mut other: i64) -> i64 {
 mod tests {
     use super::*;
 
-    fn labels(moments: &[&str]) -> Vec<String> {
+    fn axis_labels(moments: &[impl AsRef<str>]) -> Vec<String> {
         let mut moments: Vec<i64> =
-            moments.iter().map(|text| date::value(text, false).unwrap()).collect();
+            moments.iter().map(|text| date::value(text.as_ref(), false).unwrap()).collect();
         moments.sort_unstable();
         let steps = Steps::through(&moments, 400, Steps::own_step(&moments), 0).unwrap();
         let places = moments.iter().map(|moment| steps.place(*moment));
-        assert!(places.is_sorted() && steps.place(*moments.last().unwrap()) == steps.places - 1);
+        assert!(places.is_sorted());
+        assert_eq!(steps.place(*moments.last().unwrap()), steps.places - 1);
         (0..steps.places).map(|place| steps.label(place, 0)).collect()
     }
 
     #[test]
-    fn places_are_as_far_apart_as_what_there_is() {
-        assert_eq!(
-            labels(&["2024M01", "2024M02", "2024M04"]),
-            ["2024-01", "2024-02", "2024-03", "2024-04"]
-        );
-        assert_eq!(labels(&["2023-10", "2024-01", "2024-04"]), ["2023-10", "2024-01", "2024-04"]);
-        assert_eq!(labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
-        assert_eq!(
-            labels(&["2014-01-01", "2018-01-01", "2026-01-01"]),
-            ["2014", "2018", "2022", "2026"]
-        );
-        let hours = labels(&["2024-03-05 13:00", "2024-03-05 14:00"]);
-        assert_eq!(hours, ["2024-03-05 13:00", "2024-03-05 14:00"]);
-        assert_eq!(labels(&["1969-12-31"]), ["1969-12-31"]);
+    fn a_gap_between_dates_gets_a_position_on_the_axis() {
+        let months = axis_labels(&["2024M01", "2024M02", "2024M04"]);
+        let every_fourth_year = axis_labels(&["2014-01-01", "2018-01-01", "2026-01-01"]);
+
+        assert_eq!(months, ["2024-01", "2024-02", "2024-03", "2024-04"]);
+        assert_eq!(every_fourth_year, ["2014", "2018", "2022", "2026"]);
     }
 
     #[test]
-    fn many_moments_are_put_together() {
+    fn evenly_spaced_dates_get_one_position_each() {
+        assert_eq!(
+            axis_labels(&["2023-10", "2024-01", "2024-04"]),
+            ["2023-10", "2024-01", "2024-04"]
+        );
+        assert_eq!(axis_labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
+        let hours = axis_labels(&["2024-03-05 13:00", "2024-03-05 14:00"]);
+        assert_eq!(hours, ["2024-03-05 13:00", "2024-03-05 14:00"]);
+        assert_eq!(axis_labels(&["1969-12-31"]), ["1969-12-31"]);
+    }
+
+    #[test]
+    fn the_hours_of_28_days_are_joined_into_days() {
         let hours: Vec<String> = (0..24 * 28)
             .map(|hour| format!("2024-02-{:02} {:02}:00", hour / 24 + 1, hour % 24))
             .collect();
-        assert_eq!(labels(&hours.iter().map(String::as_str).collect::<Vec<_>>()).len(), 28);
-        // What is there in summer only is by year.
-        let summers: Vec<String> = (2015..2025)
-            .flat_map(|year| {
-                [6, 7, 8].map(|month| format!("{year}-{month:02}-{:02}", year % 9 + 1))
-            })
-            .collect();
-        assert_eq!(labels(&summers.iter().map(String::as_str).collect::<Vec<_>>()).len(), 10);
+
+        assert_eq!(axis_labels(&hours).len(), 28);
+    }
+
+    #[test]
+    fn the_dates_of_ten_summers_are_joined_into_years() {
+        let summer_dates =
+            |year: u32| [6, 7, 8].map(|month| format!("{year}-{month:02}-{:02}", year % 9 + 1));
+        let dates: Vec<String> = (2015..2025).flat_map(summer_dates).collect();
+
+        assert_eq!(axis_labels(&dates).len(), 10);
     }
 
     #[test]
     fn exact_steps_keep_minutes_apart() {
+        // These are 10, 20 and 70 minutes after midnight, in seconds.
         let steps = Steps::exact(&[600, 1_200, 4_200]).unwrap();
-        assert_eq!((steps.places, steps.place(4_200), steps.is_coarser), (7, 6, false));
+
+        assert_eq!(steps.places, 7);
+        assert_eq!(steps.place(4_200), 6);
+        assert!(!steps.is_coarser);
         assert_eq!(steps.label(6, 0), "1970-01-01 01:10");
     }
 }

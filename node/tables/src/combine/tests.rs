@@ -14,12 +14,12 @@ use crate::model::table::Table;
 use crate::specification::columns;
 use crate::{Hint, read};
 
-fn definition(value: &Value) -> Definition {
+fn parse_definition(value: &Value) -> Definition {
     serde_json::from_value(value.clone()).unwrap()
 }
 
-fn ledger() -> Definition {
-    definition(&json!({"key": ["id"], "columns": [
+fn ledger_keyed_by_id() -> Definition {
+    parse_definition(&json!({"key": ["id"], "columns": [
         {"name": "id", "kind": "code"},
         {"name": "supplier", "kind": "text"},
         {"name": "amount", "kind": "number", "meaning": {"role": "measure", "summing": "always"}},
@@ -39,7 +39,7 @@ fn source(publisher: &str, file: usize) -> Source {
 }
 
 /// Conforms a CSV file of each publisher.
-fn conformed(definition: &Definition, files: &[(&str, &str)]) -> Vec<Part> {
+fn conformed_parts(definition: &Definition, files: &[(&str, &str)]) -> Vec<Part> {
     let part = |(index, (publisher, csv)): (usize, &(&str, &str))| {
         let file = TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0]);
         let table = TableFile::of(&definition.conform(&file).unwrap().part);
@@ -48,28 +48,44 @@ fn conformed(definition: &Definition, files: &[(&str, &str)]) -> Vec<Part> {
     files.iter().enumerate().map(part).collect()
 }
 
-fn open(bytes: Vec<u8>) -> std::io::Result<TableFile> {
+fn open_table(bytes: Vec<u8>) -> std::io::Result<TableFile> {
     let range = 0..bytes.len() as u64;
     TableFile::open(Arc::new(bytes), range)
 }
 
-fn combined(definition: &Definition, parts: &[Part]) -> (TableFile, Combined) {
+fn combine_parts(definition: &Definition, parts: &[Part]) -> (TableFile, Combined) {
     let mut bytes = Vec::new();
     let counts = combine(definition, "Ledgers", parts, &mut bytes).unwrap();
-    (open(bytes).unwrap(), counts)
+    (open_table(bytes).unwrap(), counts)
 }
 
 /// Returns the rows of a result, and the codes of its warnings.
-fn query(table: &TableFile, parameters: &str) -> (Vec<String>, Vec<String>) {
+fn request(table: &TableFile, parameters: &str) -> crate::Request {
     let pairs = parameters.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-    let mut cursor = table.run(&table.request(pairs).unwrap()).unwrap();
-    let warnings = cursor.result_warnings().iter().map(|warning| warning.code.clone()).collect();
+    table.request(pairs).unwrap()
+}
+
+/// Returns each row of a result as its cells, separated by `|`.
+fn query_rows(table: &TableFile, parameters: &str) -> Vec<String> {
+    let mut cursor = table.run(&request(table, parameters)).unwrap();
     let mut rows = Vec::new();
     while let Some(batch) = cursor.next_batch().unwrap() {
         let table = batch.table();
         rows.extend((0..table.rows()).map(|row| table.row(row).collect::<Vec<_>>().join("|")));
     }
-    (rows, warnings)
+    rows
+}
+
+fn query_warning_codes(table: &TableFile, parameters: &str) -> Vec<String> {
+    let cursor = table.run(&request(table, parameters)).unwrap();
+    cursor.result_warnings().iter().map(|warning| warning.code.clone()).collect()
+}
+
+const NO_WARNINGS: [&str; 0] = [];
+
+/// Conforms and combines a CSV file of each publisher.
+fn combined_table(definition: &Definition, files: &[(&str, &str)]) -> TableFile {
+    combine_parts(definition, &conformed_parts(definition, files)).0
 }
 
 fn column_of(blank: &Column, cells: impl Iterator<Item = impl AsRef<str>>) -> Column {
@@ -81,8 +97,8 @@ fn column_of(blank: &Column, cells: impl Iterator<Item = impl AsRef<str>>) -> Co
 }
 
 /// A specification with every kind of column, for [`random_cell`].
-fn varied() -> Definition {
-    definition(&json!({"key": ["code", "flag"], "columns": [
+fn definition_with_every_kind() -> Definition {
+    parse_definition(&json!({"key": ["code", "flag"], "columns": [
         {"name": "text", "kind": "text", "meaning": {"totals": ["Åby", "riket"]}},
         {"name": "code", "kind": "code"},
         {"name": "amount", "kind": "number"},
@@ -146,13 +162,13 @@ fn part_source(index: usize) -> Source {
     source(["Provby", "Åvik", "Ekby"][index % 3], index)
 }
 
-fn stored(tables: &[Table]) -> Vec<Part> {
+fn stored_parts(tables: &[Table]) -> Vec<Part> {
     let part = |(index, table)| Part { table: TableFile::of(table), source: part_source(index) };
     tables.iter().enumerate().map(part).collect()
 }
 
 /// Builds the combined table in memory, from the text of every cell.
-fn reference(definition: &Definition, tables: &[Table]) -> Table {
+fn combined_in_memory(definition: &Definition, tables: &[Table]) -> Table {
     let blank = headings::blank_part(definition).unwrap();
     let sources: Vec<Source> = (0..tables.len()).map(part_source).collect();
     let parts = || tables.iter().zip(&sources);
@@ -176,12 +192,12 @@ fn reference(definition: &Definition, tables: &[Table]) -> Table {
 }
 
 /// Merges `parts` random tables of fewer than `rows` rows, and compares the result with
-/// `reference`.
-fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
-    let definition = varied();
+/// `combined_in_memory`.
+fn assert_merge_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
+    let definition = definition_with_every_kind();
     let tables = random_tables(&definition, seed, parts, rows);
-    let (merged, counts) = combined(&definition, &stored(&tables));
-    let expected = TableFile::of(&reference(&definition, &tables));
+    let (merged, counts) = combine_parts(&definition, &stored_parts(&tables));
+    let expected = TableFile::of(&combined_in_memory(&definition, &tables));
     assert!(merged.load().unwrap() == expected.load().unwrap(), "seed {seed}");
     for (ours, theirs) in merged.fields().iter().zip(expected.fields()) {
         let mut ours = ours.clone();
@@ -200,7 +216,11 @@ fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
         "amount__greater=2&_sort_desc=amount&_limit=20",
         "duplicate=true&_sort=text&_limit=20",
     ] {
-        assert_eq!(query(&merged, parameters).0, query(&expected, parameters).0, "seed {seed}");
+        assert_eq!(
+            query_rows(&merged, parameters),
+            query_rows(&expected, parameters),
+            "seed {seed}"
+        );
     }
 
     let marked = expected.run(&expected.request([("duplicate", "true")]).unwrap()).unwrap().total();
@@ -212,16 +232,24 @@ fn assert_equals_reference(seed: u32, parts: u32, rows: u32) -> TableFile {
 #[test]
 fn small_parts_merge_into_the_table_of_their_cells() {
     for seed in 0..60 {
-        assert_equals_reference(seed, 1 + seed * 7 % 13, [3, 60, 400, 20][seed as usize % 7 % 4]);
+        let parts = 1 + seed * 7 % 13;
+        let rows_max = [3, 60, 400, 20][seed as usize % 7 % 4];
+        assert_merge_equals_reference(seed, parts, rows_max);
     }
-    assert_equals_reference(61, 2_000, 6);
+}
+
+#[test]
+fn thousands_of_tiny_parts_merge_into_the_table_of_their_cells() {
+    let [seed, parts, rows_max] = [61, 2_000, 6];
+
+    assert_merge_equals_reference(seed, parts, rows_max);
 }
 
 #[test]
 fn large_parts_merge_into_the_table_of_their_cells() {
     // The amounts take 4, 8 and 16 bytes, and are floats.
     for (seed, parts, rows) in [(5, 7, 4_000), (1, 30, 1_001), (7, 1, 40_000), (3, 7, 4_000)] {
-        let merged = assert_equals_reference(seed, parts, rows);
+        let merged = assert_merge_equals_reference(seed, parts, rows);
         assert!(merged.field("amount").unwrap().column.ranked > PARSED_NUMBERS_MAX, "seed {seed}");
         assert!(merged.field("text").unwrap().facts.distinct > TOTALS_SEARCHED_MAX, "seed {seed}");
     }
@@ -229,13 +257,15 @@ fn large_parts_merge_into_the_table_of_their_cells() {
 
 #[test]
 fn no_parts_give_an_empty_table_with_all_columns() {
-    let (table, counts) = combined(&ledger(), &[]);
-    assert_eq!((table.rows(), counts), (0, Combined::default()));
+    let (table, counts) = combine_parts(&ledger_keyed_by_id(), &[]);
+
+    assert_eq!(table.rows(), 0);
+    assert_eq!(counts, Combined::default());
     let names = table.fields().iter().map(crate::Field::key).collect::<Vec<_>>().join(" ");
     let expected = "source_publisher id supplier amount currency source_agency source_agency_id \
         source_dataset source_file source_edition source_row deviations duplicate";
     assert_eq!(names, expected);
-    assert!(query(&table, "_sort=amount").0.is_empty());
+    assert!(query_rows(&table, "_sort=amount").is_empty());
 }
 
 #[test]
@@ -244,111 +274,168 @@ fn only_repeated_keys_of_one_publisher_are_duplicates() {
     let file = "id;supplier;amount\nA1;Prov;1\nA2;Prov;2\nA1;Test;3\nN/A;Test;4\nN/A;Test;5\n\
         ;Test;6\n;Test;7\n0;Test;8\n0;Test;9\n";
     let later = "id;supplier;amount\nA2;Prov;10\nA3;Prov;11\n";
-    let parts = conformed(&ledger(), &[("Provby", file), ("Åvik", later), ("Provby", later)]);
-    let (table, counts) = combined(&ledger(), &parts);
-    assert_eq!((counts.rows, counts.duplicates), (13, vec![1, 0, 1]));
-    let (rows, _) = query(&table, "duplicate=true&_columns=source_edition,source_row,id");
-    assert_eq!(rows, ["0000|3|A1", "0002|1|A2"]);
+    // A2 is a duplicate only in the later file of the same publisher.
+    let files = [("Provby", file), ("Åvik", later), ("Provby", later)];
+    let definition = ledger_keyed_by_id();
+
+    let (table, counts) = combine_parts(&definition, &conformed_parts(&definition, &files));
+
+    assert_eq!(counts.rows, 13);
+    assert_eq!(counts.duplicates, [1, 0, 1]);
+    let duplicates = query_rows(&table, "duplicate=true&_columns=source_edition,source_row,id");
+    assert_eq!(duplicates, ["0000|3|A1", "0002|1|A2"]);
 }
 
 /// Returns the warnings about sums by publisher, with one more small file beside a large one.
-fn warnings_with(rows: &str) -> Vec<String> {
+fn warnings_with_extra_rows(rows: &str) -> Vec<String> {
     let header = "id;supplier;amount;currency\n";
     let large = format!("{header}A1;Prov AB;90000;SEK\nA2;Bygg Total;70;SEK\n");
     let small = format!("{header}B1;Prov AB;10;SEK\nB2;Test AB;20;SEK\nB3;Test AB;35;SEK\n{rows}");
-    let parts = conformed(&ledger(), &[("Provby", &large), ("Åvik", &small)]);
-    query(&combined(&ledger(), &parts).0, "source_publisher__groupby&amount__sum").1
+    let table = combined_table(&ledger_keyed_by_id(), &[("Provby", &large), ("Åvik", &small)]);
+    query_warning_codes(&table, "source_publisher__groupby&amount__sum")
 }
 
 #[test]
 fn sums_by_publisher_warn_only_of_totals_and_mixed_currencies() {
-    assert_eq!(warnings_with(""), [""; 0]);
-    // The small file's first three amounts add up to 65, so a row of 65 looks like their total.
-    assert_eq!(warnings_with("B4;Delsumma;65;SEK\nB5;Prov AB;7;SEK\n"), ["includes-totals"]);
-    assert_eq!(warnings_with("B4;Prov AB;65;SEK\n"), ["includes-totals"]);
-    assert_eq!(warnings_with("B4;Prov AB;7;EUR\n"), ["mixed-categories"]);
+    // The rows are added to a file whose amounts, all in SEK, add up to 65.
+    let labelled_total = "B4;Delsumma;65;SEK\nB5;Prov AB;7;SEK\n";
+    let unlabelled_total = "B4;Prov AB;65;SEK\n";
+    let other_currency = "B4;Prov AB;7;EUR\n";
+
+    assert_eq!(warnings_with_extra_rows(""), NO_WARNINGS);
+    assert_eq!(warnings_with_extra_rows(labelled_total), ["includes-totals"]);
+    assert_eq!(warnings_with_extra_rows(unlabelled_total), ["includes-totals"]);
+    assert_eq!(warnings_with_extra_rows(other_currency), ["mixed-categories"]);
 }
 
 #[test]
 fn a_stock_is_summed_over_publishers_but_not_over_years() {
-    let definition = definition(&json!({"columns": [
+    let definition = parse_definition(&json!({"columns": [
         {"name": "year", "kind": "number"},
         {"name": "pupils", "kind": "number", "meaning": {"summing": "within_periods"}},
     ]}));
     let file = "year;pupils\n2023;110\n2024;120\n";
-    let table =
-        combined(&definition, &conformed(&definition, &[("Provby", file), ("Åvik", file)])).0;
-    let by_year = query(&table, "year__groupby&pupils__sum");
-    assert_eq!(by_year, (vec!["2023|220".to_owned(), "2024|240".to_owned()], Vec::new()));
-    assert_eq!(query(&table, "source_publisher__groupby&pupils__sum").1, ["sum-over-periods"]);
+
+    let table = combined_table(&definition, &[("Provby", file), ("Åvik", file)]);
+
+    let by_year = "year__groupby&pupils__sum";
+    assert_eq!(query_rows(&table, by_year), ["2023|220", "2024|240"]);
+    assert_eq!(query_warning_codes(&table, by_year), NO_WARNINGS);
+
+    let by_publisher = "source_publisher__groupby&pupils__sum";
+    assert_eq!(query_warning_codes(&table, by_publisher), ["sum-over-periods"]);
+}
+
+fn two_random_tables() -> Vec<Table> {
+    random_tables(&definition_with_every_kind(), 17, 2, 900)
+}
+
+fn with_one_bit_flipped(mut bytes: Vec<u8>, chance: &mut Rand32) -> Vec<u8> {
+    let at = chance.rand_range(0..u32::try_from(bytes.len()).unwrap());
+    bytes[at as usize] ^= 1 << chance.rand_range(0..8);
+    bytes
+}
+
+fn has_sorted_dictionaries(table: &TableFile) -> bool {
+    table.load().unwrap().columns.iter().all(|column| {
+        column.different().is_sorted_by(|one, next| column.compare_cells(one, next).is_lt())
+    })
 }
 
 #[test]
 fn a_damaged_part_gives_an_error_or_a_sound_table() {
-    let definition = varied();
-    let tables = random_tables(&definition, 17, 2, 900);
-    let mut parts = stored(&tables);
-    let sound = tables[1].encode();
+    let definition = definition_with_every_kind();
+    let tables = two_random_tables();
+    let mut parts = stored_parts(&tables);
+    let sound_bytes = tables[1].encode();
     let mut chance = Rand32::new(1);
+
     let mut failures = 0;
-    for _ in 0..150 {
-        let mut bytes = sound.clone();
-        let at = chance.rand_range(0..u32::try_from(bytes.len()).unwrap());
-        bytes[at as usize] ^= 1 << chance.rand_range(0..8);
-        let Ok(table) = open(bytes) else { continue };
-        drop(rows_digest(&table));
-        parts[1].table = table;
+    for attempt in 0..150 {
+        let damaged_bytes = with_one_bit_flipped(sound_bytes.clone(), &mut chance);
+        let Ok(damaged) = open_table(damaged_bytes) else { continue };
+        // The digest may fail, but must not panic.
+        drop(rows_digest(&damaged));
+        parts[1].table = damaged;
+
         let mut out = Vec::new();
-        if combine(&definition, "", &parts, &mut out).is_err() {
-            failures += 1;
-            continue;
-        }
-        for column in &open(out).unwrap().load().unwrap().columns {
-            let is_sorted = |one: &&str, next: &&str| column.compare_cells(one, next).is_lt();
-            assert!(column.different().is_sorted_by(is_sorted), "byte {at}");
+        match combine(&definition, "", &parts, &mut out) {
+            Ok(_) => {
+                assert!(has_sorted_dictionaries(&open_table(out).unwrap()), "attempt {attempt}");
+            }
+            Err(_) => failures += 1,
         }
     }
+
     assert!(failures > 20, "{failures} failures");
-    // The parts do not match another specification either.
-    assert!(matches!(combine(&ledger(), "", &parts, &mut Vec::new()), Err(QueryError::Storage(_))));
+}
+
+#[test]
+fn parts_of_another_specification_give_an_error() {
+    let parts = stored_parts(&two_random_tables());
+
+    let result = combine(&ledger_keyed_by_id(), "", &parts, &mut Vec::new());
+
+    assert!(matches!(result, Err(QueryError::Storage(_))));
+}
+
+/// Returns a part of the ledger whose cells are all empty, so that its rows take no memory.
+fn empty_ledger_with_rows(rows: usize) -> Table {
+    let blank = headings::blank_part(&ledger_keyed_by_id()).unwrap();
+    let empty =
+        |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
+    blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
+}
+
+fn ledger_with_distinct_texts(count: usize, length: usize) -> Table {
+    let blank = headings::blank_part(&ledger_keyed_by_id()).unwrap();
+    let mut table = empty_ledger_with_rows(count);
+    let texts = (0..count).map(|cell| format!("{cell:04}{}", "a".repeat(length - 4)));
+    table.columns[1] = column_of(&blank.columns[1], texts);
+    table
 }
 
 #[test]
 fn the_largest_parts_are_left_out_first() {
-    let definition = ledger();
-    let blank = headings::blank_part(&definition).unwrap();
-    let with_rows = |rows: usize| {
-        let empty =
-            |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
-        blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
-    };
-
+    let definition = ledger_keyed_by_id();
     // The limit is 200 million rows. The last 20 parts have 192 million, so the two largest must
     // go.
     let sizes = [10_000_000, 5, 11_000_000].into_iter().chain([9_600_000; 20]);
-    let mut parts = stored(&sizes.map(with_rows).collect::<Vec<_>>());
+    let mut parts = stored_parts(&sizes.map(empty_ledger_with_rows).collect::<Vec<_>>());
     for (index, part) in parts.iter_mut().enumerate() {
         part.source = source(&format!("Kommun {index}"), index);
     }
-    assert_eq!(fitting(&definition, &parts), [&[false, true, false][..], &[true; 20]].concat());
-    let refused = combine(&definition, "", &parts, &mut Vec::new());
-    assert!(matches!(refused, Err(QueryError::Refused(_))));
 
-    // Much text is accepted, but not a long cell in every file.
-    // The longest cells of all files may add up to 48 MiB.
-    for (cells, length, fit) in [(1_000, 1_000, 60), (1, 1024 * 1024, 48)] {
-        let mut table = with_rows(cells);
-        let texts = (0..cells).map(|cell| format!("{cell:04}{}", "a".repeat(length - 4)));
-        table.columns[1] = column_of(&blank.columns[1], texts);
-        let parts = vec![stored(&[table]).remove(0); 60];
-        assert_eq!(fitting(&definition, &parts).iter().filter(|it| **it).count(), fit);
+    let fits = fitting(&definition, &parts);
+    assert_eq!(fits[..3], [false, true, false]);
+    assert_eq!(fits[3..], [true; 20]);
+
+    let with_all_parts = combine(&definition, "", &parts, &mut Vec::new());
+    assert!(matches!(with_all_parts, Err(QueryError::Refused(_))));
+}
+
+#[test]
+fn much_text_fits_but_the_longest_cells_of_all_files_may_only_add_up_to_48_mib() {
+    let many_short_texts = ledger_with_distinct_texts(1_000, 1_000);
+    let one_text_of_1_mib = ledger_with_distinct_texts(1, 1024 * 1024);
+
+    for (table, fitting_copies) in [(many_short_texts, 60), (one_text_of_1_mib, 48)] {
+        let sixty_copies = vec![stored_parts(&[table]).remove(0); 60];
+
+        let fits = fitting(&ledger_keyed_by_id(), &sixty_copies);
+
+        assert_eq!(fits.iter().filter(|fits| **fits).count(), fitting_copies);
     }
 }
 
 #[test]
 fn the_digest_ignores_order_and_notation_but_no_cell() {
-    let digest = |csv| rows_digest(&conformed(&ledger(), &[("Provby", csv)])[0].table).unwrap();
+    let digest = |csv| {
+        let parts = conformed_parts(&ledger_keyed_by_id(), &[("Provby", csv)]);
+        rows_digest(&parts[0].table).unwrap()
+    };
     let original = digest("id;supplier;amount\nA1;Prov;1 200,50\nA2;Test;3,00\n");
+
     assert_eq!(digest("Amount,ID,Supplier\n3,A2,Test\n1200.5,A1,Prov\n"), original);
     for other in [
         "id;supplier;amount\nA1;Test;1200,50\nA2;Prov;3\n",
@@ -362,26 +449,32 @@ fn the_digest_ignores_order_and_notation_but_no_cell() {
 
 #[test]
 fn a_table_has_as_many_files_as_the_limit_allows() {
-    let definition = ledger();
-    let first = conformed(&definition, &[("Provby", "id;amount\nA1;1,25\n")]).remove(0);
-    let parts = (0..=COMBINED_PARTS_MAX).map(|file| Part {
+    let definition = ledger_keyed_by_id();
+    let first = conformed_parts(&definition, &[("Provby", "id;amount\nA1;1,25\n")]).remove(0);
+    let copy_from_one_of_two_publishers = |file: usize| Part {
         table: first.table.clone(),
         source: source(&format!("Kommun {}", file % 2), file),
-    });
-    let mut parts: PartList = parts.collect();
+    };
+    let mut parts: PartList =
+        (0..=COMBINED_PARTS_MAX).map(copy_from_one_of_two_publishers).collect();
+
     let fits = parts.retain_fitting(&definition);
-    assert_eq!(fits.iter().position(|it| !it), Some(16_000));
+    let first_left_out = fits.iter().position(|fits| !fits);
+    assert_eq!(first_left_out, Some(16_000));
 
     let mut bytes = Vec::new();
     let counts = parts.combine(&definition, "", Cursor::new(Vec::new()), &mut bytes).unwrap();
-    bytes.truncate(bytes.len() - usize::try_from(counts.copies_bytes).unwrap());
-    let (sums, _) = query(&open(bytes).unwrap(), "source_publisher__groupby&amount__sum");
+    let table_bytes = bytes.len() - usize::try_from(counts.copies_bytes).unwrap();
+    let table = open_table(bytes[..table_bytes].to_vec()).unwrap();
+
     // Each publisher has 8,000 files with an amount of 1.25.
+    let sums = query_rows(&table, "source_publisher__groupby&amount__sum");
     assert_eq!(sums, ["Kommun 0|10000.00", "Kommun 1|10000.00"]);
 }
 
-#[test]
-fn the_totals_of_different_files_are_not_parts_of_each_other() {
+/// Combines three files that each end with their total. Two label it "Grand Total", and the last
+/// "Alltihop".
+fn three_files_that_end_with_totals() -> TableFile {
     let file = |label: &str, last: u32| {
         let total = 1_051 + last;
         format!(
@@ -389,33 +482,55 @@ fn the_totals_of_different_files_are_not_parts_of_each_other() {
         )
     };
     let tables = [file("Grand Total", 370), file("Grand Total", 940), file("Alltihop", 85)];
-    let definition = ledger();
+    let definition = ledger_keyed_by_id();
     let blank = headings::blank_part(&definition).unwrap();
     // A specification would leave the totals uncounted, so the cells are copied as they are.
     let as_part = |text: &String| {
         let table = read(text.as_bytes(), Hint::default()).unwrap().remove(0);
         let columns = blank.columns.iter().map(|term| {
             let source = table.column(term.key());
-            column_of(term, (0..table.rows).map(|row| source.map_or("", |it| it.value(row))))
+            column_of(
+                term,
+                (0..table.rows).map(|row| source.map_or("", |column| column.value(row))),
+            )
         });
         blank.with_columns(columns.collect(), table.rows)
     };
-    let merged = combined(&definition, &stored(&tables.each_ref().map(as_part))).0;
+    combine_parts(&definition, &stored_parts(&tables.each_ref().map(as_part))).0
+}
 
-    let sum = merged.run(&merged.request([("amount__sum", "")]).unwrap()).unwrap();
+#[test]
+fn a_sum_of_files_with_totals_advises_leaving_the_labelled_totals_out() {
+    let table = three_files_that_end_with_totals();
+
+    let sum = table.run(&request(&table, "amount__sum")).unwrap();
+
     let remedies = sum.result_warnings().iter().flat_map(|warning| &warning.remedies);
-    let remedies: Vec<_> = remedies.map(|it| (&*it.parameter, &*it.value)).collect();
-    assert_eq!(remedies, [("supplier__differs", "Grand Total")]);
-    for filter in ["supplier__in=Grand Total,Alltihop", "supplier__notin=Grand Total,Alltihop"] {
-        assert_eq!(query(&merged, &format!("amount__sum&{filter}")).1, [""; 0], "{filter}");
-    }
+    let advice: Vec<_> = remedies.map(|remedy| (&*remedy.parameter, &*remedy.value)).collect();
+    assert_eq!(advice, [("supplier__differs", "Grand Total")]);
+}
 
-    let has_last_row = |filter| {
-        let (_, tally) = merged.tally(&merged.request([filter]).unwrap()).unwrap();
+#[test]
+fn the_totals_of_different_files_are_not_parts_of_each_other() {
+    let table = three_files_that_end_with_totals();
+    let only_totals = "amount__sum&supplier__in=Grand Total,Alltihop";
+    let only_parts = "amount__sum&supplier__notin=Grand Total,Alltihop";
+
+    assert_eq!(query_warning_codes(&table, only_totals), NO_WARNINGS);
+    assert_eq!(query_warning_codes(&table, only_parts), NO_WARNINGS);
+}
+
+#[test]
+fn the_tally_shows_which_files_contribute_both_their_last_row_and_others() {
+    // The last row is "Grand Total" in the first two files, and "Alltihop" in the third.
+    let table = three_files_that_end_with_totals();
+    let has_last_row_and_more = |filter| {
+        let (_, tally) = table.tally(&request(&table, filter)).unwrap();
         tally.files.iter().map(|file| file.has_last_row_and_more).collect::<Vec<_>>()
     };
-    assert_eq!(has_last_row(("supplier__differs", "Grand Total")), [false, false, true]);
-    assert_eq!(has_last_row(("supplier", "Grand Total")), [false; 3]);
+
+    assert_eq!(has_last_row_and_more("supplier__differs=Grand Total"), [false, false, true]);
+    assert_eq!(has_last_row_and_more("supplier=Grand Total"), [false; 3]);
 }
 
 #[test]
@@ -423,8 +538,9 @@ fn a_residue_in_one_file_leaves_the_sums_exact() {
     // The long fractions are the rounding residues of floating-point arithmetic.
     let first = "id,supplier,amount\nA1,Prov,168102467.73\nA2,Test,0.30000000000000004\n";
     let second = "id,supplier,amount\nB1,Prov,-3.46945E-18\n";
-    let parts = conformed(&ledger(), &[("Provby", first), ("Åvik", second)]);
-    let (sums, warnings) = query(&combined(&ledger(), &parts).0, "amount__sum");
-    assert_eq!(sums, ["168102468.03"]);
-    assert_eq!(warnings, [""; 0]);
+
+    let table = combined_table(&ledger_keyed_by_id(), &[("Provby", first), ("Åvik", second)]);
+
+    assert_eq!(query_rows(&table, "amount__sum"), ["168102468.03"]);
+    assert_eq!(query_warning_codes(&table, "amount__sum"), NO_WARNINGS);
 }

@@ -152,11 +152,18 @@ mod tests {
             codes.push(code);
         }
         assert!(codes.iter().eq(all));
+
         codes.keep(&[1, 2, 4]);
         assert!(codes.iter().eq([255, 256, 65_536]));
+    }
+
+    #[test]
+    fn a_translation_to_larger_codes_widens_the_list() {
         let mut codes = Codes::default();
         codes.extend_from_slice(&[0, 1]);
+
         codes.translate(&[256, 3], 257);
+
         assert!(codes.iter().eq([256, 3]));
     }
 }

@@ -393,39 +393,59 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_of_uneven_length_take_no_more_than_their_file_allows() {
-        let mut grid = Grid::new(GridBudget::of(1_000));
-        let wide: Vec<(usize, &str)> = (0..COLUMNS_MAX).map(|column| (column, "a")).collect();
-        assert!(grid.add(wide.iter().copied()));
-        let mut rows = 1;
-        while grid.add(wide.iter().copied()) {
+    fn the_grid_of_a_small_file_is_cut_off_after_about_a_million_cells() {
+        let file_bytes = 1_000;
+        let mut grid = Grid::new(GridBudget::of(file_bytes));
+        let widest_row = || (0..COLUMNS_MAX).map(|column| (column, "a"));
+
+        let mut rows = 0;
+        while grid.add(widest_row()) {
             rows += 1;
         }
+
         assert!(grid.is_cut);
+        assert!(rows >= 1);
         assert!(rows * COLUMNS_MAX < 1_100_000, "{rows} rows");
     }
 
     #[test]
     fn spellings_of_one_value_share_its_number() {
         let mut grid = Grid::new(GridBudget::of(100));
-        for text in ["A\u{30a}by", "Åby", "Åby\0 ", "A\u{30a}by"] {
-            grid.add([(0, text), (1, "\0\0")].into_iter());
+        let only_padding = "\0\0";
+        for spelling in ["A\u{30a}by", "Åby", "Åby\0 ", "A\u{30a}by"] {
+            grid.add([(0, spelling), (1, only_padding)].into_iter());
         }
-        let [draft] = grid.drafts.as_slice() else { panic!("padding made a column") };
-        assert_eq!((&draft.codes, draft.values.text.as_str()), (&vec![1; 4].into(), "Åby"));
+
+        let [column] = grid.drafts.as_slice() else { panic!("padding made a column") };
+        assert_eq!(column.codes, vec![1; 4].into());
+        assert_eq!(column.values.text, "Åby");
     }
 
-    #[test]
-    fn row_numbers_count_blank_rows() {
+    fn grid_with_rows_numbered_3_4_8_and_10() -> Grid {
         let mut grid = Grid::new(GridBudget::of(100));
         for index in [2, 3, 7, 9] {
             grid.skip_to(index);
             grid.add([(0, "a")].into_iter());
         }
+        grid
+    }
+
+    #[test]
+    fn row_numbers_count_blank_rows() {
+        let grid = grid_with_rows_numbered_3_4_8_and_10();
+
         assert_eq!([0, 1, 2, 3].map(|row| grid.row_number(row)), [3, 4, 8, 10]);
-        let rows = [1, 3, 4, 5, 8, 9, 10, 11, usize::MAX].map(|number| grid.row_from(number));
-        let expected = [Some(0), Some(0), Some(1), Some(2), Some(2), Some(3), Some(3), None, None];
-        assert_eq!(rows, expected);
+    }
+
+    #[test]
+    fn the_number_of_a_blank_row_leads_to_the_next_filled_one() {
+        let grid = grid_with_rows_numbered_3_4_8_and_10();
+
+        for (number, index) in [(1, 0), (3, 0), (4, 1), (5, 2), (8, 2), (9, 3), (10, 3)] {
+            assert_eq!(grid.row_from(number), Some(index), "{number}");
+        }
+        assert_eq!(grid.row_from(11), None);
+        assert_eq!(grid.row_from(usize::MAX), None);
     }
 
     #[test]
@@ -434,7 +454,10 @@ mod tests {
         for cells in [&["a"][..], &["", " "], &["b", "c"]] {
             grid.add(cells.iter().copied().enumerate());
         }
-        assert_eq!((grid.rows, grid.below_gaps.as_slice(), grid.width), (2, &[1][..], 2));
+
+        assert_eq!(grid.rows, 2);
+        assert_eq!(grid.width, 2);
+        assert_eq!(grid.below_gaps, [1]);
         assert_eq!(grid.text(1, 0), "b");
         assert_eq!(grid.text(0, 1), "", "a space in an empty row is no value");
     }

@@ -509,7 +509,7 @@ fn is_season(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn kind(name: &str, values: &[&str]) -> Kind {
+    fn kind_of(name: &str, values: &[&str]) -> Kind {
         let mut tally = Tally::default();
         for value in values {
             tally.add(value, None, 1);
@@ -519,41 +519,77 @@ mod tests {
     }
 
     #[test]
-    fn most_values_and_the_name_decide_the_kind() {
-        assert_eq!(kind("Antal", &["1 234", "5,5", "..", ""]), Kind::Number);
-        assert_eq!(kind("Kommun", &["1480", "0114"]), Kind::Code);
-        assert_eq!(kind("Kommunkod", &["1480", "1481"]), Kind::Code);
-        assert_eq!(kind("SNI-kod", &["62.010", "47.111"]), Kind::Code);
-        assert_eq!(kind("Näring", &["62.010", "01.110"]), Kind::Code);
-        assert_eq!(kind("Kvot", &["1,5", "#DIVISION/0!", "#N/A", "####"]), Kind::Number);
-        assert_eq!(kind("Andel", &["12 %", "0,5"]), Kind::Text);
-        assert_eq!(kind("Organisationsnummer för köpare", &["1", "2"]), Kind::Code);
-        assert_eq!(kind("station_id", &["1", "2"]), Kind::Code);
-        assert_eq!(kind("CodiceIstat", &["6003", "6004"]), Kind::Code);
-        assert_eq!(kind("Wind direction (code)", &["1", "2"]), Kind::Code);
-        assert_eq!(kind("Gatunummer", &["1", "2", "2B"]), Kind::Text);
-        assert_eq!(kind("Diarienr", &["2024-11", "2024-12", "2024-13"]), Kind::Text);
-        assert_eq!(kind("Period", &["2010-11", "2011-12", "2012-13"]), Kind::Text);
-        assert_eq!(kind("Period", &["2010-10", "2010-11"]), Kind::Date);
-        assert_eq!(kind("Framtid", &["1", "2"]), Kind::Number);
-        assert_eq!(kind("Dag", &["2024-01-31", "20240201"]), Kind::Date);
-        assert_eq!(kind("Belopp", &["20240131", "20240201", "20249999"]), Kind::Number);
-        assert_eq!(kind("Klar", &["Ja", "NEJ", ""]), Kind::Boolean);
-        assert_eq!(kind("Plats", &["POINT (13.1 55.6)", "Polygon((0 0,1 1))"]), Kind::Geometry);
-        assert_eq!(
-            kind("Plats", &["POINT (1 2)", "POINT EMPTY", "CURVEPOLYGON()"]),
-            Kind::Geometry
-        );
-        assert_eq!(kind("Dag", &["2025-03-01Z", "2025-03-02+01:00"]), Kind::Date);
-        assert_eq!(kind("Plats", &["Pointe (norr)"]), Kind::Text);
-        assert_eq!(kind("Antal", &["1", "2", "två"]), Kind::Number);
-        assert_eq!(kind("Antal", &["1", "två"]), Kind::Text);
-        assert_eq!(kind("Halt", &["<0,5", "<0,5", "0,7"]), Kind::Number);
-        assert_eq!(kind("Tom", &["", ".."]), Kind::Text);
+    fn missing_values_and_spreadsheet_errors_leave_a_column_of_numbers() {
+        assert_eq!(kind_of("Antal", &["1 234", "5,5", "..", ""]), Kind::Number);
+        assert_eq!(kind_of("Kvot", &["1,5", "#DIVISION/0!", "#N/A", "####"]), Kind::Number);
     }
 
     #[test]
-    fn a_declared_kind_holds_if_the_cells_fit_it() {
+    fn odd_cells_leave_a_column_of_numbers_only_if_they_are_few_or_are_bounds() {
+        assert_eq!(kind_of("Antal", &["1", "2", "två"]), Kind::Number);
+        assert_eq!(kind_of("Antal", &["1", "två"]), Kind::Text);
+        assert_eq!(kind_of("Halt", &["<0,5", "<0,5", "0,7"]), Kind::Number);
+        assert_eq!(kind_of("Andel", &["12 %", "0,5"]), Kind::Text);
+    }
+
+    #[test]
+    fn a_leading_zero_makes_numbers_codes() {
+        assert_eq!(kind_of("Kommun", &["1480", "0114"]), Kind::Code);
+        assert_eq!(kind_of("Näring", &["62.010", "01.110"]), Kind::Code);
+    }
+
+    #[test]
+    fn a_word_for_a_code_in_the_name_makes_numbers_codes() {
+        assert_eq!(kind_of("Kommunkod", &["1480", "1481"]), Kind::Code);
+        assert_eq!(kind_of("SNI-kod", &["62.010", "47.111"]), Kind::Code);
+        assert_eq!(kind_of("Organisationsnummer för köpare", &["1", "2"]), Kind::Code);
+        assert_eq!(kind_of("station_id", &["1", "2"]), Kind::Code);
+        assert_eq!(kind_of("CodiceIstat", &["6003", "6004"]), Kind::Code);
+        assert_eq!(kind_of("Wind direction (code)", &["1", "2"]), Kind::Code);
+    }
+
+    #[test]
+    fn a_name_that_only_ends_in_id_is_no_code() {
+        assert_eq!(kind_of("Framtid", &["1", "2"]), Kind::Number);
+    }
+
+    #[test]
+    fn a_house_number_with_a_letter_makes_its_column_text() {
+        assert_eq!(kind_of("Gatunummer", &["1", "2", "2B"]), Kind::Text);
+    }
+
+    #[test]
+    fn values_are_dates_only_if_all_can_be() {
+        assert_eq!(kind_of("Diarienr", &["2024-11", "2024-12", "2024-13"]), Kind::Text);
+        assert_eq!(kind_of("Period", &["2010-11", "2011-12", "2012-13"]), Kind::Text);
+        assert_eq!(kind_of("Period", &["2010-10", "2010-11"]), Kind::Date);
+        assert_eq!(kind_of("Dag", &["2024-01-31", "20240201"]), Kind::Date);
+        assert_eq!(kind_of("Belopp", &["20240131", "20240201", "20249999"]), Kind::Number);
+        assert_eq!(kind_of("Dag", &["2025-03-01Z", "2025-03-02+01:00"]), Kind::Date);
+    }
+
+    #[test]
+    fn yes_and_no_are_booleans() {
+        assert_eq!(kind_of("Klar", &["Ja", "NEJ", ""]), Kind::Boolean);
+    }
+
+    #[test]
+    fn well_known_text_is_a_geometry_but_a_similar_name_is_not() {
+        assert_eq!(kind_of("Plats", &["POINT (13.1 55.6)", "Polygon((0 0,1 1))"]), Kind::Geometry);
+        assert_eq!(
+            kind_of("Plats", &["POINT (1 2)", "POINT EMPTY", "CURVEPOLYGON()"]),
+            Kind::Geometry
+        );
+        assert_eq!(kind_of("Plats", &["Pointe (norr)"]), Kind::Text);
+    }
+
+    #[test]
+    fn a_column_without_values_is_text() {
+        assert_eq!(kind_of("Tom", &["", ".."]), Kind::Text);
+    }
+
+    #[test]
+    fn a_declared_kind_holds_unless_the_cell_plainly_has_another() {
         for (value, declared, expected) in [
             ("1480", Kind::Code, Kind::Code),
             ("1480", Kind::Date, Kind::Number),
@@ -563,7 +599,10 @@ mod tests {
             let mut tally = Tally::default();
             tally.add(value, None, 1);
             let heading = Heading { declared: Some(declared), ..Heading::default() };
-            assert_eq!(tally.infer(&heading, Clues::default(), Stated::default()).kind, expected);
+
+            let inferred = tally.infer(&heading, Clues::default(), Stated::default());
+
+            assert_eq!(inferred.kind, expected, "{value} as {declared:?}");
         }
     }
 }

@@ -384,14 +384,21 @@ mod tests {
     fn the_quick_test_passes_every_text_that_has_a_candidate() {
         let mut parts = vec!["1", "12", "12", "121", "1212", "121212", "12-12-12", " 121 212"];
         parts.extend(["-", "-", " ", " ", "–", "+", ".", "/", "E+", "9", "%20", "x", "\n"]);
+        let digits_min = 7;
+
         let mut found = 0;
         let mut ruled_out = 0;
         for text in crate::text::bytes::random_texts(&parts, 9, 100_000) {
-            let has_candidate = candidates(&text).next().is_some();
-            assert!(may_have_candidates(&text, 7) || !has_candidate, "{text:?}");
-            found += usize::from(has_candidate);
-            ruled_out += usize::from(!may_have_candidates(&text, 7));
+            let passes = may_have_candidates(&text, digits_min);
+            if candidates(&text).next().is_some() {
+                assert!(passes, "{text:?}");
+                found += 1;
+            }
+            ruled_out += usize::from(!passes);
         }
-        assert!(found > 10_000 && ruled_out > 10_000, "{found} and {ruled_out}");
+
+        // Both outcomes must be common, or the test would prove little.
+        assert!(found > 10_000, "{found}");
+        assert!(ruled_out > 10_000, "{ruled_out}");
     }
 }

@@ -87,12 +87,19 @@ mod tests {
     #[test]
     fn a_number_in_several_runs_is_found_wherever_a_piece_ends() {
         let number = "<si><r><t>19121212</t></r><r><t>-1212</t></r></si>";
-        for before in (PIECE_BYTES - number.len() - 5..=PIECE_BYTES).step_by(5) {
-            let xml = format!("<si><t>{}</t></si>{number}<si/>", "x".repeat(before - 16));
+        let tag_bytes = "<si><t></t></si>".len();
+
+        // The XML is read in pieces, and the first of them ends at different places in the number.
+        for offset in (PIECE_BYTES - number.len() - 5..=PIECE_BYTES).step_by(5) {
+            let filler = "x".repeat(offset - tag_bytes);
+            let xml = format!("<si><t>{filler}</t></si>{number}<si/>");
             let mut tally = Tally::default();
+
             let outcome = search(xml.as_bytes(), Dialect::OfficeOpenXml, &mut tally);
-            assert!(!outcome.is_broken && !outcome.is_split);
-            assert_eq!(tally.finish().len(), 1, "{before}");
+
+            assert!(!outcome.is_broken);
+            assert!(!outcome.is_split);
+            assert_eq!(tally.finish().len(), 1, "{offset}");
         }
     }
 

@@ -412,17 +412,22 @@ mod tests {
     fn a_sieve_holds_back_only_texts_that_change_nothing() {
         // These have lost the leading zeros of 000101-1238 and 001010-1236.
         let parts = ["1011238", "10101236", "pnr", "ssn ", "F", "1", "12", "-", " ", "1212"];
-        let mut found = 0;
+
+        let mut short_numbers_found = 0;
         for text in crate::text::bytes::random_texts(&parts, 4, 3_000) {
             for name in ["Fakturanr", "Personnummer", "Text"] {
                 let mut tally = Tally::default();
                 tally.add_sifted(&text, Field { name, ..Field::default() }, 0);
-                let is_unchanged = tally.hits.is_empty() && tally.groups.is_empty();
-                assert!(Sieve::of(name).passes(&text) || is_unchanged, "{name}: {text:?}");
-                found += usize::from(text.len() <= 10 && !tally.hits.is_empty());
+
+                if !Sieve::of(name).passes(&text) {
+                    assert!(tally.hits.is_empty(), "{name}: {text:?}");
+                    assert!(tally.groups.is_empty(), "{name}: {text:?}");
+                }
+                short_numbers_found += usize::from(text.len() <= 10 && !tally.hits.is_empty());
             }
         }
-        assert!(found > 100, "{found} short numbers");
+
+        assert!(short_numbers_found > 100, "{short_numbers_found} short numbers");
     }
 
     #[test]

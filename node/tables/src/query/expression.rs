@@ -92,7 +92,11 @@ mod tests {
     use crate::store::scan::Scan;
     use crate::{Hint, read};
 
-    fn matching(file: &str, pattern: &str, bytes_max: usize) -> Option<Vec<u32>> {
+    /// A limit on the size of an expression that leaves only the automaton to run it.
+    const ONLY_AUTOMATON: usize = 0;
+
+    /// Returns the codes of the first column's values that match, or `None` for a refusal.
+    fn matching_values(file: &str, pattern: &str, bytes_max: usize) -> Option<Vec<u32>> {
         let tables = read(file.as_bytes(), Hint::default()).unwrap();
         let scan = Scan::in_memory(&tables[0]);
         let cells = scan.column(0).unwrap();
@@ -104,17 +108,19 @@ mod tests {
     fn the_automaton_finds_the_same_values() {
         let file = "Text;Antal\nF12x;1\nÅby 2024;2\n2025;3\nfax;4\n";
         for pattern in [r"\d{2}$", "(?i)F.*x", "^(2024|2025)$", "^Å"] {
-            let expected = matching(file, pattern, EXPRESSION_BYTES_MAX);
-            assert!(expected.as_ref().is_some_and(|codes| (1..4).contains(&codes.len())));
-            assert_eq!(matching(file, pattern, 0), expected, "{pattern}");
+            let expected = matching_values(file, pattern, EXPRESSION_BYTES_MAX).unwrap();
+            assert!((1..4).contains(&expected.len()), "some but not all values match {pattern}");
+
+            assert_eq!(matching_values(file, pattern, ONLY_AUTOMATON), Some(expected), "{pattern}");
         }
     }
 
     #[test]
     fn an_expression_with_too_many_states_is_refused() {
-        let row = |row: u64| format!("x{:b};1\n", row.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-        let file = format!("Text;Antal\n{}", (0..5_000).map(row).collect::<String>());
-        assert_eq!(matching(&file, "1[01]{30}y", 0), None);
-        assert_eq!(matching(&file, "1[01]{3}y", 0), Some(Vec::new()));
+        let random_bits = |row: u64| format!("x{:b};1\n", row.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let file = format!("Text;Antal\n{}", (0..5_000).map(random_bits).collect::<String>());
+
+        assert_eq!(matching_values(&file, "1[01]{30}y", ONLY_AUTOMATON), None);
+        assert_eq!(matching_values(&file, "1[01]{3}y", ONLY_AUTOMATON), Some(Vec::new()));
     }
 }

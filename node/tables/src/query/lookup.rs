@@ -51,14 +51,29 @@ mod tests {
     use super::*;
     use crate::{Hint, read};
 
-    #[test]
-    fn totals_typed_values_and_the_last_row_are_found() {
+    fn three_places_and_a_total() -> TableFile {
         let file = "Ort;Antal\nÅviken;1\nTotalt;6\nAlsjön;2\nEkudden;3\n";
-        let table = TableFile::of(&read(file.as_bytes(), Hint::default()).unwrap()[0]);
+        TableFile::of(&read(file.as_bytes(), Hint::default()).unwrap()[0])
+    }
+
+    #[test]
+    fn the_possible_totals_of_an_existing_column_are_found() {
+        let table = three_places_and_a_total();
+
         assert_eq!(table.possible_totals("Ort").unwrap(), ["Totalt"]);
+        assert!(table.possible_totals("Län").is_err());
+    }
+
+    #[test]
+    fn a_typed_value_is_found_in_any_case_but_only_whole() {
+        let table = three_places_and_a_total();
+
         assert_eq!(table.find_value("Ort", " åVIKEN").unwrap().as_deref(), Some("Åviken"));
         assert_eq!(table.find_value("Ort", "Åvik").unwrap(), None);
-        assert_eq!(table.last_row().unwrap(), ["Ekudden", "3"]);
-        assert!(table.possible_totals("Län").is_err());
+    }
+
+    #[test]
+    fn the_last_row_is_found() {
+        assert_eq!(three_places_and_a_total().last_row().unwrap(), ["Ekudden", "3"]);
     }
 }

@@ -165,20 +165,28 @@ mod tests {
     use super::*;
     use crate::{Hint, read};
 
-    fn table(csv: &str) -> TableFile {
+    fn stored_table(csv: &str) -> TableFile {
         TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0])
     }
 
     #[test]
-    fn names_are_kept_and_other_cells_are_not() {
+    fn names_of_places_and_firms_are_searchable() {
         for name in ["Ön", "Skolgatan 23", "Möbler & Miljö AB", "2480 Umeå", "Hotels.example"] {
             assert!(is_name(name), "{name}");
         }
+    }
+
+    #[test]
+    fn codes_dates_links_and_personal_details_are_not_searchable() {
         let others = "B|12 st|KS-2023-17|ABC123|17 May 2024|N/A|https://provby.example/a|\
             WWW.provby.example|anna@provby.example|Anna Prov 121212-1212|Ring 070-174 06 05|a\nbcd";
         for other in others.split('|') {
             assert!(!is_name(other), "{other}");
         }
+    }
+
+    #[test]
+    fn long_texts_are_not_searchable() {
         assert!(is_name(&"å".repeat(VALUE_CHARS_MAX)));
         assert!(!is_name(&"å".repeat(VALUE_CHARS_MAX + 1)));
         assert!(!is_name(&"ord ".repeat(VALUE_WORDS_MAX + 1)));
@@ -186,32 +194,43 @@ mod tests {
 
     #[test]
     fn a_value_has_the_rows_that_its_filter_returns() {
-        let file = table(
+        let file = stored_table(
             "Plats;Dag;Halt;Kod\nÅviken;2024-06-01;1;0164\n\" Åviken \";2024-06-02;2;0164\n\
              åviken;2024-06-03;3;0020\nAlsjön;2024-06-04;4;0020\n;2024-06-05;5;0020\n",
         );
-        let found = values(core::slice::from_ref(&file), 1_000).unwrap();
-        assert_eq!(found.len(), 1);
-        assert_eq!((found[0].values.len(), &found[0].values[0]), (3, &("Åviken".to_owned(), 2)));
-        for (value, rows) in &found[0].values {
-            let request = file.request([(found[0].column.as_str(), value.as_str())]).unwrap();
+
+        let columns = values(core::slice::from_ref(&file), 1_000).unwrap();
+
+        // Spaces around a name do not make it another value, but its case does.
+        let [places] = &columns[..] else { panic!("only one column has names: {columns:?}") };
+        assert_eq!(places.values.len(), 3);
+        assert_eq!(places.values[0], ("Åviken".to_owned(), 2));
+        for (value, rows) in &places.values {
+            let request = file.request([(places.column.as_str(), value.as_str())]).unwrap();
             assert_eq!(file.run(&request).unwrap().total(), *rows as usize, "{value}");
         }
     }
 
     #[test]
     fn columns_share_the_budget_and_keep_their_most_frequent_values() {
+        // There are 900 firms, 1,000 texts and 3 committees. Firm 999 has 101 rows.
         let mut csv = "Firma;Text;Nämnd;Belopp\n".to_owned();
         for row in 0..1_000 {
             let firm = if row % 10 == 0 { 999 } else { row };
             writeln!(csv, "Firma {firm:03};Varor {row:03};Nämnd {};{row}", row % 3).unwrap();
         }
-        let tables = [table(&csv), table("Plats;Halt\nÅviken;1\nAlsjön;2\n")];
-        let found = values(&tables, 2_000).unwrap();
-        let sizes: Vec<_> = found.iter().map(|it| (it.table, it.values.len())).collect();
-        assert_eq!(sizes, [(0, 37), (0, 38), (0, 3), (1, 2)]);
-        assert_eq!(found[0].values[0], ("Firma 999".to_owned(), 101));
-        assert!(found.iter().map(ColumnValues::cost_bytes).sum::<usize>() <= 2_000);
+        let tables = [stored_table(&csv), stored_table("Plats;Halt\nÅviken;1\nAlsjön;2\n")];
+        let budget_bytes = 2_000;
+
+        let columns = values(&tables, budget_bytes).unwrap();
+
+        // The small columns are whole, and the two large ones share the rest of the budget.
+        let tables_and_sizes: Vec<_> =
+            columns.iter().map(|column| (column.table, column.values.len())).collect();
+        assert_eq!(tables_and_sizes, [(0, 37), (0, 38), (0, 3), (1, 2)]);
+        assert_eq!(columns[0].values[0], ("Firma 999".to_owned(), 101));
+        assert!(columns.iter().map(ColumnValues::cost_bytes).sum::<usize>() <= budget_bytes);
+
         assert_eq!(values(&tables, 0).unwrap(), []);
     }
 }

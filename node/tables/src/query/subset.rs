@@ -155,11 +155,11 @@ mod tests {
     use crate::query::sort::WINDOW;
     use crate::{Hint, read};
 
-    fn stored(file: &str) -> TableFile {
+    fn stored_table(file: &str) -> TableFile {
         TableFile::of(&read(file.as_bytes(), Hint::default()).unwrap()[0])
     }
 
-    fn places(mut reader: Cursor) -> Vec<u32> {
+    fn row_numbers(mut reader: Cursor) -> Vec<u32> {
         let mut places = Vec::new();
         while let Some(batch) = reader.next_batch().unwrap() {
             places.extend(batch.places());
@@ -167,23 +167,45 @@ mod tests {
         places
     }
 
-    #[test]
-    fn spellings_of_one_number_are_equal() {
-        let file = stored("Plats;Halt\na;1,50\nb;10\nc;1,5\nd;\ne;100\nf;10,0\n");
+    const ASCENDING_TIES: bool = false;
+    const DESCENDING_TIES: bool = true;
+
+    /// Rows 0 and 2 have the number 1.5, rows 1 and 5 have 10, row 4 has 100, and row 3 has none.
+    const NUMBERS_IN_TWO_SPELLINGS: &str = "Plats;Halt\na;1,50\nb;10\nc;1,5\nd;\ne;100\nf;10,0\n";
+
+    const fn ascending(column: &str) -> SortColumn<'_> {
+        SortColumn::new(column, false, false)
+    }
+
+    const fn descending(column: &str) -> SortColumn<'_> {
+        SortColumn::new(column, true, false)
+    }
+
+    fn sorted_rows(file: &TableFile, sort: &[SortColumn<'_>], ties_descend: bool) -> Vec<u32> {
         let all = file.matching_rows(&Query::default()).unwrap();
-        for (descends, missing_first, ties_descend, expected) in [
-            (false, false, false, [0, 2, 1, 5, 4, 3]),
-            (true, false, true, [4, 5, 1, 2, 0, 3]),
-            (true, true, false, [3, 4, 1, 5, 0, 2]),
-        ] {
-            let sort = [SortColumn::new("Halt", descends, missing_first)];
-            let reader = file.read_rows(all.clone(), &["Plats"], (&sort, ties_descend), 0..9);
-            assert_eq!(places(reader.unwrap()), expected);
-        }
-        let sort = [SortColumn::new("Halt", false, false), SortColumn::new("Plats", true, false)];
-        let by_both = file.read_rows(all.clone(), &["Plats"], (&sort, false), 0..9);
-        assert_eq!(places(by_both.unwrap()), [2, 0, 5, 1, 4, 3]);
+        row_numbers(file.read_rows(all, &["Plats"], (sort, ties_descend), 0..9).unwrap())
+    }
+
+    #[test]
+    fn spellings_of_one_number_are_ties_in_a_sort() {
+        // Rows 0 and 2 have the number 1.5, rows 1 and 5 have 10, row 4 has 100, and row 3 has none.
+        let file = stored_table(NUMBERS_IN_TWO_SPELLINGS);
+        let missing_first = SortColumn { missing_first: true, ..descending("Halt") };
+        let then_by_place = [ascending("Halt"), descending("Plats")];
+
+        assert_eq!(sorted_rows(&file, &[ascending("Halt")], ASCENDING_TIES), [0, 2, 1, 5, 4, 3]);
+        assert_eq!(sorted_rows(&file, &[descending("Halt")], DESCENDING_TIES), [4, 5, 1, 2, 0, 3]);
+        assert_eq!(sorted_rows(&file, &[missing_first], ASCENDING_TIES), [3, 4, 1, 5, 0, 2]);
+        assert_eq!(sorted_rows(&file, &then_by_place, ASCENDING_TIES), [2, 0, 5, 1, 4, 3]);
+    }
+
+    #[test]
+    fn only_the_first_spelling_of_a_number_is_a_distinct_row() {
+        let file = stored_table(NUMBERS_IN_TWO_SPELLINGS);
+        let all = file.matching_rows(&Query::default()).unwrap();
+
         let distinct = file.distinct_rows(&all, &["Halt"]).unwrap();
+
         assert_eq!(distinct, file.numbered_rows([0..2, 3..5]));
     }
 
@@ -194,21 +216,25 @@ mod tests {
         for row in 0..count {
             writeln!(text, "a;{}", row % 7).unwrap();
         }
-        let file = stored(&text);
+        let file = stored_table(&text);
         let rows = file.numbered_rows([0..5, 9..u32::MAX]);
-        let by_amount = [SortColumn::new("Halt", true, false)];
-        for (sort, ties_descend) in [(&by_amount[..], true), (&[], true), (&[], false)] {
-            let mut expected: Vec<u32> = (0..5).chain(9..count).collect();
-            if ties_descend {
-                expected.reverse();
-            }
-            if !sort.is_empty() {
-                expected.sort_by_key(|row| 6 - row % 7);
-            }
+
+        let forwards: Vec<u32> = (0..5).chain(9..count).collect();
+        let backwards: Vec<u32> = forwards.iter().rev().copied().collect();
+        let mut largest_first = backwards.clone();
+        largest_first.sort_by_key(|row| core::cmp::Reverse(row % 7));
+
+        for (sort, ties, all_rows) in [
+            (&[descending("Halt")][..], DESCENDING_TIES, largest_first),
+            (&[], DESCENDING_TIES, backwards),
+            (&[], ASCENDING_TIES, forwards),
+        ] {
             for page in [3..usize::MAX, WINDOW + 10..WINDOW + 20] {
-                let wanted = &expected[page.start..page.end.min(expected.len())];
-                let reader = file.read_rows(rows.clone(), &[], (sort, ties_descend), page);
-                assert_eq!(places(reader.unwrap()), wanted);
+                let expected = &all_rows[page.start..page.end.min(all_rows.len())];
+
+                let cursor = file.read_rows(rows.clone(), &[], (sort, ties), page).unwrap();
+
+                assert_eq!(row_numbers(cursor), expected);
             }
         }
     }

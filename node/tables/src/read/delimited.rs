@@ -596,7 +596,7 @@ mod tests {
 
     use super::*;
 
-    fn rows(text: &str, delimiter: u8) -> Vec<Vec<String>> {
+    fn read_rows(text: &str, delimiter: u8) -> Vec<Vec<String>> {
         let mut reader = Rows::new(text, Syntax::new(Some(delimiter.into())));
         let mut cells = Vec::new();
         let mut rows = Vec::new();
@@ -611,40 +611,47 @@ mod tests {
         let text = "a; b ;\"c;\"\"d\"\"\"\r\n\"två\nrader\";;\r\u{feff}x;5\" rör;\"5\" rör\" \n";
         let expected: [&[&str]; 3] =
             [&["a", " b ", "c;\"d\""], &["två\nrader", "", ""], &["x", "5\" rör", "5\" rör"]];
-        assert_eq!(rows(text, b';'), expected);
+        assert_eq!(read_rows(text, b';'), expected);
+    }
+
+    /// Returns whether the fast path reads the first cell. If so, the general path must agree with it.
+    fn assert_fast_path_agrees(text: &str, syntax: Syntax) -> bool {
+        let state =
+            |rows: &Rows<'_>| (rows.at, rows.line, rows.has_open_quote, rows.has_stray_quote);
+        let mut fast = Rows::new(text, syntax);
+        let mut general = Rows::new(text, syntax);
+        let Some(cell) = fast.plain() else {
+            assert_eq!(fast.at, 0, "{text:?} {syntax:?}");
+            return false;
+        };
+        assert_eq!(cell, general.cell(), "{text:?} {syntax:?}");
+        assert_eq!(state(&fast), state(&general), "{text:?} {syntax:?}");
+        true
     }
 
     #[test]
     fn plain_cells_are_read_as_by_the_general_rules() {
         let parts = ["a", "å", "\"", "\"", ";", ";", " ", "\n", "\r", "\\", "=", "¦", "§", "\0"];
-        let syntaxes = [Some(';'), Some('¦'), Some(' '), Some('\\'), None].map(|delimiter| {
-            [false, true]
-                .map(|backslash_escapes| Syntax { backslash_escapes, ..Syntax::new(delimiter) })
-        });
-        let state =
-            |rows: &Rows<'_>| (rows.at, rows.line, rows.has_open_quote, rows.has_stray_quote);
-        let mut compared = 0;
+
+        let mut quoted_cells = 0;
         for text in crate::text::bytes::random_texts(&parts, 10, 10_000) {
-            for syntax in syntaxes.into_iter().flatten() {
-                let mut fast = Rows::new(&text, syntax);
-                let mut general = Rows::new(&text, syntax);
-                let Some(cell) = fast.plain() else {
-                    assert_eq!(fast.at, 0, "{text:?} {syntax:?}");
-                    continue;
-                };
-                assert_eq!(cell, general.cell(), "{text:?} {syntax:?}");
-                assert_eq!(state(&fast), state(&general), "{text:?} {syntax:?}");
-                compared += usize::from(text.starts_with('"'));
+            for delimiter in [Some(';'), Some('¦'), Some(' '), Some('\\'), None] {
+                for backslash_escapes in [false, true] {
+                    let syntax = Syntax { backslash_escapes, ..Syntax::new(delimiter) };
+                    let took_fast_path = assert_fast_path_agrees(&text, syntax);
+                    quoted_cells += usize::from(took_fast_path && text.starts_with('"'));
+                }
             }
         }
-        assert!(compared > 1_000, "{compared} quoted cells");
+
+        assert!(quoted_cells > 1_000, "{quoted_cells} quoted cells");
     }
 
     /// As programs write them that have never heard of doubling.
     #[test]
     fn quotation_marks_inside_may_stand_alone() {
         let text = "\"sa \"hej\" och \"hej då\"\";\"x\"\n1;2\n";
-        assert_eq!(rows(text, b';'), [["sa \"hej\" och \"hej då\"", "x"], ["1", "2"]]);
+        assert_eq!(read_rows(text, b';'), [["sa \"hej\" och \"hej då\"", "x"], ["1", "2"]]);
     }
 
     #[test]
@@ -653,9 +660,11 @@ mod tests {
         for number in 0..5_000 {
             writeln!(text, "{number};ok").unwrap();
         }
-        assert_eq!(rows(&text, b';').len(), 5_001);
+        assert_eq!(read_rows(&text, b';').len(), 5_001);
+
+        // A quoted cell far below does not close it either.
         text.push_str("5001;\"ok\"\n");
-        let rows = rows(&text, b';');
+        let rows = read_rows(&text, b';');
         assert_eq!(rows.len(), 5_002);
         assert_eq!(rows[5_001], ["5001", "ok"]);
     }

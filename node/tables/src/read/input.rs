@@ -167,44 +167,91 @@ mod tests {
 
     use crate::{Hint, PrivacyCheck, check_privacy, read, read_input};
 
-    /// Reads and checks a file in both ways. Returns whether it was never in memory, and its findings.
-    fn compare(file: &[u8]) -> (bool, usize) {
-        let input = Input { piece_bytes: 3_001, ..Input::new(&file, file.len()) };
-        let tables = read_input(&input, Hint::default(), &[]);
-        assert!(tables.is_ok() && tables == read(file, Hint::default()));
-        let report = PrivacyCheck::start(&input, "a", Some(&[])).finish(&tables);
-        assert_eq!(report, check_privacy(file, "a", &tables));
-        (input.is_streamed(), report.findings.len())
+    /// The outcome of reading a file in pieces.
+    #[derive(Debug, PartialEq, Eq)]
+    struct Outcome {
+        /// Whether the whole file was never in memory.
+        is_streamed: bool,
+        findings: usize,
     }
 
+    const STREAMED_WITHOUT_FINDINGS: Outcome = Outcome { is_streamed: true, findings: 0 };
+
+    /// Reads and checks a file in small pieces, and compares that with doing so in one piece.
+    fn read_in_pieces_and_whole(file: &[u8]) -> Outcome {
+        let input = Input { piece_bytes: 3_001, ..Input::new(&file, file.len()) };
+        let tables = read_input(&input, Hint::default(), &[]);
+        assert!(tables.is_ok());
+        assert_eq!(tables, read(file, Hint::default()));
+        let report = PrivacyCheck::start(&input, "a", Some(&[])).finish(&tables);
+        assert_eq!(report, check_privacy(file, "a", &tables));
+        Outcome { is_streamed: input.is_streamed(), findings: report.findings.len() }
+    }
+
+    fn ledger_with_late_swedish_letters() -> String {
+        ledger(|row| if row > 4_000 { "Färg på skåp" } else { "Penna" })
+    }
+
+    /// Returns 5,000 rows, in which `text` gives the last cell.
     fn ledger(text: impl Fn(u32) -> &'static str) -> String {
         let line = |row: u32| format!("{row};{},50;{}\r\n", row * 37 % 1_000, text(row));
         format!("Fakturor\r\n\r\nnr;belopp;text\r\n{}", (0..5_000).map(line).collect::<String>())
     }
 
     #[test]
-    fn a_file_in_pieces_gives_the_same_table_and_findings() {
-        let late = ledger(|row| if row > 4_000 { "Färg på skåp" } else { "Penna" });
-        for file in [
-            ledger(|_| "\"Två\r\nrader; \"\"citat\"\"\""),
-            ledger(|row| if row % 2_400 == 99 { "\"öppen" } else { "Köp" }),
-            format!("\u{feff}# En kommentar\n{late}\u{1a}"),
-            late.trim_end().to_owned(),
-        ] {
-            assert_eq!(compare(file.as_bytes()), (true, 0), "{file:.80}");
-        }
-        assert_eq!(compare(&encoding_rs::WINDOWS_1252.encode(&late).0), (true, 0));
-        assert_eq!(
-            compare(format!("{late}\r\nAttest: pnr 121212-\r\n1212\r\n").as_bytes()),
-            (true, 1)
-        );
+    fn quoted_cells_are_read_the_same_in_pieces() {
+        let with_line_breaks = ledger(|_| "\"Två\r\nrader; \"\"citat\"\"\"");
+        let with_unclosed_quotes = ledger(|row| if row % 2_400 == 99 { "\"öppen" } else { "Köp" });
 
-        let table = crate::TableFile::of(&read(late.as_bytes(), Hint::default()).unwrap()[0]);
+        for file in [with_line_breaks, with_unclosed_quotes] {
+            assert_eq!(
+                read_in_pieces_and_whole(file.as_bytes()),
+                STREAMED_WITHOUT_FINDINGS,
+                "{file:.80}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_start_end_and_encoding_of_a_file_are_read_the_same_in_pieces() {
+        let text = ledger_with_late_swedish_letters();
+        let with_marks_and_comment = format!("\u{feff}# En kommentar\n{text}\u{1a}");
+        let without_final_line_break = text.trim_end();
+        let in_windows_1252 = encoding_rs::WINDOWS_1252.encode(&text).0;
+
+        for file in [
+            with_marks_and_comment.as_bytes(),
+            without_final_line_break.as_bytes(),
+            &in_windows_1252,
+        ] {
+            assert_eq!(read_in_pieces_and_whole(file), STREAMED_WITHOUT_FINDINGS);
+        }
+    }
+
+    #[test]
+    fn an_identity_number_below_the_table_is_found_in_pieces() {
+        let file = ledger_with_late_swedish_letters() + "\r\nAttest: pnr 121212-\r\n1212\r\n";
+
+        assert_eq!(
+            read_in_pieces_and_whole(file.as_bytes()),
+            Outcome { is_streamed: true, findings: 1 }
+        );
+    }
+
+    fn export_parquet(csv: &str, metadata: &[(&str, String)]) -> Vec<u8> {
+        let table = crate::TableFile::of(&read(csv.as_bytes(), Hint::default()).unwrap()[0]);
         let rows = table.run(&table.request([("_limit", "5000")]).unwrap()).unwrap();
+        crate::Export::at_once(rows, crate::ExportFormat::Parquet, metadata, 1 << 20)
+            .unwrap()
+            .unwrap()
+    }
+
+    #[test]
+    fn an_identity_number_in_parquet_metadata_is_found_in_pieces() {
         let metadata = [("note", format!("{} pnr 19121212-1212", "x".repeat(30_000)))];
-        let parquet =
-            crate::Export::at_once(rows, crate::ExportFormat::Parquet, &metadata, 1 << 20);
-        assert_eq!(compare(&parquet.unwrap().unwrap()), (true, 1));
+        let file = export_parquet(&ledger_with_late_swedish_letters(), &metadata);
+
+        assert_eq!(read_in_pieces_and_whole(&file), Outcome { is_streamed: true, findings: 1 });
     }
 
     #[test]
@@ -212,13 +259,18 @@ mod tests {
         let utf8 = ledger(|_| "Färg på skåp");
         let mixed = [utf8.as_bytes(), &encoding_rs::WINDOWS_1252.encode(&utf8).0].concat();
         let escaped = ledger(|row| if row == 4_000 { r#""a \"b\"; c""# } else { "Köp" });
-        assert_eq!([compare(&mixed), compare(escaped.as_bytes())], [(false, 0); 2]);
+
+        let read_whole = Outcome { is_streamed: false, findings: 0 };
+        assert_eq!(read_in_pieces_and_whole(&mixed), read_whole);
+        assert_eq!(read_in_pieces_and_whole(escaped.as_bytes()), read_whole);
     }
 
     #[test]
     fn a_failed_read_is_reported() {
         let file = ledger(|_| "Köp").into_bytes();
         let input = Input::new(&file, file.len() + 1);
-        assert!(read_input(&input, Hint::default(), &[]).is_err() && input.finish().is_err());
+
+        assert!(read_input(&input, Hint::default(), &[]).is_err());
+        assert!(input.finish().is_err());
     }
 }

@@ -368,7 +368,7 @@ mod tests {
         super::read(file, &Dialects::default()).map(|mut tables| tables.remove(0))
     }
 
-    fn rows(file: &str) -> Vec<String> {
+    fn header_and_rows(file: &str) -> Vec<String> {
         let table = read(file).unwrap();
         let names = table.columns().iter().map(crate::Column::name).collect::<Vec<_>>().join("|");
         let rows = (0..table.rows()).map(|row| table.row(row).collect::<Vec<_>>().join("|"));
@@ -378,10 +378,13 @@ mod tests {
     #[test]
     fn objects_become_rows_verbatim() {
         let list = r#"[{"å":"a\nb","b":1.50},{"b":null,"c":{"d":[1]}},7]"#;
-        assert_eq!(rows(list), ["å|b|c", "a\nb|1.50|", "||{\"d\":[1]}"]);
-        assert_eq!(rows(r#"[["a","b"],[1,"x"],[2,"y"]]"#), ["a|b", "1|x", "2|y"]);
-        assert_eq!(rows("{\"a\":1}\n{\"a\":2}\n"), ["a", "1", "2"]);
-        assert_eq!(rows(r#"{"antal":2,"results":[{"a":1},{"a":true}]}"#), ["a", "1", "true"]);
+        assert_eq!(header_and_rows(list), ["å|b|c", "a\nb|1.50|", "||{\"d\":[1]}"]);
+        assert_eq!(header_and_rows(r#"[["a","b"],[1,"x"],[2,"y"]]"#), ["a|b", "1|x", "2|y"]);
+        assert_eq!(header_and_rows("{\"a\":1}\n{\"a\":2}\n"), ["a", "1", "2"]);
+        assert_eq!(
+            header_and_rows(r#"{"antal":2,"results":[{"a":1},{"a":true}]}"#),
+            ["a", "1", "true"]
+        );
     }
 
     #[test]
@@ -393,18 +396,23 @@ mod tests {
             r#"{"columns":[{"code":"A","text":"a"},{"code":"B","text":"b"},{"code":"C","text":"c"}],
                 "comments":[],"data":[{"key":["1","x"],"values":[""]}]}"#,
         ] {
-            assert_eq!(rows(file), ["a|b|c", "1|x|"], "{file}");
+            assert_eq!(header_and_rows(file), ["a|b|c", "1|x|"], "{file}");
         }
     }
 
     #[test]
-    fn places_are_a_column() {
-        let file = r#"{"type":"FeatureCollection","name":"Badplatser","crs":{"type":"name",
-            "properties":{"name":"urn:ogc:def:crs:EPSG::3006"}},"features":[{"type":"Feature","id":"x",
-            "properties":{"kod":"03"},"geometry":{"type":"Point","coordinates":[674032.10,6580822]}}]}"#;
-        let point = r#"{"type":"Point","coordinates":[674032.10,6580822]}"#;
-        assert_eq!(rows(file), ["id|kod|geometry".to_owned(), format!("x|03|{point}")]);
+    fn a_feature_collection_has_its_geometries_in_a_column() {
+        let file = r#"{
+            "type": "FeatureCollection", "name": "Badplatser",
+            "crs": {"type": "name", "properties": {"name": "urn:ogc:def:crs:EPSG::3006"}},
+            "features": [{"type": "Feature", "id": "x", "properties": {"kod": "03"},
+                "geometry": {"type":"Point","coordinates":[674032.10,6580822]}}]
+        }"#;
+
         let table = read(file).unwrap();
+
+        let point = r#"{"type":"Point","coordinates":[674032.10,6580822]}"#;
+        assert_eq!(header_and_rows(file), ["id|kod|geometry".to_owned(), format!("x|03|{point}")]);
         assert_eq!(table.title(), Some("Badplatser"));
         assert_eq!(table.column("geometry").unwrap().kind(), crate::Kind::Geometry);
         assert!(table.notes()[0].english.contains("3006"), "{:?}", table.notes());

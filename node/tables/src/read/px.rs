@@ -232,45 +232,58 @@ fn no_data() -> Refusal {
 mod tests {
     use super::*;
 
-    const HEAD: &str = "CHARSET=\"ANSI\";\nLANGUAGE=\"sv\";\nTITLE=\"Folkmängd efter \"\n\"kommun\";\n\
+    const TWO_TOWNS_IN_TWO_YEARS: &str = "CHARSET=\"ANSI\";\nLANGUAGE=\"sv\";\nTITLE=\"Folkmängd efter \"\n\"kommun\";\n\
         TITLE[en]=\"Population\";\nCONTENTS=\"Folkmängd\";\nUNITS=\"antal\";\nSTUB=\"kommun\";\nHEADING=\"år\";\n\
         VALUES(\"kommun\")=\"Provby\",\"Exempelby; norra\";\nCODES(\"kommun\")=\"01\",\"02\";\n\
         VALUES(\"år\")=\"2023\",\"2024\";\nNOTE(\"kommun\")=\"Påhittade.\";\nCONTACT=\"Anna \"Anki\" Ek\";\n";
 
-    fn rows(table: &Table) -> Vec<String> {
+    fn data_rows(table: &Table) -> Vec<String> {
         (0..table.rows()).map(|row| table.row(row).collect::<Vec<_>>().join("|")).collect()
     }
 
     #[test]
-    fn each_number_has_a_row_with_all_that_it_is_about() {
-        let table = read(&format!("{HEAD}DATA=\n1 2\n\"..\" 4;\n")).unwrap();
+    fn each_number_gets_a_row_with_its_labels() {
+        let table = read(&format!("{TWO_TOWNS_IN_TWO_YEARS}DATA=\n1 2\n\"..\" 4;\n")).unwrap();
+
         let expected = [
             "Provby|2023|1",
             "Provby|2024|2",
             "Exempelby; norra|2023|..",
             "Exempelby; norra|2024|4",
         ];
-        assert_eq!(rows(&table), expected);
+        assert_eq!(data_rows(&table), expected);
+        assert_eq!(table.notes(), []);
+    }
+
+    #[test]
+    fn keywords_give_the_title_the_unit_and_descriptions() {
+        let table = read(&format!("{TWO_TOWNS_IN_TWO_YEARS}DATA=\n1 2\n\"..\" 4;\n")).unwrap();
+
         assert_eq!(table.title(), Some("Folkmängd efter kommun"));
-        let column = table.column("Folkmängd").unwrap();
-        assert_eq!((column.unit(), column.kind()), (Some("antal"), crate::Kind::Number));
+        assert_eq!(table.column("Folkmängd").unwrap().unit(), Some("antal"));
+        assert_eq!(table.column("Folkmängd").unwrap().kind(), crate::Kind::Number);
         assert_eq!(table.column("kommun").unwrap().description(), Some("Påhittade."));
-        assert!(table.notes().is_empty(), "{:?}", table.notes());
     }
 
     #[test]
     fn combinations_may_be_left_out() {
-        let table = read(&format!("{HEAD}KEYS(\"kommun\")=CODES;\nDATA=\n\"02\",3 4;")).unwrap();
-        assert_eq!(rows(&table), ["Exempelby; norra|2023|3", "Exempelby; norra|2024|4"]);
+        let table =
+            read(&format!("{TWO_TOWNS_IN_TWO_YEARS}KEYS(\"kommun\")=CODES;\nDATA=\n\"02\",3 4;"))
+                .unwrap();
+        assert_eq!(data_rows(&table), ["Exempelby; norra|2023|3", "Exempelby; norra|2024|4"]);
         assert!(table.notes().is_empty(), "{:?}", table.notes());
     }
 
     #[test]
-    fn a_file_that_was_cut_off_says_so() {
+    fn too_few_or_too_many_numbers_for_four_cells_get_a_note() {
         for data in ["1 2 3", "1 2 3 4 5", ""] {
-            let table = read(&format!("{HEAD}DATA=\n{data}")).unwrap();
+            let table = read(&format!("{TWO_TOWNS_IN_TWO_YEARS}DATA=\n{data}")).unwrap();
             assert_eq!(table.notes().len(), 1, "{data}: {:?}", table.notes());
         }
+    }
+
+    #[test]
+    fn a_file_without_variables_is_refused() {
         assert!(read("CHARSET=\"ANSI\";DATA=1 2;").is_err());
     }
 }

@@ -363,7 +363,8 @@ mod tests {
     use super::*;
     use crate::{Hint, read};
 
-    fn metadata(counts: &[(&str, usize)]) -> String {
+    /// Describes a table with so many values of each variable, from "1000" on. `Tid` is its time.
+    fn metadata_with_counts(counts: &[(&str, usize)]) -> String {
         let variables: Vec<_> = counts
             .iter()
             .map(|(code, count)| {
@@ -375,52 +376,75 @@ mod tests {
         json!({ "title": "Folkmängd", "variables": variables }).to_string()
     }
 
-    fn taken(counts: &[(&str, usize)], cells_max: u64) -> Vec<usize> {
-        let plan = Plan::new(metadata(counts).as_bytes(), cells_max).unwrap();
-        plan.chosen.iter().map(|one| one.extent.taken).collect()
+    fn plan_within(counts: &[(&str, usize)], cells_max: u64) -> Plan {
+        Plan::new(metadata_with_counts(counts).as_bytes(), cells_max).unwrap()
+    }
+
+    /// Returns how many values of each variable a plan takes.
+    fn values_taken(counts: &[(&str, usize)], cells_max: u64) -> Vec<usize> {
+        plan_within(counts, cells_max).chosen.iter().map(|variable| variable.extent.taken).collect()
+    }
+
+    fn parse_query(query: &str) -> Value {
+        serde_json::from_str(query).unwrap()
+    }
+
+    fn read_table(file: &[u8]) -> crate::Table {
+        read(file, Hint::default()).unwrap().remove(0)
     }
 
     #[test]
     fn the_newest_periods_are_taken_with_everything_else() {
         let table = [("Region", 312), ("Kon", 2), ("Tid", 55)];
-        assert_eq!(taken(&table, 100_000), [312, 2, 55]);
-        assert_eq!(taken(&table, 10_000), [312, 2, 16]);
-        assert_eq!(taken(&table, 624), [312, 2, 1]);
+        assert_eq!(values_taken(&table, 100_000), [312, 2, 55]);
+        assert_eq!(values_taken(&table, 10_000), [312, 2, 16]);
+        assert_eq!(values_taken(&table, 624), [312, 2, 1]);
     }
 
     #[test]
     fn an_undeclared_time_variable_is_found_by_its_labels() {
-        let table = |years: [&str; 3]| {
-            let variables = json!([
+        let oldest_first = ["2022", "2023", "2024"];
+        let newest_first = ["2024", "2023", "2022"];
+        for (years, codes_of_two_newest) in [(oldest_first, ["1", "2"]), (newest_first, ["0", "1"])]
+        {
+            let metadata = json!({ "variables": [
                 { "code": "Postnummer", "text": "postnummer", "values": ["18231", "18232"] },
                 { "code": "År", "text": "år", "values": ["0", "1", "2"], "valueTexts": years },
-            ]);
-            Plan::new(json!({ "variables": variables }).to_string().as_bytes(), 4).unwrap()
-        };
-        for (years, newest) in
-            [(["2022", "2023", "2024"], ["1", "2"]), (["2024", "2023", "2022"], ["0", "1"])]
-        {
-            assert_eq!(table(years).chosen[1].values, newest, "{years:?}");
+            ] });
+            let cells_max = 4;
+
+            let plan = Plan::new(metadata.to_string().as_bytes(), cells_max).unwrap();
+
+            assert_eq!(plan.chosen[1].values, codes_of_two_newest, "{years:?}");
+            assert_eq!(plan.chosen[0].extent.periods, None, "postcodes are no periods");
         }
-        assert_eq!(table(["2024", "2023", "2022"]).chosen[0].extent.periods, None);
     }
 
     #[test]
     fn an_oversized_period_is_cut_evenly() {
         let table = [("Region", 312), ("Alder", 101), ("Kon", 2), ("Tid", 55)];
-        assert_eq!(taken(&table, 10_000), [70, 70, 2, 1]);
-        assert_eq!(taken(&table, 1), [1, 1, 1, 1]);
-        assert_eq!(taken(&[("Region", 300)], 7), [7], "there need not be a time");
+
+        assert_eq!(values_taken(&table, 10_000), [70, 70, 2, 1]);
+        assert_eq!(values_taken(&table, 1), [1, 1, 1, 1]);
+        assert_eq!(values_taken(&[("Region", 300)], 7), [7], "there need not be a time");
+    }
+
+    #[test]
+    fn a_plan_never_has_more_cells_than_its_limit() {
+        let table = [("Region", 312), ("Alder", 101), ("Kon", 2), ("Tid", 55)];
+
         for cells_max in 1..400 {
-            let cells: usize = taken(&table, cells_max).iter().product();
+            let cells: usize = values_taken(&table, cells_max).iter().product();
             assert!(cells <= usize::try_from(cells_max).unwrap(), "{cells_max}: {cells}");
         }
     }
 
     #[test]
     fn the_query_lists_values_only_for_truncated_variables() {
-        let plan = Plan::new(metadata(&[("Kon", 2), ("Tid", 5)]).as_bytes(), 4).unwrap();
-        let question: serde_json::Value = serde_json::from_str(&plan.question()).unwrap();
+        // The five periods are 1000 to 1004, and the limit leaves room for two of them.
+        let cells_max = 4;
+        let plan = plan_within(&[("Kon", 2), ("Tid", 5)], cells_max);
+
         let expected = json!({
             "query": [
                 { "code": "Kon", "selection": { "filter": "all", "values": ["*"] } },
@@ -428,7 +452,7 @@ mod tests {
             ],
             "response": { "format": "px" },
         });
-        assert_eq!(question, expected);
+        assert_eq!(parse_query(&plan.question()), expected);
     }
 
     #[test]
@@ -444,15 +468,18 @@ mod tests {
                     "label": { "2024": "2024", "2025": "2025", "2026": "2026" } } },
             },
         });
-        let plan = Plan::new(metadata.to_string().as_bytes(), 4).unwrap();
-        let question: serde_json::Value = serde_json::from_str(&plan.question()).unwrap();
+        let cells_max = 4;
+
+        let plan = Plan::new(metadata.to_string().as_bytes(), cells_max).unwrap();
+
         let expected = json!({ "selection": [
             { "variableCode": "Kon", "valueCodes": ["*"] },
             { "variableCode": "Tid", "valueCodes": ["2025", "2026"] },
         ] });
-        assert_eq!(question, expected);
-        let periods = Some(("2025".to_owned(), "2026".to_owned()));
-        assert_eq!((&*plan.chosen[1].name, &plan.chosen[1].extent.periods), ("år", &periods));
+        assert_eq!(parse_query(&plan.question()), expected);
+        let time = &plan.chosen[1];
+        assert_eq!(time.name, "år");
+        assert_eq!(time.extent.periods, Some(("2025".to_owned(), "2026".to_owned())));
     }
 
     #[test]
@@ -465,118 +492,182 @@ mod tests {
         }
     }
 
-    const ANSWER: &str = "CHARSET=\"ANSI\";\r\nAXIS-VERSION=\"2010\";\r\nCODEPAGE=\"iso-8859-1\";\r\n\
+    const RESPONSE_OF_TWO_SEXES_AND_PERIODS: &str = "CHARSET=\"ANSI\";\r\nAXIS-VERSION=\"2010\";\r\nCODEPAGE=\"iso-8859-1\";\r\n\
         LANGUAGE=\"sv\";\r\nCREATION-DATE=\"20260103 08:15\";\r\nTITLE=\"Folkmängd\";\r\n\
         CONTENTS=\"Folkmängd\";\r\nSTUB=\"kon\";\r\nHEADING=\"tid\";\r\n\
         VALUES(\"kon\")=\"män\",\"kvinnor\";\r\nVALUES(\"tid\")=\"1003\",\"1004\";\r\n\
         NOTEX(\"kon\")=\"Juridiskt kön.\";\r\nDATA=\r\n1 2\r\n3 4;\r\n";
 
-    #[test]
-    fn the_same_data_gives_the_same_file_with_its_extent() {
-        let plan = Plan::new(metadata(&[("Kon", 2), ("Tid", 5)]).as_bytes(), 4).unwrap();
-        let (old, _, _) = encoding_rs::WINDOWS_1252.encode(ANSWER);
-        let file = plan.file(&old, "https://a.example/T").unwrap();
-        let later = ANSWER.replace("20260103", "20260104");
-        assert_eq!(plan.file(later.as_bytes(), "https://a.example/T").unwrap(), file);
+    fn plan_for_both_sexes_in_two_of_five_periods() -> Plan {
+        plan_within(&[("Kon", 2), ("Tid", 5)], 4)
+    }
 
-        let tables = read(&file, Hint::default()).unwrap();
-        let table = &tables[0];
+    #[test]
+    fn the_file_depends_on_neither_the_encoding_nor_the_date_of_the_response() {
+        let plan = plan_for_both_sexes_in_two_of_five_periods();
+        let in_windows_1252 = encoding_rs::WINDOWS_1252.encode(RESPONSE_OF_TWO_SEXES_AND_PERIODS).0;
+        let a_day_later = RESPONSE_OF_TWO_SEXES_AND_PERIODS.replace("20260103", "20260104");
+
+        let first = plan.file(&in_windows_1252, "https://a.example/T").unwrap();
+        let second = plan.file(a_day_later.as_bytes(), "https://a.example/T").unwrap();
+
+        assert_eq!(first, second);
+    }
+
+    #[test]
+    fn the_file_states_which_part_of_the_table_it_has() {
+        let plan = plan_for_both_sexes_in_two_of_five_periods();
+
+        let file =
+            plan.file(RESPONSE_OF_TWO_SEXES_AND_PERIODS.as_bytes(), "https://a.example/T").unwrap();
+
+        let expected =
+            ["kon = Kon: alla 2\nJuridiskt kön.", "tid = Tid: 1003–1004, de senaste 2 av 5"];
+        assert_eq!(column_descriptions(&file), expected);
+        let table = read_table(&file);
         assert_eq!(table.row(3).collect::<Vec<_>>(), ["kvinnor", "1004", "4"]);
-        let said = |name: &str| table.column(name).unwrap().description().unwrap().to_owned();
-        assert_eq!(said("kon"), "Kon: alla 2\nJuridiskt kön.");
-        assert_eq!(said("tid"), "Tid: 1003–1004, de senaste 2 av 5");
         let notes = format!("{:?}", table.notes());
         assert!(notes.contains("en del av tabellen. Hela finns på https://a.example/T"), "{notes}");
+    }
+
+    #[test]
+    fn an_error_response_gives_no_file() {
+        let plan = plan_for_both_sexes_in_two_of_five_periods();
+
         assert_eq!(plan.file(b"{\"error\": \"Parameter error\"}", ""), None);
     }
 
-    fn descriptions(file: &[u8]) -> Vec<String> {
+    fn column_descriptions(file: &[u8]) -> Vec<String> {
         let tables = read(file, Hint::default()).unwrap();
         let described =
             |column: &crate::Column| Some(format!("{} = {}", column.name(), column.description()?));
         tables[0].columns().iter().filter_map(described).collect()
     }
 
-    #[test]
-    fn a_second_language_becomes_the_default_and_its_part_is_declared() {
-        let metadata = metadata(&[("Kon", 2), ("Tid", 5)]);
+    /// Plans both sexes in two of five periods, by metadata that names them "sex" and "year".
+    fn plan_in_english() -> Plan {
+        let metadata = metadata_with_counts(&[("Kon", 2), ("Tid", 5)]);
         let metadata = metadata.replace("\"kon\"", "\"sex\"").replace("\"tid\"", "\"year\"");
-        let plan = Plan::new(metadata.as_bytes(), 4).unwrap();
+        Plan::new(metadata.as_bytes(), 4).unwrap()
+    }
+
+    #[test]
+    fn the_language_of_the_metadata_becomes_the_default_of_a_bilingual_response() {
         let english = "TITLE[en]=\"Population\";\r\nSTUB[en]=\"sex\";\r\nHEADING[en]=\"year\";\r\n\
             VALUES[en](\"sex\")=\"men\",\r\n\"women\";\r\nVALUES[en](\"year\")=\"1003\",\"1004\";\r\nDATA=";
-        let answer = ANSWER.replace("DATA=", english);
-        let file = plan.file(answer.as_bytes(), "https://a.example/en/T").unwrap();
+        let swedish_and_english = RESPONSE_OF_TWO_SEXES_AND_PERIODS.replace("DATA=", english);
+
+        let file = plan_in_english()
+            .file(swedish_and_english.as_bytes(), "https://a.example/en/T")
+            .unwrap();
+
         let expected =
             ["sex = Kon: all 2\nJuridiskt kön.", "year = Tid: 1003–1004, the newest 2 of 5"];
-        assert_eq!(descriptions(&file), expected);
-        let table = read(&file, Hint::default()).unwrap().remove(0);
+        assert_eq!(column_descriptions(&file), expected);
+        let table = read_table(&file);
         assert_eq!(table.title(), Some("Population"));
         assert_eq!(table.row(3).collect::<Vec<_>>(), ["women", "1004", "4"]);
-        assert!(String::from_utf8(file).unwrap().contains("VALUES[sv](\"kon\")=\"män\""));
+        let text = String::from_utf8(file).unwrap();
+        assert!(text.contains("VALUES[sv](\"kon\")=\"män\""), "Swedish is kept as a translation");
+    }
 
-        // Without a translation, the variables are found by position.
-        let file = plan.file(ANSWER.as_bytes(), "https://a.example/en/T").unwrap();
-        assert_eq!(descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
+    #[test]
+    fn without_a_translation_variables_are_found_by_position() {
+        let only_swedish = RESPONSE_OF_TWO_SEXES_AND_PERIODS.as_bytes();
+
+        let file = plan_in_english().file(only_swedish, "https://a.example/en/T").unwrap();
+
+        assert_eq!(column_descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
     }
 
     #[test]
     fn variables_are_found_by_code_in_any_order() {
-        let metadata = metadata(&[("Tid", 5), ("Kon", 2)]).replace("\"text\":\"", "\"text\":\"x");
+        let metadata =
+            metadata_with_counts(&[("Tid", 5), ("Kon", 2)]).replace("\"text\":\"", "\"text\":\"x");
         let codes = "VARIABLECODE(\"kon\")=\"Kon\";\r\nVARIABLECODE(\"tid\")=\"Tid\";\r\nDATA=";
         let plan = Plan::new(metadata.as_bytes(), 4).unwrap();
-        let file = plan.file(ANSWER.replace("DATA=", codes).as_bytes(), "").unwrap();
-        assert_eq!(descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
+        let file = plan
+            .file(RESPONSE_OF_TWO_SEXES_AND_PERIODS.replace("DATA=", codes).as_bytes(), "")
+            .unwrap();
+        assert_eq!(column_descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
     }
 
     #[test]
     fn a_response_with_fewer_values_than_requested_is_a_part() {
-        let plan = Plan::new(metadata(&[("Kon", 3), ("Tid", 2)]).as_bytes(), 100).unwrap();
-        let file = plan.file(ANSWER.as_bytes(), "").unwrap();
-        assert!(descriptions(&file)[0].starts_with("kon = Kon: de första 2 av 3"));
+        let plan =
+            Plan::new(metadata_with_counts(&[("Kon", 3), ("Tid", 2)]).as_bytes(), 100).unwrap();
+        let file = plan.file(RESPONSE_OF_TWO_SEXES_AND_PERIODS.as_bytes(), "").unwrap();
+        assert!(column_descriptions(&file)[0].starts_with("kon = Kon: de första 2 av 3"));
         assert!(String::from_utf8(file).unwrap().contains("en del av tabellen"));
     }
 
-    #[test]
-    fn omitted_values_are_counted_or_declared_as_uncounted() {
-        let metadata = br#"{"title": "x", "variables": [
+    const METADATA_WITHOUT_PERIODS: &[u8] = br#"{"title": "x", "variables": [
             {"code": "Kon", "text": "kon", "values": ["1", "2"]},
             {"code": "Tid", "text": "tid", "time": true}]}"#;
-        let selections = |query: &str| {
-            let query: Value = serde_json::from_str(query).unwrap();
-            [0, 1].map(|at| query["query"][at]["selection"].clone())
-        };
-        let all = json!({ "filter": "all", "values": ["*"] });
-        let [query] = &counting_queries(metadata)[..] else { panic!("one query is expected") };
-        assert_eq!(selections(query), [json!({ "filter": "item", "values": ["1"] }), all.clone()]);
-        assert_eq!(count_values(metadata, 0, ANSWER.as_bytes()), Some(2));
-        assert_eq!(count_values(metadata, 1, ANSWER.as_bytes()), None);
 
-        let top = |count: &str| json!({ "filter": "top", "values": [count] });
-        for (count, cells_max, selection, extent) in [
-            (Some(2), 4, all.clone(), "alla 2"),
-            (Some(1500), 4, top("2"), "de senaste 2 av 1500"),
-            (None, 4, top("2"), "de senaste 2 av fler än 2"),
-            (None, 10, top("5"), "alla 2"),
+    /// Returns the selections of `Kon` and `Tid` in a query.
+    fn selections(query: &str) -> [Value; 2] {
+        [0, 1].map(|at| parse_query(query)["query"][at]["selection"].clone())
+    }
+
+    fn select(filter: &str, value: &str) -> Value {
+        json!({ "filter": filter, "values": [value] })
+    }
+
+    #[test]
+    fn omitted_values_are_counted_by_a_query_for_one_value_of_the_other_variables() {
+        let queries = counting_queries(METADATA_WITHOUT_PERIODS);
+        assert_eq!(queries.len(), 1);
+        assert_eq!(selections(&queries[0]), [select("item", "1"), select("all", "*")]);
+
+        let response = RESPONSE_OF_TWO_SEXES_AND_PERIODS.as_bytes();
+        let [first_query, missing_query] = [0, 1];
+        assert_eq!(count_values(METADATA_WITHOUT_PERIODS, first_query, response), Some(2));
+        assert_eq!(count_values(METADATA_WITHOUT_PERIODS, missing_query, response), None);
+    }
+
+    #[test]
+    fn unlisted_periods_are_selected_and_described_by_their_count_if_it_is_known() {
+        // Each period has two cells, and the response always has the periods 1003 and 1004.
+        for (period_count, cells_max, selected_periods, extent) in [
+            (Some(2), 4, select("all", "*"), "alla 2"),
+            (Some(1500), 4, select("top", "2"), "de senaste 2 av 1500"),
+            (None, 4, select("top", "2"), "de senaste 2 av fler än 2"),
+            (None, 10, select("top", "5"), "alla 2"),
         ] {
-            let plan = Plan::with_counts(metadata, cells_max, &[count]).unwrap();
-            assert_eq!(selections(&plan.question()), [all.clone(), selection]);
-            let described = descriptions(&plan.file(ANSWER.as_bytes(), "").unwrap()).remove(1);
-            assert_eq!(described, format!("tid = Tid: 1003–1004, {extent}"));
-            let read = Extent::read(&described["tid = ".len()..]).unwrap();
-            assert_eq!(read.words(true), extent);
+            let plan =
+                Plan::with_counts(METADATA_WITHOUT_PERIODS, cells_max, &[period_count]).unwrap();
+            assert_eq!(selections(&plan.question()), [select("all", "*"), selected_periods]);
+
+            let file = plan.file(RESPONSE_OF_TWO_SEXES_AND_PERIODS.as_bytes(), "").unwrap();
+            let description = format!("Tid: 1003–1004, {extent}");
+            assert_eq!(column_descriptions(&file)[1], format!("tid = {description}"));
+
+            let is_swedish = true;
+            assert_eq!(Extent::read(&description).unwrap().words(is_swedish), extent);
         }
     }
 
     #[test]
     fn an_extent_is_parsed_from_its_description() {
-        let plan = Plan::new(metadata(&[("Region", 30), ("Tid", 5)]).as_bytes(), 20).unwrap();
-        let whole = Plan::new(metadata(&[("Region", 30), ("Tid", 5)]).as_bytes(), 999).unwrap();
-        for one in plan.chosen.iter().chain(&whole.chosen) {
+        let truncated = plan_within(&[("Region", 30), ("Tid", 5)], 20);
+        let whole = plan_within(&[("Region", 30), ("Tid", 5)], 999);
+
+        for variable in truncated.chosen.iter().chain(&whole.chosen) {
             for is_swedish in [true, false] {
-                let said = one.extent.describe(is_swedish);
-                assert_eq!(Extent::read(&said).as_ref(), Some(&one.extent), "{said}");
+                let description = variable.extent.describe(is_swedish);
+
+                assert_eq!(
+                    Extent::read(&description).as_ref(),
+                    Some(&variable.extent),
+                    "{description}"
+                );
             }
         }
+    }
+
+    #[test]
+    fn other_descriptions_are_no_extent() {
         for other in ["", "Folkmängd den 31 december", "Obs: alla", "Region: de nya 3 av 4"] {
             assert_eq!(Extent::read(other), None, "{other}");
         }

@@ -292,32 +292,54 @@ pub(crate) fn dos(byte: u8) -> char {
 mod tests {
     use super::*;
 
-    fn text(bytes: &[u8]) -> String {
+    fn decoded(bytes: &[u8]) -> String {
         decode(bytes).unwrap().text.into_owned()
     }
 
+    const WORDS: &str = "Räksmörgås på ön";
+
     #[test]
-    fn letters_come_out_right_from_every_encoding() {
-        let word = "Räksmörgås på ön";
-        let wide = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
-            word.encode_utf16().flat_map(order).collect()
-        };
-        assert_eq!(text(word.as_bytes()), word);
-        assert_eq!(text(&[b"\xef\xbb\xbf", word.as_bytes()].concat()), word);
-        assert_eq!(text(&wide(u16::to_le_bytes)), word);
-        assert_eq!(text(&wide(u16::to_be_bytes)), word);
-        assert_eq!(text(&[&b"\xff\xfe"[..], &wide(u16::to_le_bytes)].concat()), word);
-        let widest: Vec<u8> =
-            word.chars().flat_map(|letter| u32::from(letter).to_le_bytes()).collect();
-        assert_eq!(text(&[&b"\xff\xfe\0\0"[..], &widest].concat()), word);
-        assert_eq!(text(b"R\xe4ksm\xf6rg\xe5s p\xe5 \xf6n \x96 5 \x80"), format!("{word} – 5 €"));
-        assert_eq!(text(b"R\x8aksm\x9arg\x8cs p\x8c \x9an"), word);
-        assert_eq!(text(b"R\x84ksm\x94rg\x86s p\x86 \x94n"), word);
-        assert_eq!(text(b"p\x86 20 \xf8C, \xff 5 \xab"), "på 20 °C, \u{a0} 5 ½");
-        assert_eq!(
-            text(b"CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"\xd0iauliai\""),
-            "CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"Šiauliai\""
-        );
+    fn utf_8_is_decoded_with_or_without_its_mark() {
+        assert_eq!(decoded(WORDS.as_bytes()), WORDS);
+        assert_eq!(decoded(&[b"\xef\xbb\xbf", WORDS.as_bytes()].concat()), WORDS);
+    }
+
+    #[test]
+    fn utf_16_is_decoded_in_either_byte_order() {
+        let little_endian: Vec<u8> = WORDS.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big_endian: Vec<u8> = WORDS.encode_utf16().flat_map(u16::to_be_bytes).collect();
+
+        assert_eq!(decoded(&little_endian), WORDS);
+        assert_eq!(decoded(&big_endian), WORDS);
+        assert_eq!(decoded(&[&b"\xff\xfe"[..], &little_endian].concat()), WORDS);
+    }
+
+    #[test]
+    fn utf_32_is_decoded_by_its_mark() {
+        let bytes: Vec<u8> =
+            WORDS.chars().flat_map(|letter| u32::from(letter).to_le_bytes()).collect();
+
+        assert_eq!(decoded(&[&b"\xff\xfe\0\0"[..], &bytes].concat()), WORDS);
+    }
+
+    #[test]
+    fn windows_mac_and_dos_code_pages_are_told_apart() {
+        let windows = b"R\xe4ksm\xf6rg\xe5s p\xe5 \xf6n \x96 5 \x80";
+        let mac = b"R\x8aksm\x9arg\x8cs p\x8c \x9an";
+        let dos = b"R\x84ksm\x94rg\x86s p\x86 \x94n";
+        let dos_symbols = b"p\x86 20 \xf8C, \xff 5 \xab";
+
+        assert_eq!(decoded(windows), "Räksmörgås på ön – 5 €");
+        assert_eq!(decoded(mac), "Räksmörgås på ön");
+        assert_eq!(decoded(dos), "Räksmörgås på ön");
+        assert_eq!(decoded(dos_symbols), "på 20 °C, \u{a0} 5 ½");
+    }
+
+    #[test]
+    fn a_pc_axis_file_is_decoded_by_its_stated_code_page() {
+        let file = b"CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"\xd0iauliai\"";
+
+        assert_eq!(decoded(file), "CHARSET=\"ANSI\";CODEPAGE=\"windows-1257\";T=\"Šiauliai\"");
     }
 
     #[test]

@@ -110,17 +110,16 @@ mod tests {
         ]);
 
         let cleaned = without_authors(&file).unwrap().unwrap();
-        assert_eq!(
-            contents(&cleaned),
-            [
-                "first",
-                "<p xmlns:d='d'><d:title>Bad</d:title></p>",
-                "<w><sheets/></w>",
-                "<creator>a cell</creator>"
-            ]
-        );
-        assert_eq!(without_authors(&file).unwrap().unwrap(), cleaned);
-        assert_eq!(without_authors(&cleaned).unwrap(), None);
+
+        let expected = [
+            "first",
+            "<p xmlns:d='d'><d:title>Bad</d:title></p>",
+            "<w><sheets/></w>",
+            "<creator>a cell</creator>",
+        ];
+        assert_eq!(contents(&cleaned), expected);
+        assert_eq!(without_authors(&file).unwrap().unwrap(), cleaned, "the result is reproducible");
+        assert_eq!(without_authors(&cleaned).unwrap(), None, "nothing is left to remove");
     }
 
     #[test]

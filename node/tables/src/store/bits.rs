@@ -175,15 +175,23 @@ mod tests {
 
     #[test]
     fn a_range_has_exactly_its_members_at_every_word_boundary() {
-        for (start, end) in (0..135).flat_map(|start| (0..135).map(move |end| (start, end))) {
-            let mut bits = Bits::none(130);
-            bits.insert_range(start..end);
-            let expected: Vec<u32> = (start..end.min(130)).collect();
-            assert_eq!(bits.iter_from(0).collect::<Vec<_>>(), expected);
-            assert_eq!(bits.nth(70), expected.get(70).copied());
-            assert_eq!(bits.iter_from(65).next(), expected.iter().copied().find(|it| *it >= 65));
-            bits.invert();
-            assert_eq!(bits.count(), 130 - expected.len());
+        // The set spans three words of 64 bits, and some ranges reach beyond its end.
+        let size = 130;
+        for start in 0..135 {
+            for end in 0..135 {
+                let members: Vec<u32> = (start..end.min(130)).collect();
+                let first_in_second_word = members.iter().copied().find(|member| *member >= 65);
+
+                let mut bits = Bits::none(size);
+                bits.insert_range(start..end);
+
+                assert_eq!(bits.iter_from(0).collect::<Vec<_>>(), members);
+                assert_eq!(bits.nth(70), members.get(70).copied());
+                assert_eq!(bits.iter_from(65).next(), first_in_second_word);
+
+                bits.invert();
+                assert_eq!(bits.count(), size - members.len());
+            }
         }
     }
 }

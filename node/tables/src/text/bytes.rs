@@ -127,27 +127,46 @@ pub(crate) fn random_texts(parts: &[&str], most: u32, count: usize) -> Vec<Strin
 mod tests {
     use super::*;
 
+    fn random_texts_of_several_blocks() -> Vec<String> {
+        let long = "x".repeat(70);
+        random_texts(&["a", "å", ";", "\n", "\0", "text", &long], 40, 300)
+    }
+
     #[test]
     fn the_finder_agrees_with_a_plain_search() {
-        let long = "x".repeat(70);
-        for text in random_texts(&["a", "å", ";", "\n", "\0", "text", &long], 40, 300) {
+        let wanted = *b";\n\0";
+        for text in random_texts_of_several_blocks() {
             let bytes = text.as_bytes();
-            let mut finder = Finder::new(bytes, *b";\n\0");
-            for at in (0..=bytes.len()).chain((0..bytes.len()).rev().step_by(7)) {
-                let next = bytes[at..].iter().position(|byte| b";\n\0".contains(byte));
-                assert_eq!(finder.next_from(at), next.map_or(bytes.len(), |next| at + next));
+            let mut finder = Finder::new(bytes, wanted);
+            let forwards = 0..=bytes.len();
+            let backwards = (0..bytes.len()).rev().step_by(7);
+
+            for start in forwards.chain(backwards) {
+                let expected = (start..bytes.len()).find(|at| wanted.contains(&bytes[*at]));
+
+                assert_eq!(finder.next_from(start), expected.unwrap_or(bytes.len()));
             }
-            assert!(non_ascii(bytes).eq((0..bytes.len()).filter(|at| !bytes[*at].is_ascii())));
         }
     }
 
     #[test]
-    fn digits_are_found_among_all_other_bytes() {
+    fn non_ascii_bytes_are_found_as_by_a_plain_search() {
+        for text in random_texts_of_several_blocks() {
+            let bytes = text.as_bytes();
+            let expected = (0..bytes.len()).filter(|at| !bytes[*at].is_ascii());
+
+            assert!(non_ascii(bytes).eq(expected), "{text:?}");
+        }
+    }
+
+    #[test]
+    fn digit_bits_marks_each_digit_of_a_text_that_fits_in_one_block() {
         let bytes: Vec<u8> = (0..=u8::MAX).chain(*b"12a456789 012345678").collect();
         for length in 0..70 {
             for part in (0..bytes.len() - length).map(|start| &bytes[start..start + length]) {
-                let digits = (0..length.min(BLOCK)).filter(|at| part[*at].is_ascii_digit());
-                let expected = (length <= BLOCK).then(|| digits.map(|at| 1 << at).sum());
+                let digit_positions = (0..length).filter(|at| part[*at].is_ascii_digit());
+                let expected = (length <= BLOCK).then(|| digit_positions.map(|at| 1 << at).sum());
+
                 assert_eq!(digit_bits(part), expected, "{part:?}");
             }
         }

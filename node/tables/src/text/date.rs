@@ -284,37 +284,62 @@ fn seconds(time: &str) -> Option<i64> {
 mod tests {
     use super::*;
 
+    const DAY_FIRST: bool = false;
+    const MONTH_FIRST: bool = true;
+
+    /// Returns the first second of a day, counted from 1970.
+    fn start_of(year: i64, month: i64, day: i64) -> i64 {
+        days(year, month, day).unwrap() * 86_400
+    }
+
     #[test]
     fn one_day_has_many_forms() {
-        let midsummer = days(2024, 6, 21).unwrap() * 86_400;
+        let midsummer = start_of(2024, 6, 21);
+
         for text in
             ["2024-06-21", "20240621", "2024/6/21", "21.06.2024", "21/6/2024", " 2024-06-21 "]
         {
-            assert_eq!(value(text, false), Some(midsummer), "{text}");
+            assert_eq!(value(text, DAY_FIRST), Some(midsummer), "{text}");
         }
-        assert_eq!(value("6/21/2024", true), Some(midsummer));
-        assert_eq!(value("2024-06-21T12:30:05Z", false), Some(midsummer + 45_005));
-        assert_eq!(value("2024-06-21 14:30:05.250+02:00", false), Some(midsummer + 45_005));
-        assert_eq!(value("1970-01-01", false), Some(0));
-        assert_eq!(value("1969-12-31", false), Some(-86_400));
+        assert_eq!(value("6/21/2024", MONTH_FIRST), Some(midsummer));
+    }
+
+    #[test]
+    fn a_time_with_a_zone_is_converted_to_utc() {
+        let half_past_twelve_and_five_seconds = start_of(2024, 6, 21) + 45_005;
+
+        for text in ["2024-06-21T12:30:05Z", "2024-06-21 14:30:05.250+02:00"] {
+            assert_eq!(value(text, DAY_FIRST), Some(half_past_twelve_and_five_seconds), "{text}");
+        }
+    }
+
+    #[test]
+    fn seconds_are_counted_from_1970() {
+        assert_eq!(value("1970-01-01", DAY_FIRST), Some(0));
+        assert_eq!(value("1969-12-31", DAY_FIRST), Some(-86_400));
     }
 
     #[test]
     fn the_fast_path_agrees_with_the_general_one() {
         let parts = ["00", "24", "25", "59", "60", "61", ":", ":", "11:22:", "Z", ".5", "+01", " "];
+
         let mut compared = 0;
         for time in crate::text::bytes::random_texts(&parts, 6, 10_000) {
             for day in ["2024-02-29T", "0001-01-01 ", "2023-02-29T", "2024-1x-01 ", "2024-12-31"] {
                 let text = format!("{day}{time}");
                 let Some(fast) = iso(&text) else { continue };
-                assert_eq!(Some(fast), numeric(&text, false), "{text}");
+                assert_eq!(Some(fast), numeric(&text, DAY_FIRST), "{text}");
                 compared += 1;
             }
         }
         assert!(compared > 1_000, "{compared} dates");
+    }
+
+    #[test]
+    fn the_fast_path_agrees_with_the_general_one_at_the_limits_of_a_time() {
         for time in ["24:59:60", "25:00:00", "00:60:00", "00:00:61"] {
             let text = format!("2024-06-21 {time}");
-            assert_eq!(iso(&text), numeric(&text, false), "{text}");
+            assert_eq!(iso(&text), numeric(&text, DAY_FIRST), "{text}");
         }
     }
 
@@ -334,8 +359,12 @@ mod tests {
             ("Q2 2024", "2024K2"),
             ("2024 kv. 4", "2024K4"),
         ] {
-            assert_eq!(span(named, false), Some(span(numeric, false).unwrap()), "{named}");
+            assert_eq!(span(named, DAY_FIRST), Some(span(numeric, DAY_FIRST).unwrap()), "{named}");
         }
+    }
+
+    #[test]
+    fn other_text_with_the_name_of_a_month_or_quarter_is_no_date() {
         for text in [
             "30 februari 2024",
             "3 maj 24",
@@ -344,32 +373,41 @@ mod tests {
             "1-3 maj 2024",
             "Q5 2024",
         ] {
-            assert_eq!(span(text, false), None, "{text}");
+            assert_eq!(span(text, DAY_FIRST), None, "{text}");
         }
     }
 
     #[test]
     fn periods_begin_on_their_first_day() {
-        let day = |year, month, day| Some(days(year, month, day).unwrap() * 86_400);
-        assert_eq!(value("2024-03", false), day(2024, 3, 1));
-        assert_eq!(value("2024M03", false), day(2024, 3, 1));
-        assert_eq!(value("2024K3", false), day(2024, 7, 1));
-        assert_eq!(value("2020-W11", false), day(2020, 3, 9));
-        assert_eq!(value("2021-W01", false), day(2021, 1, 4));
-        assert_eq!(value("2020V53", false), day(2020, 12, 28));
+        for (period, first_day) in [
+            ("2024-03", start_of(2024, 3, 1)),
+            ("2024M03", start_of(2024, 3, 1)),
+            ("2024K3", start_of(2024, 7, 1)),
+            ("2020-W11", start_of(2020, 3, 9)),
+            ("2021-W01", start_of(2021, 1, 4)),
+            ("2020V53", start_of(2020, 12, 28)),
+        ] {
+            assert_eq!(value(period, DAY_FIRST), Some(first_day), "{period}");
+        }
     }
 
     #[test]
     fn a_date_is_written_in_iso_8601() {
-        let written = |text| plain(text, false);
+        let written = |text| plain(text, DAY_FIRST);
         assert_eq!(written("21/6/2024 12:30").as_deref(), Some("2024-06-21"));
         assert_eq!(written("2024-06-21T12:30:05Z").as_deref(), Some("2024-06-21"));
         assert_eq!(written("2024M03").as_deref(), Some("2024-03"));
-        assert_eq!((written("2024K1"), written("2024-W11"), written("åååå")), (None, None, None));
     }
 
     #[test]
-    fn day_numbers_convert_to_dates_and_back() {
+    fn quarters_weeks_and_words_have_no_iso_date() {
+        for text in ["2024K1", "2024-W11", "åååå"] {
+            assert_eq!(plain(text, DAY_FIRST), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn known_day_numbers_convert_to_dates_and_back() {
         for (number, (year, month, day)) in [
             (-719_162, (1, 1, 1)),
             (-25_508, (1900, 3, 1)),
@@ -382,6 +420,10 @@ mod tests {
             assert_eq!(days(year, month, day), Some(number));
             assert_eq!(year_month_day(number), (year, month, day));
         }
+    }
+
+    #[test]
+    fn any_day_number_converts_to_a_date_and_back() {
         for number in (-200_000..200_000).step_by(37) {
             let (year, month, day) = year_month_day(number);
             assert_eq!(days(year, month, day), Some(number));
@@ -405,7 +447,7 @@ mod tests {
             "å2024-01-01",
             "2024Å1",
         ] {
-            assert_eq!(value(text, false), None, "{text}");
+            assert_eq!(value(text, DAY_FIRST), None, "{text}");
         }
     }
 }

@@ -303,12 +303,24 @@ mod tests {
     }
 
     #[test]
-    fn sets_are_joined_cut_and_shifted_by_days() {
+    fn the_holes_of_a_set_lie_between_its_ranges() {
+        assert_eq!(days("2025-01 2025-02 2025-06").holes().to_string(), "2025-03 – 2025-05");
+    }
+
+    #[test]
+    fn a_set_can_be_cut_shifted_by_years_and_widened_to_quarters() {
         let own = days("2025-01 2025-02 2025-06");
-        assert_eq!(own.holes().to_string(), "2025-03 – 2025-05");
+
         assert_eq!(own.without(&days("2025-Q1")), days("2025-06"));
         assert_eq!(own.shifted(-1), days("2024-01 2024-02 2024-06"));
         assert_eq!(own.widened(3), days("2025-Q1 2025-Q2"));
-        assert!(own.is_bounded() && !own.complement().is_bounded());
+    }
+
+    #[test]
+    fn the_complement_of_a_bounded_set_is_unbounded() {
+        let own = days("2025-01 2025-02 2025-06");
+
+        assert!(own.is_bounded());
+        assert!(!own.complement().is_bounded());
     }
 }

@@ -112,6 +112,10 @@ mod tests {
         ] {
             assert_eq!(period_in_name(name).unwrap().to_string(), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn other_numbers_in_a_name_are_no_period() {
         for name in ["fakturor.csv", "03.csv", "tabell 12345.csv", "kommun 2180.csv"] {
             assert_eq!(period_in_name(name), None, "{name}");
         }

@@ -232,9 +232,12 @@ pub(crate) fn shortest(plain: &str) -> &str {
 mod tests {
     use super::*;
 
+    const DECIMAL_COMMA: bool = true;
+    const DECIMAL_POINT: bool = false;
+
     #[test]
     fn numbers_are_read_as_people_write_them() {
-        for (text, plainly) in [
+        for (text, expected) in [
             ("1 234,5", "1234.5"),
             ("1\u{a0}234\u{a0}567", "1234567"),
             ("\u{2212}0,70", "-0.70"),
@@ -249,10 +252,10 @@ mod tests {
             ("1.234,50-", "-1234.50"),
             ("1,0E5", "1.0e5"),
         ] {
-            assert_eq!(plain(text, true).as_deref(), Some(plainly), "{text}");
+            assert_eq!(plain(text, DECIMAL_COMMA).as_deref(), Some(expected), "{text}");
         }
-        assert_eq!(plain("2,666", false).as_deref(), Some("2666"));
-        assert_eq!(plain("0.0001", false).as_deref(), Some("0.0001"));
+        assert_eq!(plain("2,666", DECIMAL_POINT).as_deref(), Some("2666"));
+        assert_eq!(plain("0.0001", DECIMAL_POINT).as_deref(), Some("0.0001"));
     }
 
     #[test]
@@ -281,9 +284,9 @@ mod tests {
             "1990-",
             "1E5",
         ] {
-            assert_eq!(plain(text, true), None, "{text}");
+            assert_eq!(plain(text, DECIMAL_COMMA), None, "{text}");
         }
-        assert_eq!(plain("0,123", false), None, "a comma after a zero is no thousand");
+        assert_eq!(plain("0,123", DECIMAL_POINT), None, "a comma after a zero is no thousand");
     }
 
     #[test]
@@ -291,10 +294,14 @@ mod tests {
         for unit in CURRENCIES {
             assert_eq!(currency(&format!("1 200 {unit}")), Some(unit));
         }
-        assert_eq!(
-            ["$5", "€5", "SEK 5", "5"].map(currency),
-            [Some("$"), Some("€"), Some("SEK"), None]
-        );
+    }
+
+    #[test]
+    fn a_currency_is_recognised_before_an_amount() {
+        assert_eq!(currency("$5"), Some("$"));
+        assert_eq!(currency("€5"), Some("€"));
+        assert_eq!(currency("SEK 5"), Some("SEK"));
+        assert_eq!(currency("5"), None);
     }
 
     #[test]

@@ -148,6 +148,10 @@ mod tests {
                 assert_eq!(compare(a, b), index.cmp(&other), "{a} and {b}");
             }
         }
+    }
+
+    #[test]
+    fn case_accents_and_outer_spaces_do_not_affect_the_order() {
         assert_eq!(compare(" IDÉ", "ide "), Ordering::Equal);
         assert_eq!(compare("Müller", "Myller"), Ordering::Equal);
     }

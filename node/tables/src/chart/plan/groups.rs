@@ -59,31 +59,54 @@ mod tests {
     use crate::read::{Hint, read};
     use crate::store::scan::Scan;
 
-    #[test]
-    fn groups_are_counted_as_sets_of_values_are() {
+    /// Returns five columns with two to 600 distinct values. One of them has empty cells.
+    fn table_of_600_rows() -> crate::Table {
         let line = |n: u32| {
             let half = if n.is_multiple_of(5) { String::new() } else { format!("h{}", n / 2) };
             format!("a{};b{};c{};{half};u{n}\n", n % 2, n % 6, n * n % 397)
         };
         let file = ["A;B;C;H;U\n".to_owned(), (0..600).map(line).collect()].concat();
-        let table = read(file.as_bytes(), Hint::default()).unwrap().remove(0);
+        read(file.as_bytes(), Hint::default()).unwrap().remove(0)
+    }
+
+    fn cell(cells: Cells<'_>, row: u32) -> &str {
+        cells.column.value(row as usize)
+    }
+
+    /// Checks the groups of `rows` by up to two columns against a set of their values.
+    fn assert_groups_match_a_set<'t>(
+        scan: &'t Scan<'t>,
+        rows: &Bits,
+        pair: [Option<Cells<'t>>; 2],
+    ) {
+        let key = |row: u32| pair.map(|column| column.map(|cells| cell(cells, row)));
+        let rows_with_key: Vec<u32> =
+            rows.iter_from(0).filter(|row| !key(*row).contains(&Some(""))).collect();
+        let keys: BTreeSet<_> = rows_with_key.iter().map(|row| key(*row)).collect();
+
+        let groups = Groups::new(rows, pair, usize::MAX);
+
+        assert_eq!(groups.rows(), rows_with_key.len());
+        assert_eq!(groups.count(), Some(keys.len()));
+        for extra in scan.columns() {
+            let finer_keys: BTreeSet<_> =
+                rows_with_key.iter().map(|row| (key(*row), cell(extra, *row))).collect();
+            assert_eq!(groups.count_with(extra), Some(finer_keys.len()));
+            assert_eq!(groups.differ_in(extra), finer_keys.len() > keys.len());
+        }
+    }
+
+    #[test]
+    fn groups_by_any_two_columns_are_counted_as_a_set_of_their_values_is() {
+        let table = table_of_600_rows();
         let scan = Scan::in_memory(&table);
-        let mut rows = Bits::none(600);
-        (0..600).filter(|row| row % 7 != 0).for_each(|row| rows.insert(row));
-        let columns = || scan.columns().map(Some).chain([None]);
-        for pair in columns().flat_map(|first| columns().map(move |second| [first, second])) {
-            let key = |row: u32| pair.map(|cells| cells.map(|it| it.column.value(row as usize)));
-            let kept = || rows.iter_from(0).filter(|row| !key(*row).contains(&Some("")));
-            let groups = Groups::new(&rows, pair, usize::MAX);
-            let count = kept().map(key).collect::<BTreeSet<_>>().len();
-            assert_eq!((groups.rows(), groups.count()), (kept().count(), Some(count)));
-            for cells in scan.columns() {
-                let keys = kept().map(|row| (key(row), cells.column.value(row as usize)));
-                let split = keys.collect::<BTreeSet<_>>().len();
-                assert_eq!(
-                    (groups.count_with(cells), groups.differ_in(cells)),
-                    (Some(split), split > count)
-                );
+        let mut most_rows = Bits::none(600);
+        (0..600).filter(|row| row % 7 != 0).for_each(|row| most_rows.insert(row));
+        let each_column_or_none = || scan.columns().map(Some).chain([None]);
+
+        for first in each_column_or_none() {
+            for second in each_column_or_none() {
+                assert_groups_match_a_set(&scan, &most_rows, [first, second]);
             }
         }
     }

@@ -64,6 +64,7 @@ mod tests {
 
     #[test]
     fn the_conversion_matches_the_control_points_of_lantmateriet() {
+        let two_millimetres_in_degrees = 2e-8;
         for (latitude, longitude, north, east) in [
             (55.0, 12.75, 6_097_106.672, 356_083.438),
             (57.0, 19.5, 6_326_392.707, 773_251.054),
@@ -74,11 +75,15 @@ mod tests {
             (67.0, 16.5, 7_432_168.174, 565_398.458),
             (69.0, 21.0, 7_666_089.698, 739_639.195),
         ] {
-            let found = utm(33).invert(north, east);
-            // A millimetre is 1e-8 degrees.
+            let (found_longitude, found_latitude) = utm(33).invert(north, east);
+
             assert!(
-                (found.0 - longitude).abs() < 2e-8 && (found.1 - latitude).abs() < 2e-8,
-                "{found:?}"
+                (found_longitude - longitude).abs() < two_millimetres_in_degrees,
+                "{found_longitude}"
+            );
+            assert!(
+                (found_latitude - latitude).abs() < two_millimetres_in_degrees,
+                "{found_latitude}"
             );
         }
     }

@@ -220,8 +220,8 @@ mod tests {
         )
     }
 
-    #[test]
-    fn values_in_order_are_found_again_when_the_order_ends() {
+    /// Returns blocks of texts that rise, fall, repeat earlier ones, and end with "new 0", "new 1" and so on.
+    fn texts_in_and_out_of_order() -> Vec<String> {
         let up = 0..ROWS_MAX * 3;
         let down = (ROWS_MAX..ROWS_MAX * 5).rev();
         let numbers = up.clone().chain(down).chain(up.clone().map(|it| it * 2)).chain(up);
@@ -230,38 +230,64 @@ mod tests {
         texts.extend((0..ROWS_MAX).map(|number| format!("A\u{30a}{number}")));
         texts.extend(["Å7", "same"].map(|text| vec![text.to_owned(); ROWS_MAX]).concat());
         texts.extend((0..ROWS_MAX).map(|number| format!("new {number}")));
-        let mut single = Draft::new();
-        let mut draft = Draft::new();
+        texts
+    }
+
+    #[test]
+    fn numbering_by_blocks_gives_the_same_numbers_as_one_text_at_a_time() {
+        let mut one_by_one = Draft::new();
+        let mut by_blocks = Draft::new();
         let mut numbers = Vec::new();
-        let mut runs = 0;
-        for block in texts.chunks(ROWS_MAX) {
-            draft.number_all(|| block.iter().map(String::as_str), &mut numbers);
-            assert!(block.iter().map(|text| single.number(text)).eq(numbers.iter().copied()));
-            runs += usize::from(draft.run.is_some());
+        let mut blocks_in_sorted_runs = 0;
+
+        for block in texts_in_and_out_of_order().chunks(ROWS_MAX) {
+            by_blocks.number_all(|| block.iter().map(String::as_str), &mut numbers);
+
+            let expected: Vec<_> = block.iter().map(|text| one_by_one.number(text)).collect();
+            assert_eq!(numbers, expected);
+            blocks_in_sorted_runs += usize::from(by_blocks.run.is_some());
         }
-        assert!(runs > 8 && draft.run.is_some(), "{runs} blocks in runs");
-        assert_eq!(draft.number("new 7"), single.number("new 7"));
+
+        // The fast path for sorted values was used, and a value in its unfinished run is still found.
+        assert!(blocks_in_sorted_runs > 8, "{blocks_in_sorted_runs} blocks in runs");
+        assert!(by_blocks.run.is_some());
+        assert_eq!(by_blocks.number("new 7"), one_by_one.number("new 7"));
+    }
+
+    fn grid_by_single_rows(lines: &[String], budget: GridBudget) -> Grid {
+        let mut grid = Grid::new(budget);
+        for line in lines {
+            grid.add(line.split(';').enumerate());
+        }
+        grid
+    }
+
+    fn grid_by_blocks(lines: &[String], budget: GridBudget) -> Grid {
+        let mut grid = Grid::new(budget);
+        let mut block = Block::default();
+        for line in lines {
+            let mut row: Vec<_> = line.split(';').map(Cow::from).collect();
+            if !block.take(&mut row) && grid.add_block(&mut block) && !block.take(&mut row) {
+                grid.add(line.split(';').enumerate());
+            }
+        }
+        grid.add_block(&mut block);
+        grid
     }
 
     #[test]
     fn blocks_give_the_same_grid_as_single_rows() {
         let parts = [";", ";", ";", "a", "b", "1", "2", "3", "Å", "A\u{30a}", " ", "\0"];
         let lines = crate::text::bytes::random_texts(&parts, 14, 3_000);
+        let ample = GridBudget::of(0);
         let few_cells = GridBudget { cells: 4_000, bytes: 1 << 20 };
         let few_bytes = GridBudget { cells: 1 << 20, bytes: 5_000 };
-        for (left, is_cut) in [(GridBudget::of(0), false), (few_cells, true), (few_bytes, true)] {
-            let mut single = Grid::new(left);
-            let mut grid = Grid::new(left);
-            let mut block = Block::default();
-            for line in &lines {
-                single.add(line.split(';').enumerate());
-                let mut row: Vec<_> = line.split(';').map(Cow::from).collect();
-                if !block.take(&mut row) && grid.add_block(&mut block) && !block.take(&mut row) {
-                    grid.add(line.split(';').enumerate());
-                }
-            }
-            grid.add_block(&mut block);
-            assert_eq!((describe(&grid), grid.is_cut), (describe(&single), is_cut));
+
+        for (budget, is_cut) in [(ample, false), (few_cells, true), (few_bytes, true)] {
+            let grid = grid_by_blocks(&lines, budget);
+
+            assert_eq!(describe(&grid), describe(&grid_by_single_rows(&lines, budget)));
+            assert_eq!(grid.is_cut, is_cut);
         }
     }
 }

@@ -181,7 +181,9 @@ mod tests {
     fn texts_that_differ_in_any_byte_are_not_equal() {
         for length in 0..40 {
             let text = vec![b'a'; length];
-            assert!(are_equal(&text, &text) && !are_equal(&text, &vec![b'a'; length + 1]));
+            assert!(are_equal(&text, &text));
+            assert!(!are_equal(&text, &vec![b'a'; length + 1]));
+
             for at in 0..length {
                 let mut other = text.clone();
                 other[at] = b'b';
@@ -190,29 +192,38 @@ mod tests {
         }
     }
 
-    #[test]
-    fn it_numbers_values_as_a_hash_map_does() {
-        let texts = crate::text::bytes::random_texts(
-            &["a", "b", "å", "1", "2", "a longer part"],
-            6,
-            20_000,
-        );
-        // Few hashes, at the end of the table, make searches long and wrap them around.
-        for (count, ones) in [(texts.len(), 0), (500, u32::MAX - 3)] {
-            let mut index = Index::default();
-            let mut values = Values::default();
-            let mut expected = HashMap::new();
-            for text in &texts[..count] {
-                let hash = index.hash(text) | ones;
-                let next = values.len();
-                index.reserve(if next == 300 { 3_001 } else { 0 });
-                let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
-                    index.insert(vacancy, values.add(text).unwrap());
-                    next
-                });
-                assert_eq!(number, *expected.entry(text).or_insert(next), "{text}");
-            }
-            assert_eq!(values.ends.len(), expected.len());
+    fn random_short_texts() -> Vec<String> {
+        crate::text::bytes::random_texts(&["a", "b", "å", "1", "2", "a longer part"], 6, 20_000)
+    }
+
+    /// Checks that an index gives each text the number that a hash map gives it.
+    fn assert_numbered_as_by_a_hash_map(texts: &[String], change_hash: fn(u32) -> u32) {
+        let mut index = Index::default();
+        let mut values = Values::default();
+        let mut expected = HashMap::new();
+        for text in texts {
+            let hash = change_hash(index.hash(text));
+            let next = values.len();
+            index.reserve(if next == 300 { 3_001 } else { 0 });
+            let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
+                index.insert(vacancy, values.add(text).unwrap());
+                next
+            });
+            assert_eq!(number, *expected.entry(text).or_insert(next), "{text}");
         }
+        assert_eq!(values.ends.len(), expected.len());
+    }
+
+    #[test]
+    fn values_are_numbered_as_by_a_hash_map() {
+        assert_numbered_as_by_a_hash_map(&random_short_texts(), |hash| hash);
+    }
+
+    #[test]
+    fn values_with_colliding_hashes_are_numbered_as_by_a_hash_map() {
+        // Few hashes, at the end of the table, make searches long and wrap them around.
+        assert_numbered_as_by_a_hash_map(&random_short_texts()[..500], |hash| {
+            hash | (u32::MAX - 3)
+        });
     }
 }

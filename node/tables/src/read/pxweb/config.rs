@@ -51,28 +51,38 @@ mod tests {
 
     #[test]
     fn limits_are_read_from_both_versions() {
-        for (json, cells, millis) in [
-            (
-                r#"{"maxValues":1000,"maxCells":5000,"maxCalls":30,"timeWindow":10}"#,
-                Some(5000),
-                334,
-            ),
-            (r#"{"maxValues":1000,"maxCalls":10,"timeWindow":10,"CORS":true}"#, None, 1000),
-            (
-                r#"{"maxDataCells":10000,"maxCallsPerTimeWindow":30,"timeWindow":60}"#,
-                Some(10_000),
-                2000,
-            ),
-            (r#"{"maxDataCells":0,"maxCallsPerTimeWindow":0,"timeWindow":0}"#, None, 0),
-            (r#"{"maxCells":-1}"#, None, 0),
-            ("[1, 2, 3, 4]", None, 0),
-            ("<html>", None, 0),
+        let version_1 = r#"{"maxValues":1000,"maxCells":5000,"maxCalls":30,"timeWindow":10}"#;
+        let without_cells = r#"{"maxValues":1000,"maxCalls":10,"timeWindow":10,"CORS":true}"#;
+        let version_2 = r#"{"maxDataCells":10000,"maxCallsPerTimeWindow":30,"timeWindow":60}"#;
+
+        // The interval is the window, in seconds, divided by the number of calls.
+        for (json, cells_max, interval_millis) in [
+            (version_1, Some(5000), 334),
+            (without_cells, None, 1000),
+            (version_2, Some(10_000), 2000),
         ] {
             let limits = ServerLimits::parse(json.as_bytes());
-            assert_eq!(limits.cells_max(), cells, "{json}");
-            assert_eq!(limits.interval(), Duration::from_millis(millis), "{json}");
+
+            assert_eq!(limits.cells_max(), cells_max, "{json}");
+            assert_eq!(limits.interval(), Duration::from_millis(interval_millis), "{json}");
             assert!(limits.can_list_omitted_values(), "{json}");
         }
+    }
+
+    #[test]
+    fn zero_or_malformed_limits_are_no_limits() {
+        let zeros = r#"{"maxDataCells":0,"maxCallsPerTimeWindow":0,"timeWindow":0}"#;
+        for json in [zeros, r#"{"maxCells":-1}"#, "[1, 2, 3, 4]", "<html>"] {
+            let limits = ServerLimits::parse(json.as_bytes());
+
+            assert_eq!(limits.cells_max(), None, "{json}");
+            assert_eq!(limits.interval(), Duration::ZERO, "{json}");
+            assert!(limits.can_list_omitted_values(), "{json}");
+        }
+    }
+
+    #[test]
+    fn omitted_values_cannot_be_listed_if_a_response_has_no_room_for_more() {
         let tight = ServerLimits::parse(br#"{"maxValues":1000,"maxCells":1000}"#);
         assert!(!tight.can_list_omitted_values());
     }

@@ -211,7 +211,7 @@ mod tests {
 
     use super::*;
 
-    fn file(ids: &str) -> String {
+    fn px_file_of_population(ids: &str) -> String {
         format!(
             "CHARSET=\"ANSI\";\n{ids}\nCONTENTS=\"Population\";\nSTUB=\"area\";\nHEADING=\"year\";\n\
              NOTEX(\"area\")=\"Region: all 2#A note.\";\nNOTEX(\"year\")=\"Tid: 2024–2024, all 1\";\n\
@@ -219,7 +219,7 @@ mod tests {
         )
     }
 
-    fn table(px: &serde_json::Value, first: &str) -> Vec<u8> {
+    fn version_2_metadata(px: &serde_json::Value, first: &str) -> Vec<u8> {
         let one = json!({ "category": { "index": ["1"] } });
         let dimension = json!({ first: one, "Tid": one });
         let table = json!({ "label": "Something by area 2024", "id": [first, "Tid"],
@@ -227,46 +227,75 @@ mod tests {
         table.to_string().into_bytes()
     }
 
+    /// Compares a file of "Population" by `Region`, which has these ids, with a version 2 table.
+    fn likeness(ids: &str, [id, matrix, contents]: [&str; 3], variable: &str) -> Likeness {
+        let px = json!({ "tableid": id, "matrix": matrix, "contents": contents });
+        let identity = Identity::new(px_file_of_population(ids).as_bytes(), "", &[]);
+        identity.compare("X", &version_2_metadata(&px, variable))
+    }
+
     #[test]
-    fn only_the_same_identifier_and_variables_verify_a_table() {
-        use Likeness::{Different, Same, Similar};
-        let both = "MATRIX=\"M1\";\nTABLEID=\"TAB1\";";
-        let matrix = "MATRIX=\"M1\";";
-        let px =
-            |id, matrix, contents| json!({ "tableid": id, "matrix": matrix, "contents": contents });
-        for (ids, px, first, expected) in [
-            (both, px("TAB1", "M9", "Other"), "Region", Same),
-            (both, px("TAB1", "M1", "Population"), "Sex", Similar),
-            (both, px("TAB2", "M1", "Population"), "Region", Different),
-            (matrix, px("TAB2", "M1", "Population"), "Region", Same),
-            (matrix, px("TAB2", "M1", "Deaths"), "Region", Different),
-            (matrix, px("TAB2", "M2", "Population"), "Region", Similar),
-            (matrix, px("TAB2", "M2", "Population"), "Sex", Different),
+    fn a_file_with_a_table_id_is_verified_by_that_id_and_its_variables() {
+        // The file has "Population" by "Region".
+        let ids = "MATRIX=\"M1\";\nTABLEID=\"TAB1\";";
+        for (table_id, matrix, contents, variable, expected) in [
+            ("TAB1", "M9", "Other", "Region", Likeness::Same),
+            ("TAB1", "M1", "Population", "Sex", Likeness::Similar),
+            ("TAB2", "M1", "Population", "Region", Likeness::Different),
         ] {
-            let identity = Identity::new(file(ids).as_bytes(), "", &[]);
-            assert_eq!(identity.compare("X", &table(&px, first)), expected, "{ids} {px} {first}");
+            assert_eq!(likeness(ids, [table_id, matrix, contents], variable), expected);
         }
     }
 
     #[test]
-    fn a_table_that_was_never_read_is_never_verified() {
-        let table = table(&json!({}), "Region");
+    fn a_file_without_a_table_id_is_verified_by_its_matrix_contents_and_variables() {
+        // The file has "Population" by "Region".
+        let ids = "MATRIX=\"M1\";";
+        for (matrix, contents, variable, expected) in [
+            ("M1", "Population", "Region", Likeness::Same),
+            ("M1", "Deaths", "Region", Likeness::Different),
+            ("M2", "Population", "Region", Likeness::Similar),
+            ("M2", "Population", "Sex", Likeness::Different),
+        ] {
+            assert_eq!(likeness(ids, ["TAB2", matrix, contents], variable), expected);
+        }
+    }
+
+    #[test]
+    fn a_guessed_id_alone_makes_a_table_only_similar() {
+        let table = version_2_metadata(&json!({}), "Region");
         let by_id = Identity::new(b"", "", &["07459".to_owned()]);
+
         assert_eq!(by_id.compare("07459", &table), Likeness::Similar);
         assert_eq!(by_id.compare("07460", &table), Likeness::Different);
         assert_eq!(by_id.compare("07459", b"{}"), Likeness::Different);
+    }
+
+    #[test]
+    fn a_matching_title_alone_makes_a_table_only_similar() {
+        let table = version_2_metadata(&json!({}), "Region");
         let by_title = Identity::new(b"", "Something by area. Year 1968 - 2023", &[]);
+
         assert_eq!(by_title.compare("TAB1", &table), Likeness::Similar);
+    }
+
+    #[test]
+    fn the_subject_of_a_title_has_no_years() {
         assert_eq!(subject("Taxes etc. by area and year 1997-2021"), "Taxes etc. by area and year");
     }
 
     #[test]
     fn leads_cannot_change_a_url_or_a_query() {
         let guesses = ["../x", "tab1", "People"].map(str::to_owned);
-        let file = file("MATRIX=\"M/1?\";\nTABLEID=\"TAB1\";");
+        let file = px_file_of_population("MATRIX=\"M/1?\";\nTABLEID=\"TAB1\";");
         let leads = Identity::new(file.as_bytes(), "A: \"b\" OR c*. Year 2024", &guesses).leads();
+
         assert_eq!(leads.ids, ["TAB1", "People"]);
         assert_eq!(leads.queries, ["m 1", "population", "a b or c"]);
+    }
+
+    #[test]
+    fn search_hits_cannot_change_a_url() {
         let page = br#"{"tables": [{"id": ".."}, {"id": "a/b"}, {"id": "TAB2"}]}"#;
         assert_eq!(search_hits(page), ["TAB2"]);
     }

@@ -180,29 +180,16 @@ fn moment(value: f64, from_1904: bool) -> Option<String> {
 mod tests {
     use super::*;
 
+    /// Shows a stored number by a format code, in a workbook that counts days from 1900.
+    fn shown(code: &str, number: &str) -> String {
+        Format::parse(code).show(number, false)
+    }
+
     #[test]
-    fn numbers_are_shown_as_in_the_sheet() {
-        for (code, number, shown) in [
+    fn codes_keep_their_leading_zeros_spaces_and_prefixes() {
+        for (code, stored, expected) in [
             ("0000", "164", "0164"),
             ("000\\ 00", "12345", "123 45"),
-            ("yyyy\\-mm\\-dd", "45292", "2024-01-01"),
-            ("[$-41D]d mmmm yyyy;@", "45292.5", "2024-01-01 12:00"),
-            ("hh:mm", "0.75", "18:00"),
-            ("hh:mm", "0", "00:00"),
-            ("Standard", "45292", "45292"),
-            ("[h]:mm:ss", "1.5", "36:00"),
-            ("[mm]:ss", "0.0625", "01:30"),
-            ("General", "0.30000000000000004", "0.3"),
-            ("#,##0.00\\ \"kr\"", "1234.5", "1234.5"),
-            ("0.00", "1E-3", "0.001"),
-            ("General", "12", "12"),
-            ("yyyy", "-1", "-1"),
-            ("0.0%", "0.875", "87.5%"),
-            ("0%", "0.07", "7%"),
-            ("0%", "0.12345", "12.345%"),
-            ("0.0\\ %;[Red]\\-0.0\\ %;0", "-0.57", "-57%"),
-            ("0.0\"%\"", "87.5", "87.5%"),
-            ("0.0\" %-enheter\"", "1.5", "1.5"),
             ("00.000", "1.11", "01.110"),
             ("00.000", "62", "62.000"),
             ("00.0", "5.25", "5.25"),
@@ -211,21 +198,77 @@ mod tests {
             ("000", "12345", "12345"),
             ("\"SE\"000", "11", "SE011"),
             ("\"0\"#########", "701740605", "0701740605"),
+        ] {
+            assert_eq!(shown(code, stored), expected, "{code} {stored}");
+        }
+    }
+
+    #[test]
+    fn serial_numbers_are_shown_as_iso_dates_and_times() {
+        for (code, stored, expected) in [
+            ("yyyy\\-mm\\-dd", "45292", "2024-01-01"),
+            ("[$-41D]d mmmm yyyy;@", "45292.5", "2024-01-01 12:00"),
+            ("hh:mm", "0.75", "18:00"),
+            ("hh:mm", "0", "00:00"),
+            ("[h]:mm:ss", "1.5", "36:00"),
+            ("[mm]:ss", "0.0625", "01:30"),
+            ("yyyy", "-1", "-1"),
+        ] {
+            assert_eq!(shown(code, stored), expected, "{code} {stored}");
+        }
+    }
+
+    #[test]
+    fn amounts_are_shown_without_grouping_rounding_or_units() {
+        for (code, stored, expected) in [
+            ("Standard", "45292", "45292"),
+            ("General", "0.30000000000000004", "0.3"),
+            ("#,##0.00\\ \"kr\"", "1234.5", "1234.5"),
+            ("0.00", "1E-3", "0.001"),
+            ("General", "12", "12"),
             ("0\" m2\"", "5", "5"),
             ("#\\ ##0", "1234", "1234"),
             ("0.000", "1.11", "1.11"),
             ("0,000", "12", "12"),
             ("00.0E+00", "12", "12"),
+            ("_-* #,##0_-;\\-* #,##0_-;_-* \"-\"_-;_-@_-", "1500", "1500"),
+        ] {
+            assert_eq!(shown(code, stored), expected, "{code} {stored}");
+        }
+    }
+
+    #[test]
+    fn percentages_are_shown_unrounded_with_their_sign() {
+        for (code, stored, expected) in [
+            ("0.0%", "0.875", "87.5%"),
+            ("0%", "0.07", "7%"),
+            ("0%", "0.12345", "12.345%"),
+            ("0.0\\ %;[Red]\\-0.0\\ %;0", "-0.57", "-57%"),
+            ("0.0\"%\"", "87.5", "87.5%"),
+            ("0.0\" %-enheter\"", "1.5", "1.5"),
+        ] {
+            assert_eq!(shown(code, stored), expected, "{code} {stored}");
+        }
+    }
+
+    #[test]
+    fn a_trailing_comma_scales_by_a_thousand_unless_a_condition_applies() {
+        for (code, stored, expected) in [
             ("#,##0,", "1234567", "1234.567"),
             ("#,##0.0,,\" mkr\";-#,##0.0,,\" mkr\"", "-2500000", "-2.5"),
             ("0,.0", "1500", "1.5"),
-            ("_-* #,##0_-;\\-* #,##0_-;_-* \"-\"_-;_-@_-", "1500", "1500"),
             ("[>=1000000]0.0,,\"M\";[>=1000]0,\"k\";0", "1500", "1500"),
         ] {
-            assert_eq!(Format::parse(code).show(number, false), shown, "{code} {number}");
+            assert_eq!(shown(code, stored), expected, "{code} {stored}");
         }
-        assert_eq!(Format::Moment.show("1", false), "1900-01-01");
-        assert_eq!(Format::Moment.show("61", false), "1900-03-01");
-        assert_eq!(Format::Moment.show("0", true), "1904-01-01");
+    }
+
+    #[test]
+    fn days_count_from_1900_with_its_false_leap_day_or_from_1904() {
+        let [from_1900, from_1904] = [false, true];
+
+        assert_eq!(Format::Moment.show("1", from_1900), "1900-01-01");
+        assert_eq!(Format::Moment.show("61", from_1900), "1900-03-01");
+        assert_eq!(Format::Moment.show("0", from_1904), "1904-01-01");
     }
 }

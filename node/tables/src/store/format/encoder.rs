@@ -161,8 +161,8 @@ fn row_text_bytes(column: &Column) -> Option<u32> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_text_in_row_order_gives_the_same_rows_as_the_dictionary() {
+    /// Returns 1,000 rows of a number and a mostly distinct text, which the last 100 rows lack.
+    fn numbers_and_scattered_texts() -> Table {
         let line = |row: u32| {
             if row < 900 {
                 format!("{row};Köp {}\n", row * 7_919 % 701)
@@ -171,23 +171,33 @@ mod tests {
             }
         };
         let file = format!("nr;text\n{}", (0..1_000).map(line).collect::<String>());
-        let table = crate::read(file.as_bytes(), crate::Hint::default()).unwrap().remove(0);
+        crate::read(file.as_bytes(), crate::Hint::default()).unwrap().remove(0)
+    }
+
+    #[test]
+    fn only_a_column_of_scattered_texts_is_also_stored_in_row_order() {
+        let table = numbers_and_scattered_texts();
+
         let encoder = Encoder::new(&table);
-        assert!(encoder.columns.iter().map(|it| it.1.row_text_bytes > 0).eq([false, true]));
+
+        let has_row_text = encoder.columns.iter().map(|(_, column, ..)| column.row_text_bytes > 0);
+        assert_eq!(has_row_text.collect::<Vec<_>>(), [false, true]);
         assert_eq!(encoder.bytes(), table.encode().len() as u64);
+    }
+
+    #[test]
+    fn the_text_in_row_order_gives_the_same_rows_as_the_dictionary() {
+        let table = numbers_and_scattered_texts();
         let stored = crate::TableFile::of(&table);
+
         for parameter in
             [("_after", "0"), ("_after", "850"), ("_sort_desc", "text"), ("text__contains", "7")]
         {
             let request = stored.request([parameter]).unwrap();
             let batch = stored.run(&request).unwrap().next_batch().unwrap().unwrap();
-            assert!(
-                batch.page().rows().flatten().eq(table
-                    .query(&request.query)
-                    .unwrap()
-                    .rows()
-                    .flatten())
-            );
+            let in_memory = table.query(&request.query).unwrap();
+
+            assert!(batch.page().rows().flatten().eq(in_memory.rows().flatten()), "{parameter:?}");
         }
     }
 }

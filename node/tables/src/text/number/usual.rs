@@ -115,18 +115,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_those_of_the_general_parser() {
+    fn the_fast_paths_agree_with_the_general_parser() {
         let mut parts = vec!["0", "1", "7", "25", "000", "123", "999", "9007199254740993"];
         parts.extend(["48151623", " 500", "\u{a0}500", ",", ".", ",", ".", "-", " ", "%", "e"]);
+
         let mut compared = 0;
         for text in crate::text::bytes::random_texts(&parts, 6, 150_000) {
-            assert!(!is_ruled_out(&text) || any_readings(&text).is_none(), "{text:?}");
+            let general = any_readings(&text);
+            if is_ruled_out(&text) {
+                assert!(general.is_none(), "{text:?}");
+            }
+
             let Some(usual) = Usual::parse(&text) else { continue };
             // The debug text distinguishes 0.0 from -0.0.
             let fast = format!("{:?}", Some(usual.readings(&text)));
-            assert_eq!(fast, format!("{:?}", any_readings(&text)), "{text:?}");
+            assert_eq!(fast, format!("{general:?}"), "{text:?}");
             compared += usize::from(usual.mark.is_some());
         }
+
         assert!(compared > 2_000, "{compared} numbers with a mark");
     }
 }

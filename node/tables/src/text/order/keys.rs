@@ -230,12 +230,15 @@ mod tests {
         parts.extend([" ", "\0", "/", ":", "\u{7f}", "0", "1", "9", "10", "Skola nummer "]);
         parts.extend(long.iter().map(String::as_str));
         let few = ["1", "7", "a", &long[0], &long[1], &long[2]];
+
         for mut texts in [random_texts(&parts, 6, 10_000), random_texts(&few, 7, 3_000)] {
             let mut codes: Vec<u32> = (0..).take(texts.len()).collect();
             sort_texts(&mut codes, |code| &texts[code as usize]);
-            let sorted: Vec<String> = codes.iter().map(|at| texts[*at as usize].clone()).collect();
+            let sorted_by_keys: Vec<String> =
+                codes.iter().map(|code| texts[*code as usize].clone()).collect();
+
             texts.sort_by(|one, other| compare(one, other).then_with(|| one.cmp(other)));
-            assert_eq!(sorted, texts);
+            assert_eq!(sorted_by_keys, texts);
         }
     }
 

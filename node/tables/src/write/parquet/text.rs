@@ -186,27 +186,31 @@ pub(super) fn write<W: Write + Send>(
 mod tests {
     use crate::{Export, ExportFormat, Hint, Table, TableFile, read};
 
+    fn export_parquet(table: &Table) -> Vec<u8> {
+        let file = TableFile::of(table);
+        let rows = file.run(&file.request([("_limit", "200000")]).unwrap()).unwrap();
+        let mut export = Export::new(rows, ExportFormat::Parquet, &[]).unwrap();
+        core::iter::from_fn(|| export.next_chunk().unwrap()).flatten().collect()
+    }
+
     #[test]
     fn text_with_nulls_is_read_back_with_and_without_a_dictionary() {
+        // The column with most distinct values gets no dictionary. Every seventh row has nulls.
+        let distinct_values_by_column = [2, 257, 17_000, 140_000];
         let line = |row: u32| {
-            let cell =
-                |values| if row % 7 == 6 { String::new() } else { format!("å {}", row % values) };
-            format!("rad;{}\n", [2, 257, 17_000, 140_000].map(cell).join(";"))
+            let cell = |distinct| {
+                if row % 7 == 6 { String::new() } else { format!("å {}", row % distinct) }
+            };
+            format!("rad;{}\n", distinct_values_by_column.map(cell).join(";"))
         };
         let text = "A;B;C;D;E\n".to_owned() + &(0..140_001).map(line).collect::<String>();
         let table = read(text.as_bytes(), Hint::default()).unwrap().remove(0);
-        let file = TableFile::of(&table);
-        let rows = file.run(&file.request([("_limit", "200000")]).unwrap()).unwrap();
-        let mut export = Export::new(rows, ExportFormat::Parquet, &[]).unwrap();
-        let bytes: Vec<u8> =
-            core::iter::from_fn(|| export.next_chunk().unwrap()).flatten().collect();
-        let again = read(&bytes, Hint::default()).unwrap().remove(0);
-        assert_eq!(again.rows(), 140_001);
+
+        let read_back = read(&export_parquet(&table), Hint::default()).unwrap().remove(0);
+
+        assert_eq!(read_back.rows(), 140_001);
         for row in 0..table.rows() {
-            let cells = |it: &Table| {
-                it.columns().iter().map(|it| it.value(row)).collect::<Vec<_>>().join(";")
-            };
-            assert_eq!(cells(&again), cells(&table));
+            assert!(read_back.row(row).eq(table.row(row)), "row {row}");
         }
     }
 }
