@@ -211,12 +211,19 @@ fn a_week_belongs_to_the_year_of_its_thursday() {
 }
 
 #[test]
-fn a_cell_is_found_by_its_own_text() {
+fn a_number_is_found_by_its_own_text_or_by_its_value() {
     let table = read_table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
+
+    assert_eq!(matching_names(&table, "Belopp=1.200"), "Åsa");
+    assert_eq!(matching_names(&table, "Belopp=1.5"), "Ön");
+    assert_eq!(matching_names(&table, "Belopp=0"), "Vik");
+}
+
+#[test]
+fn a_filter_with_decomposed_letters_finds_composed_ones() {
+    let table = read_table("Plats;Belopp\nÅsa;1.200\nÖn;1,5\nVik;-0\n");
+
     for (query, expected) in [
-        ("Belopp=1.200", "Åsa"),
-        ("Belopp=1.5", "Ön"),
-        ("Belopp=0", "Vik"),
         ("Plats=A\u{30a}sa", "Åsa"),
         ("Plats__startswith=o\u{308}", "Ön"),
         ("Plats__matches=^O\u{308}", "Ön"),

@@ -399,14 +399,17 @@ mod tests {
 
     #[test]
     fn evenly_spaced_dates_get_one_position_each() {
-        assert_eq!(
-            axis_labels(&["2023-10", "2024-01", "2024-04"]),
-            ["2023-10", "2024-01", "2024-04"]
-        );
-        assert_eq!(axis_labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
-        let hours = axis_labels(&["2024-03-05 13:00", "2024-03-05 14:00"]);
-        assert_eq!(hours, ["2024-03-05 13:00", "2024-03-05 14:00"]);
+        let quarterly = ["2023-10", "2024-01", "2024-04"];
+        let hourly = ["2024-03-05 13:00", "2024-03-05 14:00"];
+
+        assert_eq!(axis_labels(&quarterly), quarterly);
+        assert_eq!(axis_labels(&hourly), hourly);
         assert_eq!(axis_labels(&["1969-12-31"]), ["1969-12-31"]);
+    }
+
+    #[test]
+    fn weeks_are_labelled_by_their_mondays() {
+        assert_eq!(axis_labels(&["2020-W11", "2020-W12"]), ["2020-03-09", "2020-03-16"]);
     }
 
     #[test]

@@ -379,12 +379,15 @@ mod tests {
     fn objects_become_rows_verbatim() {
         let list = r#"[{"å":"a\nb","b":1.50},{"b":null,"c":{"d":[1]}},7]"#;
         assert_eq!(header_and_rows(list), ["å|b|c", "a\nb|1.50|", "||{\"d\":[1]}"]);
+    }
+
+    #[test]
+    fn arrays_json_lines_and_a_nested_list_become_rows() {
+        let nested = r#"{"antal":2,"results":[{"a":1},{"a":true}]}"#;
+
         assert_eq!(header_and_rows(r#"[["a","b"],[1,"x"],[2,"y"]]"#), ["a|b", "1|x", "2|y"]);
         assert_eq!(header_and_rows("{\"a\":1}\n{\"a\":2}\n"), ["a", "1", "2"]);
-        assert_eq!(
-            header_and_rows(r#"{"antal":2,"results":[{"a":1},{"a":true}]}"#),
-            ["a", "1", "true"]
-        );
+        assert_eq!(header_and_rows(nested), ["a", "1", "true"]);
     }
 
     #[test]

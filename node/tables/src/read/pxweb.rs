@@ -582,13 +582,16 @@ mod tests {
 
     #[test]
     fn variables_are_found_by_code_in_any_order() {
-        let metadata =
-            metadata_with_counts(&[("Tid", 5), ("Kon", 2)]).replace("\"text\":\"", "\"text\":\"x");
+        // Neither the order nor the names of the variables match those of the response.
+        let in_other_order = metadata_with_counts(&[("Tid", 5), ("Kon", 2)]);
+        let with_other_names = in_other_order.replace(r#""text":""#, r#""text":"x"#);
+        let cells_max = 4;
+        let plan = Plan::new(with_other_names.as_bytes(), cells_max).unwrap();
         let codes = "VARIABLECODE(\"kon\")=\"Kon\";\r\nVARIABLECODE(\"tid\")=\"Tid\";\r\nDATA=";
-        let plan = Plan::new(metadata.as_bytes(), 4).unwrap();
-        let file = plan
-            .file(RESPONSE_OF_TWO_SEXES_AND_PERIODS.replace("DATA=", codes).as_bytes(), "")
-            .unwrap();
+        let response_with_codes = RESPONSE_OF_TWO_SEXES_AND_PERIODS.replace("DATA=", codes);
+
+        let file = plan.file(response_with_codes.as_bytes(), "").unwrap();
+
         assert_eq!(column_descriptions(&file)[1], "tid = Tid: 1003–1004, de senaste 2 av 5");
     }
 

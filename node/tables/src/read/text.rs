@@ -343,17 +343,20 @@ mod tests {
     }
 
     #[test]
-    fn a_long_text_is_decoded_as_in_one_call() {
+    fn decoding_in_pieces_gives_the_same_text_as_decoding_at_once() {
         let mut random = oorandom::Rand32::new(34);
-        let bytes = (0..=3 * PIECE_BYTES).map(|_| random.rand_u32().to_le_bytes()[0]);
-        let bytes: Vec<u8> = bytes.collect();
+        let random_byte = |_| random.rand_u32().to_le_bytes()[0];
+        let bytes: Vec<u8> = (0..=3 * PIECE_BYTES).map(random_byte).collect();
+
         for encoding in
             [WINDOWS_1252, encoding_rs::WINDOWS_1257, UTF_16LE, UTF_16BE, encoding_rs::SHIFT_JIS]
         {
             let whole = encoding.decode_without_bom_handling(&bytes).0;
             assert!(Charset::Web(encoding).decode(&bytes) == whole, "{}", encoding.name());
         }
-        assert!(Charset::Dos.decode(&bytes).chars().eq(bytes.iter().copied().map(dos)));
+
+        let byte_by_byte = bytes.iter().copied().map(dos);
+        assert!(Charset::Dos.decode(&bytes).chars().eq(byte_by_byte));
     }
 
     #[test]

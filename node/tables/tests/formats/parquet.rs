@@ -393,13 +393,11 @@ fn a_csv_file_that_begins_with_parquets_signature_is_read_as_csv() {
 
 #[test]
 fn a_file_that_expands_too_much_is_refused() {
-    let properties =
-        WriterProperties::builder().set_compression(Compression::ZSTD(ZstdLevel::default()));
-    let file = parquet_with_properties(
-        "required binary a;",
-        &[&[bytes(&[vec![b'a'; 17 << 20]])]],
-        properties,
-    );
+    let zstd = Compression::ZSTD(ZstdLevel::default());
+    let properties = WriterProperties::builder().set_compression(zstd);
+    let value_of_17_mib = bytes(&[vec![b'a'; 17 << 20]]);
+    let file = parquet_with_properties("required binary a;", &[&[value_of_17_mib]], properties);
+
     assert_refused(file, "too large");
 }
 

@@ -11,7 +11,9 @@ use zip::{CompressionMethod, ZipWriter};
 
 use super::{assert_refused, count_refused_corruptions_with, read_single_table, remarks};
 use crate::archives::replace_bytes;
-use crate::{assert_contains, column_kinds, column_values, header_and_rows, warning_codes};
+use crate::{
+    assert_contains, column_kinds, column_values, data_rows, header_and_rows, warning_codes,
+};
 
 fn shp_file(shapes: &[impl EsriShape]) -> Vec<u8> {
     let mut bytes = Cursor::new(Vec::new());
@@ -143,15 +145,15 @@ fn the_encoding_comes_from_the_cpg_file_or_the_language_driver() {
 
 #[test]
 fn a_deleted_record_takes_its_shape_with_it() {
+    let shp = shp_file(&[Point::new(18.5, 59.25), Point::new(17.0, 60.0)]);
     let mut dbf = dbf_file(&["Åviken", "Alsjön"]);
     // Bytes 8 and 9 give the length of the header. A record that begins with `*` is deleted.
     let first = usize::from(u16::from_le_bytes([dbf[8], dbf[9]]));
     dbf[first] = b'*';
-    let table = read_single_table(zipped_parts(&[("shp", &shp_of_two_points()), ("dbf", &dbf)]));
-    assert_eq!(
-        header_and_rows(&table)[1..],
-        [r#"Alsjön||||{"type":"Point","coordinates":[17,60]}"#]
-    );
+
+    let table = read_single_table(zipped_parts(&[("shp", &shp), ("dbf", &dbf)]));
+
+    assert_eq!(data_rows(&table), [r#"Alsjön||||{"type":"Point","coordinates":[17,60]}"#]);
 }
 
 /// Reads a point with Stockholm's coordinates in SWEREF99 TM, beside this `.prj` file.
@@ -223,12 +225,9 @@ fn damage_never_causes_a_panic() {
     let corners = [(0.0, 0.0), (0.0, 9.0), (9.0, 0.0)].map(|(x, y)| Point::new(x, y));
     let shp = shp_file(&[Polygon::new(PolygonRing::Outer(corners.to_vec()))]);
     let dbf = dbf_file(&["Åsa"]);
-    assert!(
-        count_refused_corruptions_with(&shp, |shp| zipped_parts(&[("shp", shp), ("dbf", &dbf)]))
-            > 0
-    );
-    assert!(
-        count_refused_corruptions_with(&dbf, |dbf| zipped_parts(&[("shp", &shp), ("dbf", dbf)]))
-            > 0
-    );
+    let with_intact_dbf = |damaged: &[u8]| zipped_parts(&[("shp", damaged), ("dbf", &dbf)]);
+    let with_intact_shp = |damaged: &[u8]| zipped_parts(&[("shp", &shp), ("dbf", damaged)]);
+
+    assert!(count_refused_corruptions_with(&shp, with_intact_dbf) > 0);
+    assert!(count_refused_corruptions_with(&dbf, with_intact_shp) > 0);
 }

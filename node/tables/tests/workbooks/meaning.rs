@@ -136,11 +136,9 @@ fn a_year_as_a_text_heading_casts_no_doubt_on_numeric_cells() {
 fn the_workbook_part_may_be_anywhere_in_the_package() {
     let sheets = [sheet_with_numbers([0.5, 0.25, 1.0], Style::Percent)];
     for path in ["workbook.xml", "xl/bok.xml", "a/b/c.xml"] {
-        assert_eq!(
-            second_column(&read_tables(&xlsx(&sheets, path))[0]),
-            ["50%", "25%", "100%"],
-            "{path}"
-        );
+        let table = read_table(&xlsx(&sheets, path));
+
+        assert_eq!(second_column(&table), ["50%", "25%", "100%"], "{path}");
     }
 }
 
