@@ -147,15 +147,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_parsed_and_formatted() {
+    fn a_day_is_formatted_in_each_style() {
         let day = Day::parse("2026-11-26T08:00:00Z").unwrap();
+
         assert_eq!(day.to_string(), "2026-11-26");
         assert_eq!(day.long(Language::Swedish), "26 november 2026");
         assert_eq!(day.short(Language::English), "26 Nov");
         assert_eq!(day.month(Language::Swedish), "nov 2026");
-        assert_eq!(day.month_begin().to_string(), "2026-11-01");
-        assert_eq!(day.week_begin().to_string(), "2026-11-23");
-        assert_eq!(day.before(30).to_string(), "2026-10-27");
+    }
+
+    #[test]
+    fn earlier_days_are_computed_from_a_day() {
+        let thursday = Day::parse("2026-11-26").unwrap();
+
+        assert_eq!(thursday.month_begin().to_string(), "2026-11-01");
+        assert_eq!(thursday.week_begin().to_string(), "2026-11-23");
+        assert_eq!(thursday.before(30).to_string(), "2026-10-27");
+    }
+
+    #[test]
+    fn a_day_round_trips_through_its_number() {
+        let day = Day::parse("2026-11-26").unwrap();
+
         assert_eq!(Day::of_number(day.number()), Some(day));
     }
 
@@ -174,7 +187,12 @@ mod tests {
         for text in ["", "2026-02-30", "2026-13-01", "förra året", "2026-1-1 xx", "00000001"] {
             assert_eq!(Day::parse(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_timestamp_beyond_the_calendar_falls_back_to_1970() {
         let last = Timestamp::from_millis(u64::MAX);
+
         assert_eq!(Day::of(last).to_string(), "1970-01-01");
     }
 }

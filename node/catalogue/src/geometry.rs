@@ -180,8 +180,6 @@ mod tests {
 
     #[test]
     fn only_geometries_in_degrees_have_a_box() {
-        let nested = "GEOMETRYCOLLECTION(".repeat(10_000);
-        let deep = format!("{{\"coordinates\":{}", "[".repeat(100_000));
         for text in [
             "",
             "POINT EMPTY",
@@ -191,10 +189,17 @@ mod tests {
             "<POINT(1 2)",
             "{}",
             "<gml:Envelope/>",
-            &nested,
-            &deep,
         ] {
-            assert_eq!(Bounds::of(text), None, "{}", text.chars().take(40).collect::<String>());
+            assert_eq!(Bounds::of(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_deeply_nested_geometry_has_no_box() {
+        let wkt = "GEOMETRYCOLLECTION(".repeat(10_000);
+        let geojson = format!("{{\"coordinates\":{}", "[".repeat(100_000));
+
+        assert_eq!(Bounds::of(&wkt), None);
+        assert_eq!(Bounds::of(&geojson), None);
     }
 }

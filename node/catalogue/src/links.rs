@@ -231,10 +231,13 @@ mod tests {
 
     use super::*;
 
+    const NO_FORMAT: &str = "";
+
     #[test]
     fn a_name_does_not_change_the_text_direction() {
-        let address = "https://a.example/r%E2%80%AEvsc.exe";
-        assert_eq!(names(&[(address, "CSV")]), ["a.example_r-vsc.exe"]);
+        let with_right_to_left_override = "https://a.example/r%E2%80%AEvsc.exe";
+
+        assert_eq!(file_names(&[with_right_to_left_override], "CSV"), ["a.example_r-vsc.exe"]);
     }
 
     #[test]
@@ -242,13 +245,15 @@ mod tests {
         let urls = (0..=DOWNLOADS_MAX).map(|month| format!("https://a.example/{month}/rows.csv"));
         let distribution = Distribution { download_url: urls.collect(), ..Distribution::default() };
         let resource = Resource { distribution: vec![distribution], ..Resource::default() };
+
         let links = links(&resource);
+
         assert_eq!(links[0].file_name, "a.example_rows.csv");
-        let names: BTreeSet<_> = links.iter().map(|link| &link.file_name).collect();
-        assert_eq!(names.len(), DOWNLOADS_MAX);
+        let distinct_names: BTreeSet<_> = links.iter().map(|link| &link.file_name).collect();
+        assert_eq!(distinct_names.len(), DOWNLOADS_MAX);
     }
 
-    fn at(address: &str, format: &str) -> Distribution {
+    fn distribution_at(address: &str, format: &str) -> Distribution {
         Distribution {
             access_url: vec![address.to_owned()],
             format: vec![format.to_owned()],
@@ -256,63 +261,82 @@ mod tests {
         }
     }
 
-    fn names(addresses: &[(&str, &str)]) -> Vec<String> {
-        let distribution = addresses.iter().map(|(address, format)| at(address, format)).collect();
+    /// Returns the file names in a dataset that has one distribution for each URL.
+    fn file_names(urls: &[&str], format: &str) -> Vec<String> {
+        let distribution = urls.iter().map(|url| distribution_at(url, format)).collect();
         let resource = Resource { distribution, ..Resource::default() };
         links(&resource).into_iter().map(|link| link.file_name).collect()
     }
 
     #[test]
     fn a_file_is_named_after_its_url() {
-        for (address, format, name) in [
+        for (url, name) in [
             (
                 "https://data.norrvik.example/oppna/badplatser.csv",
-                "",
                 "data.norrvik.example_badplatser.csv",
             ),
             (
                 "http://norrvik.example:8080/b%C3%A5t%2Fplats.xlsx?v=2#x",
-                "",
                 "norrvik.example_båt-plats.xlsx",
             ),
-            ("https://norrvik.example/hamta/1234/", "text/csv", "norrvik.example_1234.csv"),
-            ("https://norrvik.example/hamta/1234", "", "norrvik.example_1234"),
-            ("https://norrvik.example", "", "norrvik.example"),
-            (
-                "https://api.norrvik.example/v1/doris/sv/ssd/BE/Tabell",
-                "application/json",
-                "api.norrvik.example_Tabell.px",
-            ),
-            (
-                "https://norrvik.example/api/v2/tables/TAB1/metadata?lang=sv",
-                "application/json",
-                "norrvik.example_TAB1.px",
-            ),
+            ("https://norrvik.example/hamta/1234", "norrvik.example_1234"),
+            ("https://norrvik.example", "norrvik.example"),
         ] {
-            assert_eq!(names(&[(address, format)]), [name], "{address}");
+            assert_eq!(file_names(&[url], NO_FORMAT), [name], "{url}");
         }
-        assert!(names(&[("ftp://norrvik.example/a.csv", ""), ("urn:x", "")]).is_empty());
     }
 
     #[test]
-    fn siblings_have_different_names_in_any_order() {
-        let one = "https://a.example/2023/data.csv";
-        let other = "https://a.example/2024/data.csv";
-        let both = names(&[(one, ""), (other, ""), (one, "")]);
-        assert_eq!(both[0], both[2]);
-        assert_ne!(both[0], both[1]);
-        assert!(
-            both[0].starts_with("a.example_data-") && both[0].rsplit('.').next() == Some("csv"),
-            "{both:?}"
+    fn a_missing_extension_is_taken_from_the_format() {
+        let url = "https://norrvik.example/hamta/1234/";
+
+        assert_eq!(file_names(&[url], "text/csv"), ["norrvik.example_1234.csv"]);
+    }
+
+    #[test]
+    fn a_pxweb_table_is_named_as_a_px_file() {
+        let version_1 = "https://api.norrvik.example/v1/doris/sv/ssd/BE/Tabell";
+        let version_2 = "https://norrvik.example/api/v2/tables/TAB1/metadata?lang=sv";
+
+        assert_eq!(file_names(&[version_1], "application/json"), ["api.norrvik.example_Tabell.px"]);
+        assert_eq!(file_names(&[version_2], "application/json"), ["norrvik.example_TAB1.px"]);
+    }
+
+    #[test]
+    fn only_web_urls_are_links() {
+        assert!(file_names(&["ftp://norrvik.example/a.csv", "urn:x"], NO_FORMAT).is_empty());
+    }
+
+    #[test]
+    fn urls_that_end_alike_get_different_names_in_any_order() {
+        let older = "https://a.example/2023/data.csv";
+        let newer = "https://a.example/2024/data.csv";
+
+        let names = file_names(&[older, newer, older], NO_FORMAT);
+        let reordered = file_names(&[newer, older], NO_FORMAT);
+
+        let [older_name, newer_name, older_name_again] = names.try_into().unwrap();
+        assert_ne!(older_name, newer_name);
+        assert_eq!(older_name, older_name_again);
+        assert!(older_name.starts_with("a.example_data-"), "{older_name}");
+        assert_eq!(older_name.rsplit('.').next(), Some("csv"));
+        assert_eq!(reordered, [newer_name, older_name]);
+    }
+
+    #[test]
+    fn a_repeated_url_keeps_its_plain_name() {
+        let url = "https://a.example/2023/data.csv";
+
+        assert_eq!(
+            file_names(&[url, url], NO_FORMAT),
+            ["a.example_data.csv", "a.example_data.csv"]
         );
-        assert_eq!(names(&[(other, ""), (one, "")]), [both[1].clone(), both[0].clone()]);
-        assert_eq!(names(&[(one, ""), (one, "")]), ["a.example_data.csv", "a.example_data.csv"]);
     }
 
     #[test]
     fn every_name_is_a_valid_file_name() {
         let long = format!("https://{}.example/{}", "a".repeat(300), "å".repeat(300));
-        let odd = [
+        for url in [
             &long,
             "https://a.example/%00%2F..%2F..%5Cetc",
             "https://a.example/..",
@@ -320,43 +344,54 @@ mod tests {
             "https://../.",
             "https://%20/%20",
             "https://a.example/a.b.%3A",
-        ];
-        for address in odd {
-            for name in names(&[(address, ""), (&format!("{address}?x"), "")]) {
-                assert!(is_file_name(&name), "{address}: {name:?}");
+        ] {
+            let url_that_ends_alike = format!("{url}?x");
+            for name in file_names(&[url, &url_that_ends_alike], NO_FORMAT) {
+                assert!(is_file_name(&name), "{url}: {name:?}");
             }
         }
     }
 
+    fn destination_of(distribution: &Distribution) -> LeadsTo {
+        destinations(distribution)[0].1
+    }
+
     #[test]
-    fn a_download_url_or_a_file_format_takes_precedence_over_the_guess_api() {
+    fn a_url_that_looks_like_an_api_is_a_file_if_it_is_listed_as_a_download() {
         use LeadsTo::{File, Service, Table};
-        for (path, format, as_access, as_download) in [
+        for (path, format, as_access_url, as_download_url) in [
             ("/api/download/4711", "", Service, File),
             ("/api/download/4711", "application/json", Service, File),
             ("/api/explore/v2.1/catalog/datasets/x/exports/csv", "text/csv", File, File),
+            ("/api/v1/sv/export/12", "text/csv", Table, File),
+            // These are certainly not files.
             ("/api/karta", "WMS", Service, Service),
             ("/api/sparql", "text/csv", Service, Service),
-            ("/api/v1/sv/export/12", "text/csv", Table, File),
             ("/api/v1/sv/db/a.px", "text/csv", Table, Table),
         ] {
-            let address = format!("https://a.example{path}");
-            let mut distribution = at(&address, format);
-            assert_eq!(destinations(&distribution)[0].1, as_access, "{path} {format}");
-            distribution.download_url.push(address.clone());
-            assert_eq!(destinations(&distribution)[0].1, as_download, "{path} {format}");
+            let url = format!("https://a.example{path}");
+            let access_only = distribution_at(&url, format);
+            let with_download = Distribution { download_url: vec![url], ..access_only.clone() };
+
+            assert_eq!(destination_of(&access_only), as_access_url, "{path} {format}");
+            assert_eq!(destination_of(&with_download), as_download_url, "{path} {format}");
         }
     }
 
     #[test]
     fn services_are_distinguished_from_files() {
-        for (address, format, leads) in [
-            ("https://a.example/a.csv", "", LeadsTo::File),
+        let is_download = false;
+        for (url, format, expected) in [
+            ("https://a.example/a.csv", NO_FORMAT, LeadsTo::File),
             ("https://a.example/karta", "WMS", LeadsTo::Service),
-            ("https://a.example/sparql", "", LeadsTo::Service),
-            ("https://a.example/pxweb/api/v1/sv/a/b.px", "", LeadsTo::Table),
+            ("https://a.example/sparql", NO_FORMAT, LeadsTo::Service),
+            ("https://a.example/pxweb/api/v1/sv/a/b.px", NO_FORMAT, LeadsTo::Table),
         ] {
-            assert_eq!(leads_to(&at(address, format), address, false), leads, "{address}");
+            assert_eq!(
+                leads_to(&distribution_at(url, format), url, is_download),
+                expected,
+                "{url}"
+            );
         }
     }
 }

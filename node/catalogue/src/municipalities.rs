@@ -255,14 +255,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_municipality_has_a_county_and_is_found_by_its_name_and_centre() {
-        assert_eq!((all().len(), counties().len()), (290, 21));
-        for one in all() {
-            assert!(counties().iter().any(|county| county.code == one.county), "{}", one.name);
-            assert_eq!(at(one.centre).map(|found| found.code), Some(one.code));
-            for form in ["", " kommun", "s kommun", "s stad"] {
-                let found = of_publisher(&format!("{}{form}", one.name));
-                assert_eq!(found.map(|found| found.code), Some(one.code), "{}{form}", one.name);
+    fn every_municipality_is_in_one_of_the_counties() {
+        assert_eq!(all().len(), 290);
+        assert_eq!(counties().len(), 21);
+
+        let county_codes: Vec<_> = counties().iter().map(|county| county.code).collect();
+        for municipality in all() {
+            assert!(county_codes.contains(&municipality.county), "{}", municipality.name);
+        }
+    }
+
+    #[test]
+    fn every_municipality_is_found_at_its_centre() {
+        for municipality in all() {
+            assert_eq!(at(municipality.centre).map(|found| found.code), Some(municipality.code));
+        }
+    }
+
+    #[test]
+    fn every_municipality_is_found_by_its_name() {
+        for municipality in all() {
+            for suffix in ["", " kommun", "s kommun", "s stad"] {
+                let publisher = format!("{}{suffix}", municipality.name);
+                let found = of_publisher(&publisher).expect(&publisher);
+                assert_eq!(found.code, municipality.code, "{publisher}");
             }
         }
     }
@@ -297,12 +313,15 @@ mod tests {
 
     #[test]
     fn positions_are_in_their_municipality_or_just_off_its_coast() {
-        let name = |position| at(position).map(|found| found.name);
-        assert_eq!(name((20.263, 63.826)), Some("Umeå"));
-        assert_eq!(name((18.294, 57.641)), Some("Gotland"));
-        assert_eq!(name((13.82, 55.415)), Some("Ystad"), "the harbour's entrance");
+        assert_eq!(at((20.263, 63.826)).unwrap().name, "Umeå");
+        assert_eq!(at((18.294, 57.641)).unwrap().name, "Gotland");
+        assert_eq!(at((13.82, 55.415)).unwrap().name, "Ystad", "the harbour's entrance");
+    }
+
+    #[test]
+    fn positions_outside_sweden_are_in_no_municipality() {
         for abroad in [(10.75, 59.91), (12.57, 55.68), (19.5, 56.0), (f64::NAN, 60.0)] {
-            assert_eq!(name(abroad), None);
+            assert!(at(abroad).is_none(), "{abroad:?}");
         }
     }
 

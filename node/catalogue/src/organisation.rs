@@ -351,71 +351,114 @@ mod tests {
     use super::*;
     use crate::vocabulary::publisher_type_iri;
 
-    #[test]
-    fn the_number_and_the_type_come_before_the_name() {
-        for (name, number, kind, code) in [
-            ("Göteborgs Stad", "", "", Some("1480")),
-            ("Göteborgs Stad", "", "Company", None),
-            ("Göteborgs Stad", "556000-0000", "LocalAuthority", None),
-            ("Göteborgs Stads Provbolag AB", "", "LocalAuthority", None),
-            ("Göteborgs Stads Provhamn", "", "", None),
-            ("Provkontoret, Göteborgs Stad", "212000-0000", "", Some("1480")),
-            ("Region Gotland", "", "RegionalAuthority", Some("0980")),
-            ("Region Uppsala", "", "", Some("03")),
-            ("Region Örebro län", "", "", Some("18")),
-            ("Region Sörmland", "", "", Some("04")),
-            ("Västra Götalandsregionen", "", "", Some("14")),
-            ("Länsstyrelsen i Uppsala län", "", "", None),
-        ] {
-            let found =
-                Organisation::identify(name, Some(number), publisher_type_iri(kind).as_deref());
-            assert_eq!(found.area.and_then(|area| area.code).as_deref(), code, "{name} {kind}");
-        }
-    }
-
-    fn named(name: &str, identifier: &str) -> Organisation {
-        Organisation::identify(name, Some(identifier), None)
+    /// Returns the code of the municipality or county that an organisation governs.
+    fn area_code(name: &str, number: &str, publisher_type: &str) -> Option<String> {
+        let publisher_type = publisher_type_iri(publisher_type);
+        Organisation::identify(name, Some(number), publisher_type.as_deref()).area?.code
     }
 
     #[test]
-    fn a_number_or_an_iri_decides_before_the_name() {
-        let portal = "http://dataportal.se/organisation/SE2021000001";
-        for (one, other, is_same) in [
-            (("Provverket", portal), ("Testing Agency", "202100-0001"), true),
-            (("Provverket", portal), ("Provverket", "202100-0002"), false),
-            (("Provverket", portal), ("PROVVERKET", ""), true),
-            (
-                ("Provverket", "https://a.example/1"),
-                ("Testing Agency", "https://a.example/1"),
-                true,
-            ),
-            (("Provverket", "urn:dela:a"), ("Skogsverket", "urn:dela:a"), false),
-            (("Provverket", ""), ("Provverket i Norr", ""), false),
-            (("Provby Kommun/Municipality of Provby", ""), ("Provby kommun", ""), true),
-            (("Umeå Kommun/Municipality of Umeå", ""), ("Umeå kommun", "212000-2627"), true),
-            (("Aby kommun/Beby kommun", ""), ("Aby kommun", ""), false),
-            (("", ""), ("", ""), false),
+    fn a_municipality_or_region_gets_its_area_code() {
+        for (name, number, publisher_type, code) in [
+            ("Göteborgs Stad", "", "", "1480"),
+            ("Provkontoret, Göteborgs Stad", "212000-0000", "", "1480"),
+            ("Region Gotland", "", "RegionalAuthority", "0980"),
+            ("Region Uppsala", "", "", "03"),
+            ("Region Örebro län", "", "", "18"),
+            ("Region Sörmland", "", "", "04"),
+            ("Västra Götalandsregionen", "", "", "14"),
         ] {
-            let one = named(one.0, one.1);
-            let other = named(other.0, other.1);
-            assert_eq!([one.is(&other), other.is(&one)], [is_same; 2], "{one:?} {other:?}");
+            assert_eq!(area_code(name, number, publisher_type).as_deref(), Some(code), "{name}");
         }
     }
 
     #[test]
-    fn departments_with_one_name_are_told_apart_by_their_catalogues() {
-        let owners = [named("Aby kommun", ""), named("Beby kommun", ""), named("Aby Kommun", "")];
-        let departments = owners.each_ref().map(|owner| named("Miljökontoret", "").within(owner));
-        assert_eq!(Organisation::group(&departments.each_ref()), [0, 1, 0]);
-        assert!(departments[0].is_part_of(&owners[0]));
-        assert!(!departments[0].is_part_of(&owners[1]));
+    fn a_company_or_state_agency_named_after_a_place_has_no_area() {
+        let company_number = "556000-0000";
+        for (name, number, publisher_type) in [
+            ("Göteborgs Stad", "", "Company"),
+            ("Göteborgs Stad", company_number, "LocalAuthority"),
+            ("Göteborgs Stads Provbolag AB", "", "LocalAuthority"),
+            ("Göteborgs Stads Provhamn", "", ""),
+            ("Länsstyrelsen i Uppsala län", "", ""),
+        ] {
+            assert_eq!(area_code(name, number, publisher_type), None, "{name} {publisher_type}");
+        }
+    }
 
-        // Each department may also publish a catalogue of its own.
-        let alone = ["https://aby.example/m", "https://beby.example/m"].map(|iri| {
-            let department = named("Miljökontoret", iri);
-            department.clone().within(&department)
-        });
-        assert_eq!(Organisation::group(&alone.each_ref()), [0, 1]);
+    fn named(name: &str) -> Organisation {
+        identified(name, "")
+    }
+
+    fn identified(name: &str, number_or_iri: &str) -> Organisation {
+        Organisation::identify(name, Some(number_or_iri), None)
+    }
+
+    /// Compares two organisations, and asserts that their order does not matter.
+    #[track_caller]
+    fn are_same(first: &Organisation, second: &Organisation) -> bool {
+        assert_eq!(first.is(second), second.is(first), "{first:?} {second:?}");
+        first.is(second)
+    }
+
+    #[test]
+    fn the_number_decides_before_the_name() {
+        let agency = identified("Provverket", "http://dataportal.se/organisation/SE2021000001");
+
+        assert!(are_same(&agency, &identified("Testing Agency", "202100-0001")));
+        assert!(!are_same(&agency, &identified("Provverket", "202100-0002")));
+        assert!(are_same(&agency, &named("PROVVERKET")));
+    }
+
+    #[test]
+    fn a_shared_iri_decides_before_the_name_unless_dela_generated_it() {
+        let url = "https://a.example/1";
+        let urn = "urn:dela:a";
+
+        assert!(are_same(&identified("Provverket", url), &identified("Testing Agency", url)));
+        assert!(!are_same(&identified("Provverket", urn), &identified("Skogsverket", urn)));
+    }
+
+    #[test]
+    fn a_name_in_two_languages_matches_the_swedish_name() {
+        let provby = named("Provby Kommun/Municipality of Provby");
+        let umea = named("Umeå Kommun/Municipality of Umeå");
+
+        assert!(are_same(&provby, &named("Provby kommun")));
+        assert!(are_same(&umea, &identified("Umeå kommun", "212000-2627")));
+    }
+
+    #[test]
+    fn partial_and_empty_names_do_not_match() {
+        assert!(!are_same(&named("Provverket"), &named("Provverket i Norr")));
+        assert!(!are_same(&named("Aby kommun/Beby kommun"), &named("Aby kommun")));
+        assert!(!are_same(&named(""), &named("")));
+    }
+
+    #[test]
+    fn departments_with_one_name_are_told_apart_by_the_owners_of_their_catalogues() {
+        let aby = named("Aby kommun");
+        let beby = named("Beby kommun");
+        let in_aby = named("Miljökontoret").within(&aby);
+        let in_beby = named("Miljökontoret").within(&beby);
+        let in_aby_again = named("Miljökontoret").within(&named("Aby Kommun"));
+
+        let group_numbers = Organisation::group(&[&in_aby, &in_beby, &in_aby_again]);
+
+        assert_eq!(group_numbers, [0, 1, 0]);
+        assert!(in_aby.is_part_of(&aby));
+        assert!(!in_aby.is_part_of(&beby));
+    }
+
+    #[test]
+    fn departments_that_own_their_catalogues_are_told_apart_by_their_iris() {
+        let as_its_own_owner = |department: Organisation| department.clone().within(&department);
+        let in_aby = as_its_own_owner(identified("Miljökontoret", "https://aby.example/m"));
+        let in_beby = as_its_own_owner(identified("Miljökontoret", "https://beby.example/m"));
+
+        let group_numbers = Organisation::group(&[&in_aby, &in_beby]);
+
+        assert_eq!(group_numbers, [0, 1]);
     }
 
     #[test]

@@ -251,8 +251,16 @@ mod tests {
     use super::*;
     use crate::import::{self, ImportOptions};
 
-    /// Returns the publisher, the owner and the e-mail address of each dataset.
-    fn origins_of(turtle: &str) -> Vec<String> {
+    #[derive(Debug)]
+    struct Attribution {
+        publisher: String,
+        owner: String,
+        email: Option<String>,
+    }
+
+    /// Returns the origin of each dataset. The catalogue's URL has the host `www.portal.example`, a
+    /// password and a key.
+    fn origins_of(turtle: &str) -> Vec<Attribution> {
         let text = format!(
             "@prefix dcat: <http://www.w3.org/ns/dcat#>. @prefix dct: <http://purl.org/dc/terms/>.
              @prefix foaf: <http://xmlns.com/foaf/0.1/>. @prefix : <https://data.example/>. {turtle}"
@@ -267,70 +275,125 @@ mod tests {
         all.filter(|(entry, _)| entry.kind == RecordKind::Dataset)
             .map(|(_, index)| {
                 let Origin { publisher, owner, email, .. } = &origins.distinct[*index];
-                format!("{}|{}|{}", publisher.name, owner.name, email.as_deref().unwrap_or(""))
+                Attribution {
+                    publisher: publisher.name.clone(),
+                    owner: owner.name.clone(),
+                    email: email.clone(),
+                }
             })
             .collect()
     }
 
+    const ABY_INSIDE_A_PORTAL: &str = r#"
+        :portal a dcat:Catalog; dct:publisher :host; dcat:dataset :d1, :d2, :d3, :d4.
+        :host foaf:name "Portalverket"; foaf:mbox <mailto:portal@portal.example>.
+        :part a dcat:Catalog; dct:publisher :aby; dcat:dataset :d1, :d2.
+        :aby foaf:name "Aby kommun"; foaf:mbox <mailto:data@aby.example>.
+        :d1 a dcat:Dataset.
+        :d2 a dcat:Dataset; dct:publisher [ foaf:name "Miljökontoret" ].
+        :d3 a dcat:Dataset; dct:publisher "Skogsverket".
+        :d4 a dcat:Dataset; dct:publisher <https://okand.example/org>."#;
+
     #[test]
     fn an_entry_without_a_publisher_has_that_of_its_smallest_catalogue() {
-        let found = origins_of(
-            r#":portal a dcat:Catalog; dct:publisher :host; dcat:dataset :d1, :d2, :d3, :d4.
-               :host foaf:name "Portalverket"; foaf:mbox <mailto:portal@portal.example>.
-               :part a dcat:Catalog; dct:publisher :aby; dcat:dataset :d1, :d2.
-               :aby foaf:name "Aby kommun"; foaf:mbox <mailto:data@aby.example>.
-               :d1 a dcat:Dataset.
-               :d2 a dcat:Dataset; dct:publisher [ foaf:name "Miljökontoret" ].
-               :d3 a dcat:Dataset; dct:publisher "Skogsverket".
-               :d4 a dcat:Dataset; dct:publisher <https://okand.example/org>."#,
-        );
-        assert_eq!(
-            found,
-            [
-                "Aby kommun|Aby kommun|data@aby.example",
-                "Miljökontoret|Aby kommun|data@aby.example",
-                "Skogsverket|Portalverket|",
-                &format!("{}|Portalverket|", stand_in("https://okand.example/org")),
-            ]
-        );
+        let origin = &origins_of(ABY_INSIDE_A_PORTAL)[0];
+
+        assert_eq!(origin.publisher, "Aby kommun");
+        assert_eq!(origin.owner, "Aby kommun");
+        assert_eq!(origin.email.as_deref(), Some("data@aby.example"));
     }
 
     #[test]
-    fn two_municipalities_with_one_iri_are_not_taken_for_either() {
-        let found = origins_of(
+    fn a_department_has_the_email_address_of_its_municipality() {
+        let origin = &origins_of(ABY_INSIDE_A_PORTAL)[1];
+
+        assert_eq!(origin.publisher, "Miljökontoret");
+        assert_eq!(origin.owner, "Aby kommun");
+        assert_eq!(origin.email.as_deref(), Some("data@aby.example"));
+    }
+
+    #[test]
+    fn another_organisation_does_not_have_the_email_address_of_the_portal() {
+        let origin = &origins_of(ABY_INSIDE_A_PORTAL)[2];
+
+        assert_eq!(origin.publisher, "Skogsverket");
+        assert_eq!(origin.owner, "Portalverket");
+        assert_eq!(origin.email, None);
+    }
+
+    #[test]
+    fn a_publisher_without_a_name_is_named_after_its_iri() {
+        let [.., origin]: [_; 4] = origins_of(ABY_INSIDE_A_PORTAL).try_into().unwrap();
+
+        assert_eq!(origin.publisher, stand_in("https://okand.example/org"));
+        assert_eq!(origin.owner, "Portalverket");
+        assert_eq!(origin.email, None);
+    }
+
+    #[test]
+    fn an_iri_of_two_municipalities_is_ambiguous_unless_the_catalogue_decides() {
+        let origins = origins_of(
             r#":shared foaf:name "Aby kommun"@sv, "Beby kommun"@sv.
-               :one foaf:name "Ceby kommun"@sv, "Ceby Municipality"@en, "Kommunstyrelsen"@sv.
                :d1 a dcat:Dataset; dct:publisher :shared.
                :d2 a dcat:Dataset; dct:publisher :shared.
-               :d3 a dcat:Dataset; dct:publisher :one.
                :beby a dcat:Catalog; dct:publisher [ foaf:name "Beby kommun" ]; dcat:dataset :d2.
                :other a dcat:Catalog."#,
         );
-        let names: Vec<_> = found.iter().map(|it| it.split('|').next().unwrap()).collect();
-        assert_eq!(names, ["Aby kommun / Beby kommun (?)", "Beby kommun", "Ceby kommun"]);
+
+        assert_eq!(origins.len(), 2);
+        assert_eq!(origins[0].publisher, "Aby kommun / Beby kommun (?)");
+        assert_eq!(origins[1].publisher, "Beby kommun");
+    }
+
+    #[test]
+    fn several_names_of_one_municipality_are_not_ambiguous() {
+        let origins = origins_of(
+            r#":one foaf:name "Ceby kommun"@sv, "Ceby Municipality"@en, "Kommunstyrelsen"@sv.
+               :d3 a dcat:Dataset; dct:publisher :one."#,
+        );
+
+        assert_eq!(origins[0].publisher, "Ceby kommun");
+    }
+
+    fn organisation(name: &str, number_and_suffix: &str) -> Organisation {
+        let mut party = Party::named(name);
+        party.iri = Some(format!("http://dataportal.se/organisation/SE{number_and_suffix}"));
+        party.number = party.iri.as_deref().and_then(organisation_number);
+        Organisation::of_party(&party)
     }
 
     #[test]
     fn a_suffix_after_the_number_names_another_body() {
-        let body = |name: &str, suffix: &str| {
-            let mut party = Party::named(name);
-            party.iri = Some(format!("http://dataportal.se/organisation/SE2999999999{suffix}"));
-            party.number = party.iri.as_deref().and_then(organisation_number);
-            Organisation::of_party(&party)
-        };
-        let parent = body("Provverket", "");
-        for unit in [body("Provrådet", "-01"), body("Provnämnden i norr", "-norr")] {
+        let parent = organisation("Provverket", "2999999999");
+        let council = organisation("Provrådet", "2999999999-01");
+        let board = organisation("Provnämnden i norr", "2999999999-norr");
+
+        for unit in [council, board] {
             assert_eq!(unit.number, parent.number);
-            assert!(!unit.is(&parent) && unit.key != parent.key, "{unit:?}");
+            assert_ne!(unit.key, parent.key);
+            assert!(!unit.is(&parent), "{unit:?}");
         }
-        assert!(body("Provrådet", "-01").is(&body("Rådet för prov", "-01")));
     }
 
     #[test]
-    fn the_host_stands_in_if_nobody_is_named_and_no_credentials_are_signed() {
-        let found = origins_of(":d1 a dcat:Dataset.").remove(0);
-        let (publisher, rest) = found.split_at("portal.example (1234)".len());
-        assert!(publisher.starts_with("portal.example (") && rest == "|portal.example|", "{found}");
+    fn the_same_suffix_names_the_same_body() {
+        let council = organisation("Provrådet", "2999999999-01");
+
+        assert!(council.is(&organisation("Rådet för prov", "2999999999-01")));
+    }
+
+    #[test]
+    fn the_host_without_credentials_stands_in_if_nobody_is_named() {
+        let origin = &origins_of(":d1 a dcat:Dataset.")[0];
+
+        assert!(origin.publisher.starts_with("portal.example ("), "{origin:?}");
+        assert_eq!(origin.publisher.len(), "portal.example (1234)".len());
+        assert_eq!(origin.owner, "portal.example");
+        assert_eq!(origin.email, None);
+    }
+
+    #[test]
+    fn different_urls_on_one_host_have_different_stand_ins() {
         assert_ne!(stand_in("https://portal.example/aby"), stand_in("https://portal.example/beby"));
     }
 }

@@ -163,20 +163,41 @@ mod tests {
 
     #[test]
     fn the_longest_rule_decides_and_allow_wins_a_tie() {
-        let file = "\u{feff}USER-AGENT : *\rdisallow:/\r\n\nAllow: /open\nDisallow: /open/x\n\
-                    Disallow: /tie\nAllow: /tie";
-        let allowed = ["/a", "/open/a", "/open/x", "/tie", "/robots.txt"]
-            .map(|path| allows(file.as_bytes(), path));
-        assert_eq!(allowed, [false, true, false, true, true]);
+        let file = "\u{feff}USER-AGENT : *\r\
+                    disallow:/\r\n\n\
+                    Allow: /open\n\
+                    Disallow: /open/x\n\
+                    Disallow: /tie\n\
+                    Allow: /tie"
+            .as_bytes();
+
+        assert!(!allows(file, "/a"));
+        assert!(allows(file, "/open/a"));
+        assert!(!allows(file, "/open/x"));
+        assert!(allows(file, "/tie"));
+        assert!(allows(file, "/robots.txt"), "the file itself is always allowed");
     }
 
     #[test]
-    fn the_groups_for_dela_are_combined_and_replace_the_common_one() {
-        let file = b"Disallow: /c\nUser-agent: *\nDisallow: /\nUser-agent: Dela/0.1\nSitemap: x\n\
-                     User-agent: other\nDisallow: /a\nUser-agent: delabot\nDisallow: /c\n\
+    fn only_the_groups_for_dela_apply_if_there_are_any() {
+        let file = b"Disallow: /c\n\
+                     User-agent: *\nDisallow: /\n\
+                     User-agent: Dela/0.1\nSitemap: x\nUser-agent: other\nDisallow: /a\n\
+                     User-agent: delabot\nDisallow: /c\n\
                      User-agent: dela\nDisallow: /b";
-        assert_eq!(["/a", "/b", "/c"].map(|path| allows(file, path)), [false, false, true]);
+
+        assert!(!allows(file, "/a"));
+        assert!(!allows(file, "/b"));
+        assert!(allows(file, "/c"));
+    }
+
+    #[test]
+    fn an_empty_group_for_dela_allows_everything() {
         assert!(allows(b"User-agent: *\nDisallow: /\nUser-agent: dela\nDisallow:", "/a"));
+    }
+
+    #[test]
+    fn a_web_page_in_place_of_the_file_allows_everything() {
         assert!(allows(b"<html>Not found</html>", "/a"));
     }
 
@@ -185,7 +206,9 @@ mod tests {
         let start = "User-agent: *\nDisallow: /a\n";
         let padding = "#".repeat(EVALUATED_BYTES_MAX - start.len() - "\nDisallow: /".len());
         let file = format!("{start}{padding}\nDisallow: /b");
-        assert_eq!(["/a", "/b"].map(|path| allows(file.as_bytes(), path)), [false, true]);
+
+        assert!(!allows(file.as_bytes(), "/a"));
+        assert!(allows(file.as_bytes(), "/b"));
     }
 
     #[test]

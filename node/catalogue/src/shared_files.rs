@@ -161,7 +161,7 @@ mod tests {
 
     use super::*;
 
-    fn file(name: &str, media_type: &str, days: &[&str]) -> DataFile {
+    fn file_with_editions(name: &str, media_type: &str, days: &[&str]) -> DataFile {
         let edition = |day: &&str| Edition {
             file: FileId::from_bytes([1; 32]),
             sha256: Sha256::from_bytes([1; 32]),
@@ -175,7 +175,7 @@ mod tests {
 
     #[test]
     fn a_file_has_one_format_whatever_media_type_it_was_sent_with() {
-        for (name, media_type, key) in [
+        for (name, media_type, expected) in [
             ("a.csv", "text/csv", "CSV"),
             ("a.CSV", "application/vnd.ms-excel", "CSV"),
             ("a.xlsx", "application/octet-stream", "XLSX"),
@@ -187,50 +187,63 @@ mod tests {
             ("a", "application/pdf", "PDF"),
             ("a.qqq", "application/octet-stream", vocabulary::OTHER),
         ] {
-            let files = [file(name, media_type, &["2026-03-01"])];
+            let files = [file_with_editions(name, media_type, &["2026-03-01"])];
+
             let formats = vocabulary::formats_of(&with_files(&Resource::default(), &files));
+
             let keys: Vec<&str> = formats.iter().map(|format| format.key.as_str()).collect();
-            assert_eq!(keys, [key], "{name}");
+            assert_eq!(keys, [expected], "{name}");
         }
     }
 
     #[test]
     fn the_modification_date_is_the_later_of_the_stated_date_and_the_newest_edition() {
-        let files = [file("a.csv", "text/csv", &["2026-03-01"])];
-        let modified = |stated: Option<&str>| {
-            let resource = Resource { modified: stated.map(str::to_owned), ..Resource::default() };
-            with_files(&resource, &files).into_owned().modified.unwrap()
-        };
-        assert_eq!(modified(None), "2026-03-01T00:00:00Z");
-        assert_eq!(modified(Some("2025")), "2026-03-01T00:00:00Z");
-        assert_eq!(modified(Some("2026-04-01")), "2026-04-01");
+        let files = [file_with_editions("a.csv", "text/csv", &["2026-03-01"])];
+
+        for (stated, expected) in [
+            (None, "2026-03-01T00:00:00Z"),
+            (Some("2025"), "2026-03-01T00:00:00Z"),
+            (Some("2026-04-01"), "2026-04-01"),
+        ] {
+            let dataset = Resource { modified: stated.map(str::to_owned), ..Resource::default() };
+            assert_eq!(with_files(&dataset, &files).modified.as_deref(), Some(expected));
+        }
+    }
+
+    fn dataset_that_links_to(url: &str) -> Resource {
+        let link = Distribution { access_url: vec![url.to_owned()], ..Distribution::default() };
+        Resource { distribution: vec![link], ..Resource::default() }
     }
 
     #[test]
-    fn a_linked_file_adds_no_distribution_and_only_its_later_editions_are_changes() {
-        let link = Distribution {
-            access_url: vec!["https://aby.example/a.csv".to_owned()],
-            ..Distribution::default()
-        };
-        let resource = Resource { distribution: vec![link], ..Resource::default() };
-        let first = [file("aby.example_a.csv", "text/csv", &["2026-03-01"])];
-        assert_eq!(*with_files(&resource, &first), resource);
+    fn the_first_edition_of_a_linked_file_changes_nothing() {
+        let dataset = dataset_that_links_to("https://aby.example/a.csv");
+        let linked_file = file_with_editions("aby.example_a.csv", "text/csv", &["2026-03-01"]);
 
-        let second = [file("aby.example_a.csv", "text/csv", &["2026-04-01", "2026-03-01"])];
-        let effective = with_files(&resource, &second);
-        assert_eq!(effective.distribution, resource.distribution);
+        assert_eq!(*with_files(&dataset, &[linked_file]), dataset);
+    }
+
+    #[test]
+    fn a_later_edition_of_a_linked_file_is_a_change_but_no_new_distribution() {
+        let dataset = dataset_that_links_to("https://aby.example/a.csv");
+        let files =
+            [file_with_editions("aby.example_a.csv", "text/csv", &["2026-04-01", "2026-03-01"])];
+
+        let effective = with_files(&dataset, &files);
+
+        assert_eq!(effective.distribution, dataset.distribution);
         assert_eq!(effective.modified.as_deref(), Some("2026-04-01T00:00:00Z"));
     }
 
     #[test]
     fn a_file_has_the_licence_of_its_dataset_only_if_there_is_exactly_one() {
-        let files = [file("a.csv", "text/csv", &["2026-03-01"])];
-        let licences = |stated: &[&str]| {
-            let license = stated.iter().map(|one| (*one).to_owned()).collect();
-            let resource = Resource { license, ..Resource::default() };
-            with_files(&resource, &files).distribution[0].license.clone()
-        };
-        assert_eq!(licences(&["urn:a", "urn:a"]), ["urn:a"]);
-        assert!(licences(&["urn:a", "urn:b"]).is_empty());
+        let files = [file_with_editions("a.csv", "text/csv", &["2026-03-01"])];
+        let one_licence =
+            Resource { license: vec!["urn:a".into(), "urn:a".into()], ..Resource::default() };
+        let two_licences =
+            Resource { license: vec!["urn:a".into(), "urn:b".into()], ..Resource::default() };
+
+        assert_eq!(with_files(&one_licence, &files).distribution[0].license, ["urn:a"]);
+        assert!(with_files(&two_licences, &files).distribution[0].license.is_empty());
     }
 }

@@ -236,20 +236,29 @@ fn squeezed(raw: &str) -> String {
 mod tests {
     use super::*;
 
+    fn dataset_modified(date: &str) -> Resource {
+        Resource { modified: Some(date.to_owned()), ..Resource::default() }
+    }
+
     #[test]
-    fn only_dates_that_the_agency_states_are_used() {
-        let date = |text: &str| Some(text.to_owned());
-        let form = |modified| Distribution { modified, ..Distribution::default() };
-        let mut resource = Resource {
-            modified: date("1970-01-01T00:00:00Z"),
-            distribution: vec![form(date("2024-05")), form(date("2025")), form(None)],
-            ..Resource::default()
+    fn a_dataset_without_a_real_date_has_the_newest_of_its_distributions() {
+        let modified = |date: &str| Distribution {
+            modified: Some(date.to_owned()),
+            ..Distribution::default()
         };
-        assert_eq!((changed(&resource), issued(&resource)), (Some("2025"), None));
-        resource.distribution.clear();
-        assert_eq!(changed(&resource), None);
-        resource.modified = date(" 2026-02-03 ");
-        assert_eq!(changed(&resource), Some("2026-02-03"));
+        let dataset = Resource {
+            distribution: vec![modified("2024-05"), modified("2025"), Distribution::default()],
+            ..dataset_modified("1970-01-01T00:00:00Z")
+        };
+
+        assert_eq!(changed(&dataset), Some("2025"));
+        assert_eq!(issued(&dataset), None);
+    }
+
+    #[test]
+    fn the_unix_epoch_is_not_a_real_date() {
+        assert_eq!(changed(&dataset_modified("1970-01-01T00:00:00Z")), None);
+        assert_eq!(changed(&dataset_modified(" 2026-02-03 ")), Some("2026-02-03"));
     }
 
     #[test]

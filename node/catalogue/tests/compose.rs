@@ -13,15 +13,15 @@ use dela_protocol::record::RecordKind;
 use super::corpus;
 
 /// Returns all files below a folder.
-fn files(folder: &Path) -> Vec<PathBuf> {
+fn files_below(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).expect("a folder of a corpus can be read");
     let paths = entries.map(|entry| entry.expect("a folder can be read to its end").path());
-    let below = |path: PathBuf| if path.is_dir() { files(&path) } else { vec![path] };
+    let below = |path: PathBuf| if path.is_dir() { files_below(&path) } else { vec![path] };
     paths.flat_map(below).collect()
 }
 
 /// Returns the datasets of a file, or none if it is not a catalogue.
-fn datasets(file: &Path) -> Vec<Description> {
+fn datasets_in(file: &Path) -> Vec<Description> {
     let bytes = std::fs::read(file).expect("a file of a corpus can be read");
     let agency = AgencyId::of_inception(b"a fictional agency");
     let Ok(imported) = read(&bytes, &ImportOptions::default(), &agency) else { return Vec::new() };
@@ -36,7 +36,7 @@ fn triples(description: &Description) -> BTreeSet<Triple> {
 }
 
 /// Saves a dataset as it is, and then with another title.
-fn try_form(before: &Description, file: &Path) {
+fn assert_form_changes_only_edited_fields(before: &Description, file: &Path) {
     let context = format!("{}: {}", file.display(), before.iri());
     let existing = Existing::read(before.clone());
     let saved = existing.edited(existing.draft(), None);
@@ -66,17 +66,19 @@ fn try_form(before: &Description, file: &Path) {
 }
 
 #[test]
-fn the_form_accepts_every_dataset_and_changes_only_edited_fields() {
+fn the_form_changes_only_edited_fields_of_any_dataset_in_the_corpus() {
     for folder in corpus::folders() {
         // The versions of a catalogue have most of their datasets in common.
-        let mut tried = BTreeSet::new();
-        for file in files(&folder) {
-            for dataset in datasets(&file) {
-                if tried.insert(dataset.encode()) {
-                    try_form(&dataset, &file);
+        let mut checked = BTreeSet::new();
+        for file in files_below(&folder) {
+            for dataset in datasets_in(&file) {
+                let is_new = checked.insert(dataset.encode());
+                if is_new {
+                    assert_form_changes_only_edited_fields(&dataset, &file);
                 }
             }
         }
-        assert!(tried.len() > 20, "{}: only {} datasets", folder.display(), tried.len());
+
+        assert!(checked.len() > 20, "{}: only {} datasets", folder.display(), checked.len());
     }
 }

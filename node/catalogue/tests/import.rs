@@ -26,7 +26,7 @@ fn import(bytes: &[u8], format: Option<Format>) -> Result<Imported, ImportError>
     )
 }
 
-fn number(imported: &Imported, kind: RecordKind) -> usize {
+fn count_entries(imported: &Imported, kind: RecordKind) -> usize {
     imported.entries.iter().filter(|entry| entry.kind == kind).count()
 }
 
@@ -82,7 +82,7 @@ impl Row {
     /// Imports a file that must be valid, and compares the counts with the manifest.
     fn import_whole(&self) -> Imported {
         let imported = self.import().unwrap_or_else(|error| panic!("{}: {error}", self.file));
-        let datasets = number(&imported, RecordKind::Dataset);
+        let datasets = count_entries(&imported, RecordKind::Dataset);
         if !matches!(imported.format, Form::Rdf(_)) {
             // The manifest also counts the objects that are skipped for not being datasets.
             let nothing = imported.warnings.iter().filter(|one| one.rule() == "json-dataset");
@@ -134,7 +134,7 @@ impl Row {
 const MALFORMED_AMONG_THE_GOOD: [(&str, &str); 1] =
     [("MareGraph-v02-2026-01-20-catalog.ttl", "line 24: ; is not a valid RDF object")];
 
-fn import_folder(folder: &str) -> Vec<(Row, Imported)> {
+fn import_folder_whole(folder: &str) -> Vec<(Row, Imported)> {
     let mut all = Vec::new();
     for row in catalogues(folder) {
         let known = MALFORMED_AMONG_THE_GOOD.iter().find(|(name, _)| row.file.ends_with(name));
@@ -155,7 +155,7 @@ fn import_folder(folder: &str) -> Vec<(Row, Imported)> {
 /// omitted triples; and validation errors and warnings.
 type Figures = ([usize; 4], u64, [u64; 2]);
 
-const SMALL: [(&str, Figures); 18] = [
+const EXPECTED_FIGURES: [(&str, Figures); 18] = [
     ("ckan/molnsta-package-search.json", ([6, 0, 1, 0], 0, [12, 105])),
     // An office that no dataset refers to.
     ("european/koruna.trig", ([5, 0, 0, 1], 2, [12, 57])),
@@ -179,27 +179,40 @@ const SMALL: [(&str, Figures); 18] = [
     ("versions/raknebyran-v03.rdf", ([3, 0, 0, 1], 0, [1, 28])),
 ];
 
-#[test]
-fn the_small_catalogues_give_the_expected_counts() {
-    let mut noticed = BTreeSet::new();
-    let found = SMALL.map(|(file, _)| {
-        let [row]: [Row; 1] = catalogues(file).try_into().unwrap();
-        let imported = row.import_whole();
-        noticed.extend(imported.warnings.iter().map(Remark::rule));
-        let report = check::report(&imported, &row.bytes, CheckOptions::default());
-        let kinds = [
-            RecordKind::Dataset,
-            RecordKind::DatasetSeries,
-            RecordKind::DataService,
-            RecordKind::Catalogue,
-        ];
-        let entities = kinds.map(|kind| number(&imported, kind));
-        (file, (entities, imported.not_carried.triples, [report.errors, report.warnings]))
-    });
-    assert_eq!(found, SMALL);
+fn only_catalogue(path: &str) -> Row {
+    let [row] = catalogues(path).try_into().unwrap();
+    row
+}
 
-    // Together, the small catalogues cause each of these warnings.
-    let all_there_is = BTreeSet::from([
+fn figures_of(row: &Row) -> Figures {
+    let imported = row.import_whole();
+    let report = check::report(&imported, &row.bytes, CheckOptions::default());
+    let kinds = [
+        RecordKind::Dataset,
+        RecordKind::DatasetSeries,
+        RecordKind::DataService,
+        RecordKind::Catalogue,
+    ];
+    let entities = kinds.map(|kind| count_entries(&imported, kind));
+    (entities, imported.not_carried.triples, [report.errors, report.warnings])
+}
+
+#[test]
+fn the_committed_catalogues_give_the_expected_counts() {
+    for (path, expected) in EXPECTED_FIGURES {
+        assert_eq!(figures_of(&only_catalogue(path)), expected, "{path}");
+    }
+}
+
+#[test]
+fn the_committed_catalogues_together_cause_each_of_these_warnings() {
+    let mut rules = BTreeSet::new();
+    for (path, _) in EXPECTED_FIGURES {
+        let imported = only_catalogue(path).import().unwrap();
+        rules.extend(imported.warnings.iter().map(Remark::rule));
+    }
+
+    let expected = BTreeSet::from([
         "entity-iri",
         "iri-characters",
         "iri-relative",
@@ -216,15 +229,15 @@ fn the_small_catalogues_give_the_expected_counts() {
         "named-graphs",
         "xml-text",
     ]);
-    assert_eq!(noticed, all_there_is);
+    assert_eq!(rules, expected);
 }
 
 #[test]
 fn swedish_catalogues_are_imported_whole() {
-    for (row, imported) in import_folder("swedish/") {
+    for (row, imported) in import_folder_whole("swedish/") {
         if row.file.ends_with("SCB-dcat-ap-2.xml") {
-            assert_eq!(number(&imported, RecordKind::Dataset), 1159);
-            assert_eq!(number(&imported, RecordKind::Catalogue), 1);
+            assert_eq!(count_entries(&imported, RecordKind::Dataset), 1159);
+            assert_eq!(count_entries(&imported, RecordKind::Catalogue), 1);
             // Contacts and organisations that no dataset refers to.
             assert_eq!(imported.not_carried.triples, 1100);
         }
@@ -233,17 +246,17 @@ fn swedish_catalogues_are_imported_whole() {
 
 #[test]
 fn norwegian_catalogues_are_imported_whole() {
-    import_folder("norwegian/");
+    import_folder_whole("norwegian/");
 }
 
 #[test]
 fn other_european_catalogues_are_imported_whole() {
-    import_folder("european/");
+    import_folder_whole("european/");
 }
 
 #[test]
-fn malformed_catalogues_are_explained() {
-    let expected: BTreeMap<&str, &str> = BTreeMap::from([
+fn a_malformed_catalogue_is_imported_whole_or_refused_with_its_known_error() {
+    let error_by_file = BTreeMap::from([
         ("answer.csw.xml", "no datasets found"),
         ("next-page.ttl", "this is one page of several: the next is https://oppna.nordkusten"),
         ("template.json", "line 1: this is a template with front matter, not RDF"),
@@ -256,23 +269,22 @@ fn malformed_catalogues_are_explained() {
         ("piveau-data-example_index_dataset.ttl", "line 17: "),
         ("harvest_response_error.ttl", "line 4: The prefix dcat: has not been declared"),
     ]);
-    for row in catalogues("malformed/") {
-        let name = row.file.rsplit('/').next().unwrap();
-        match row.import() {
-            // The manifest has the number of datasets that can be read from it.
-            Ok(_) => drop(row.import_whole()),
-            Err(error) => {
-                let start = expected.get(name).copied().unwrap_or("nothing");
-                assert!(error.to_string().starts_with(start), "{name}: {error}");
-                assert!(!error.hint().is_empty(), "{name}");
-            }
+
+    for catalogue in catalogues("malformed/") {
+        let name = catalogue.file.rsplit('/').next().unwrap();
+        if let Err(error) = catalogue.import() {
+            let expected = error_by_file.get(name).unwrap_or_else(|| panic!("{name}: {error}"));
+            assert!(error.to_string().starts_with(expected), "{name}: {error}");
+            assert!(!error.hint().is_empty(), "{name}");
+        } else {
+            catalogue.import_whole();
         }
     }
 }
 
 /// Returns how many entries of `before` are in `after` with the same name, and
 /// how many of those with the same bytes.
-fn kept(before: &[Entry], after: &[Entry]) -> (usize, usize) {
+fn count_kept_entries(before: &[Entry], after: &[Entry]) -> (usize, usize) {
     let entries: BTreeMap<&str, &Entry> =
         after.iter().map(|entry| (entry.description.iri(), entry)).collect();
     let same_name: Vec<(&Entry, &Entry)> = before
@@ -287,73 +299,90 @@ fn kept(before: &[Entry], after: &[Entry]) -> (usize, usize) {
 
 #[test]
 fn catalogues_of_the_united_states_are_read() {
-    assert!(import_folder("us/").iter().all(|(_, imported)| imported.format == Form::DcatUs));
+    assert!(import_folder_whole("us/").iter().all(|(_, imported)| imported.format == Form::DcatUs));
 }
 
 #[test]
 fn ckan_responses_are_read() {
-    assert!(import_folder("ckan/").iter().all(|(_, imported)| imported.format == Form::Ckan));
+    assert!(import_folder_whole("ckan/").iter().all(|(_, imported)| imported.format == Form::Ckan));
+}
+
+/// The number of entries before and after a new version, with the same IRI, and with the same
+/// bytes.
+type VersionCounts = (usize, usize, usize, usize);
+
+/// The first catalogue has no dataset IRIs. One dataset was removed, one added and one changed.
+/// Then all changed, and three that have no other key got new IRIs.
+const COUNTS_OF_COMMITTED_VERSIONS: [VersionCounts; 4] =
+    [(12, 12, 11, 10), (12, 12, 9, 1), (2, 11, 2, 2), (11, 4, 4, 3)];
+
+/// The Swedish heritage board has no dataset IRIs either, and rewrote the URLs in all datasets
+/// between its third and fourth versions. The expected changes were found independently, by
+/// comparing the XML of datasets with the same title: 3 withdrawn and none changed; no change;
+/// all 154 changed (two of them identical); 2 withdrawn and 2 changed. The catalogue has the
+/// same bytes throughout.
+const COUNTS_OF_REAL_VERSIONS: [VersionCounts; 10] = [
+    (2, 1101, 1, 0),
+    (1101, 19, 1, 1),
+    (19, 33, 2, 2),
+    (33, 3, 3, 3),
+    (3, 2, 2, 1),
+    (158, 155, 155, 155),
+    (155, 155, 155, 155),
+    (155, 155, 155, 1),
+    (155, 153, 153, 151),
+    (5, 13, 4, 0),
+];
+
+fn compare_consecutive_versions(versions: &[(Row, Imported)]) -> Vec<VersionCounts> {
+    let catalogue_name = |row: &Row| row.file.split("-v0").next().unwrap_or_default().to_owned();
+    let mut counts = Vec::new();
+    for [(old_row, old), (new_row, new)] in versions.array_windows() {
+        if catalogue_name(old_row) == catalogue_name(new_row) {
+            let (same_iri, same_bytes) = count_kept_entries(&old.entries, &new.entries);
+            counts.push((old.entries.len(), new.entries.len(), same_iri, same_bytes));
+        }
+    }
+    counts
 }
 
 #[test]
 fn unchanged_entries_have_the_same_bytes_across_versions() {
-    let versions = import_folder("versions/");
-    let mut found = Vec::new();
-    for pair in versions.windows(2) {
-        let [(before, one), (after, other)] = pair else { continue };
-        let prefix = |file: &str| file.split("-v0").next().unwrap_or_default().to_owned();
-        if prefix(&before.file) == prefix(&after.file) {
-            let (named, equal) = kept(&one.entries, &other.entries);
-            found.push((one.entries.len(), other.entries.len(), named, equal));
-        }
+    let counts = compare_consecutive_versions(&import_folder_whole("versions/"));
+
+    let (committed, from_optional_corpus) = counts.split_at(COUNTS_OF_COMMITTED_VERSIONS.len());
+    assert_eq!(committed, COUNTS_OF_COMMITTED_VERSIONS);
+    if !from_optional_corpus.is_empty() {
+        assert_eq!(from_optional_corpus, COUNTS_OF_REAL_VERSIONS);
     }
+}
 
-    // The counts are entries before, after, with the same IRI, and with the same bytes. The first
-    // committed catalogue has no dataset IRIs. One dataset was removed, one added and one changed.
-    // Then all changed, and three that have no other key got new IRIs.
-    let small = [(12, 12, 11, 10), (12, 12, 9, 1), (2, 11, 2, 2), (11, 4, 4, 3)];
-    // The Swedish heritage board has no dataset IRIs either, and rewrote the URLs in all datasets
-    // between its third and fourth versions. The expected changes were found independently, by
-    // comparing the XML of datasets with the same title: 3 withdrawn and none changed; no change;
-    // all 154 changed (two of them identical); 2 withdrawn and 2 changed. The catalogue has the
-    // same bytes throughout.
-    let real = [
-        (2, 1101, 1, 0),
-        (1101, 19, 1, 1),
-        (19, 33, 2, 2),
-        (33, 3, 3, 3),
-        (3, 2, 2, 1),
-        (158, 155, 155, 155),
-        (155, 155, 155, 155),
-        (155, 155, 155, 1),
-        (155, 153, 153, 151),
-        (5, 13, 4, 0),
-    ];
+fn assert_round_trips(original: &Imported, format: Format, file: &str) {
+    let descriptions = original.entries.iter().map(|entry| &entry.description);
+    let exported = export::catalogue(descriptions, format);
+    let read_back = import(&exported, Some(format)).unwrap();
 
-    let (made_up, others) = found.split_at(small.len());
-    assert_eq!(made_up, small);
-    assert!(others.is_empty() || others == real, "{others:?}");
+    for (before, after) in original.entries.iter().zip(&read_back.entries) {
+        assert_eq!(before, after, "{file} as {format}");
+    }
+    assert_eq!(original.entries.len(), read_back.entries.len());
+    assert_eq!(original.distributions, read_back.distributions, "{file} as {format}");
 }
 
 #[test]
 fn an_export_is_imported_as_the_same_entries() {
-    let small_only = ["ckan/", "us/saltmarsh", "versions/foremalsbanken"];
-    for start in ["swedish/", "norwegian/", "european/"].into_iter().chain(small_only) {
-        for row in catalogues(start) {
-            let Ok(imported) = row.import() else { continue };
-            let small = row.bytes.len() < 100_000;
-            let formats: &[Format] =
-                if small { &Format::ALL } else { &[Format::RdfXml, Format::Turtle] };
-            for format in formats {
-                let descriptions = imported.entries.iter().map(|entry| &entry.description);
-                let bytes = export::catalogue(descriptions, *format);
-                let again = import(&bytes, Some(*format)).unwrap();
-                for (one, other) in imported.entries.iter().zip(&again.entries) {
-                    assert_eq!(one, other, "{} as {format}", row.file);
-                }
-                assert_eq!(imported.entries.len(), again.entries.len());
-                assert_eq!(imported.distributions, again.distributions, "{} {format}", row.file);
-            }
+    let paths =
+        ["swedish/", "norwegian/", "european/", "ckan/", "us/saltmarsh", "versions/foremalsbanken"];
+
+    for catalogue in paths.into_iter().flat_map(catalogues) {
+        let Ok(imported) = catalogue.import() else { continue };
+        // Large catalogues take too long in every format.
+        let is_large = catalogue.bytes.len() >= 100_000;
+        let formats: &[Format] =
+            if is_large { &[Format::RdfXml, Format::Turtle] } else { &Format::ALL };
+
+        for format in formats {
+            assert_round_trips(&imported, *format, &catalogue.file);
         }
     }
 }
@@ -370,22 +399,22 @@ fn turtle_and_rdf_xml_of_the_same_dataset_are_the_same_bytes() {
 
 #[test]
 fn model_examples_pass_the_check() {
-    let mut rows = catalogues("swedish/forebild");
-    assert_eq!(rows.len(), 2);
-    rows.extend(optional_catalogues("swedish/digg-"));
-    for row in rows {
-        let imported = row.import().unwrap();
-        let findings = check::check(&imported, &row.bytes, CheckOptions::default());
-        let errors: Vec<&str> = findings
-            .iter()
-            .filter(|finding| finding.severity == Severity::Error)
-            .map(|finding| finding.rule.as_str())
-            .collect();
-        // The example of the mandatory properties is older than version 3.0.1,
-        // which made the type of a publisher mandatory.
-        let expected: &[&str] =
-            if row.file.contains("obligatoriskt") { &["publisher-type"] } else { &[] };
-        assert_eq!(errors, expected, "{}", row.file);
+    let mut examples = catalogues("swedish/forebild");
+    assert_eq!(examples.len(), 2);
+    examples.extend(optional_catalogues("swedish/digg-"));
+
+    for example in examples {
+        let imported = example.import().unwrap();
+        let findings = check::check(&imported, &example.bytes, CheckOptions::default());
+
+        let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
+        let broken_rules: Vec<&str> = errors.map(|finding| finding.rule.as_str()).collect();
+        if example.file.contains("obligatoriskt") {
+            // This example is older than version 3.0.1, which made the publisher's type mandatory.
+            assert_eq!(broken_rules, ["publisher-type"]);
+        } else {
+            assert!(broken_rules.is_empty(), "{}: {broken_rules:?}", example.file);
+        }
         assert!(findings.iter().all(|finding| finding.line.is_some()), "{findings:#?}");
     }
 }
@@ -433,65 +462,90 @@ fn files_in_other_encodings_are_read() {
 
 #[test]
 fn the_content_overrides_a_wrong_format() {
-    for (name, format) in [("xml.ttl", Format::RdfXml), ("turtle.rdf", Format::Turtle)] {
+    for (name, real_format) in [("xml.ttl", Format::RdfXml), ("turtle.rdf", Format::Turtle)] {
         let imported = import(&fixture(name), Format::from_file_name(name)).unwrap();
-        assert_eq!((imported.format, imported.entries.len()), (format.into(), 1), "{name}");
+
+        assert_eq!(imported.format, real_format.into(), "{name}");
+        assert_eq!(imported.entries.len(), 1, "{name}");
     }
 }
 
-#[test]
-fn awkward_values_are_carried_and_reported() {
-    let imported = import(&fixture("awkward.ttl"), None).unwrap();
-    let [entry] = imported.entries.as_slice() else { panic!() };
-    assert_eq!(entry.description.iri(), "https://example.org/%7Bid%7D");
-    let values: BTreeSet<&str> =
-        entry.description.triples().filter_map(|(.., object)| object.text()).collect();
-    for value in [
-        "https://www.example.org/sida",
-        "javascript:alert(1)",
-        "https://example.org/a%20b%5B1%5D.csv",
-    ] {
-        assert!(values.contains(value), "{value} in {values:?}");
-    }
+fn import_fixture(name: &str) -> Imported {
+    import(&fixture(name), None).unwrap()
+}
 
-    let found: BTreeSet<(&str, Option<u64>)> =
-        imported.warnings.iter().map(|finding| (finding.rule(), finding.line)).collect();
-    for warning in
+fn only_entry(imported: &Imported) -> &Entry {
+    assert_eq!(imported.entries.len(), 1);
+    &imported.entries[0]
+}
+
+#[test]
+fn awkward_iris_are_repaired_or_kept() {
+    let imported = import_fixture("awkward.ttl");
+
+    let description = &only_entry(&imported).description;
+    let values: BTreeSet<_> =
+        description.triples().filter_map(|(.., object)| object.text()).collect();
+    assert_eq!(description.iri(), "https://example.org/%7Bid%7D");
+    assert!(values.contains("https://www.example.org/sida"), "{values:?}");
+    assert!(values.contains("javascript:alert(1)"), "{values:?}");
+    assert!(values.contains("https://example.org/a%20b%5B1%5D.csv"), "{values:?}");
+}
+
+#[test]
+fn awkward_iris_are_reported_with_their_lines() {
+    let warnings = import_fixture("awkward.ttl").warnings;
+
+    let reported: Vec<_> = warnings.iter().map(|warning| (warning.rule(), warning.line)).collect();
+    for (rule, line) in
         [("iri-characters", 3), ("iri-relative", 5), ("iri-scheme", 5), ("iri-characters", 6)]
     {
-        assert!(found.contains(&(warning.0, Some(warning.1))), "{warning:?} in {found:?}");
+        assert!(reported.contains(&(rule, Some(line))), "{rule} on line {line} in {reported:?}");
     }
 }
 
 #[test]
 fn language_tags_are_written_in_one_way() {
-    let imported = import(&fixture("language-tags.rdf"), None).unwrap();
-    let [entry] = imported.entries.as_slice() else { panic!() };
-    let mut languages: Vec<String> = dela_protocol::dcat::Resource::of(&entry.description)
+    let imported = import_fixture("language-tags.rdf");
+
+    let dataset = dela_protocol::dcat::Resource::of(&only_entry(&imported).description);
+    let mut titles: Vec<_> = dataset
         .title
-        .into_iter()
-        .map(|title| format!("{}@{}", title.text, title.language.unwrap_or_default()))
+        .iter()
+        .map(|title| (title.text.as_str(), title.language.as_deref()))
         .collect();
-    languages.sort_unstable();
-    assert_eq!(languages, ["Norsk@nb-no", "Okänd@", "Svensk@sv-se"]);
-    let [finding] = imported.warnings.as_slice() else { panic!() };
-    assert_eq!((finding.rule(), finding.subject.as_str()), ("language-tag", "Okänd"));
+    titles.sort_unstable();
+    assert_eq!(titles, [("Norsk", Some("nb-no")), ("Okänd", None), ("Svensk", Some("sv-se"))]);
 }
 
 #[test]
-fn named_graphs_are_merged_and_a_byte_order_mark_is_ignored() {
-    for name in ["graphs.trig", "graphs.nq"] {
-        let imported = import(&fixture(name), None).unwrap();
-        assert_eq!(Some(imported.format), Format::from_file_name(name).map(Form::Rdf));
+fn an_invalid_language_tag_is_reported() {
+    let warnings = import_fixture("language-tags.rdf").warnings;
+
+    assert_eq!(warnings.len(), 1);
+    assert_eq!(warnings[0].rule(), "language-tag");
+    assert_eq!(warnings[0].subject, "Okänd");
+}
+
+#[test]
+fn named_graphs_are_merged_with_a_warning() {
+    for (name, format) in [("graphs.trig", Format::TriG), ("graphs.nq", Format::NQuads)] {
+        let imported = import_fixture(name);
+
+        assert_eq!(imported.format, Form::Rdf(format));
         assert_eq!(imported.triples, 2);
         assert_eq!(imported.warnings[0].rule(), "named-graphs", "{name}");
     }
-    assert_eq!(import(&fixture("byte-order-mark.rdf"), None).unwrap().entries.len(), 1);
+}
+
+#[test]
+fn a_byte_order_mark_is_ignored() {
+    assert_eq!(import_fixture("byte-order-mark.rdf").entries.len(), 1);
 }
 
 /// Imports text that is too large for a fixture. Asserts that it fails quickly with a short error,
 /// and returns the error.
-fn refused(text: &str, format: Format) -> String {
+fn quick_error(text: &str, format: Format) -> String {
     let start = Instant::now();
     let error = import(text.as_bytes(), Some(format)).unwrap_err().to_string();
     assert!(start.elapsed() < Duration::from_secs(50), "{:?}", start.elapsed());
@@ -506,19 +560,19 @@ fn endlessly_nested_lists_are_too_much_for_one_dataset() {
         + &"(".repeat(nested)
         + &")".repeat(nested)
         + " .";
-    assert!(refused(&text, Format::Turtle).starts_with("urn:d: "));
+    assert!(quick_error(&text, Format::Turtle).starts_with("urn:d: "));
 }
 
 #[test]
 fn a_string_that_never_ends_is_not_quoted_in_full() {
     let text = "<urn:d> <urn:p> \"".to_owned() + &"x".repeat(1024 * 1024);
-    assert!(refused(&text, Format::Turtle).starts_with("line 1: "));
+    assert!(quick_error(&text, Format::Turtle).starts_with("line 1: "));
 }
 
 #[test]
 fn deep_json_is_refused_before_it_is_parsed() {
     let text = "{\"@id\":".to_owned() + &"[".repeat(100_000);
-    assert!(refused(&text, Format::JsonLd).contains("nested more than"));
+    assert!(quick_error(&text, Format::JsonLd).contains("nested more than"));
 }
 
 #[test]
@@ -526,9 +580,9 @@ fn deep_and_wide_xml_is_refused_before_it_is_parsed() {
     let start = "<rdf:RDF xmlns:rdf=\"http://www.w3.org/1999/02/22-rdf-syntax-ns#\">";
     let wide: String = (0..40_000).map(|n| format!(" a{n}='>'")).collect();
     let wide = format!("{start}<rdf:Description{wide}/></rdf:RDF>");
-    assert!(refused(&wide, Format::RdfXml).contains("more than 256 attributes"));
+    assert!(quick_error(&wide, Format::RdfXml).contains("more than 256 attributes"));
     let deep = start.to_owned() + &"<rdf:Description>".repeat(100_000);
-    assert!(refused(&deep, Format::RdfXml).contains("nested more than"));
+    assert!(quick_error(&deep, Format::RdfXml).contains("nested more than"));
 }
 
 #[test]
@@ -536,11 +590,11 @@ fn short_names_for_long_iris_do_not_fill_the_memory() {
     let long = "x".repeat(8_000);
     let names: String = (0..20_000).map(|n| format!("a:{n} a:p a:{n} .\n")).collect();
     let text = format!("@prefix a: <https://example.org/{long}> .\n{names}");
-    assert!(refused(&text, Format::Turtle).contains("IRIs and literals expand to"));
+    assert!(quick_error(&text, Format::Turtle).contains("IRIs and literals expand to"));
 }
 
 #[test]
 fn a_file_that_is_too_large_is_not_parsed() {
     let text = " ".repeat(rdf::DOCUMENT_BYTES_MAX + 1);
-    assert!(refused(&text, Format::Turtle).contains("bytes, more than the limit"));
+    assert!(quick_error(&text, Format::Turtle).contains("bytes, more than the limit"));
 }

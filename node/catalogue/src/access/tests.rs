@@ -31,57 +31,89 @@ fn verdict(file: &str) -> (&'static str, bool) {
     (verdict, annotations.notices().iter().any(|it| it.kind.rule == RULE_UNCLEAR))
 }
 
-/// Asserts the verdict, and that the import warns exactly when it is "review". The `case` labels a
-/// failure.
+/// Asserts the verdict, and that the import warns exactly when it is "review".
 #[track_caller]
-fn assert_verdict(file: &str, expected: &str, case: &str) {
-    assert_eq!(verdict(file), (expected, expected == "review"), "{case}");
+fn assert_verdict(file: &str, expected: &str) {
+    let (found, has_warning) = verdict(file);
+    assert_eq!(found, expected, "{file}");
+    assert_eq!(has_warning, expected == "review", "{file}");
+}
+
+/// Returns the public dataset `:d`, with more statements. Its distribution `:csv` is a file under
+/// the URL `:files`.
+fn public_dataset_with(statements: &str) -> String {
+    format!(
+        "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
+         @prefix eu: <http://publications.europa.eu/resource/authority/access-right/> .
+         @prefix adms: <http://www.w3.org/ns/adms#> . @prefix : <https://aby.example/> .
+         :d a dcat:Dataset ; dct:accessRights eu:PUBLIC ; dcat:distribution :csv .
+         :csv dcat:downloadURL <https://aby.example/files/d.csv> . {statements} ."
+    )
 }
 
 #[test]
-fn the_strictest_mark_at_any_level_holds_a_link() {
-    let closed = "dct:accessRights eu:NON_PUBLIC";
-    let service = format!(":api a dcat:DataService ; {closed}");
-    // Each case adds statements to a public dataset `:d` with the distribution `:csv`.
-    for (more, expected) in [
-        (":csv dct:accessRights eu:PUBLIC ; adms:status \"UnderDevelopment\"".to_owned(), "open"),
-        (format!(":csv {closed}"), "closed"),
-        (format!(":all a dcat:Catalog ; dcat:dataset :d ; {closed}"), "closed"),
-        (format!(":all a dcat:Catalog ; dcat:dataset :other ; {closed}"), "open"),
-        // The two catalogues contain each other.
-        (
-            format!(
-                ":top a dcat:Catalog ; dcat:catalog :all ; {closed} . :all a dcat:Catalog ; \
-                 dcat:catalog :top ; dcat:dataset :d ; dct:accessRights eu:PUBLIC"
-            ),
-            "closed",
-        ),
-        (format!(":d dcat:inSeries :s . :s a dcat:DatasetSeries ; {closed}"), "closed"),
-        (format!("{service} . :csv dcat:accessService :api"), "closed"),
-        // In this case the file's URL is under the closed service's endpoint, and in the next it is
-        // not.
-        (format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :files"), "closed"),
-        (format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :api"), "open"),
-        (":d dct:accessRights \"Efter prövning\"".to_owned(), "review"),
-        (":csv dct:accessRights [ dct:title \"Bara personal\" ]".to_owned(), "review"),
-        (":csv dct:rights \"Omfattas av sekretess.\"".to_owned(), "review"),
-        (":csv adms:status \"Spärrad\"".to_owned(), "review"),
+fn the_mark_of_a_distribution_decides_whether_its_link_is_open() {
+    let public = ":csv dct:accessRights eu:PUBLIC ; adms:status \"UnderDevelopment\"";
+    let non_public = ":csv dct:accessRights eu:NON_PUBLIC";
+
+    assert_verdict(&public_dataset_with(public), "open");
+    assert_verdict(&public_dataset_with(non_public), "closed");
+}
+
+#[test]
+fn a_non_public_catalogue_closes_only_its_own_datasets() {
+    let catalogue = ":all a dcat:Catalog ; dct:accessRights eu:NON_PUBLIC";
+    let with_this_dataset = format!("{catalogue} ; dcat:dataset :d");
+    let with_another_dataset = format!("{catalogue} ; dcat:dataset :other");
+
+    assert_verdict(&public_dataset_with(&with_this_dataset), "closed");
+    assert_verdict(&public_dataset_with(&with_another_dataset), "open");
+}
+
+#[test]
+fn a_non_public_parent_catalogue_closes_a_dataset_even_in_a_cycle() {
+    let catalogues_that_contain_each_other = "
+        :top a dcat:Catalog ; dcat:catalog :all ; dct:accessRights eu:NON_PUBLIC .
+        :all a dcat:Catalog ; dcat:catalog :top ; dcat:dataset :d ; dct:accessRights eu:PUBLIC";
+
+    assert_verdict(&public_dataset_with(catalogues_that_contain_each_other), "closed");
+}
+
+#[test]
+fn a_non_public_series_closes_its_datasets() {
+    let series = ":d dcat:inSeries :s . :s a dcat:DatasetSeries ; dct:accessRights eu:NON_PUBLIC";
+
+    assert_verdict(&public_dataset_with(series), "closed");
+}
+
+#[test]
+fn a_non_public_service_closes_only_the_links_that_go_through_it() {
+    let service = ":api a dcat:DataService ; dct:accessRights eu:NON_PUBLIC";
+    let gives_access = format!("{service} . :csv dcat:accessService :api");
+    let hosts_the_file = format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :files");
+    let is_elsewhere = format!("{service} ; dcat:servesDataset :d ; dcat:endpointURL :api");
+
+    assert_verdict(&public_dataset_with(&gives_access), "closed");
+    assert_verdict(&public_dataset_with(&hosts_the_file), "closed");
+    assert_verdict(&public_dataset_with(&is_elsewhere), "open");
+}
+
+#[test]
+fn a_restriction_in_free_text_needs_review() {
+    for restriction in [
+        ":d dct:accessRights \"Efter prövning\"",
+        ":csv dct:accessRights [ dct:title \"Bara personal\" ]",
+        ":csv dct:rights \"Omfattas av sekretess.\"",
+        ":csv adms:status \"Spärrad\"",
     ] {
-        let file = format!(
-            "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
-             @prefix eu: <http://publications.europa.eu/resource/authority/access-right/> .
-             @prefix adms: <http://www.w3.org/ns/adms#> . @prefix : <https://aby.example/> .
-             :d a dcat:Dataset ; dct:accessRights eu:PUBLIC ; dcat:distribution :csv .
-             :csv dcat:downloadURL <https://aby.example/files/d.csv> . {more} ."
-        );
-        assert_verdict(&file, expected, &more);
+        assert_verdict(&public_dataset_with(restriction), "review");
     }
 }
 
 #[test]
-fn marks_in_ckan_and_data_json_count_on_datasets_and_resources() {
+fn a_mark_in_json_has_the_same_verdict_wherever_it_is() {
     let url = "https://aby.example/d.csv";
-    for (name, value, expected) in [
+    for (field, value, expected) in [
         ("access_rights", json!("public"), "open"),
         ("access_rights", json!("Non-public"), "closed"),
         ("accessLevel", json!("restricted public"), "closed"),
@@ -92,46 +124,75 @@ fn marks_in_ckan_and_data_json_count_on_datasets_and_resources() {
         ("restricted", json!({ "level": "same_organization" }), "review"),
         ("rights", json!("For internal use by the agency."), "review"),
     ] {
-        for file in [
-            json!([{ "id": "1", "name": "d", "resources": [{ "url": url, name: value }] }]),
-            json!([{ "id": "1", "name": "d", "resources": [{ "url": url }],
-                     "extras": [{ "key": name, "value": value }] }]),
-            json!({ "dataset": [{ "identifier": "1", "accessLevel": "public",
-                    "distribution": [{ "downloadURL": url, name: value }] }] }),
-        ] {
-            assert_verdict(&file.to_string(), expected, &file.to_string());
-        }
+        let on_ckan_resource =
+            json!([{ "id": "1", "name": "d", "resources": [{ "url": url, field: value }] }]);
+        let on_ckan_dataset = json!([{
+            "id": "1", "name": "d", "resources": [{ "url": url }],
+            "extras": [{ "key": field, "value": value }],
+        }]);
+        let on_data_json_distribution = json!({ "dataset": [{
+            "identifier": "1", "accessLevel": "public",
+            "distribution": [{ "downloadURL": url, field: value }],
+        }] });
+
+        assert_verdict(&on_ckan_resource.to_string(), expected);
+        assert_verdict(&on_ckan_dataset.to_string(), expected);
+        assert_verdict(&on_data_json_distribution.to_string(), expected);
+    }
+}
+
+/// Returns an ISO record that has INSPIRE's `noLimitations`, with one more constraint.
+fn open_iso_record_with(constraint: &str) -> String {
+    let end = "</gmd:resourceConstraints>";
+    ISO.replace(end, &format!("<MD_LegalConstraints>{constraint}</MD_LegalConstraints>{end}"))
+}
+
+fn coded_constraint(element: &str, code: &str) -> String {
+    format!("<{element}><C codeListValue='{code}'/></{element}>")
+}
+
+fn free_text_constraint(element: &str, content: &str) -> String {
+    let code = coded_constraint(element, "otherRestrictions");
+    format!("{code}<otherConstraints>{content}</otherConstraints>")
+}
+
+#[test]
+fn a_coded_iso_constraint_is_not_overruled_by_an_open_one() {
+    for (element, code, expected) in [
+        ("classification", "unclassified", "open"),
+        ("accessConstraints", "copyright", "open"),
+        ("classification", "confidential", "closed"),
+        ("accessConstraints", "restricted", "closed"),
+        ("classification", "forOfficialUseOnly", "review"),
+    ] {
+        let record = open_iso_record_with(&coded_constraint(element, code));
+
+        assert_verdict(&record, expected);
     }
 }
 
 #[test]
-fn no_constraint_of_an_iso_record_is_overruled_by_an_open_one() {
-    let code = |name: &str, code: &str| format!("<{name}><C codeListValue='{code}'/></{name}>");
-    let other = |kind: &str, text: &str| {
-        code(kind, "otherRestrictions") + &format!("<otherConstraints>{text}</otherConstraints>")
-    };
-    let access = |text: &str| other("accessConstraints", text);
-    let copyright = "<Anchor href='https://a.example/atkomstrestriktioner.xml\
-                     #ImmateriellaRattigheterUpphovsratt'>Upphovsrätt</Anchor>";
-    let licence = "<useLimitation><S>CC BY 4.0</S></useLimitation>";
-    for (constraint, expected) in [
-        (code("classification", "unclassified"), "open"),
-        (code("accessConstraints", "copyright"), "open"),
-        (code("classification", "confidential"), "closed"),
-        (code("accessConstraints", "restricted"), "closed"),
-        (code("classification", "forOfficialUseOnly"), "review"),
-        (access("<S>Inga begränsningar</S>"), "open"),
-        (access("<S>Sekretess enligt 18 kap. 8 § OSL</S>"), "closed"),
-        (access("<S>Lämnas ut efter ansökan</S>"), "review"),
-        (access(copyright), "review"),
-        (access(copyright) + licence, "open"),
-        (other("useConstraints", "<S>Ange källan.</S>"), "open"),
-        (other("useConstraints", "<S>Endast för internt bruk.</S>"), "review"),
+fn an_iso_constraint_in_free_text_is_not_overruled_by_an_open_one() {
+    for (element, text, expected) in [
+        ("accessConstraints", "<S>Inga begränsningar</S>", "open"),
+        ("accessConstraints", "<S>Sekretess enligt 18 kap. 8 § OSL</S>", "closed"),
+        ("accessConstraints", "<S>Lämnas ut efter ansökan</S>", "review"),
+        ("useConstraints", "<S>Ange källan.</S>", "open"),
+        ("useConstraints", "<S>Endast för internt bruk.</S>", "review"),
     ] {
-        // The record already has INSPIRE's `noLimitations`.
-        let end = "</gmd:resourceConstraints>";
-        let file = ISO
-            .replace(end, &format!("<MD_LegalConstraints>{constraint}</MD_LegalConstraints>{end}"));
-        assert_verdict(&file, expected, &constraint);
+        let record = open_iso_record_with(&free_text_constraint(element, text));
+
+        assert_verdict(&record, expected);
     }
+}
+
+#[test]
+fn an_iso_copyright_constraint_needs_review_unless_there_is_a_licence() {
+    let copyright_link = "<Anchor href='https://a.example/atkomstrestriktioner.xml\
+                          #ImmateriellaRattigheterUpphovsratt'>Upphovsrätt</Anchor>";
+    let copyright = free_text_constraint("accessConstraints", copyright_link);
+    let licence = "<useLimitation><S>CC BY 4.0</S></useLimitation>";
+
+    assert_verdict(&open_iso_record_with(&copyright), "review");
+    assert_verdict(&open_iso_record_with(&format!("{copyright}{licence}")), "open");
 }

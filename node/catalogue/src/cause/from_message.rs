@@ -128,57 +128,84 @@ mod tests {
     use crate::import::{HarvestError, ImportError};
 
     /// A URL with words that occur in messages.
-    const URL: &str = "https://a.example/PxWeb/robots.txt";
+    const MISLEADING_URL: &str = "https://a.example/PxWeb/robots.txt";
+
+    fn misleading_url() -> String {
+        MISLEADING_URL.to_owned()
+    }
+
+    fn refused(reason: &str) -> FetchError {
+        FetchError::Refused { address: misleading_url(), reason: reason.to_owned() }
+    }
+
+    fn unreachable(reason: &str) -> FetchError {
+        FetchError::Unreachable { address: misleading_url(), reason: reason.to_owned() }
+    }
+
+    fn cause_in_message_of(error: &HarvestError) -> Option<ReadingCause> {
+        reading_cause(&error.to_string())
+    }
 
     #[test]
-    fn an_error_keeps_its_cause_whatever_its_url() {
-        let address = || URL.to_owned();
-        let reason = || "why".to_owned();
-        let fetch = HarvestError::Fetch;
-        let import = |error| HarvestError::Import { address: address(), error };
-        let status = FetchError::Status { address: address(), status: 404, retry_after: None };
-        let refused = FetchError::Refused { address: address(), reason: reason() };
-        let unreachable = FetchError::Unreachable { address: address(), reason: reason() };
+    fn the_cause_of_a_fetch_error_is_recovered_from_its_message() {
+        let not_found =
+            FetchError::Status { address: misleading_url(), status: 404, retry_after: None };
 
-        for (error, cause) in [
-            (fetch(status), ReadingCause::Status(404)),
-            (fetch(refused), ReadingCause::Refused),
-            (fetch(unreachable), ReadingCause::Unreachable),
-            (HarvestError::TooManyDocuments { address: address() }, ReadingCause::TooLarge),
-            (HarvestError::Circle { address: address() }, ReadingCause::Incomplete),
-            (import(ImportError::OnePage { next: address() }), ReadingCause::OnePage),
-            (import(ImportError::NoDatasets { found: reason() }), ReadingCause::NoDatasets),
+        for (fetch_error, cause) in [
+            (not_found, ReadingCause::Status(404)),
+            (refused("why"), ReadingCause::Refused),
+            (unreachable("why"), ReadingCause::Unreachable),
         ] {
-            assert_eq!(reading_cause(&error.to_string()), Some(cause), "{error}");
+            let error = HarvestError::Fetch(fetch_error);
+            assert_eq!(cause_in_message_of(&error), Some(cause), "{error}");
         }
-        assert_eq!(reading_cause(&format!("{URL}: unexpected text")), None);
+    }
+
+    #[test]
+    fn the_cause_of_a_paging_error_is_recovered_from_its_message() {
+        let too_many_pages = HarvestError::TooManyDocuments { address: misleading_url() };
+        let page_loop = HarvestError::Circle { address: misleading_url() };
+
+        assert_eq!(cause_in_message_of(&too_many_pages), Some(ReadingCause::TooLarge));
+        assert_eq!(cause_in_message_of(&page_loop), Some(ReadingCause::Incomplete));
+    }
+
+    #[test]
+    fn the_cause_of_an_import_error_is_recovered_from_its_message() {
+        for (import_error, cause) in [
+            (ImportError::OnePage { next: misleading_url() }, ReadingCause::OnePage),
+            (ImportError::NoDatasets { found: "why".to_owned() }, ReadingCause::NoDatasets),
+        ] {
+            let error = HarvestError::Import { address: misleading_url(), error: import_error };
+            assert_eq!(cause_in_message_of(&error), Some(cause), "{error}");
+        }
+    }
+
+    #[test]
+    fn words_in_a_url_are_not_taken_for_a_cause() {
+        assert_eq!(reading_cause(&format!("{MISLEADING_URL}: unexpected text")), None);
     }
 
     #[test]
     fn a_failed_request_keeps_its_cause() {
-        let refused =
-            |reason: &str| FetchError::Refused { address: URL.into(), reason: reason.into() };
-        let failed =
-            |reason: &str| FetchError::Unreachable { address: URL.into(), reason: reason.into() };
-
-        assert_eq!(fetch_cause(&failed(phrase::CHECK_PROXY)), Some(FetchCause::ProxyDown));
+        assert_eq!(fetch_cause(&unreachable(phrase::CHECK_PROXY)), Some(FetchCause::ProxyDown));
         assert_eq!(fetch_cause(&refused(phrase::CHECK_PROXY)), Some(FetchCause::OutboundSetting));
         assert_eq!(fetch_cause(&refused(phrase::NOT_SAVED)), Some(FetchCause::NotSaved));
-        assert_eq!(fetch_cause(&failed("the connection failed")), None);
+        assert_eq!(fetch_cause(&unreachable("the connection failed")), None);
     }
 
     #[test]
     fn every_fault_of_a_cell_is_recovered_whatever_its_value() {
-        let value = CellFault::NoTitle.to_string();
+        let row = 7;
+        let column = Some("Licens");
+        // The cell itself contains the text of a fault, which must not confuse the parser.
+        let cell = CellFault::NoTitle.to_string();
+
         for fault in CellFault::ALL.iter().copied() {
-            let message = format!("\"{value}\" {}", fault.with(&[&1, &2, &3]));
-            let line = CellError::line(7, Some("Licens"), message);
-            let expected = CellError {
-                row: 7,
-                column: Some("Licens"),
-                value: Some(&value),
-                fault: Some(fault),
-            };
+            let fault_text = fault.with(&[&1, &2, &3]);
+            let line = CellError::line(row, column, format!("\"{cell}\" {fault_text}"));
+
+            let expected = CellError { row, column, value: Some(&cell), fault: Some(fault) };
             assert_eq!(cell_error(&line), Some(expected));
         }
     }

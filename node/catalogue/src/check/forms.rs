@@ -376,31 +376,44 @@ fn is_organisation(object: &Object) -> bool {
 mod tests {
     use super::*;
 
-    fn named(iri: &str) -> Object {
+    fn iri_object(iri: &str) -> Object {
         Object::Iri(iri.to_owned())
     }
 
     #[test]
-    fn values_must_be_in_their_vocabulary() {
-        let authority = |path: &str| named(&format!("{AUTHORITY}{path}"));
-        assert!(Form::Theme.fits(&authority("data-theme/ENVI")));
-        assert!(!Form::Theme.fits(&authority("data-theme/MILJO")));
-        assert!(Form::LanguageCode.fits(&authority("language/SWE")));
-        assert!(!Form::LanguageCode.fits(&named("http://id.loc.gov/vocabulary/iso639-1/sv")));
-        assert!(Form::PublisherType.fits(&named(&format!("{PUBLISHER_TYPES}LocalAuthority"))));
-        assert!(!Form::PublisherType.fits(&named(&format!("{PUBLISHER_TYPES}Kommun"))));
-        assert!(Form::HighValueCategory.fits(&named("http://data.europa.eu/bna/c_e1da4e07")));
-        assert!(!Form::HighValueCategory.fits(&named("http://data.europa.eu/bna/c_00000000")));
+    fn a_theme_must_be_in_the_eu_vocabulary() {
+        assert!(Form::Theme.fits(&iri_object(&format!("{AUTHORITY}data-theme/ENVI"))));
+        assert!(!Form::Theme.fits(&iri_object(&format!("{AUTHORITY}data-theme/MILJO"))));
+    }
+
+    #[test]
+    fn a_language_must_be_in_the_eu_vocabulary() {
+        assert!(Form::LanguageCode.fits(&iri_object(&format!("{AUTHORITY}language/SWE"))));
+        assert!(!Form::LanguageCode.fits(&iri_object("http://id.loc.gov/vocabulary/iso639-1/sv")));
+    }
+
+    #[test]
+    fn a_publisher_type_must_be_in_its_vocabulary() {
+        assert!(Form::PublisherType.fits(&iri_object(&format!("{PUBLISHER_TYPES}LocalAuthority"))));
+        assert!(!Form::PublisherType.fits(&iri_object(&format!("{PUBLISHER_TYPES}Kommun"))));
+    }
+
+    #[test]
+    fn a_high_value_category_must_be_in_its_vocabulary() {
+        assert!(Form::HighValueCategory.fits(&iri_object("http://data.europa.eu/bna/c_e1da4e07")));
+        assert!(!Form::HighValueCategory.fits(&iri_object("http://data.europa.eu/bna/c_00000000")));
     }
 
     #[test]
     fn an_organisation_has_ten_digits_and_perhaps_a_unit() {
-        let named = |rest: &str| named(&format!("http://dataportal.se/organisation/SE{rest}"));
-        for good in ["2021000000", "2021000000-miljo"] {
-            assert!(Form::Organisation.fits(&named(good)), "{good}");
+        let organisation =
+            |number| iri_object(&format!("http://dataportal.se/organisation/SE{number}"));
+
+        for valid in ["2021000000", "2021000000-miljo"] {
+            assert!(Form::Organisation.fits(&organisation(valid)), "{valid}");
         }
-        for bad in ["202100-0000", "20210000001", "202100000", ""] {
-            assert!(!Form::Organisation.fits(&named(bad)), "{bad}");
+        for invalid in ["202100-0000", "20210000001", "202100000", ""] {
+            assert!(!Form::Organisation.fits(&organisation(invalid)), "{invalid}");
         }
     }
 }

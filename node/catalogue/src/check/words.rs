@@ -202,14 +202,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentences_name_the_thing_and_its_property_in_both_languages() {
+    fn a_missing_property_is_named_in_both_languages() {
         let title = dela_protocol::dcat::term::DCTERMS_TITLE;
+
         let swedish = sentences(Class::Dataset, title, Test::Present, Language::Swedish);
+        let english = sentences(Class::Dataset, title, Test::Present, Language::English);
+
         assert_eq!(swedish.message, "datamängden saknar titel");
         assert!(swedish.remedy.starts_with("lägg till dcterms:title"), "{}", swedish.remedy);
-        let english = sentences(Class::Dataset, title, Test::Present, Language::English);
         assert_eq!(english.message, "the dataset has no title");
-        let unknown = sentences(Class::Dataset, "urn:x", Test::AtMostOne, Language::English);
-        assert_eq!(unknown.message, "the dataset has several values for urn:x");
+    }
+
+    #[test]
+    fn an_unknown_property_is_named_by_its_iri() {
+        let english = sentences(Class::Dataset, "urn:x", Test::AtMostOne, Language::English);
+
+        assert_eq!(english.message, "the dataset has several values for urn:x");
     }
 }

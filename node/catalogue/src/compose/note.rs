@@ -134,8 +134,23 @@ fn derive_iri(note: &Note, agency: &AgencyId) -> String {
 mod tests {
     use super::*;
 
-    fn compose(new: &NewNote) -> Result<Note, Option<&'static str>> {
-        note(new, &AgencyId::from_bytes([1; 32])).map_err(|error| error.field())
+    fn compose(new: &NewNote) -> Note {
+        note(new, &AgencyId::from_bytes([1; 32])).unwrap()
+    }
+
+    /// Returns the field for which a note is rejected, or `None` if it is valid.
+    fn rejected_field(new: &NewNote) -> Option<&'static str> {
+        let error = note(new, &AgencyId::from_bytes([1; 32])).err()?;
+        Some(error.field().unwrap())
+    }
+
+    fn answer_with_state(state: RequestState) -> NewNote {
+        NewNote {
+            about: vec!["urn:x:fråga".to_owned()],
+            state: Some(state),
+            dataset: vec!["urn:x:data".to_owned()],
+            ..NewNote::new(NoteKind::Answer)
+        }
     }
 
     fn swedish(text: &str) -> Vec<Text> {
@@ -143,44 +158,62 @@ mod tests {
     }
 
     #[test]
-    fn the_same_words_make_the_same_note() {
+    fn the_title_of_a_note_is_trimmed() {
         let lesson =
             NewNote { title: swedish(" Så valde vi CC0 "), ..NewNote::new(NoteKind::Lesson) };
-        let note = compose(&lesson).unwrap();
-        assert_eq!(note.title, swedish("Så valde vi CC0"));
-        assert_eq!(compose(&lesson), Ok(note.clone()));
-        let other = NewNote { text: swedish("Mer"), ..lesson };
-        assert_ne!(compose(&other).unwrap().iri, note.iri);
+
+        assert_eq!(compose(&lesson).title, swedish("Så valde vi CC0"));
     }
 
     #[test]
-    fn an_answer_needs_a_request_and_a_refusal_needs_a_reason() {
-        let answer = NewNote {
-            about: vec!["urn:x:fråga".to_owned()],
-            state: Some(RequestState::Declined),
-            dataset: vec!["urn:x:data".to_owned()],
-            ..NewNote::new(NoteKind::Answer)
-        };
-        assert_eq!(compose(&answer), Err(Some("text")));
-        assert!(compose(&NewNote { text: swedish("Sekretess"), ..answer.clone() }).is_ok());
-        let published = NewNote { state: Some(RequestState::Published), ..answer.clone() };
-        assert!(compose(&published).is_ok());
-        assert_eq!(compose(&NewNote { about: Vec::new(), ..published }), Err(Some("about")));
+    fn only_the_same_words_make_the_same_note() {
+        let lesson =
+            NewNote { title: swedish(" Så valde vi CC0 "), ..NewNote::new(NoteKind::Lesson) };
+        let with_more_text = NewNote { text: swedish("Mer"), ..lesson.clone() };
+
+        assert_eq!(compose(&lesson), compose(&lesson));
+        assert_ne!(compose(&with_more_text).iri, compose(&lesson).iri);
+    }
+
+    #[test]
+    fn a_refusal_needs_a_reason() {
+        let without_reason = answer_with_state(RequestState::Declined);
+        let with_reason = NewNote { text: swedish("Sekretess"), ..without_reason.clone() };
+
+        assert_eq!(rejected_field(&without_reason), Some("text"));
+        assert_eq!(rejected_field(&with_reason), None);
+    }
+
+    #[test]
+    fn an_answer_needs_a_request() {
+        let with_request = answer_with_state(RequestState::Published);
+        let without_request = NewNote { about: Vec::new(), ..with_request.clone() };
+
+        assert_eq!(rejected_field(&with_request), None);
+        assert_eq!(rejected_field(&without_request), Some("about"));
+    }
+
+    #[test]
+    fn a_request_cannot_have_the_state_of_an_answer() {
+        let answer = answer_with_state(RequestState::Declined);
         let request = NewNote { title: swedish("Data"), kind: NoteKind::Request, ..answer };
-        assert_eq!(compose(&request), Err(Some("state")));
+
+        assert_eq!(rejected_field(&request), Some("state"));
     }
 
     #[test]
-    fn long_texts_and_invalid_urls_are_rejected_by_field() {
-        let tool = NewNote { title: swedish("Verktyg"), ..NewNote::new(NoteKind::Tool) };
-        for (new, field) in [
-            (NewNote { title: swedish(&"å".repeat(201)), ..tool.clone() }, "title"),
-            (NewNote { text: swedish(&"å".repeat(10_001)), ..tool.clone() }, "text"),
-            (NewNote { page: vec!["javascript:x".to_owned()], ..tool.clone() }, "page"),
-            (NewNote { about: vec!["bad".to_owned(); 21], ..tool.clone() }, "about"),
-            (NewNote { title: Vec::new(), ..tool }, "title"),
-        ] {
-            assert_eq!(compose(&new), Err(Some(field)));
-        }
+    fn an_invalid_note_is_rejected_by_field() {
+        let valid = NewNote { title: swedish("Verktyg"), ..NewNote::new(NoteKind::Tool) };
+        let long_title = NewNote { title: swedish(&"å".repeat(201)), ..valid.clone() };
+        let long_text = NewNote { text: swedish(&"å".repeat(10_001)), ..valid.clone() };
+        let script_link = NewNote { page: vec!["javascript:x".to_owned()], ..valid.clone() };
+        let too_many_subjects = NewNote { about: vec!["bad".to_owned(); 21], ..valid.clone() };
+        let no_title = NewNote { title: Vec::new(), ..valid };
+
+        assert_eq!(rejected_field(&long_title), Some("title"));
+        assert_eq!(rejected_field(&long_text), Some("text"));
+        assert_eq!(rejected_field(&script_link), Some("page"));
+        assert_eq!(rejected_field(&too_many_subjects), Some("about"));
+        assert_eq!(rejected_field(&no_title), Some("title"));
     }
 }

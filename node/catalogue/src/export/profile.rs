@@ -264,7 +264,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_has_the_datatype_it_looks_like() {
+    fn a_date_has_the_datatype_of_its_precision() {
         for (text, expected) in [
             ("2024", Some("gYear")),
             ("2024-05", Some("gYearMonth")),
@@ -280,6 +280,10 @@ mod tests {
         ] {
             assert_eq!(date(text), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_value_has_the_datatype_of_its_property_if_it_fits() {
         assert_eq!(datatype(term::DCAT_BYTE_SIZE, "1 kB"), None);
         assert_eq!(datatype(DCAT_SPATIAL_RESOLUTION, "10.5"), Some("decimal"));
         assert_eq!(datatype(term::SPDX_CHECKSUM_VALUE, "00fF"), Some("hexBinary"));

@@ -55,25 +55,26 @@ impl Renaming {
 mod tests {
     use super::*;
 
+    fn dataset_published_by(iri: &str, name: &str) -> Description {
+        let triples = [
+            (Node::Iri("urn:d".into()), term::DCTERMS_PUBLISHER.into(), Object::Iri(iri.into())),
+            (Node::Iri(iri.into()), term::FOAF_NAME.into(), Object::plain(name)),
+        ];
+        Description::new("urn:d", triples).unwrap()
+    }
+
     #[test]
-    fn the_agency_is_known_by_its_iri_or_a_former_name() {
-        let published = |iri: &str, name: &str| {
-            let triples = [
-                (
-                    Node::Iri("urn:d".into()),
-                    term::DCTERMS_PUBLISHER.into(),
-                    Object::Iri(iri.into()),
-                ),
-                (Node::Iri(iri.into()), term::FOAF_NAME.into(), Object::plain(name)),
-            ];
-            Description::new("urn:d", triples).unwrap()
-        };
-        let present = [Text { text: "Nyby".into(), language: None }];
-        let renaming = Renaming::new("urn:own".into(), &present, ["Deby"].into_iter());
-        for (iri, before, after) in
-            [("urn:own", "Aby", "Nyby"), ("urn:x", "DEBY", "Nyby"), ("urn:x", "Aby", "Aby")]
+    fn a_publisher_is_renamed_if_it_has_the_agencys_iri_or_former_name() {
+        let agency_iri = "urn:own";
+        let current_name = [Text { text: "Nyby".into(), language: None }];
+        let former_names = ["Deby"].into_iter();
+        let renaming = Renaming::new(agency_iri.into(), &current_name, former_names);
+
+        for (iri, name_before, name_after) in
+            [(agency_iri, "Aby", "Nyby"), ("urn:x", "DEBY", "Nyby"), ("urn:x", "Aby", "Aby")]
         {
-            assert_eq!(renaming.apply(published(iri, before)), published(iri, after));
+            let renamed = renaming.apply(dataset_published_by(iri, name_before));
+            assert_eq!(renamed, dataset_published_by(iri, name_after));
         }
     }
 }

@@ -35,63 +35,97 @@ fn iris(imported: &Imported) -> Vec<&str> {
 }
 
 /// Returns the values of every property whose IRI ends in `predicate`.
-fn ends<'a>(description: &'a Description, predicate: &str) -> Vec<Option<&'a str>> {
+fn property_values<'a>(description: &'a Description, predicate: &str) -> Vec<Option<&'a str>> {
     let triples = description.triples().filter(|(_, found, _)| found.ends_with(predicate));
     triples.map(|(.., object)| object.text()).collect()
 }
 
 #[test]
-fn each_entity_becomes_a_record_with_all_that_is_reached_from_it() {
+fn each_entity_becomes_a_record_of_its_kind() {
     let imported = import(
-        ":c a dcat:Catalog ; dct:title \"C\" ; dcat:dataset :d ; dcat:service :s ; dct:publisher :p .
-         :d a dcat:Dataset ; dct:publisher :p ; dcat:distribution [ dcat:accessURL :u ; dcat:accessService :s ] .
-         :s a dcat:DataService ; dct:title \"S\" . :p a foaf:Agent ; foaf:name \"P\" .
-         :r a dcat:DatasetSeries, dcat:Dataset . :x a foaf:Agent ; foaf:name \"X\" .",
+        ":c a dcat:Catalog ; dcat:dataset :d ; dcat:service :s ; dct:publisher :p .
+         :d a dcat:Dataset .
+         :r a dcat:DatasetSeries, dcat:Dataset .
+         :s a dcat:DataService .
+         :p a foaf:Agent .",
     )
     .unwrap();
 
-    let example = |name| format!("https://example.org/{name}");
-    assert_eq!(iris(&imported), ["c", "d", "r", "s"].map(example));
-    let [catalogue, dataset, series, service] = imported.entries.as_slice() else { panic!() };
-    let kinds = [catalogue, dataset, series, service].map(|entry| entry.kind);
-    assert_eq!(
-        kinds,
-        [
-            RecordKind::Catalogue,
-            RecordKind::Dataset,
-            RecordKind::DatasetSeries,
-            RecordKind::DataService
-        ]
-    );
+    let expected_iris = ["c", "d", "r", "s"].map(|name| format!("https://example.org/{name}"));
+    assert_eq!(iris(&imported), expected_iris);
+    assert_eq!(imported.entries[0].kind, RecordKind::Catalogue);
+    assert_eq!(imported.entries[1].kind, RecordKind::Dataset);
+    assert_eq!(imported.entries[2].kind, RecordKind::DatasetSeries);
+    assert_eq!(imported.entries[3].kind, RecordKind::DataService);
+}
 
-    // The link from a catalogue to a member is stored with the member.
-    assert_eq!(ends(&catalogue.description, "#dataset"), [] as [Option<&str>; 0]);
-    assert_eq!(ends(&dataset.description, "#dataset"), [Some("https://example.org/d")]);
-    assert_eq!(ends(&service.description, "#service"), [Some("https://example.org/s")]);
-    assert_eq!(ends(&dataset.description, "/name"), [Some("P")]);
-    assert_eq!(ends(&dataset.description, "accessURL"), [Some("https://example.org/u")]);
-    // The title of the service stays in the service's own record.
-    assert_eq!(ends(&dataset.description, "/title"), [] as [Option<&str>; 0]);
+#[test]
+fn the_link_from_a_catalogue_to_a_member_is_stored_with_the_member() {
+    let imported = import(
+        ":c a dcat:Catalog ; dcat:dataset :d ; dcat:service :s .
+         :d a dcat:Dataset .
+         :s a dcat:DataService .",
+    )
+    .unwrap();
 
+    let [catalogue, dataset, service] = descriptions(&imported);
+    assert!(property_values(catalogue, "#dataset").is_empty());
+    assert_eq!(property_values(dataset, "#dataset"), [Some("https://example.org/d")]);
+    assert_eq!(property_values(service, "#service"), [Some("https://example.org/s")]);
+}
+
+#[test]
+fn a_record_has_everything_reachable_from_it_except_other_entities() {
+    let imported = import(
+        r#":c a dcat:Catalog ; dct:title "C" ; dcat:dataset :d ; dct:publisher :p .
+           :d a dcat:Dataset ; dct:publisher :p ;
+              dcat:distribution [ dcat:accessURL :u ; dcat:accessService :s ] .
+           :p a foaf:Agent ; foaf:name "P" .
+           :s a dcat:DataService ; dct:title "S" ."#,
+    )
+    .unwrap();
+
+    let [_catalogue, dataset, _service] = descriptions(&imported);
+    assert_eq!(property_values(dataset, "/name"), [Some("P")]);
+    assert_eq!(property_values(dataset, "accessURL"), [Some("https://example.org/u")]);
+    assert!(property_values(dataset, "/title").is_empty());
+}
+
+#[test]
+fn a_resource_that_no_entity_refers_to_is_left_out() {
+    let imported = import(
+        r#":d a dcat:Dataset ; dct:publisher :p .
+           :p a foaf:Agent ; foaf:name "P" .
+           :x a foaf:Agent ; foaf:name "X" ."#,
+    )
+    .unwrap();
+
+    let reason = "https://example.org/x: no catalogue entry refers to this Agent";
+    assert_eq!(imported.not_carried.subjects, [reason]);
     assert_eq!(imported.not_carried.triples, 2);
-    assert_eq!(
-        imported.not_carried.subjects,
-        ["https://example.org/x: no catalogue entry refers to this Agent"]
-    );
+}
+
+/// Returns the description of each entry, in the order of their IRIs. There must be `N` of them.
+fn descriptions<const N: usize>(imported: &Imported) -> [&Description; N] {
+    let all: Vec<_> = imported.entries.iter().map(|entry| &entry.description).collect();
+    all.try_into().unwrap()
 }
 
 #[test]
 fn a_catalogue_stays_the_same_when_members_come_and_go() {
-    let with = |members: &str| {
-        let text = format!(":c a dcat:Catalog ; dct:title \"C\" . {members}");
-        import(&text).unwrap().entries.remove(0)
-    };
-    let one = with(":c dcat:dataset :d . :d a dcat:Dataset .");
-    let two = with(
-        ":c dcat:dataset :d, :e ; dcat:record :r . :d a dcat:Dataset . :e a dcat:Dataset .
-         :r a dcat:CatalogRecord ; foaf:primaryTopic :e ; dct:modified \"2026\" .",
-    );
-    assert_eq!(one, two);
+    let with_one_member = r#"
+        :c a dcat:Catalog ; dct:title "C" ; dcat:dataset :d .
+        :d a dcat:Dataset ."#;
+    let with_more_members = r#"
+        :c a dcat:Catalog ; dct:title "C" ; dcat:dataset :d, :e ; dcat:record :r .
+        :d a dcat:Dataset .
+        :e a dcat:Dataset .
+        :r a dcat:CatalogRecord ; foaf:primaryTopic :e ; dct:modified "2026" ."#;
+
+    let catalogue_before = &import(with_one_member).unwrap().entries[0];
+    let catalogue_after = &import(with_more_members).unwrap().entries[0];
+
+    assert_eq!(catalogue_before, catalogue_after);
 }
 
 #[test]
@@ -101,78 +135,94 @@ fn a_catalogue_record_is_stored_with_its_topic() {
          :r a dcat:CatalogRecord ; foaf:primaryTopic :d ; dct:modified \"2026\" .",
     )
     .unwrap();
-    let [catalogue, dataset] = imported.entries.as_slice() else { panic!() };
-    assert_eq!(catalogue.description.triples().count(), 1);
-    assert_eq!(ends(&dataset.description, "/modified"), [Some("2026")]);
-    assert_eq!(ends(&dataset.description, "#record"), [Some("https://example.org/r")]);
+
+    let [catalogue, dataset] = descriptions(&imported);
+    assert_eq!(catalogue.triples().count(), 1, "only its type");
+    assert_eq!(property_values(dataset, "/modified"), [Some("2026")]);
+    assert_eq!(property_values(dataset, "#record"), [Some("https://example.org/r")]);
     assert_eq!(imported.not_carried.triples, 0);
 }
 
-#[test]
-fn entities_without_an_iri_are_named_from_a_unique_key() {
-    let text = ":c a dcat:Catalog ; dcat:dataset
-        [ a dcat:Dataset ; dct:identifier \"1\" ; dct:title \"A\" ],
-        [ a dcat:Dataset ; dct:identifier \"2\" ; dct:title \"A\" ],
-        [ a dcat:Dataset ; dct:title \"B\" ], [ a dcat:Dataset ], [ a dcat:Dataset ] .";
-    let imported = import(text).unwrap();
-    assert_eq!(imported.entries.len(), 6);
-    let prefix = format!("urn:dela:{}:", agency());
-    assert!(iris(&imported)[1..].iter().all(|iri| iri.starts_with(&prefix)));
-    assert_eq!(imported.warnings.len(), 5);
-    assert!(imported.warnings.iter().all(|remark| remark.rule() == "entity-iri"));
+const FIVE_DATASETS_WITHOUT_IRIS: &str = r#":c a dcat:Catalog ; dcat:dataset
+    [ a dcat:Dataset ; dct:identifier "1" ; dct:title "A" ],
+    [ a dcat:Dataset ; dct:identifier "2" ; dct:title "A" ],
+    [ a dcat:Dataset ; dct:title "B" ], [ a dcat:Dataset ], [ a dcat:Dataset ] ."#;
 
-    // A new title changes the dataset with an identifier, and makes another one of
-    // the one without.
-    let later = import(&text.replace("\"A\"", "\"Å\"").replace("\"B\"", "\"Ö\"")).unwrap();
-    let [before, after]: [BTreeSet<&str>; 2] =
-        [&imported, &later].map(|imported| iris(imported).into_iter().collect());
-    // The catalogue and four of the five datasets keep their IRIs.
-    assert_eq!(before.intersection(&after).count(), 5);
+#[test]
+fn a_dataset_without_an_iri_gets_one_with_a_warning() {
+    let imported = import(FIVE_DATASETS_WITHOUT_IRIS).unwrap();
+
+    let iris = iris(&imported);
+    let (_catalogue, datasets) = iris.split_first().unwrap();
+    assert_eq!(datasets.len(), 5);
+    for iri in datasets {
+        assert!(iri.starts_with(&format!("urn:dela:{}:", agency())), "{iri}");
+    }
+    let rules: Vec<_> = imported.warnings.iter().map(Remark::rule).collect();
+    assert_eq!(rules, ["entity-iri"; 5]);
 }
 
 #[test]
-fn two_subjects_of_one_name_are_one_dataset() {
-    let imported = import(
-        "<https://example.org/ä b> a dcat:Dataset ; dct:title \"1\" .
-         <https://example.org/ä%20b> a dcat:Dataset ; dct:title \"2\" .",
-    )
-    .unwrap();
+fn a_new_title_changes_the_generated_iri_only_of_a_dataset_without_an_identifier() {
+    // The two datasets titled "A" have identifiers, and the one titled "B" has none.
+    let retitled = FIVE_DATASETS_WITHOUT_IRIS.replace("\"A\"", "\"Å\"").replace("\"B\"", "\"Ö\"");
+
+    let before = import(FIVE_DATASETS_WITHOUT_IRIS).unwrap();
+    let after = import(&retitled).unwrap();
+
+    let mut lost_iris = iris(&before);
+    lost_iris.retain(|iri| !iris(&after).contains(iri));
+    assert_eq!(lost_iris.len(), 1, "{lost_iris:?}");
+}
+
+#[test]
+fn two_spellings_of_one_iri_are_one_dataset() {
+    let lines_of_prefixes = 2;
+    let text = r#"<https://example.org/ä b> a dcat:Dataset ; dct:title "1" .
+                  <https://example.org/ä%20b> a dcat:Dataset ; dct:title "2" ."#;
+
+    let imported = import(text).unwrap();
+
     assert_eq!(iris(&imported), ["https://example.org/ä%20b"]);
-    let finding = imported.warnings.first().unwrap();
-    // The helper puts two lines of prefixes first.
-    assert_eq!((finding.rule(), finding.line), ("iri-characters", Some(3)));
+    assert_eq!(imported.warnings[0].rule(), "iri-characters");
+    assert_eq!(imported.warnings[0].line, Some(lines_of_prefixes + 1));
 }
 
 #[test]
 fn the_error_for_a_file_without_datasets_lists_its_types() {
     let error = import(":p a foaf:Agent . :q a foaf:Agent .").unwrap_err();
+
     assert!(error.to_string().contains("2 of type <http://xmlns.com/foaf/0.1/Agent>"), "{error}");
     assert!(error.hint().contains("dcat:Dataset"));
+}
 
+#[test]
+fn the_error_for_a_file_without_types_says_so() {
     let error = import(":p :q :r .").unwrap_err();
+
     assert!(error.to_string().contains("no resource in it has a type"), "{error}");
 }
 
 #[test]
-fn an_entity_that_is_too_large_is_named_and_nothing_is_imported() {
-    let text = ":small a dcat:Dataset . :large a dcat:Dataset ; dct:spatial \"".to_owned()
-        + &"x".repeat(600_000)
-        + "\" .";
-    let error = import(&text).unwrap_err();
-    assert!(
-        error.to_string().starts_with("https://example.org/large: the description is"),
-        "{error}"
-    );
+fn an_entity_that_is_too_large_fails_the_import_by_name() {
+    let huge = "x".repeat(600_000);
+    let text = format!(":small a dcat:Dataset . :large a dcat:Dataset ; dct:spatial \"{huge}\" .");
+
+    let error = import(&text).unwrap_err().to_string();
+
+    assert!(error.starts_with("https://example.org/large: the description is"), "{error}");
 }
 
 #[test]
-fn a_concept_does_not_drag_its_vocabulary_along() {
-    let imported = import(
-        ":d a dcat:Dataset ; dcat:theme :t . :t :label \"T\" ; \
-         <http://www.w3.org/2004/02/skos/core#inScheme> :v . :v :label \"V\" .",
-    )
-    .unwrap();
-    assert_eq!(imported.entries[0].description.triples().count(), 4);
+fn a_concept_is_imported_without_its_vocabulary() {
+    let text = r#"
+        :d a dcat:Dataset ; dcat:theme :t .
+        :t :label "T" ; <http://www.w3.org/2004/02/skos/core#inScheme> :v .
+        :v :label "V" ."#;
+
+    let imported = import(text).unwrap();
+
+    assert_eq!(imported.entries[0].description.triples().count(), 4, "those of :d and :t");
     assert_eq!(imported.not_carried.triples, 1);
     assert_eq!(
         imported.not_carried.subjects,
@@ -181,13 +231,15 @@ fn a_concept_does_not_drag_its_vocabulary_along() {
 }
 
 #[test]
-fn a_thesaurus_without_an_iri_travels_with_the_dataset() {
-    let imported = import(
-        ":d a dcat:Dataset ; dcat:theme [ :label \"T\" ; \
-         <http://www.w3.org/2004/02/skos/core#inScheme> [ dct:title \"GEMET\" ; dct:issued \"2008\" ] ] .",
-    )
-    .unwrap();
-    assert_eq!(ends(&imported.entries[0].description, "/title"), [Some("GEMET")]);
+fn a_thesaurus_without_an_iri_is_stored_with_the_dataset() {
+    let text = r#":d a dcat:Dataset ; dcat:theme [
+        :label "T" ;
+        <http://www.w3.org/2004/02/skos/core#inScheme> [ dct:title "GEMET" ; dct:issued "2008" ]
+    ] ."#;
+
+    let imported = import(text).unwrap();
+
+    assert_eq!(property_values(&imported.entries[0].description, "/title"), [Some("GEMET")]);
     assert_eq!(imported.not_carried, NotCarried::default());
 }
 
@@ -201,41 +253,54 @@ fn messages_show_relative_iris_as_written() {
     assert!(large.unwrap_err().to_string().starts_with("d: the description is"));
 }
 
+/// Returns the dataset `:d` with blank nodes that look alike to canonicalisation.
+fn dataset_with_blank_nodes_that_all_link_to_each_other(nodes: u32) -> String {
+    let relations: String = (0..nodes).map(|n| format!(":d dct:relation _:b{n} .\n")).collect();
+    let pairs = (0..nodes).flat_map(|a| (0..nodes).map(move |b| (a, b))).filter(|(a, b)| a != b);
+    let links: String = pairs.map(|(a, b)| format!("_:b{a} :p _:b{b} .\n")).collect();
+    format!(":d a dcat:Dataset .\n{relations}{links}")
+}
+
+fn dataset_with_cycle_of_blank_nodes(nodes: u32) -> String {
+    let link = |n| format!(":d dct:relation _:b{n} . _:b{n} :p _:b{} .\n", (n + 1) % nodes);
+    format!(":d a dcat:Dataset .\n{}", (0..nodes).map(link).collect::<String>())
+}
+
+fn dataset_with_two_equal_stars_of_blank_nodes(points: u32) -> String {
+    let stars: String = (0..points).map(|n| format!("_:a :p _:b{n} . _:c :p _:d{n} .\n")).collect();
+    format!(":d a dcat:Dataset .\n{stars}:d dct:relation _:a, _:c .")
+}
+
 #[test]
 fn blank_nodes_that_cannot_be_told_apart_are_refused_at_once() {
-    let node = |number: u32| format!("_:b{number}");
-    // Each of 40 blank nodes links to all the others, so they look alike to canonicalisation.
-    let clique = (0..40).flat_map(|a| (0..40).map(move |b| (a, b))).filter(|(a, b)| a != b);
-    let mut text = (0..40).map(|n| format!(":d dct:relation {} .\n", node(n))).collect::<String>();
-    text += &clique.map(|(a, b)| format!("{} :p {} .\n", node(a), node(b))).collect::<String>();
+    let text = dataset_with_blank_nodes_that_all_link_to_each_other(40);
+
     let start = Instant::now();
-    let error = import(&format!(":d a dcat:Dataset .\n{text}")).unwrap_err();
+    let error = import(&text).unwrap_err();
+
     assert_eq!(error, ImportError::Entangled { iri: "https://example.org/d".to_owned() });
     assert!(start.elapsed() < Duration::from_secs(5));
 }
 
 #[test]
 fn blank_nodes_just_within_the_limit_take_bounded_time() {
-    let cycle = |nodes: u32| {
-        (0..nodes)
-            .map(|n| format!(":d dct:relation _:b{n} . _:b{n} :p _:b{} .\n", (n + 1) % nodes))
-            .collect::<String>()
-    };
-    let star = |nodes: u32| {
-        (0..nodes).map(|n| format!("_:a :p _:b{n} . _:c :p _:d{n} .\n")).collect::<String>()
-            + ":d dct:relation _:a, _:c ."
-    };
-    for text in [cycle(100), star(6)] {
+    let cycle = dataset_with_cycle_of_blank_nodes(100);
+    let stars = dataset_with_two_equal_stars_of_blank_nodes(6);
+
+    for text in [cycle, stars] {
         let start = Instant::now();
-        import(&format!(":d a dcat:Dataset .\n{text}")).unwrap();
+        import(&text).unwrap();
         assert!(start.elapsed() < Duration::from_secs(60), "{:?}", start.elapsed());
     }
 }
 
 // Equal graphs give equal bytes, regardless of serialisation.
 
+/// A subject, a predicate and an object, each in the syntax of N-Triples.
+type TextTriple = (String, String, String);
+
 /// Writes triples as N-Triples with other labels.
-fn labelled(triples: &[(String, String, String)], salt: u32) -> String {
+fn relabelled_ntriples(triples: &[TextTriple], salt: u32) -> String {
     let label = |term: &str| match term.strip_prefix("_:b").and_then(|n| n.parse::<u32>().ok()) {
         Some(number) => format!("_:n{}", (number * 7 + salt) % 1009),
         None => term.to_owned(),
@@ -243,7 +308,7 @@ fn labelled(triples: &[(String, String, String)], salt: u32) -> String {
     triples.iter().map(|(s, p, o)| format!("{} {p} {} .\n", label(s), label(o))).collect()
 }
 
-fn graph() -> impl Strategy<Value = Vec<(String, String, String)>> {
+fn any_graph() -> impl Strategy<Value = Vec<TextTriple>> {
     let node = prop_oneof![
         Just("<urn:d1>".to_owned()),
         Just("<urn:d2>".to_owned()),
@@ -267,23 +332,31 @@ fn graph() -> impl Strategy<Value = Vec<(String, String, String)>> {
     })
 }
 
+fn any_graph_and_a_shuffled_copy() -> impl Strategy<Value = (Vec<TextTriple>, Vec<TextTriple>)> {
+    any_graph().prop_flat_map(|triples| (Just(triples.clone()), Just(triples).prop_shuffle()))
+}
+
+fn entries_of_ntriples(text: &str) -> Result<Vec<Entry>, ImportError> {
+    let options =
+        ImportOptions { format: Some(Format::NTriples.into()), ..ImportOptions::default() };
+    Ok(read(text.as_bytes(), &options, &agency())?.entries)
+}
+
 proptest! {
     #[test]
-    fn order_and_labels_do_not_change_a_byte(
-        (triples, shuffled) in graph().prop_flat_map(|triples| {
-            (Just(triples.clone()), Just(triples).prop_shuffle())
-        }),
-        salt in 0_u32..1000,
+    fn triple_order_and_blank_node_labels_do_not_change_the_entries(
+        (triples, shuffled) in any_graph_and_a_shuffled_copy(),
+        label_salt in 0_u32..1000,
     ) {
-        let options = ImportOptions { format: Some(Format::NTriples.into()), ..ImportOptions::default() };
-        let read = |text: String| read(text.as_bytes(), &options, &agency());
-        let (one, other) = (read(labelled(&triples, 0)), read(labelled(&shuffled, salt)));
-        prop_assert_eq!(one.map(|i| i.entries), other.map(|i| i.entries));
+        let original = relabelled_ntriples(&triples, 0);
+        let rewritten = relabelled_ntriples(&shuffled, label_salt);
+
+        prop_assert_eq!(entries_of_ntriples(&original), entries_of_ntriples(&rewritten));
     }
 
     #[test]
-    fn nothing_is_lost(triples in graph()) {
-        assert_lossless(labelled(&triples, 0).as_bytes(), Format::NTriples, "generated");
+    fn nothing_is_lost(triples in any_graph()) {
+        assert_lossless(relabelled_ntriples(&triples, 0).as_bytes(), Format::NTriples, "generated");
     }
 }
 
@@ -362,7 +435,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Asserts losslessness for every parsable catalogue in the named folder of each corpus.
-fn folder_is_lossless(name: &str) {
+fn assert_folder_is_lossless(name: &str) {
     for folder in corpus::folders() {
         let mut proven = 0;
         for path in entries(&folder.join(name)) {
@@ -380,54 +453,60 @@ fn folder_is_lossless(name: &str) {
 
 #[test]
 fn swedish_catalogues_are_carried_without_loss() {
-    folder_is_lossless("swedish");
+    assert_folder_is_lossless("swedish");
 }
 
 #[test]
 fn norwegian_catalogues_are_carried_without_loss() {
-    folder_is_lossless("norwegian");
+    assert_folder_is_lossless("norwegian");
 }
 
 #[test]
 fn european_and_malformed_catalogues_are_carried_without_loss() {
-    folder_is_lossless("european");
-    folder_is_lossless("malformed");
+    assert_folder_is_lossless("european");
+    assert_folder_is_lossless("malformed");
 }
 
 #[test]
 fn versions_of_catalogues_are_carried_without_loss() {
-    folder_is_lossless("versions");
+    assert_folder_is_lossless("versions");
+}
+
+const FIRST_PAGE_OF_TWO: &str = "<https://example.org/d> a <http://www.w3.org/ns/dcat#Dataset> .
+    <https://example.org/?page=1>
+        <http://www.w3.org/ns/hydra/core#nextPage> \"https://example.org/?page=2\" .";
+
+#[test]
+fn one_page_of_several_is_refused_as_a_file() {
+    let error = import(FIRST_PAGE_OF_TWO).unwrap_err();
+
+    let expected = "this is one page of several: the next is https://example.org/?page=2";
+    assert_eq!(error.to_string(), expected);
+    assert!(error.hint().contains("--allow-shrink"));
 }
 
 #[test]
-fn one_page_of_several_is_refused_as_a_file_unless_allowed() {
-    let page = "<https://example.org/d> a <http://www.w3.org/ns/dcat#Dataset> .
-        <https://example.org/?page=1>
-            <http://www.w3.org/ns/hydra/core#nextPage> \"https://example.org/?page=2\" .";
-    let error = import(page).unwrap_err();
-    assert_eq!(
-        error.to_string(),
-        "this is one page of several: the next is https://example.org/?page=2"
-    );
-    assert!(error.hint().contains("--allow-shrink"));
-
+fn one_page_that_is_declared_whole_is_imported_with_a_warning() {
     let options = ImportOptions { is_whole: true, ..ImportOptions::default() };
-    let imported = read(page.as_bytes(), &options, &agency()).unwrap();
-    assert_eq!((imported.entries.len(), imported.warnings[0].rule()), (1, "one-page"));
+
+    let imported = read(FIRST_PAGE_OF_TWO.as_bytes(), &options, &agency()).unwrap();
+
+    assert_eq!(imported.entries.len(), 1);
+    assert_eq!(imported.warnings[0].rule(), "one-page");
 }
 
 #[test]
 fn feeds_come_out_as_expected() {
     let small = corpus::folders().swap_remove(0).join("feeds");
-    assert_eq!(feeds_in(&small), 3);
+    assert_eq!(check_feed_cases(&small), 3);
     // The variable names the folder with DIGG's cases (`diggsweden/LDES-DCAT-AP-test-cases`).
     if let Some(folder) = std::env::var_os("DELA_FEED_CASES") {
-        assert!(feeds_in(Path::new(&folder)) >= 26);
+        assert!(check_feed_cases(Path::new(&folder)) >= 26);
     }
 }
 
 /// Tries every case of a folder, and returns how many there are.
-fn feeds_in(folder: &Path) -> usize {
+fn check_feed_cases(folder: &Path) -> usize {
     let cases = entries(folder);
     for case in &cases {
         check_feed_case(case);

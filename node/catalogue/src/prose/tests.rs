@@ -4,7 +4,7 @@ use super::*;
 
 /// Parses a text and renders the result compactly, for comparison.
 /// A line break is `/`, and ` | ` separates blocks.
-fn read(text: &str) -> String {
+fn outline(text: &str) -> String {
     let line = |parts: &[Part]| -> String {
         let part = |part: &Part| match part {
             Part::Text(text) => text.clone(),
@@ -24,31 +24,47 @@ fn read(text: &str) -> String {
 
 #[test]
 fn named_entities_are_decoded_in_descriptions() {
-    assert_eq!(read("<p>R&D &rdquo;Provby&rdquo;&ensp;5&nbsp;&permil;</p>"), "R&D ”Provby” 5 ‰");
+    assert_eq!(outline("<p>R&D &rdquo;Provby&rdquo;&ensp;5&nbsp;&permil;</p>"), "R&D ”Provby” 5 ‰");
 }
 
 #[test]
-fn html_is_read_as_its_text() {
-    for (html, text) in [
-        (
-            "<p style=\"color:#000; font-family: 'A > B'\">Kart&nbsp;over <b>skred</b>.</p>\r\n\r\n<p>&nbsp;</p><p>To</p>",
-            "Kart over skred. | To",
-        ),
-        (
-            "Les <a class=x href='https://www.norrvik.example/a?b=1&amp;c=2'>mer her</a>, eller ring.<br/>Takk<br>\n<br />Slutt",
-            "Les [mer her](https://www.norrvik.example/a?b=1&c=2), eller ring./Takk | Slutt",
-        ),
-        (
-            "Har:<ul><li>en</li>\n<li><p>to</p></li></ul>Og<ol><li>tre",
-            "Har: | * en * to | Og | * tre",
-        ),
-        ("<style>p { margin: 0 }</style><!-- x <b> -->Text<script>alert(1)</script>", "Text"),
-        ("&lt;p&gt;Två &amp;amp; tre&lt;/p&gt;", "Två & tre"),
-        ("<table><tr><td>a</td><td>b</td></tr><tr><td>c</td></tr></table>", "a b | c"),
-        ("Cut in the middle <a href=\"https://norrv…", "Cut in the middle"),
-    ] {
-        assert_eq!(read(html), text);
-    }
+fn html_paragraphs_lists_and_table_rows_become_blocks() {
+    let paragraphs = "<p style=\"color:#000; font-family: 'A > B'\">Kart&nbsp;over <b>skred</b>.</p>\
+                      \r\n\r\n<p>&nbsp;</p><p>To</p>";
+    let lists = "Har:<ul><li>en</li>\n<li><p>to</p></li></ul>Og<ol><li>tre";
+    let table = "<table><tr><td>a</td><td>b</td></tr><tr><td>c</td></tr></table>";
+
+    // An outline has ` | ` between blocks.
+    assert_eq!(outline(paragraphs), "Kart over skred. | To");
+    assert_eq!(outline(lists), "Har: | * en * to | Og | * tre");
+    assert_eq!(outline(table), "a b | c");
+}
+
+#[test]
+fn html_links_and_line_breaks_are_kept() {
+    let html = "Les <a class=x href='https://www.norrvik.example/a?b=1&amp;c=2'>mer her</a>, \
+                eller ring.<br/>Takk<br>\n<br />Slutt";
+
+    // An outline has `/` for a line break and ` | ` between blocks.
+    let expected = "Les [mer her](https://www.norrvik.example/a?b=1&c=2), eller ring./Takk | Slutt";
+    assert_eq!(outline(html), expected);
+}
+
+#[test]
+fn styles_comments_and_scripts_are_dropped() {
+    let html = "<style>p { margin: 0 }</style><!-- x <b> -->Text<script>alert(1)</script>";
+
+    assert_eq!(outline(html), "Text");
+}
+
+#[test]
+fn escaped_html_is_read_as_html() {
+    assert_eq!(outline("&lt;p&gt;Två &amp;amp; tre&lt;/p&gt;"), "Två & tre");
+}
+
+#[test]
+fn a_truncated_tag_is_dropped() {
+    assert_eq!(outline("Cut in the middle <a href=\"https://norrv…"), "Cut in the middle");
 }
 
 #[test]
@@ -61,54 +77,68 @@ fn text_without_markup_is_unchanged() {
         "[1] och (2) [tomt]()",
         "5 - 6",
     ] {
-        assert_eq!(read(text), text);
+        assert_eq!(outline(text), text);
     }
 }
 
 #[test]
-fn markdown_and_addresses_become_links() {
-    for (text, shown) in [
+fn markdown_links_and_bare_urls_become_links() {
+    for (text, expected) in [
         ("Se [sidan](https://a.example/x \"t\").", "Se [sidan](https://a.example/x)."),
         (
             "Se https://a.example/a?b=1. Eller (www.norrvik.example/å).",
             "Se [https://a.example/a?b=1](https://a.example/a?b=1). Eller \
              ([www.norrvik.example/å](https://www.norrvik.example/å)).",
         ),
-        ("Adress:\nStorgatan 1\noch en\nrad\n\nSlut", "Adress:/Storgatan 1 och en rad | Slut"),
         (
             "https://a.example/x_(y), <http://b.example/>",
             "[https://a.example/x_(y)](https://a.example/x_(y)), [http://b.example/](http://b.example/)",
         ),
-        (
-            "## Innehåll\nOch **mer**:\n- ett\n  två\n- tre\n\nSlut\nhär",
-            "Innehåll | Och mer: | * ett två * tre | Slut här",
-        ),
     ] {
-        assert_eq!(read(text), shown);
+        assert_eq!(outline(text), expected);
     }
 }
 
 #[test]
-fn links_lead_to_the_web_or_to_one_address_and_nowhere_else() {
-    for (to, address) in [
-        ("java&#10;script:alert(1)", None),
-        ("JAVASCRIPT:alert(1)", None),
-        ("data:text/html,x", None),
-        ("/relative", None),
-        ("ftp://a.example/", None),
-        (
-            "MAILTO:data@norrvik.example?bcc=all@norrvik.example",
-            Some("mailto:data@norrvik.example"),
-        ),
-        ("mailto:a@b.example,c@d.example", None),
-        (" HTTPS://a.example/b c", Some("HTTPS://a.example/b%20c")),
+fn wrapped_lines_are_joined_but_intended_breaks_are_kept() {
+    let text = "Adress:\nStorgatan 1\noch en\nrad\n\nSlut";
+
+    assert_eq!(outline(text), "Adress:/Storgatan 1 och en rad | Slut");
+}
+
+#[test]
+fn markdown_headings_and_lists_become_blocks() {
+    let text = "## Innehåll\nOch **mer**:\n- ett\n  två\n- tre\n\nSlut\nhär";
+
+    assert_eq!(outline(text), "Innehåll | Och mer: | * ett två * tre | Slut här");
+}
+
+#[test]
+fn a_link_to_anything_but_the_web_or_one_mailbox_becomes_text() {
+    for target in [
+        "java&#10;script:alert(1)",
+        "JAVASCRIPT:alert(1)",
+        "data:text/html,x",
+        "/relative",
+        "ftp://a.example/",
+        "mailto:a@b.example,c@d.example",
     ] {
-        let read = Prose::read(&format!("<a href=\"{to}\">x</a>"));
-        let expected = match address {
-            Some(address) => Part::Link { text: "x".to_owned(), address: address.to_owned() },
-            None => Part::Text("x".to_owned()),
-        };
-        assert_eq!(read.blocks, [Block::Paragraph(vec![expected])], "{to}");
+        let prose = Prose::read(&format!("<a href=\"{target}\">x</a>"));
+
+        assert_eq!(prose.blocks, [Block::Paragraph(vec![Part::Text("x".to_owned())])], "{target}");
+    }
+}
+
+#[test]
+fn the_target_of_a_link_is_cleaned() {
+    for (target, cleaned) in [
+        ("MAILTO:data@norrvik.example?bcc=all@norrvik.example", "mailto:data@norrvik.example"),
+        (" HTTPS://a.example/b c", "HTTPS://a.example/b%20c"),
+    ] {
+        let prose = Prose::read(&format!("<a href=\"{target}\">x</a>"));
+
+        let link = Part::Link { text: "x".to_owned(), address: cleaned.to_owned() };
+        assert_eq!(prose.blocks, [Block::Paragraph(vec![link])], "{target}");
     }
 }
 
@@ -132,14 +162,14 @@ proptest::proptest! {
             };
             for parts in lines {
                 proptest::prop_assert!(!parts.is_empty());
-                proptest::prop_assert!(parts.iter().all(is_whole), "{parts:?}");
+                proptest::prop_assert!(parts.iter().all(is_well_formed), "{parts:?}");
             }
         }
     }
 }
 
 /// Returns whether a part has text and, if it is a link, a web or e-mail address.
-fn is_whole(part: &Part) -> bool {
+fn is_well_formed(part: &Part) -> bool {
     let leads_out =
         |address: &str| ["http", "mailto:"].iter().any(|scheme| address.starts_with(scheme));
     match part {

@@ -43,12 +43,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn html_becomes_lines_and_other_text_is_unchanged() {
+    fn html_becomes_lines() {
         let html = r#"<p style="font-family:Arial">Sj&ouml;ar</p><ul><li>Se
             <a href="https://aby.example/k">kartan</a></li></ul>"#;
+
         assert_eq!(without_markup(html), "Sjöar\n• Se kartan (https://aby.example/k)");
         assert_eq!(without_markup("&lt;p&gt;Prover&lt;/p&gt;"), "Prover");
-        let plain = "pH < 7 & mer\nän 5 > 3";
-        assert_eq!(without_markup(plain), plain);
+    }
+
+    #[test]
+    fn text_without_markup_is_unchanged() {
+        let text = "pH < 7 & mer\nän 5 > 3";
+
+        assert_eq!(without_markup(text), text);
     }
 }

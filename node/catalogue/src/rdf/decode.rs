@@ -276,58 +276,76 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
 mod tests {
     use super::*;
 
-    const TEXT: &str = "<a>\nSjöar i Åby – på is</a>";
+    const SWEDISH_XML: &str = "<a>\nSjöar i Åby – på is</a>";
 
-    fn windows(text: &str) -> Vec<u8> {
+    fn windows_1252(text: &str) -> Vec<u8> {
         WINDOWS_1252.encode(text).0.into_owned()
     }
 
-    fn declaring(label: &str) -> String {
-        format!("<?xml version='1.0' encoding='{label}'?>{TEXT}")
+    fn xml_declaring(label: &str) -> String {
+        format!("<?xml version='1.0' encoding='{label}'?>{SWEDISH_XML}")
+    }
+
+    fn in_every_unicode_encoding(text: &str) -> [Vec<u8>; 5] {
+        [
+            text.as_bytes().to_vec(),
+            text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            text.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
+            text.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
+        ]
     }
 
     #[test]
-    fn unicode_is_recognised_with_and_without_a_mark() {
-        let plain = format!("{}😀", declaring("ISO-8859-1"));
-        for marked in [plain.clone(), format!("\u{FEFF}{plain}")] {
-            let encoded: [Vec<u8>; 5] = [
-                marked.clone().into_bytes(),
-                marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-                marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-                marked.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
-                marked.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
-            ];
-            for bytes in encoded {
+    fn unicode_is_recognised_despite_false_labels() {
+        let without_mark = format!("{}😀", xml_declaring("ISO-8859-1"));
+        let with_byte_order_mark = format!("\u{FEFF}{without_mark}");
+
+        for text in [&without_mark, &with_byte_order_mark] {
+            for bytes in in_every_unicode_encoding(text) {
                 let decoded = decode(&bytes, Some("text/xml; charset=iso-8859-1")).unwrap();
-                assert_eq!((&*decoded.text, decoded.notice), (&*plain, None));
+
+                assert_eq!(decoded.text, without_mark);
+                assert_eq!(decoded.notice, None);
             }
         }
     }
 
     #[test]
-    fn a_true_label_is_followed_without_a_warning() {
-        let cases = [
-            (declaring("ISO-8859-1"), None),
-            (declaring("windows-1252"), Some("text/xml; charset=utf-8")),
-            (declaring("UTF-8"), Some("text/xml;CHARSET=\"Latin1\"")),
-            (TEXT.to_owned(), Some("application/json; v=1; charset=ISO-8859-1")),
-        ];
-        for (expected, media_type) in cases {
-            let bytes = windows(&expected);
+    fn a_true_label_in_the_file_or_the_media_type_is_followed_without_a_warning() {
+        for (text, media_type) in [
+            (xml_declaring("ISO-8859-1"), None),
+            (xml_declaring("windows-1252"), Some("text/xml; charset=utf-8")),
+            (xml_declaring("UTF-8"), Some("text/xml;CHARSET=\"Latin1\"")),
+            (SWEDISH_XML.to_owned(), Some("application/json; v=1; charset=ISO-8859-1")),
+        ] {
+            let bytes = windows_1252(&text);
+
             let decoded = decode(&bytes, media_type).unwrap();
-            assert_eq!((&*decoded.text, decoded.notice), (&*expected, None));
+
+            assert_eq!(decoded.text, text);
+            assert_eq!(decoded.notice, None);
         }
+    }
+
+    #[test]
+    fn the_declaration_in_the_file_overrules_the_media_type() {
         let euro = b"<?xml version=\"1.0\" encoding=\"ISO-8859-15\"?><a>5 \xA4</a>";
+
         assert!(text(euro, Some("text/xml; charset=ISO-8859-1")).unwrap().contains("5 €"));
     }
 
     #[test]
-    fn unlabelled_windows_text_is_read_with_a_warning() {
-        for expected in [TEXT.to_owned(), declaring("UTF-8"), declaring("utf-16")] {
-            let bytes = windows(&expected);
-            let Decoded { text, notice } = decode(&bytes, None).unwrap();
-            let notice = notice.unwrap();
-            assert_eq!((&*text, &*notice.detail, notice.line), (&*expected, "Sjöar", Some(2)));
+    fn windows_text_without_a_true_label_is_read_with_a_warning() {
+        for text in [SWEDISH_XML.to_owned(), xml_declaring("UTF-8"), xml_declaring("utf-16")] {
+            let bytes = windows_1252(&text);
+
+            let decoded = decode(&bytes, None).unwrap();
+
+            assert_eq!(decoded.text, text);
+            let notice = decoded.notice.unwrap();
+            assert_eq!(notice.detail, "Sjöar", "the first word that is not ASCII");
+            assert_eq!(notice.line, Some(2));
         }
     }
 

@@ -242,6 +242,12 @@ mod tests {
             let resolved = base.resolve_unchecked(text).into_inner();
             assert_eq!(reference(&resolved).as_deref(), Some(text), "{resolved}");
         }
+    }
+
+    #[test]
+    fn an_absolute_iri_is_not_taken_for_a_relative_one() {
+        let base = Iri::parse(UNRESOLVED).unwrap();
+
         for text in ["http://a.example/", "urn:a", "dela-relative:x"] {
             assert_eq!(reference(base.resolve_unchecked(text).as_str()), None, "{text}");
         }
@@ -249,13 +255,17 @@ mod tests {
 
     #[test]
     fn only_clear_host_names_get_a_scheme() {
-        let address = |text| with_scheme(text);
-        assert_eq!(address("www.a.example/x y").unwrap(), "https://www.a.example/x%20y");
+        assert_eq!(with_scheme("www.a.example/x y").unwrap(), "https://www.a.example/x%20y");
         for text in ["www.html", "www", "a.example", "d/www.a.example", "www..example", "www.a.1"] {
-            assert_eq!(address(text), None, "{text}");
+            assert_eq!(with_scheme(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_media_type_is_told_apart_from_a_path() {
         assert!(is_media_type("application/geo+json"));
-        assert!(!is_media_type("data/csv") && !is_media_type("text/a/b"));
+        assert!(!is_media_type("data/csv"));
+        assert!(!is_media_type("text/a/b"));
     }
 
     proptest::proptest! {

@@ -89,16 +89,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_found_where_they_are_described() {
-        let turtle =
-            b"@prefix a: <http://a/> .\n<http://c> a:dataset <http://d> .\n<http://d> a a:D .";
+    fn an_iri_in_turtle_is_found_where_it_is_described() {
+        let turtle = b"@prefix a: <http://a/> .\n\
+                       <http://c> a:dataset <http://d> .\n\
+                       <http://d> a a:D .";
+
         let lines = find(turtle, ["http://c", "http://d", "http://nowhere"]);
+
         assert_eq!(lines.get("http://c"), Some(&2));
         assert_eq!(lines.get("http://d"), Some(&3));
         assert_eq!(lines.get("http://nowhere"), None);
-        let xml = b"<rdf:RDF>\n<d:C><d:dataset rdf:resource=\"http://d\"/></d:C>\n<d:D rdf:about=\"http://d\">";
+    }
+
+    #[test]
+    fn an_iri_in_xml_is_found_where_it_is_described() {
+        let xml = b"<rdf:RDF>\n\
+                    <d:C><d:dataset rdf:resource=\"http://d\"/></d:C>\n\
+                    <d:D rdf:about=\"http://d\">";
+
         assert_eq!(find(xml, ["http://d"]).get("http://d"), Some(&3));
+    }
+
+    #[test]
+    fn an_iri_in_json_is_found_where_it_is_described() {
         let json = b"{\n \"@graph\": [\n  {\"@id\": \"http://d\"}";
+
         assert_eq!(find(json, ["http://d"]).get("http://d"), Some(&3));
     }
 }

@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn the_fallback_base_is_never_shown() {
-        for (raw, shown, leads_to) in [
+        for (stored, shown, link_target) in [
             ("http://relative.invalid/application/x.yaml", "application/x.yaml", None),
             (
                 "http://relative.invalid/www.norrvik.example/data",
@@ -68,8 +68,8 @@ mod tests {
             ("www. norrvik", "www. norrvik", None),
             ("www.norrvik.example bla", "www.norrvik.example bla", None),
         ] {
-            assert_eq!(written(raw), shown);
-            assert_eq!(web_address(raw).as_deref(), leads_to, "{raw}");
+            assert_eq!(written(stored), shown);
+            assert_eq!(web_address(stored).as_deref(), link_target, "{stored}");
         }
     }
 

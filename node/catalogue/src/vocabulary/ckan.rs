@@ -260,8 +260,17 @@ mod tests {
 
     use super::*;
 
+    const ID: EntityId = EntityId::from_bytes([0xab; 16]);
+
+    fn dataset_titled(title: &str) -> Resource {
+        Resource {
+            title: vec![Text { text: title.to_owned(), language: None }],
+            ..Resource::default()
+        }
+    }
+
     #[test]
-    fn names_follow_the_rules_of_ckan_and_resolve_to_their_id() {
+    fn a_package_name_is_a_slug_that_ends_with_the_digits_of_the_id() {
         let id = EntityId::from_bytes([0xab; 16]);
         for (title, name) in [
             ("Luftkvalitet i realtid", "luftkvalitet-i-realtid-abababababababab"),
@@ -270,19 +279,30 @@ mod tests {
             ("数据", "abababababababab"),
             ("", "abababababababab"),
         ] {
-            let title = vec![Text { text: title.to_owned(), language: None }];
-            let resource = Resource { title, ..Resource::default() };
-            assert_eq!(package_name(&id, &resource), name);
+            assert_eq!(package_name(&id, &dataset_titled(title)), name);
             assert_eq!(digits_of(name).as_deref(), Some("abababababababab"));
         }
-        let title = vec![Text { text: "å-".repeat(500), language: None }];
-        let name = package_name(&id, &Resource { title, ..Resource::default() });
+    }
+
+    #[test]
+    fn a_package_name_has_at_most_100_bytes() {
+        let name = package_name(&ID, &dataset_titled(&"å-".repeat(500)));
+
         assert!(name.len() <= 100, "{name}");
-        let uuid = uuid(id.as_bytes());
+    }
+
+    #[test]
+    fn a_uuid_resolves_to_its_id() {
+        let uuid = uuid(ID.as_bytes());
+
         assert_eq!(uuid, "abababab-abab-abab-abab-abababababab");
-        assert_eq!(digits_of(&uuid), Some(id.to_string()));
-        for bad in ["", "luft", "luft-2024", "luft-abababababababa", "å-abababababababå"] {
-            assert_eq!(digits_of(bad), None, "{bad}");
+        assert_eq!(digits_of(&uuid), Some(ID.to_string()));
+    }
+
+    #[test]
+    fn a_name_without_sixteen_hex_digits_has_no_id() {
+        for name in ["", "luft", "luft-2024", "luft-abababababababa", "å-abababababababå"] {
+            assert_eq!(digits_of(name), None, "{name}");
         }
     }
 
@@ -295,26 +315,41 @@ mod tests {
         assert_eq!(tag(&"å".repeat(500)).unwrap().chars().count(), TAG_CHARS_MAX);
     }
 
+    fn dataset_licensed(licence: &str) -> Resource {
+        let distribution =
+            Distribution { license: vec![licence.to_owned()], ..Distribution::default() };
+        Resource { distribution: vec![distribution], ..Resource::default() }
+    }
+
     #[test]
-    fn licences_have_the_ids_of_ckan_and_keep_their_version_in_the_address() {
-        let of = |raw: &str| {
-            licence_of(&Resource {
-                distribution: vec![Distribution {
-                    license: vec![raw.to_owned()],
-                    ..Distribution::default()
-                }],
-                ..Resource::default()
-            })
-        };
-        let by = of("http://creativecommons.org/licenses/by/4.0/");
-        assert_eq!((by.id.as_str(), by.title.as_str(), by.is_open), ("cc-by", "CC BY 4.0", true));
-        assert_eq!(by.url.as_deref(), Some("http://creativecommons.org/licenses/by/4.0/"));
-        assert_eq!(of("CC0").id, "cc-zero");
-        assert_eq!(of("cc-by-nc-sa").id, "cc-nc");
-        assert_eq!(of("cc-by-nd").id, "CC-BY-ND-4.0");
-        assert_eq!(of("odbl").id, "odc-odbl");
-        let none = licence_of(&Resource::default());
-        assert_eq!((none.id.as_str(), none.is_open, none.url), ("notspecified", false, None));
-        assert!(!of("Fri användning").is_open);
+    fn a_licence_keeps_its_version_in_its_title_and_url() {
+        let licence = licence_of(&dataset_licensed("http://creativecommons.org/licenses/by/4.0/"));
+
+        assert_eq!(licence.id, "cc-by");
+        assert_eq!(licence.title, "CC BY 4.0");
+        assert_eq!(licence.url.as_deref(), Some("http://creativecommons.org/licenses/by/4.0/"));
+        assert!(licence.is_open);
+    }
+
+    #[test]
+    fn licences_have_the_ids_of_ckan() {
+        assert_eq!(licence_of(&dataset_licensed("CC0")).id, "cc-zero");
+        assert_eq!(licence_of(&dataset_licensed("cc-by-nc-sa")).id, "cc-nc");
+        assert_eq!(licence_of(&dataset_licensed("cc-by-nd")).id, "CC-BY-ND-4.0");
+        assert_eq!(licence_of(&dataset_licensed("odbl")).id, "odc-odbl");
+    }
+
+    #[test]
+    fn a_missing_licence_is_not_specified() {
+        let licence = licence_of(&Resource::default());
+
+        assert_eq!(licence.id, "notspecified");
+        assert_eq!(licence.url, None);
+        assert!(!licence.is_open);
+    }
+
+    #[test]
+    fn custom_terms_are_not_open() {
+        assert!(!licence_of(&dataset_licensed("Fri användning")).is_open);
     }
 }

@@ -177,20 +177,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn concepts_are_found_by_iri_and_by_code() {
+    fn a_theme_is_found_by_its_eu_iri_or_code() {
         let iri = theme_iri("ENVI").unwrap();
+
         assert_eq!(theme(&iri).unwrap().swedish, "Miljö");
         assert_eq!(theme(&iri.replace("http:", "https:")).unwrap().label("en-GB"), "Environment");
         assert_eq!(theme("tran").unwrap().label("sv"), "Transport");
         assert_eq!(theme("http://inspire.ec.europa.eu/theme/ENVI"), None);
         assert_eq!(theme("X"), None);
-        let frequency =
-            frequency("http://publications.europa.eu/resource/authority/frequency/ANNUAL");
-        assert_eq!(frequency.unwrap().swedish, "Varje år");
-        for (older, code) in [("semiannual", "ANNUAL_2"), ("continuous", "CONT")] {
-            let found = super::frequency(&format!("http://purl.org/cld/freq/{older}"));
-            assert_eq!(found.unwrap().code, code);
-        }
+    }
+
+    #[test]
+    fn a_frequency_is_found_by_its_eu_or_dublin_core_iri() {
+        let annual = "http://publications.europa.eu/resource/authority/frequency/ANNUAL";
+
+        assert_eq!(frequency(annual).unwrap().swedish, "Varje år");
+        assert_eq!(frequency("http://purl.org/cld/freq/semiannual").unwrap().code, "ANNUAL_2");
+        assert_eq!(frequency("http://purl.org/cld/freq/continuous").unwrap().code, "CONT");
+    }
+
+    #[test]
+    fn a_language_is_found_by_a_known_iri_or_code() {
         for swedish in [
             "http://publications.europa.eu/resource/authority/language/SWE",
             "http://id.loc.gov/vocabulary/iso639-1/sv",
@@ -201,12 +208,15 @@ mod tests {
             assert_eq!(language(swedish).unwrap().code, "SWE", "{swedish}");
         }
         assert_eq!(language("https://språk.example/svenska"), None);
-        assert_eq!(access_right("NON_PUBLIC").unwrap().english, "Non-public");
     }
 
     #[test]
-    fn every_line_of_the_table_is_a_distinct_concept() {
-        let all = [
+    fn an_access_right_is_found_by_its_code() {
+        assert_eq!(access_right("NON_PUBLIC").unwrap().english, "Non-public");
+    }
+
+    fn all_vocabularies() -> [&'static [Concept]; 9] {
+        [
             &THEMES,
             &ACCESS_RIGHTS,
             &FREQUENCIES,
@@ -216,16 +226,27 @@ mod tests {
             &HIGH_VALUE_CATEGORIES,
             &super::super::PLACES,
             &HIGH_VALUE_PARTS,
-        ];
-        let lines = TABLE.lines().filter(|line| !line.starts_with('#')).count();
-        assert_eq!(all.iter().map(|concepts| concepts.len()).sum::<usize>(), lines);
-        for concepts in all {
-            let names = concepts
-                .iter()
-                .flat_map(|concept| concept.other_code.into_iter().chain([concept.code]));
-            let names: Vec<_> = names.collect();
-            let once: std::collections::BTreeSet<_> = names.iter().collect();
-            assert_eq!(once.len(), names.len(), "{names:?}");
+        ]
+    }
+
+    #[test]
+    fn every_line_of_the_table_is_a_concept() {
+        let lines = TABLE.lines().filter(|line| !line.starts_with('#'));
+
+        assert_eq!(all_vocabularies().into_iter().flatten().count(), lines.count());
+    }
+
+    #[test]
+    fn no_code_is_used_twice_in_a_vocabulary() {
+        for vocabulary in all_vocabularies() {
+            let codes = vocabulary.iter().map(|concept| concept.code);
+            let other_codes = vocabulary.iter().filter_map(|concept| concept.other_code);
+
+            let mut seen = std::collections::BTreeSet::new();
+            for code in codes.chain(other_codes) {
+                let is_new = seen.insert(code);
+                assert!(is_new, "{code} is used twice");
+            }
         }
     }
 

@@ -138,16 +138,18 @@ mod tests {
 
     #[test]
     fn every_way_of_writing_a_format_leads_to_both_vocabularies() {
-        let csv = Some("http://publications.europa.eu/resource/authority/file-type/CSV".to_owned());
-        let text_csv = Some("https://www.iana.org/assignments/media-types/text/csv".to_owned());
-        for raw in [
+        let eu_iri = "http://publications.europa.eu/resource/authority/file-type/CSV";
+        let iana_iri = "https://www.iana.org/assignments/media-types/text/csv";
+
+        for spelling in [
             "text/csv",
             "CSV",
             "text/csv; charset=utf-8",
             "http://www.iana.org/assignments/media-types/text/csv",
-            "http://publications.europa.eu/resource/authority/file-type/CSV",
+            eu_iri,
         ] {
-            assert_eq!((file_type(raw), media_type(raw)), (csv.clone(), text_csv.clone()), "{raw}");
+            assert_eq!(file_type(spelling).as_deref(), Some(eu_iri), "{spelling}");
+            assert_eq!(media_type(spelling).as_deref(), Some(iana_iri), "{spelling}");
         }
     }
 
@@ -156,12 +158,17 @@ mod tests {
         assert_eq!(file_type("Hålkort"), None);
         assert_eq!(media_type("application/x-hålkort"), None);
         assert_eq!(media_type("http://example.org/format"), None);
-        let unknown_here = format!("{FILE_TYPE}FMX4");
-        assert_eq!(file_type(&unknown_here), Some(unknown_here.clone()));
-        assert_eq!(media_type(&unknown_here), None);
-        // A registered type that has no file type keeps its own name.
-        assert_eq!(file_type("application/cbor"), None);
-        assert!(media_type("application/cbor").is_some());
+    }
+
+    #[test]
+    fn a_format_in_only_one_vocabulary_keeps_its_term_there() {
+        let only_in_eu = format!("{FILE_TYPE}FMX4");
+        assert_eq!(file_type(&only_in_eu), Some(only_in_eu.clone()));
+        assert_eq!(media_type(&only_in_eu), None);
+
+        let only_in_iana = "application/cbor";
+        assert_eq!(file_type(only_in_iana), None);
+        assert!(media_type(only_in_iana).is_some());
     }
 
     #[test]

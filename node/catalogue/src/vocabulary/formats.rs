@@ -265,7 +265,7 @@ mod tests {
 
     #[test]
     fn every_way_of_writing_a_format_leads_to_one_key() {
-        let ways = [
+        let spellings_by_key = [
             ("CSV", &["text/csv", "CSV", "csv", ".csv", "text/csv; charset=utf-8"][..]),
             ("CSV", &["http://publications.europa.eu/resource/authority/file-type/CSV"]),
             ("CSV", &["https://www.iana.org/assignments/media-types/text/csv"]),
@@ -296,15 +296,15 @@ mod tests {
             ("PC-Axis", &["PX", "text/x-px"]),
             ("GTFS", &["GTFS"]),
         ];
-        for (key, ways) in ways {
-            for way in ways {
-                assert_eq!(format(way).key, key, "{way}");
+        for (key, spellings) in spellings_by_key {
+            for spelling in spellings {
+                assert_eq!(format(spelling).key, key, "{spelling}");
             }
         }
     }
 
     #[test]
-    fn only_a_whole_name_has_a_key() {
+    fn the_whole_name_of_a_format_has_a_key() {
         for name in [
             "csv",
             ".CSV",
@@ -316,6 +316,10 @@ mod tests {
             assert_eq!(format_key(name), Some("CSV"), "{name}");
         }
         assert_eq!(format_key("application/geo+json"), Some("GeoJSON"));
+    }
+
+    #[test]
+    fn a_text_that_only_contains_the_name_of_a_format_has_no_key() {
         for name in ["", "skolor", "skolor.csv", "bad/csv", "skolor&f=json"] {
             assert_eq!(format_key(name), None, "{name}");
         }
@@ -342,25 +346,44 @@ mod tests {
     }
 
     #[test]
-    fn unknown_formats_share_a_key_and_keep_their_labels() {
-        let own = |label: &str| Format { key: OTHER.to_owned(), label: label.to_owned() };
-        assert_eq!(format("Hålkort"), own("Hålkort"));
-        assert_eq!(format("https://norrvik.example/format/hålkort"), own("hålkort"));
+    fn unknown_formats_share_a_key_but_keep_their_labels() {
+        let other_format = |label: &str| Format { key: OTHER.to_owned(), label: label.to_owned() };
+
+        assert_eq!(format("Hålkort"), other_format("Hålkort"));
+        assert_eq!(format("https://norrvik.example/format/hålkort"), other_format("hålkort"));
         assert_eq!(format(OTHER).key, OTHER);
         assert_eq!(format_label(OTHER, Language::English), "Other");
+    }
+
+    #[test]
+    fn an_unknown_eu_file_type_keeps_its_code_as_key() {
         let iri = "http://publications.europa.eu/resource/authority/file-type/FMX4";
+
         assert_eq!(format(iri).key, "FMX4");
+    }
+
+    #[test]
+    fn an_empty_format_has_no_key() {
         assert_eq!(format("").key, "");
     }
 
     #[test]
-    fn keys_lead_to_themselves_and_no_name_is_given_twice() {
-        let mut seen = std::collections::BTreeSet::new();
-        for Known(key, others) in KNOWN {
+    fn keys_lead_to_themselves() {
+        for Known(key, _) in KNOWN {
             assert_eq!(format(key).key, *key);
-            assert!(seen.insert(squeezed(key)), "{key} is given twice");
-            for other in others.iter().filter(|other| **other != squeezed(key)) {
-                assert!(seen.insert((*other).to_owned()), "{other} is given twice");
+        }
+    }
+
+    #[test]
+    fn no_name_of_a_format_is_given_twice() {
+        let mut seen = std::collections::BTreeSet::new();
+        for Known(key, aliases) in KNOWN {
+            let own_name = squeezed(key);
+            let other_names = aliases.iter().copied().filter(|alias| *alias != own_name);
+
+            for name in other_names.chain([own_name.as_str()]) {
+                let is_new = seen.insert(name.to_owned());
+                assert!(is_new, "{name} is given twice");
             }
         }
     }

@@ -148,28 +148,47 @@ mod tests {
 
     type Lookup = fn(&str) -> Option<&'static Concept>;
 
-    #[test]
-    fn concepts_are_found_as_people_type_them() {
-        let cases: [(Lookup, &str, &[&str]); 9] = [
-            (theme, "ENVI", &["Miljö", "MILJO\u{308}", "miljo", " environment ", "Miljö (ENVI)"]),
-            (theme, "ENVI", &["publications.europa.eu/resource/authority/DATA-THEME/envi/"]),
-            (theme, "ECON", &["Ekonomi & finans", "ekonomi", "Economy and Finance"]),
-            (access_right, "NON_PUBLIC", &["Non-Public", "non public", "Ej offentlig"]),
-            (frequency, "MONTHLY", &["monthly", "Månadsvis", "varje månad", "R/P1M"]),
-            (frequency, "AS_NEEDED", &["asNeeded", "Vid behov"]),
-            (language, "SWE", &["swe", "SV", "sv_SE", "Svenska", "swedish"]),
-            (language, "DEU", &["ger", "tyska"]),
-            (
-                high_value_category,
-                "c_e1da4e07",
-                &["statistik", "https://data.europa.eu/bna/C_E1DA4E07"],
-            ),
-        ];
-        for (find, code, names) in cases {
-            for name in names {
-                assert_eq!(find(name).map(|concept| concept.code), Some(code), "{name}");
-            }
+    #[track_caller]
+    fn assert_all_find(lookup: Lookup, code: &str, names: &[&str]) {
+        for name in names {
+            assert_eq!(lookup(name).map(|concept| concept.code), Some(code), "{name}");
         }
+    }
+
+    #[test]
+    fn themes_are_found_as_people_type_them() {
+        assert_all_find(theme, "ENVI", &["Miljö", "MILJO\u{308}", "miljo", " environment "]);
+        assert_all_find(theme, "ENVI", &["Miljö (ENVI)"]);
+        assert_all_find(
+            theme,
+            "ENVI",
+            &["publications.europa.eu/resource/authority/DATA-THEME/envi/"],
+        );
+        assert_all_find(theme, "ECON", &["Ekonomi & finans", "ekonomi", "Economy and Finance"]);
+    }
+
+    #[test]
+    fn access_rights_are_found_as_people_type_them() {
+        assert_all_find(access_right, "NON_PUBLIC", &["Non-Public", "non public", "Ej offentlig"]);
+    }
+
+    #[test]
+    fn frequencies_are_found_as_people_type_them() {
+        assert_all_find(frequency, "MONTHLY", &["monthly", "Månadsvis", "varje månad", "R/P1M"]);
+        assert_all_find(frequency, "AS_NEEDED", &["asNeeded", "Vid behov"]);
+    }
+
+    #[test]
+    fn languages_are_found_as_people_type_them() {
+        assert_all_find(language, "SWE", &["swe", "SV", "sv_SE", "Svenska", "swedish"]);
+        assert_all_find(language, "DEU", &["ger", "tyska"]);
+    }
+
+    #[test]
+    fn high_value_categories_are_found_as_people_type_them() {
+        let names = ["statistik", "https://data.europa.eu/bna/C_E1DA4E07"];
+
+        assert_all_find(high_value_category, "c_e1da4e07", &names);
     }
 
     #[test]
@@ -188,28 +207,37 @@ mod tests {
     }
 
     #[test]
-    fn every_label_and_alias_finds_its_concept() {
-        let vocabularies: [(&str, &[Concept], Lookup); 4] = [
-            ("data-theme", &THEMES, theme),
-            ("access-right", &ACCESS_RIGHTS, access_right),
-            ("frequency", &FREQUENCIES, frequency),
-            ("language", &LANGUAGES, language),
+    fn every_label_finds_its_concept() {
+        let vocabularies: [(&[Concept], Lookup); 4] = [
+            (&THEMES, theme),
+            (&ACCESS_RIGHTS, access_right),
+            (&FREQUENCIES, frequency),
+            (&LANGUAGES, language),
         ];
-        for (_, concepts, find) in vocabularies {
+
+        for (concepts, lookup) in vocabularies {
             for concept in concepts {
                 for name in [concept.code, concept.swedish, concept.english] {
-                    assert_eq!(find(name), Some(concept), "{name}");
+                    assert_eq!(lookup(name), Some(concept), "{name}");
                 }
             }
         }
+    }
+
+    #[test]
+    fn every_alias_finds_its_concept() {
         for line in ALIASES.lines().filter(|line| !line.starts_with('#')) {
-            let [vocabulary, code, names] = line.split('\t').collect::<Vec<_>>()[..] else {
-                panic!("{line}");
+            let columns: Vec<_> = line.split('\t').collect();
+            let [vocabulary, code, aliases] = columns.try_into().unwrap();
+            let lookup: Lookup = match vocabulary {
+                "data-theme" => theme,
+                "access-right" => access_right,
+                "frequency" => frequency,
+                "language" => language,
+                unknown => panic!("{unknown}"),
             };
-            let (.., find) = vocabularies.iter().find(|(name, ..)| *name == vocabulary).unwrap();
-            for name in names.split(',') {
-                assert_eq!(find(name).map(|concept| concept.code), Some(code), "{name}");
-            }
+
+            assert_all_find(lookup, code, &aliases.split(',').collect::<Vec<_>>());
         }
     }
 }

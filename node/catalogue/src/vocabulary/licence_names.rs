@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn a_licence_is_read_by_any_common_name() {
-        let cases: [(&str, &[&str]); 7] = [
+        let names_by_key: [(&str, &[&str]); 7] = [
             (
                 "CC-BY-4.0",
                 &[
@@ -202,7 +202,7 @@ mod tests {
             ("ODbL-1.0", &["odbl", "Open Database License (ODbL) v1.0", "Open Database License"]),
             ("Apache-2.0", &["Apache License, Version 2.0"]),
         ];
-        for (key, names) in cases {
+        for (key, names) in names_by_key {
             for name in names {
                 assert_eq!(licence_name(name), LicenceName::Key(key.to_owned()), "{name}");
             }
@@ -211,17 +211,24 @@ mod tests {
 
     #[test]
     fn a_version_is_not_guessed() {
-        for (name, start) in [
+        for (name, key_prefix) in [
             ("CC BY", "CC-BY-"),
             ("Creative Commons Attribution Share-Alike", "CC-BY-SA-"),
             ("creativecommons.org/licenses/by/", "CC-BY-"),
             ("NLOD", "NLOD-"),
         ] {
-            assert_eq!(licence_name(name), LicenceName::Unversioned(start.to_owned()), "{name}");
+            assert_eq!(
+                licence_name(name),
+                LicenceName::Unversioned(key_prefix.to_owned()),
+                "{name}"
+            );
         }
-        assert!(
-            is_version_of("CC-BY-2.5-SE", "CC-BY-") && !is_version_of("CC-BY-SA-4.0", "CC-BY-")
-        );
+    }
+
+    #[test]
+    fn a_licence_with_more_conditions_is_not_a_version() {
+        assert!(is_version_of("CC-BY-2.5-SE", "CC-BY-"));
+        assert!(!is_version_of("CC-BY-SA-4.0", "CC-BY-"));
     }
 
     #[test]

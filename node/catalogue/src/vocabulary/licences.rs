@@ -311,7 +311,7 @@ mod tests {
 
     #[test]
     fn every_way_of_writing_a_licence_leads_to_one_key() {
-        let ways = [
+        let spellings_by_key = [
             (
                 "CC0-1.0",
                 &[
@@ -359,40 +359,60 @@ mod tests {
             ),
             ("none", &["https://dataportal.se/concepts/licensecategories/nolicense"]),
         ];
-        for (key, ways) in ways {
-            for way in ways {
-                assert_eq!(licence(way).key, key, "{way}");
+        for (key, spellings) in spellings_by_key {
+            for spelling in spellings {
+                assert_eq!(licence(spelling).key, key, "{spelling}");
             }
         }
     }
 
     #[test]
-    fn custom_terms_share_a_key_and_hide_their_url() {
+    fn custom_terms_in_text_are_their_own_label() {
         let text = "Fri användning, ange källa";
+
         assert_eq!(licence(text), Licence { key: OTHER.to_owned(), label: text.to_owned() });
-        for raw in ["https://norrvik.example/villkor", "http://relative.invalid/www.x.example/v"] {
-            let own = Licence { key: OTHER.to_owned(), label: "Egna villkor".to_owned() };
-            assert_eq!(licence(raw), own);
-        }
-        for raw in ["cc", "ccby99", "http://purl.org/dc/terms/license", "🙂"] {
-            assert_eq!(licence(raw).key, OTHER, "{raw}");
-        }
-        for raw in ["", "http://", "http://relative.invalid/", " "] {
-            assert_eq!(licence(raw).key, "", "{raw}");
-        }
+    }
+
+    #[test]
+    fn custom_terms_at_a_url_get_a_generic_label() {
+        let own_terms = Licence { key: OTHER.to_owned(), label: "Egna villkor".to_owned() };
+
+        assert_eq!(licence("https://norrvik.example/villkor"), own_terms);
+        assert_eq!(licence("http://relative.invalid/www.x.example/v"), own_terms);
         assert_eq!(licence_label(OTHER, Language::English), "Own terms");
     }
 
     #[test]
+    fn an_unknown_licence_counts_as_custom_terms() {
+        for raw in ["cc", "ccby99", "http://purl.org/dc/terms/license", "🙂"] {
+            assert_eq!(licence(raw).key, OTHER, "{raw}");
+        }
+    }
+
+    #[test]
+    fn a_blank_licence_has_no_key() {
+        for raw in ["", "http://", "http://relative.invalid/", " "] {
+            assert_eq!(licence(raw).key, "", "{raw}");
+        }
+    }
+
+    #[test]
     fn names_map_to_the_iris_that_sweden_requires() {
-        let iri = |name| licence_iri(name).unwrap();
-        assert_eq!(iri("CC0-1.0"), "http://creativecommons.org/publicdomain/zero/1.0/");
-        assert_eq!(iri("cc by 4.0"), "http://creativecommons.org/licenses/by/4.0/");
-        assert_eq!(iri("CC-BY-2.5-SE"), "http://creativecommons.org/licenses/by/2.5/se/");
-        assert_eq!(iri("CC-BY-NC-SA-4.0"), "http://creativecommons.org/licenses/by-nc-sa/4.0/");
-        assert_eq!(licence_iri("Fri användning"), None);
-        for name in ["CC0-1.0", "CC-BY-4.0", "ODbL-1.0", "CC-BY-2.5-SE", "NLOD-2.0", "MIT"] {
-            assert_eq!(licence(&iri(name)).key, name, "there and back");
+        for (name, iri) in [
+            ("CC0-1.0", Some("http://creativecommons.org/publicdomain/zero/1.0/")),
+            ("cc by 4.0", Some("http://creativecommons.org/licenses/by/4.0/")),
+            ("CC-BY-2.5-SE", Some("http://creativecommons.org/licenses/by/2.5/se/")),
+            ("CC-BY-NC-SA-4.0", Some("http://creativecommons.org/licenses/by-nc-sa/4.0/")),
+            ("Fri användning", None),
+        ] {
+            assert_eq!(licence_iri(name).as_deref(), iri, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_key_round_trips_through_its_iri() {
+        for key in ["CC0-1.0", "CC-BY-4.0", "ODbL-1.0", "CC-BY-2.5-SE", "NLOD-2.0", "MIT"] {
+            assert_eq!(licence(&licence_iri(key).unwrap()).key, key);
         }
     }
 }

@@ -141,15 +141,16 @@ mod tests {
 
     #[test]
     fn a_misspelt_name_resembles_the_right_one() {
-        let names = ["Åby kommun", "Sjöviks kommun", "CSV", "JSON", "GeoJSON"];
-        let like = |typed| similar(typed, names.map(|name| (name.to_owned(), name)));
-        assert_eq!(like("aby komun"), ["Åby kommun"]);
-        assert_eq!(like("Sjövik"), ["Sjöviks kommun"]);
-        assert_eq!(like("cvs"), ["CSV"]);
-        assert_eq!(like("jsno"), ["JSON"]);
-        assert_eq!(like("json"), ["JSON", "GeoJSON"]);
+        let known = ["Åby kommun", "Sjöviks kommun", "CSV", "JSON", "GeoJSON"];
+        let suggestions = |typed| similar(typed, known.map(|name| (name.to_owned(), name)));
+
+        assert_eq!(suggestions("aby komun"), ["Åby kommun"]);
+        assert_eq!(suggestions("Sjövik"), ["Sjöviks kommun"]);
+        assert_eq!(suggestions("cvs"), ["CSV"]);
+        assert_eq!(suggestions("jsno"), ["JSON"]);
+        assert_eq!(suggestions("json"), ["JSON", "GeoJSON"]);
         for unrelated in ["", "?", "o", "kattskott", &"csv".repeat(COMPARED_CHARS_MAX)] {
-            assert!(like(unrelated).is_empty(), "{unrelated}");
+            assert!(suggestions(unrelated).is_empty(), "{unrelated}");
         }
     }
 

@@ -20,18 +20,29 @@ mod tests {
 
     use super::*;
 
+    fn dataset_published_by(names: &[&str]) -> Resource {
+        let text = |name: &&str| Text { text: (*name).to_owned(), language: None };
+        let agent = Agent { name: names.iter().map(text).collect(), ..Agent::default() };
+        Resource { publisher: vec![agent], ..Resource::default() }
+    }
+
     #[test]
-    fn only_another_organisation_is_named_beside_the_agency() {
-        let beside = |publisher: &[&str], agency: &str| {
-            let text = |name: &&str| Text { text: (*name).to_owned(), language: None };
-            let agent = Agent { name: publisher.iter().map(text).collect(), ..Agent::default() };
-            let resource = Resource { publisher: vec![agent], ..Resource::default() };
-            publisher_beside(&resource, agency).map(<[Text]>::len)
-        };
-        assert_eq!(beside(&["Skogsdirektoratet"], "Felles datakatalog"), Some(1));
-        assert_eq!(beside(&["Norrviks kommun/Municipality of Norrvik"], "Norrviks kommun"), None);
-        assert_eq!(beside(&["Office of Numbers", "Sifferverket"], "Sifferverket"), None);
-        assert_eq!(beside(&[], "Norrviks kommun"), None);
-        assert_eq!(beside(&[" "], "Norrviks kommun"), None);
+    fn another_organisation_is_named_beside_the_agency() {
+        let dataset = dataset_published_by(&["Skogsdirektoratet"]);
+
+        assert_eq!(publisher_beside(&dataset, "Felles datakatalog").unwrap().len(), 1);
+    }
+
+    #[test]
+    fn a_publisher_that_is_the_agency_or_has_no_name_is_not_named() {
+        for (publisher_names, agency) in [
+            (&["Norrviks kommun/Municipality of Norrvik"][..], "Norrviks kommun"),
+            (&["Office of Numbers", "Sifferverket"], "Sifferverket"),
+            (&[], "Norrviks kommun"),
+            (&[" "], "Norrviks kommun"),
+        ] {
+            let dataset = dataset_published_by(publisher_names);
+            assert_eq!(publisher_beside(&dataset, agency), None, "{publisher_names:?}");
+        }
     }
 }

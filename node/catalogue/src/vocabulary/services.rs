@@ -162,13 +162,21 @@ mod tests {
             assert_eq!(service(address), kind, "{address}");
         }
     }
+
     #[test]
-    fn table_urls_follow_the_api_version() {
-        let old = "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Tabell";
-        let same = TableAddresses { metadata: old.to_owned(), numbers: old.to_owned() };
-        assert_eq!(TableAddresses::of(old), same);
+    fn a_version_1_table_has_one_url_for_metadata_and_numbers() {
+        let table = "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Tabell";
+
+        let urls = TableAddresses::of(table);
+
+        assert_eq!(urls.metadata, table);
+        assert_eq!(urls.numbers, table);
+    }
+
+    #[test]
+    fn a_version_2_table_has_separate_urls_that_keep_the_language() {
         let table = "https://norrvik.example/api/v2/tables/TAB1";
-        for (query, metadata, numbers) in [
+        for (given_suffix, metadata_suffix, numbers_suffix) in [
             ("", "/metadata", "/data?outputFormat=px"),
             ("/", "/metadata", "/data?outputFormat=px"),
             ("?lang=sv", "/metadata?lang=sv", "/data?lang=sv&outputFormat=px"),
@@ -178,12 +186,15 @@ mod tests {
                 "/data?lang=sv&outputFormat=px",
             ),
         ] {
-            let expected = TableAddresses {
-                metadata: format!("{table}{metadata}"),
-                numbers: format!("{table}{numbers}"),
-            };
-            assert_eq!(TableAddresses::of(&format!("{table}{query}")), expected, "{query}");
+            let urls = TableAddresses::of(&format!("{table}{given_suffix}"));
+
+            assert_eq!(urls.metadata, format!("{table}{metadata_suffix}"), "{given_suffix}");
+            assert_eq!(urls.numbers, format!("{table}{numbers_suffix}"), "{given_suffix}");
         }
+    }
+
+    #[test]
+    fn an_unknown_path_below_a_table_is_not_a_table() {
         assert_eq!(table_of_version_2("https://norrvik.example/api/v2/tables/TAB1/x"), None);
     }
 }

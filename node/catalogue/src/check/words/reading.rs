@@ -389,8 +389,7 @@ const ONLY_CATALOGUE: FixedFinding = FixedFinding {
 mod tests {
     use super::*;
 
-    /// Returns one warning of each kind.
-    fn remarks() -> Vec<Remark> {
+    fn one_remark_of_each_kind() -> Vec<Remark> {
         let unnamed =
             |from, title: Option<&str>| Noticed::Unnamed { from, title: title.map(str::to_owned) };
         let noticed = [
@@ -427,19 +426,18 @@ mod tests {
 
     #[test]
     fn every_warning_has_a_reason_in_both_languages() {
-        let rendered: Vec<String> = remarks()
-            .iter()
-            .flat_map(|remark| {
-                [Language::English, Language::Swedish].map(|one| finding(remark, one))
-            })
-            .map(|found| {
-                assert!(!found.why.is_empty() && !found.remedy.is_empty(), "{found:?}");
-                format!(
-                    "[{}] {}\n  {}\n  {}\n  {}\n",
-                    found.rule, found.subject, found.message, found.why, found.remedy
-                )
-            })
-            .collect();
+        let mut rendered = Vec::new();
+        for remark in one_remark_of_each_kind() {
+            for language in [Language::English, Language::Swedish] {
+                let Finding { rule, subject, message, why, remedy, .. } =
+                    finding(&remark, language);
+
+                assert_ne!(why, "", "{rule}");
+                assert_ne!(remedy, "", "{rule}");
+                rendered.push(format!("[{rule}] {subject}\n  {message}\n  {why}\n  {remedy}\n"));
+            }
+        }
+
         insta::assert_snapshot!("reading", rendered.concat());
     }
 

@@ -215,16 +215,17 @@ fn is_swedish(name: &Object) -> bool {
 mod tests {
     use super::*;
 
-    const AGENCY: &str = "urn:dela:agency";
-    const OLD: &str = "https://sjovik.example/";
+    const AGENCY_IRI: &str = "urn:dela:agency";
+    const SJOVIK_IRI: &str = "https://sjovik.example/";
 
-    fn dataset(more: &[(&str, &str, Object)]) -> Description {
+    /// Returns a dataset whose publisher has two names and a home page, but no number or type.
+    fn sjovik_dataset_with(more: &[(&str, &str, Object)]) -> Description {
         let iri = |text: &str| Object::Iri(text.to_owned());
         let base = [
-            ("urn:x:1", term::DCTERMS_PUBLISHER, iri(OLD)),
-            (OLD, term::FOAF_NAME, Object::in_language("Municipality of Sjövik", "en")),
-            (OLD, term::FOAF_NAME, Object::in_language("Sjöviks kommun", "sv")),
-            (OLD, term::FOAF_HOMEPAGE, iri("https://sjovik.example/start")),
+            ("urn:x:1", term::DCTERMS_PUBLISHER, iri(SJOVIK_IRI)),
+            (SJOVIK_IRI, term::FOAF_NAME, Object::in_language("Municipality of Sjövik", "en")),
+            (SJOVIK_IRI, term::FOAF_NAME, Object::in_language("Sjöviks kommun", "sv")),
+            (SJOVIK_IRI, term::FOAF_HOMEPAGE, iri("https://sjovik.example/start")),
         ];
         let triples = base.iter().chain(more).map(|(subject, predicate, object)| {
             (Node::Iri((*subject).to_owned()), (*predicate).to_owned(), object.clone())
@@ -232,13 +233,36 @@ mod tests {
         Description::new("urn:x:1", triples).unwrap()
     }
 
-    fn edit(description: &Description, fields: [&str; 3]) -> Result<Description, EditError> {
-        let names = ["publisher_name", "publisher_number", "publisher_type"];
-        with_publisher(
-            description.clone(),
-            &Draft::from_fields(names.into_iter().zip(fields)),
-            AGENCY,
-        )
+    fn sjovik_dataset() -> Description {
+        sjovik_dataset_with(&[])
+    }
+
+    /// The publisher's fields in the dataset form.
+    #[derive(Default, Clone, Copy)]
+    struct Typed {
+        name: &'static str,
+        number: &'static str,
+        kind: &'static str,
+    }
+
+    const SJOVIK_IN_FULL: Typed =
+        Typed { name: "Sjöviks kommun", number: "999999-9999", kind: "LocalAuthority" };
+
+    fn edit_publisher(description: &Description, typed: Typed) -> Result<Description, EditError> {
+        let draft = Draft::from_fields([
+            ("publisher_name", typed.name),
+            ("publisher_number", typed.number),
+            ("publisher_type", typed.kind),
+        ]);
+        with_publisher(description.clone(), &draft, AGENCY_IRI)
+    }
+
+    fn publisher_iri(description: &Description) -> String {
+        PublisherFields::of(description).unwrap().reusable().unwrap().0.to_owned()
+    }
+
+    fn describes(description: &Description, iri: &str) -> bool {
+        description.subject(&Node::Iri(iri.to_owned())).is_some()
     }
 
     fn texts(description: &Description) -> Vec<&str> {
@@ -246,42 +270,90 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_was_skipped_is_added_and_the_other_facts_are_kept() {
-        let old = dataset(&[]);
-        assert_eq!(edit(&old, ["Sjöviks kommun", "", ""]).unwrap(), old);
-        assert_eq!(edit(&old, ["", "", ""]).unwrap(), old);
-        let new = edit(&old, ["Sjöviks kommun", "999999-9999", "LocalAuthority"]).unwrap();
-        let read = PublisherFields::of(&new).unwrap();
-        assert_eq!((&*read.number, &*read.kind), ("9999999999", "LocalAuthority"));
-        assert_eq!(read.reusable().unwrap().0, format!("{ORGANISATION}9999999999"));
-        assert!(texts(&new).contains(&"Municipality of Sjövik"));
-        assert!(texts(&new).contains(&"https://sjovik.example/start"));
-        assert!(new.subject(&Node::Iri(OLD.to_owned())).is_none());
-        assert_eq!(edit(&new, ["Sjöviks kommun", "999999 9999", "LocalAuthority"]).unwrap(), new);
+    fn unchanged_or_blank_fields_leave_the_publisher_alone() {
+        let dataset = sjovik_dataset();
+        let same_name = Typed { name: "Sjöviks kommun", ..Typed::default() };
 
-        let other = edit(&new, ["Ekby AB", "", "Company"]).unwrap();
-        assert_eq!(PublisherFields::of(&other).unwrap().reusable().unwrap().0, AGENCY);
-        let stale = ["Sjövik", "sjovik", "9999", "LocalAuthority"];
-        assert!(texts(&other).iter().all(|text| stale.iter().all(|word| !text.contains(word))));
+        assert_eq!(edit_publisher(&dataset, same_name).unwrap(), dataset);
+        assert_eq!(edit_publisher(&dataset, Typed::default()).unwrap(), dataset);
+    }
+
+    #[test]
+    fn an_added_organisation_number_gives_the_publisher_a_new_iri() {
+        let typed =
+            Typed { name: "Sjöviks kommun", number: "999999-9999", kind: "LocalAuthority" };
+
+        let edited = edit_publisher(&sjovik_dataset(), typed).unwrap();
+
+        let publisher = PublisherFields::of(&edited).unwrap();
+        assert_eq!(publisher.number, "9999999999");
+        assert_eq!(publisher.kind, "LocalAuthority");
+        assert_eq!(publisher_iri(&edited), format!("{ORGANISATION}9999999999"));
+        assert!(!describes(&edited, SJOVIK_IRI));
+    }
+
+    #[test]
+    fn an_added_organisation_number_keeps_the_publishers_other_facts() {
+        let edited = edit_publisher(&sjovik_dataset(), SJOVIK_IN_FULL).unwrap();
+
+        assert!(texts(&edited).contains(&"Municipality of Sjövik"));
+        assert!(texts(&edited).contains(&"https://sjovik.example/start"));
+    }
+
+    #[test]
+    fn another_spelling_of_the_same_number_changes_nothing() {
+        let dataset = edit_publisher(&sjovik_dataset(), SJOVIK_IN_FULL).unwrap();
+        let respelt = Typed { number: "999999 9999", ..SJOVIK_IN_FULL };
+
+        assert_eq!(edit_publisher(&dataset, respelt).unwrap(), dataset);
+    }
+
+    #[test]
+    fn another_organisation_inherits_nothing_from_the_old_publisher() {
+        let by_sjovik = edit_publisher(&sjovik_dataset(), SJOVIK_IN_FULL).unwrap();
+        let ekby = Typed { name: "Ekby AB", number: "", kind: "Company" };
+
+        let by_ekby = edit_publisher(&by_sjovik, ekby).unwrap();
+
+        assert_eq!(publisher_iri(&by_ekby), AGENCY_IRI);
+        let all_text = texts(&by_ekby).join("\n");
+        for stale in ["Sjövik", "sjovik", "9999", "LocalAuthority"] {
+            assert!(!all_text.contains(stale), "{stale}: {all_text}");
+        }
     }
 
     #[test]
     fn a_creator_that_was_also_the_publisher_is_kept() {
-        let old = dataset(&[("urn:x:1", term::DCTERMS_CREATOR, Object::Iri(OLD.to_owned()))]);
-        let new = edit(&old, ["Sjöviks kommun", "9999999999", ""]).unwrap();
-        assert!(new.subject(&Node::Iri(OLD.to_owned())).is_some());
+        let creator = ("urn:x:1", term::DCTERMS_CREATOR, Object::Iri(SJOVIK_IRI.to_owned()));
+        let dataset = sjovik_dataset_with(&[creator]);
+        let with_number = Typed { name: "Sjöviks kommun", number: "9999999999", kind: "" };
+
+        let edited = edit_publisher(&dataset, with_number).unwrap();
+
+        assert!(describes(&edited, SJOVIK_IRI));
     }
 
     #[test]
-    fn faults_name_their_fields_and_several_publishers_are_left_alone() {
+    fn faults_name_their_fields() {
+        let invalid = Typed { name: "", number: "12", kind: "Kung" };
+
+        let result = edit_publisher(&sjovik_dataset(), invalid);
+
         let faults = vec![
             FieldFault::new("publisher_name", Fault::Missing),
             FieldFault::new("publisher_type", Fault::Unknown),
             FieldFault::new("publisher_number", Fault::OrganisationNumber),
         ];
-        assert_eq!(edit(&dataset(&[]), ["", "12", "Kung"]), Err(EditError::Fields(faults)));
-        let two = dataset(&[("urn:x:1", term::DCTERMS_PUBLISHER, Object::plain("Ekby"))]);
-        assert_eq!(PublisherFields::of(&two), None);
-        assert_eq!(edit(&two, ["Någon", "", ""]).unwrap(), two);
+        assert_eq!(result, Err(EditError::Fields(faults)));
+    }
+
+    #[test]
+    fn several_publishers_are_left_alone() {
+        let second_publisher = ("urn:x:1", term::DCTERMS_PUBLISHER, Object::plain("Ekby"));
+        let dataset = sjovik_dataset_with(&[second_publisher]);
+        let new_name = Typed { name: "Någon", ..Typed::default() };
+
+        assert_eq!(PublisherFields::of(&dataset), None);
+        assert_eq!(edit_publisher(&dataset, new_name).unwrap(), dataset);
     }
 }

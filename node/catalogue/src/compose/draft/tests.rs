@@ -25,7 +25,7 @@ fn owned(text: &str) -> String {
 }
 
 /// Returns a valid form about bicycle counts, with two distributions and a blank third one.
-fn cycles() -> Draft {
+fn valid_form() -> Draft {
     Draft {
         title_sv: owned("Räknade cyklar"),
         title_en: owned("Counted bicycles"),
@@ -72,48 +72,90 @@ fn cycles() -> Draft {
     }
 }
 
-/// Returns the properties that the form lists as preserved.
-fn properties(existing: &Existing) -> Vec<String> {
+fn preserved_properties(existing: &Existing) -> Vec<String> {
     existing.kept(existing.draft()).into_iter().map(|kept| kept.property).collect()
 }
 
-fn errors(description: &Description) -> Vec<String> {
+fn validation_errors(description: &Description) -> Vec<String> {
     let findings = check::description(RecordKind::Dataset, description, CheckOptions::default());
     let errors = findings.into_iter().filter(|found| found.severity == Severity::Error);
     errors.map(|found| format!("{}: {}", found.rule, found.message)).collect()
 }
 
+fn submit(form: &Draft) -> Result<Description, EditError> {
+    composed(form, &form_issuer(), &agency())
+}
+
 #[test]
-fn a_whole_form_becomes_a_dataset_without_errors_and_is_read_back() {
-    let made = composed(&cycles(), &form_issuer(), &agency()).unwrap();
-    assert_eq!(errors(&made), [""; 0]);
-    let dataset = Resource::of(&made);
+fn a_valid_form_becomes_a_dataset_without_errors() {
+    let description = submit(&valid_form()).unwrap();
+
+    assert_eq!(validation_errors(&description), [""; 0]);
+}
+
+#[test]
+fn typed_values_become_properties_of_the_dataset() {
+    let form = Draft {
+        title_en: owned("Counted bicycles"),
+        place_other: owned("Sjövik"),
+        contact_telephone: owned("08-465 004 00"),
+        publisher_number: owned("999999-9999"),
+        ..valid_form()
+    };
+
+    let dataset = Resource::of(&submit(&form).unwrap());
+
     assert_eq!(dataset.title_in(&["en"]), Some("Counted bicycles"));
-    // The form's blank third distribution is left out.
-    assert_eq!(dataset.distribution.len(), 2);
     assert!(dataset.spatial.contains(&owned("Sjövik")), "{:?}", dataset.spatial);
     assert_eq!(dataset.contact_point[0].telephone, ["+46846500400"]);
-    assert_eq!(
-        dataset.publisher[0].iri.as_deref(),
-        Some("http://dataportal.se/organisation/SE9999999999")
-    );
+    let publisher_iri = dataset.publisher[0].iri.as_deref();
+    assert_eq!(publisher_iri, Some("http://dataportal.se/organisation/SE9999999999"));
+}
 
-    let again = Existing::read(made.clone());
-    assert_eq!(properties(&again), [term::DCTERMS_PUBLISHER]);
-    let edited = again.edited(again.draft(), None).unwrap();
-    assert_eq!(edited, made, "changing nothing changes nothing");
+#[test]
+fn a_blank_distribution_is_left_out() {
+    let form = valid_form();
+    assert!(form.distributions[2].is_blank());
 
-    // With a known publisher, the form does not need the publisher's name and type.
-    let known = Issuer::of(&made).unwrap();
-    let Issuer::Known { name, .. } = &known else { panic!("{known:?}") };
+    let dataset = Resource::of(&submit(&form).unwrap());
+
+    assert_eq!(dataset.distribution.len(), 2);
+}
+
+#[test]
+fn a_reopened_form_lists_only_the_publisher_as_preserved() {
+    let reopened = Existing::read(submit(&valid_form()).unwrap());
+
+    assert_eq!(preserved_properties(&reopened), [term::DCTERMS_PUBLISHER]);
+}
+
+#[test]
+fn saving_an_unedited_form_changes_nothing() {
+    let published = submit(&valid_form()).unwrap();
+    let reopened = Existing::read(published.clone());
+
+    let saved = save(&reopened, reopened.draft()).unwrap();
+
+    assert_eq!(saved, published);
+}
+
+#[test]
+fn a_known_publisher_need_not_be_typed_again() {
+    let published = submit(&valid_form()).unwrap();
+    let issuer = Issuer::of(&published).unwrap();
+    let Issuer::Known { name, .. } = &issuer else { panic!("{issuer:?}") };
     assert_eq!(name, "Sjöviks kommun");
-    let titled = Draft { publisher_name: String::new(), publisher_type: String::new(), ..cycles() };
-    assert_eq!(composed(&titled, &known, &agency()).unwrap(), made);
+    let without_publisher =
+        Draft { publisher_name: String::new(), publisher_type: String::new(), ..valid_form() };
+
+    let description = composed(&without_publisher, &issuer, &agency()).unwrap();
+
+    assert_eq!(description, published);
 }
 
 #[test]
 fn every_fault_is_reported_with_its_field() {
-    let bad = Draft {
+    let invalid_form = Draft {
         title_sv: owned(" "),
         title_en: String::new(),
         description_sv: "å".repeat(TEXT_CHARS_MAX + 1),
@@ -137,13 +179,11 @@ fn every_fault_is_reported_with_its_field() {
             availability: owned("snart"),
             ..DraftDistribution::default()
         }],
-        ..cycles()
+        ..valid_form()
     };
-    let Err(EditError::Fields(faults)) = composed(&bad, &form_issuer(), &agency()) else {
-        panic!("it is not refused")
-    };
-    let fields: std::collections::BTreeSet<&str> =
-        faults.iter().map(|fault| fault.field.as_str()).collect();
+
+    let error = submit(&invalid_form).unwrap_err();
+
     let expected = [
         "access_rights",
         "contact_email",
@@ -163,10 +203,20 @@ fn every_fault_is_reported_with_its_field() {
         "themes",
         "title",
     ];
-    assert_eq!(fields.into_iter().collect::<Vec<_>>(), expected);
+    assert_eq!(faulty_fields(error), expected);
 }
 
-const IMPORTED: &str = r#"
+/// Returns the fields that an error names, sorted and without duplicates.
+fn faulty_fields(error: EditError) -> Vec<String> {
+    let EditError::Fields(faults) = error else { panic!("{error}") };
+    let mut fields: Vec<String> = faults.into_iter().map(|fault| fault.field).collect();
+    fields.sort_unstable();
+    fields.dedup();
+    fields
+}
+
+/// A dataset with many properties that the form has no field for.
+const AIR_QUALITY: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
 @prefix dcterms: <http://purl.org/dc/terms/> .
 @prefix foaf: <http://xmlns.com/foaf/0.1/> .
@@ -189,80 +239,115 @@ const IMPORTED: &str = r#"
 <https://sjovik.example/> a foaf:Agent ; foaf:name "Sjövik" .
 "#;
 
-fn imported(turtle: &str) -> Description {
+fn import_turtle(turtle: &str) -> Description {
     let options = ImportOptions { format: Some(Format::Turtle.into()), ..ImportOptions::default() };
     let mut read = import::read(turtle.as_bytes(), &options, &agency()).unwrap();
     assert_eq!(read.entries.len(), 1);
     read.entries.remove(0).description
 }
 
-/// Returns a description as lines, without the labels of blank nodes.
-fn lines(description: &Description) -> Vec<String> {
-    let text = rdf::write(description.triples(), Format::NTriples);
-    String::from_utf8(text).unwrap().lines().map(str::to_owned).collect()
+/// Returns a description as N-Triples.
+fn ntriples(description: &Description) -> String {
+    String::from_utf8(rdf::write(description.triples(), Format::NTriples)).unwrap()
+}
+
+/// Returns the triples of `description` that `other` does not have.
+fn triples_only_in(description: &Description, other: &Description) -> Vec<String> {
+    let (own, other) = (ntriples(description), ntriples(other));
+    let is_shared = |line: &str| other.lines().any(|other_line| other_line == line);
+    own.lines().filter(|line| !is_shared(line)).map(str::to_owned).collect()
+}
+
+/// Saves the form of a dataset that already has a publisher.
+fn save(existing: &Existing, draft: &Draft) -> Result<Description, EditError> {
+    existing.edited(draft, None)
+}
+
+#[test]
+fn the_form_shows_the_values_of_an_imported_dataset() {
+    let existing = Existing::read(import_turtle(AIR_QUALITY));
+
+    assert_eq!(existing.draft().title_sv, "Luft");
+    assert_eq!(existing.draft().contact_name, "Ulla");
+    assert_eq!(existing.draft().distributions[1].licence, "CC-BY-4.0");
 }
 
 #[test]
 fn hidden_properties_survive_an_edit() {
-    let before = imported(IMPORTED);
+    let before = import_turtle(AIR_QUALITY);
     let existing = Existing::read(before.clone());
-    assert_eq!(existing.draft().title_sv, "Luft");
-    assert_eq!(existing.draft().contact_name, "Ulla");
-    let mut draft = existing.draft().clone();
-    draft.title_en = owned("Air");
-    let after = existing.edited(&draft, None).unwrap();
+    let with_english_title = Draft { title_en: owned("Air"), ..existing.draft().clone() };
 
-    // The English title is the only difference.
-    let old = lines(&before);
-    let new = lines(&after);
-    let removed: Vec<_> = old.iter().filter(|line| !new.contains(line)).collect();
-    let added: Vec<_> = new.iter().filter(|line| !old.contains(line)).collect();
-    assert_eq!((removed.len(), added.len()), (0, 1), "{removed:#?} {added:#?}");
+    let after = save(&existing, &with_english_title).unwrap();
+
+    let removed = triples_only_in(&before, &after);
+    let added = triples_only_in(&after, &before);
+    assert!(removed.is_empty(), "{removed:#?}");
+    assert_eq!(added.len(), 1, "{added:#?}");
 }
 
 #[test]
-fn an_edit_drops_removed_distributions_and_stale_properties() {
-    let existing = Existing::read(imported(IMPORTED));
+fn an_edit_drops_only_the_properties_of_files_that_are_gone() {
+    // The dataset has two distributions: `luft.csv` and `luft.json`.
+    let existing = Existing::read(import_turtle(AIR_QUALITY));
     let mut draft = existing.draft().clone();
-    assert_eq!(draft.distributions[1].licence, "CC-BY-4.0");
     draft.distributions.truncate(1);
     draft.distributions[0].access_url = owned("https://sjovik.example/ny.csv");
-    let after = existing.edited(&draft, None).unwrap();
 
-    // The JSON distribution is gone, and so are the size and checksum of the old CSV file.
-    let text = lines(&after).join("\n");
-    for removed in ["nyckel", "luft.json", "byteSize", "checksumValue", "luft.csv"] {
-        assert!(!text.contains(removed), "{removed}: {text}");
-    }
-    for kept in ["kolumner", "mediaType", "ny.csv", "eget", "rum", "ProvenanceStatement"] {
-        assert!(text.contains(kept), "{kept}: {text}");
-    }
+    let saved = ntriples(&save(&existing, &draft).unwrap());
 
-    // A new format makes the media type stale too.
-    draft.distributions[0].format = owned("XLSX");
-    let after = existing.edited(&draft, None).unwrap();
-    assert!(!lines(&after).join("\n").contains("mediaType"));
+    let of_the_removed_json = ["luft.json", "nyckel"];
+    let of_the_replaced_csv = ["luft.csv", "byteSize", "checksumValue"];
+    for stale in of_the_removed_json.into_iter().chain(of_the_replaced_csv) {
+        assert!(!saved.contains(stale), "{stale}: {saved}");
+    }
+    for still_true in ["kolumner", "mediaType", "ny.csv", "eget", "rum", "ProvenanceStatement"] {
+        assert!(saved.contains(still_true), "{still_true}: {saved}");
+    }
 }
 
 #[test]
-fn overflowing_values_are_listed_and_survive_an_edit() {
-    // The form has room for one Swedish title and one contact, and this dataset has two of each.
-    let overflow = IMPORTED
+fn a_new_format_drops_the_stale_media_type() {
+    let existing = Existing::read(import_turtle(AIR_QUALITY));
+    let mut draft = existing.draft().clone();
+    draft.distributions[0].access_url = owned("https://sjovik.example/ny.csv");
+    draft.distributions[0].format = owned("XLSX");
+
+    let saved = ntriples(&save(&existing, &draft).unwrap());
+
+    assert!(!saved.contains("mediaType"), "{saved}");
+}
+
+/// Returns a dataset with more values than the form has room for.
+fn dataset_with_two_titles_and_two_contacts() -> Description {
+    let turtle = AIR_QUALITY
         .replace("\"Luft\",", "\"Luft\"@sv, \"Luften\"@sv,")
         .replace("dcat:contactPoint [", "dcat:contactPoint [ vcard:fn \"Bo\" ], [");
-    let before = imported(&overflow);
-    let existing = Existing::read(before.clone());
-    let kept = existing.kept(existing.draft());
-    let in_field = |name: &str| {
-        let found = kept.iter().find(|kept| kept.field.as_deref() == Some(name));
-        found.unwrap().values.iter().map(|text| text.text.as_str()).collect::<Vec<_>>()
-    };
-    assert_eq!(in_field("title_sv"), ["Luft", "Luften"]);
-    let mut contacts = in_field("contact_name");
-    contacts.sort_unstable();
-    assert_eq!(contacts, ["Bo", "Ulla, ulla@sjovik.example, 4"]);
+    import_turtle(&turtle)
+}
 
-    // Text in the overflowing fields is ignored, so only the description changes.
+fn preserved_values(existing: &Existing, field: &str) -> Vec<String> {
+    let mut preserved = existing.kept(existing.draft()).into_iter();
+    let in_field = preserved.find(|kept| kept.field.as_deref() == Some(field)).unwrap();
+    in_field.values.into_iter().map(|value| value.text).collect()
+}
+
+#[test]
+fn values_that_overflow_a_field_are_listed_as_preserved() {
+    let existing = Existing::read(dataset_with_two_titles_and_two_contacts());
+
+    let titles = preserved_values(&existing, "title_sv");
+    let mut contacts = preserved_values(&existing, "contact_name");
+    contacts.sort_unstable();
+
+    assert_eq!(titles, ["Luft", "Luften"]);
+    assert_eq!(contacts, ["Bo", "Ulla, ulla@sjovik.example, 4"]);
+}
+
+#[test]
+fn text_typed_in_an_overflowing_field_is_ignored() {
+    let before = dataset_with_two_titles_and_two_contacts();
+    let existing = Existing::read(before.clone());
     let typed = Draft {
         title_sv: owned("Luft"),
         contact_name: owned("Eva"),
@@ -270,102 +355,139 @@ fn overflowing_values_are_listed_and_survive_an_edit() {
         description_sv: owned("Nya ord"),
         ..existing.draft().clone()
     };
-    let after = existing.edited(&typed, None).unwrap();
-    let old = lines(&before);
-    let new = lines(&after);
-    let differ = old.iter().filter(|line| !new.contains(line));
-    assert_eq!(differ.count(), 1, "{new:#?}");
-    assert_eq!(old.len(), new.len());
+
+    let after = save(&existing, &typed).unwrap();
+
+    let replaced = triples_only_in(&before, &after);
+    assert_eq!(replaced.len(), 1, "only the description changes: {replaced:#?}");
+    assert_eq!(after.triples().count(), before.triples().count());
 }
 
-#[test]
-fn a_published_fault_is_reported_only_if_its_field_is_edited() {
-    let existing = Existing::read(imported(
+fn dataset_with_invalid_values() -> Existing {
+    Existing::read(import_turtle(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dcterms: <http://purl.org/dc/terms/> .
          <urn:x> a dcat:Dataset ; dcterms:issued \"i fjol\" ;
            dcterms:accrualPeriodicity <https://word.example/ofta> ;
            dcat:distribution [ dcterms:format \"\" ] .",
-    ));
+    ))
+}
+
+#[test]
+fn a_published_fault_does_not_block_an_edit_of_another_field() {
+    let existing = dataset_with_invalid_values();
+    assert_eq!(existing.draft().issued, "i fjol");
+    assert_eq!(existing.draft().title_sv, "");
+    let with_keyword = Draft { keywords_sv: owned("luft"), ..existing.draft().clone() };
+
+    let saved = save(&existing, &with_keyword);
+
+    assert!(saved.is_ok(), "{saved:?}");
+}
+
+#[test]
+fn a_published_fault_is_reported_if_its_field_is_edited() {
+    let existing = dataset_with_invalid_values();
+    let another_invalid_date = Draft { issued: owned("i år"), ..existing.draft().clone() };
+
+    let saved = save(&existing, &another_invalid_date);
+
+    assert_eq!(saved, Err(EditError::Fields(vec![FieldFault::new("issued", Fault::Date)])));
+}
+
+#[test]
+fn valid_values_replace_published_faults() {
+    let existing = dataset_with_invalid_values();
     let mut draft = existing.draft().clone();
-    assert_eq!((draft.issued.as_str(), draft.title_sv.as_str()), ("i fjol", ""));
-    draft.keywords_sv = owned("luft");
-    existing.edited(&draft, None).unwrap();
-
-    draft.issued = owned("i år");
-    let faults = vec![FieldFault::new("issued", Fault::Date)];
-    assert_eq!(existing.edited(&draft, None), Err(EditError::Fields(faults)));
-
-    // Valid values replace the published faults.
     draft.issued = owned("2024");
     draft.frequency = owned("DAILY");
     draft.distributions[0].format = owned("CSV");
-    let after = lines(&existing.edited(&draft, None).unwrap()).join("\n");
-    for removed in ["i fjol", "ofta", "\"\""] {
-        assert!(!after.contains(removed), "{removed}: {after}");
-    }
+
+    let saved = ntriples(&save(&existing, &draft).unwrap());
+
+    assert!(!saved.contains("i fjol"), "the invalid date remains: {saved}");
+    assert!(!saved.contains("ofta"), "the invalid frequency remains: {saved}");
+    assert!(!saved.contains("\"\""), "the empty format remains: {saved}");
+}
+
+#[test]
+fn a_draft_drops_control_characters() {
+    let draft = Draft::from_fields([("title_sv", "Luft\r\n\u{0}")]);
+
+    assert_eq!(draft.title_sv, "Luft\n");
+}
+
+#[test]
+fn a_draft_drops_a_repeated_choice() {
+    let draft = Draft::from_fields([("themes", "ENVI"), ("themes", "ENVI")]);
+
+    assert_eq!(draft.themes, ["ENVI"]);
 }
 
 #[test]
 fn a_draft_ignores_unknown_fields() {
     let draft = Draft::from_fields([
-        ("title_sv", "Luft\r\n\u{0}"),
-        ("themes", "ENVI"),
-        ("themes", "ENVI"),
-        ("csrf", "x"),
         ("d1.access_url", "https://sjovik.example/"),
+        ("csrf", "x"),
         ("d4000000000.title", "x"),
         ("d1.unknown", "x"),
     ]);
-    assert_eq!(draft.title_sv, "Luft\n");
-    assert_eq!(draft.themes, ["ENVI"]);
+
     // `d1` creates distributions 0 and 1, and the huge index is ignored.
     assert_eq!(draft.distributions.len(), 2);
     assert!(draft.distributions[0].is_blank());
 }
 
 proptest! {
-    /// Any typed text is stored as a literal and passes validation.
     #[test]
-    fn hostile_texts_stay_literals(title in "\\PC{1,80}", text in any::<String>(), words in any::<String>(), place in any::<String>()) {
+    fn any_typed_text_is_stored_as_a_literal(
+        title in "\\PC{1,80}",
+        text in any::<String>(),
+        keywords in any::<String>(),
+        place in any::<String>(),
+    ) {
         let draft = Draft::from_fields([
             ("title_sv", title.as_str()),
             ("description_sv", text.as_str()),
             ("description_en", "A text"),
-            ("keywords_sv", words.as_str()),
+            ("keywords_sv", keywords.as_str()),
             ("place_other", place.as_str()),
             ("publisher_name", "</script>"),
             ("publisher_type", "LocalAuthority"),
         ]);
-        prop_assume!(!draft.title_sv.trim().is_empty());
-        match composed(&draft, &form_issuer(), &agency()) {
-            Ok(made) => {
-                prop_assert_eq!(errors(&made), Vec::<String>::new());
-                let entity = Node::Iri(made.iri().to_owned());
-                let title = Object::in_language(draft.title_sv.trim(), "sv");
-                prop_assert_eq!(made.objects(&entity, term::DCTERMS_TITLE), &[title]);
-                let back = Description::decode(&made.encode()).unwrap();
-                prop_assert_eq!(&back, &made);
+        let typed_title = draft.title_sv.trim();
+        prop_assume!(!typed_title.is_empty());
+
+        match submit(&draft) {
+            Ok(description) => {
+                let dataset = Node::Iri(description.iri().to_owned());
+                let titles = description.objects(&dataset, term::DCTERMS_TITLE);
+                prop_assert_eq!(titles, &[Object::in_language(typed_title, "sv")]);
+                prop_assert_eq!(validation_errors(&description), Vec::<String>::new());
+                prop_assert_eq!(Description::decode(&description.encode()).unwrap(), description);
             }
-            Err(EditError::Fields(faults)) => {
-                prop_assert!(faults.iter().all(|fault| fault.field == "place_other" || fault.field == "keywords_sv"), "{:?}", faults);
+            // Only these two fields may reject a text.
+            Err(error) => {
+                for field in faulty_fields(error) {
+                    prop_assert!(field == "place_other" || field == "keywords_sv", "{}", field);
+                }
             }
-            Err(other) => prop_assert!(false, "{}", other),
         }
     }
 
-    /// Only HTTP and HTTPS URLs reach the graph.
     #[test]
-    fn only_web_urls_are_accepted(address in any::<String>()) {
-        let draft = Draft { landing_page: address.clone(), ..cycles() };
-        match composed(&draft, &form_issuer(), &agency()) {
-            Ok(made) => {
-                let pages = Resource::of(&made).landing_page;
-                prop_assert!(pages.iter().all(|page| page.starts_with("http")), "{:?}", pages);
+    fn only_web_urls_are_accepted(landing_page in any::<String>()) {
+        let form = Draft { landing_page, ..valid_form() };
+
+        match submit(&form) {
+            Ok(description) => {
+                for url in Resource::of(&description).landing_page {
+                    prop_assert!(url.starts_with("http"), "{}", url);
+                }
             }
-            Err(error) => prop_assert_eq!(
-                error,
-                EditError::Fields(vec![FieldFault::new("landing_page", Fault::WebAddress)])
-            ),
+            Err(error) => {
+                let not_a_web_url = FieldFault::new("landing_page", Fault::WebAddress);
+                prop_assert_eq!(error, EditError::Fields(vec![not_a_web_url]));
+            }
         }
     }
 }

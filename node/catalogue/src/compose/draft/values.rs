@@ -210,16 +210,19 @@ mod tests {
 
     #[test]
     fn dates_get_the_datatype_of_their_precision() {
-        for (text, kind) in [
+        for (text, datatype) in [
             ("2024", "gYear"),
             ("2024-02", "gYearMonth"),
             ("2024-02-29", "date"),
             ("2024-02-29T08:00:00Z", "dateTime"),
             ("2024-02-29T08:00:00.5+01:00", "dateTime"),
         ] {
-            let object = date(text).unwrap();
-            assert_eq!(object, Object::typed(text, format!("{XSD}{kind}")), "{text}");
+            assert_eq!(date(text), Ok(Object::typed(text, format!("{XSD}{datatype}"))), "{text}");
         }
+    }
+
+    #[test]
+    fn invalid_dates_are_rejected() {
         for text in [
             "",
             "0000",
@@ -236,20 +239,33 @@ mod tests {
         ] {
             assert_eq!(date(text), Err(Fault::Date), "{text}");
         }
+    }
+
+    #[test]
+    fn the_ends_of_a_period_are_compared_at_the_coarser_precision() {
         assert!(ends_before_it_begins("2024-03", "2023"));
         assert!(!ends_before_it_begins("2024-03-01", "2024"));
     }
 
     #[test]
-    fn numbers_are_read_as_people_write_them() {
+    fn phone_numbers_are_read_as_people_write_them() {
         let number = Ok(Object::Iri("tel:+46846500400".to_owned()));
+
         assert_eq!(telephone("08-465 004 00"), number);
         assert_eq!(telephone("0046 8 465 004 00"), number);
         assert_eq!(telephone("+46 (0)8-465 004 00"), number);
         assert_eq!(telephone("+46846500400"), number);
+    }
+
+    #[test]
+    fn invalid_phone_numbers_are_rejected() {
         for text in ["", "12", "ring mig", "+46 8 465 004 00 99 99 99"] {
             assert_eq!(telephone(text), Err(Fault::Telephone), "{text}");
         }
+    }
+
+    #[test]
+    fn only_a_valid_organisation_number_is_accepted() {
         assert_eq!(organisation_number("999999-9999").as_deref(), Ok("9999999999"));
         for text in ["", "999999-9998", "99999999999", "0000000000", "811218-9876", "sexton"] {
             assert_eq!(organisation_number(text), Err(Fault::OrganisationNumber), "{text}");

@@ -17,7 +17,7 @@ fn agency() -> Agency {
     }
 }
 
-fn descriptions(turtle: &str) -> Vec<Description> {
+fn import_turtle(turtle: &str) -> Vec<Description> {
     let options = ImportOptions { format: Some(Format::Turtle.into()), ..ImportOptions::default() };
     let text = format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix : <https://example.org/> .
@@ -28,114 +28,145 @@ fn descriptions(turtle: &str) -> Vec<Description> {
     imported.entries.into_iter().map(|entry| entry.description).collect()
 }
 
-fn lines(descriptions: &[Description]) -> Vec<String> {
-    let bytes = catalogue(descriptions, &agency()).write(Format::NTriples);
-    String::from_utf8(bytes).unwrap().lines().map(str::to_owned).collect()
+/// Returns the export of a Turtle file as N-Triples.
+fn export(turtle: &str) -> String {
+    let bytes = catalogue(&import_turtle(turtle), &agency()).write(Format::NTriples);
+    String::from_utf8(bytes).unwrap()
 }
 
-fn has(lines: &[String], subject: &str, predicate: &str, object: &str) -> bool {
-    lines.contains(&format!("<{subject}> <{predicate}> <{object}> ."))
+/// Returns an N-Triples line. A name that starts with a colon is expanded as in the input.
+fn triple(subject: &str, predicate: &str, object: &str) -> String {
+    let expand = |name: &str| match name.strip_prefix(':') {
+        Some(local) => format!("https://example.org/{local}"),
+        None => name.to_owned(),
+    };
+    format!("<{}> <{predicate}> <{}> .", expand(subject), expand(object))
+}
+
+#[track_caller]
+fn assert_triple(exported: &str, subject: &str, predicate: &str, object: &str) {
+    let expected = triple(subject, predicate, object);
+    assert!(exported.lines().any(|line| line == expected), "no {expected} in\n{exported}");
+}
+
+fn generated_iris(exported: &str) -> BTreeSet<&str> {
+    exported.split(['<', '>']).filter(|part| part.starts_with("urn:dela:")).collect()
+}
+
+fn contact_iri(exported: &str) -> &str {
+    let (_, rest) = exported.split_once("contactPoint> <").unwrap();
+    rest.split_once('>').unwrap().0
 }
 
 #[test]
-fn catalogues_are_parts_of_the_main_one_and_none_is_empty() {
-    let descriptions = descriptions(
+fn the_main_catalogue_has_every_non_empty_catalogue_as_a_direct_part() {
+    let exported = export(
         ":main a dcat:Catalog ; dcterms:hasPart :part , :elsewhere ; dcat:dataset :a , :b .
          :part a dcat:Catalog ; dcterms:hasPart :deep ; dcat:dataset :c .
          :deep a dcat:Catalog ; dcat:service :s .
          :empty a dcat:Catalog ; dcterms:title \"Tom\"@sv ; dcterms:isPartOf :main .
-         :a a dcat:Dataset . :b a dcat:Dataset . :c a dcat:Dataset . :s a dcat:DataService .
-         :lone a dcat:Dataset .",
+         :a a dcat:Dataset . :b a dcat:Dataset . :c a dcat:Dataset . :s a dcat:DataService .",
     );
-    let lines = lines(&descriptions);
-    let ex = |name: &str| format!("https://example.org/{name}");
-    for part in ["part", "deep"] {
-        assert!(has(&lines, &ex("main"), term::DCTERMS_HAS_PART, &ex(part)), "{lines:#?}");
+
+    assert_triple(&exported, ":main", term::DCTERMS_HAS_PART, ":part");
+    assert_triple(&exported, ":main", term::DCTERMS_HAS_PART, ":deep");
+    assert_triple(&exported, ":deep", term::DCAT_SERVICE, ":s");
+    assert_eq!(exported.matches("hasPart").count(), 2, "{exported}");
+    assert!(!exported.contains("empty"), "{exported}");
+    assert!(!exported.contains("elsewhere"), "{exported}");
+}
+
+#[test]
+fn the_main_catalogue_adopts_a_dataset_that_is_in_no_catalogue() {
+    let exported = export(
+        ":main a dcat:Catalog ; dcterms:hasPart :part ; dcat:dataset :a , :b .
+         :part a dcat:Catalog ; dcat:dataset :c .
+         :a a dcat:Dataset . :b a dcat:Dataset . :c a dcat:Dataset . :lone a dcat:Dataset .",
+    );
+
+    assert_triple(&exported, ":main", term::DCAT_DATASET, ":lone");
+}
+
+#[test]
+fn a_missing_catalogue_is_generated_without_a_licence() {
+    let exported = export(":a a dcat:Dataset ; dcterms:publisher :kommunen .");
+
+    let catalogue = agency().address;
+    assert_triple(&exported, &catalogue, term::RDF_TYPE, term::DCAT_CLASS_CATALOG);
+    assert_triple(&exported, &catalogue, term::DCAT_DATASET, ":a");
+    assert_triple(&exported, &catalogue, term::DCTERMS_PUBLISHER, ":kommunen");
+    assert!(!exported.contains("license"), "{exported}");
+}
+
+#[test]
+fn blank_nodes_get_the_same_iris_whatever_else_is_exported() {
+    let first = r#":a a dcat:Dataset ;
+        dcat:contactPoint [ a vcard:Organization ; vcard:fn "Arkivet" ] ;
+        dcterms:publisher [ a foaf:Agent ; foaf:name "Provköping" ] ;
+        dcat:distribution [ a dcat:Distribution ; dcat:accessURL :csv ] , [ dcat:accessURL :x ] ."#;
+    let second = r#":b a dcat:Dataset ;
+        dcterms:publisher [ foaf:name "Provköping" ; a foaf:Agent ] ;
+        dcat:contactPoint [ vcard:fn "Arkivet" ; a vcard:Organization ] ."#;
+
+    let first_alone = export(first);
+    let second_alone = export(second);
+    let together = export(&format!("{first}\n{second}"));
+
+    for exported in [&first_alone, &second_alone, &together] {
+        assert!(!exported.contains("_:"), "a blank node remains: {exported}");
     }
-    assert_eq!(lines.iter().filter(|line| line.contains("hasPart")).count(), 2, "{lines:#?}");
-    // `:lone` was in no catalogue, so the main one adopts it.
-    assert!(has(&lines, &ex("main"), term::DCAT_DATASET, &ex("lone")), "{lines:#?}");
-    assert!(has(&lines, &ex("deep"), term::DCAT_SERVICE, &ex("s")), "{lines:#?}");
-    assert!(!lines.iter().any(|line| line.contains("empty") || line.contains("elsewhere")));
+    let all_iris = generated_iris(&together);
+    assert_eq!(all_iris.len(), 4, "a contact, a publisher and two distributions: {all_iris:#?}");
+    assert_eq!(generated_iris(&first_alone), all_iris);
+    assert!(generated_iris(&second_alone).is_subset(&all_iris));
 }
 
 #[test]
-fn a_generated_catalogue_has_no_licence() {
-    let published = descriptions(":a a dcat:Dataset ; dcterms:publisher :kommunen .");
-    let lines = lines(&published);
-    let main = agency().address;
-    assert!(has(&lines, &main, term::RDF_TYPE, term::DCAT_CLASS_CATALOG), "{lines:#?}");
-    assert!(has(&lines, &main, term::DCAT_DATASET, "https://example.org/a"), "{lines:#?}");
-    assert!(has(&lines, &main, term::DCTERMS_PUBLISHER, "https://example.org/kommunen"));
-    assert!(!lines.iter().any(|line| line.contains("license")), "{lines:#?}");
-}
-
-#[test]
-fn generated_iris_are_stable() {
-    let one = ":a a dcat:Dataset ; dcat:contactPoint [ a vcard:Organization ; vcard:fn \"Arkivet\" ] ;
-           dcterms:publisher [ a foaf:Agent ; foaf:name \"Provköping\" ] ;
-           dcat:distribution [ a dcat:Distribution ; dcat:accessURL :csv ] , [ dcat:accessURL :x ] .";
-    let two = ":b a dcat:Dataset ; dcterms:publisher [ foaf:name \"Provköping\" ; a foaf:Agent ] ;
-           dcat:contactPoint [ vcard:fn \"Arkivet\" ; a vcard:Organization ] .";
-    let named = |turtle: &str| -> BTreeSet<String> {
-        let all = lines(&descriptions(turtle)).join("\n");
-        assert!(!all.contains("_:"), "{all}");
-        let urns = all.split(['<', '>']).filter(|part| part.starts_with("urn:dela:"));
-        urns.map(str::to_owned).collect()
-    };
-    let both = named(&format!("{one}\n{two}"));
-    // Two distributions, the publisher, and the contact that both share.
-    assert_eq!(both.len(), 4, "{both:#?}");
-    assert_eq!(named(one), both);
-    assert!(named(two).is_subset(&both));
-}
-
-#[test]
-fn a_publisher_and_a_contact_are_never_the_same_thing() {
-    let lines = lines(&descriptions(
+fn a_contact_that_is_also_the_publisher_becomes_a_separate_resource() {
+    let exported = export(
         ":a a dcat:Dataset ; dcterms:publisher :kommunen ; dcat:contactPoint :kommunen .
          :kommunen a foaf:Agent , vcard:Organization ; foaf:name \"Provköping\"@sv ;
            vcard:hasEmail <mailto:arkivet@example.org> .",
-    ));
-    let contact = lines
-        .iter()
-        .find_map(|line| line.split_once("contactPoint> <"))
-        .map(|(_, rest)| rest.trim_end_matches("> .").to_owned())
-        .unwrap();
-    assert!(contact.starts_with("urn:dela:"), "{contact}");
-    let email = "mailto:arkivet@example.org";
-    assert!(has(&lines, &contact, term::VCARD_HAS_EMAIL, email), "{lines:#?}");
-    assert!(has(&lines, &contact, term::RDF_TYPE, term::VCARD_ORGANIZATION), "{lines:#?}");
-    assert!(
-        lines.iter().any(|line| line.starts_with(&format!("<{contact}> <{}>", term::VCARD_FN)))
     );
-    let publisher = "https://example.org/kommunen";
-    assert!(has(&lines, publisher, term::RDF_TYPE, term::FOAF_AGENT), "{lines:#?}");
-    assert!(!has(&lines, publisher, term::VCARD_HAS_EMAIL, email), "{lines:#?}");
+    let email = "mailto:arkivet@example.org";
+
+    let contact = contact_iri(&exported);
+    assert!(contact.starts_with("urn:dela:"), "{contact}");
+    assert_triple(&exported, contact, term::RDF_TYPE, term::VCARD_ORGANIZATION);
+    assert_triple(&exported, contact, term::VCARD_HAS_EMAIL, email);
+    let contact_name = format!("<{contact}> <{}>", term::VCARD_FN);
+    assert!(exported.contains(&contact_name), "{exported}");
+
+    assert_triple(&exported, ":kommunen", term::RDF_TYPE, term::FOAF_AGENT);
+    let publisher_email = triple(":kommunen", term::VCARD_HAS_EMAIL, email);
+    assert!(!exported.contains(&publisher_email), "{exported}");
 }
 
 #[test]
 fn catalogue_records_are_left_out() {
-    let lines = lines(&descriptions(
+    let exported = export(
         ":c a dcat:Catalog ; dcat:record :r ; dcat:dataset :a . :a a dcat:Dataset .
          :r a dcat:CatalogRecord ; foaf:primaryTopic :a ; dcterms:modified \"2026-01-01\" .",
-    ));
-    assert!(!lines.iter().any(|line| line.contains("/r>") || line.contains("ecord")), "{lines:#?}");
+    );
+
+    assert!(!exported.contains("/r>"), "{exported}");
+    assert!(!exported.to_lowercase().contains("record"), "{exported}");
 }
 
 #[test]
 fn a_blank_node_in_a_cycle_is_still_named() {
-    let blank = |number| Node::Blank(number);
-    let dataset = Node::Iri("urn:d".to_owned());
     let triples = [
-        (dataset, term::DCTERMS_PUBLISHER.to_owned(), Object::Blank(0)),
-        (blank(0), "urn:p".to_owned(), Object::Blank(1)),
-        (blank(1), "urn:p".to_owned(), Object::Blank(0)),
+        (Node::Iri("urn:d".to_owned()), term::DCTERMS_PUBLISHER.to_owned(), Object::Blank(0)),
+        (Node::Blank(0), "urn:p".to_owned(), Object::Blank(1)),
+        (Node::Blank(1), "urn:p".to_owned(), Object::Blank(0)),
     ];
-    let published = [Description::new("urn:d", triples).unwrap()];
-    let bytes = catalogue(&published, &agency()).write(Format::NTriples);
-    let graph = rdf::parse(&bytes, Format::NTriples, None).unwrap();
-    let text = String::from_utf8(bytes).unwrap();
+    let input_triples = triples.len();
+    let dataset = Description::new("urn:d", triples).unwrap();
+
+    let exported = catalogue(&[dataset], &agency()).write(Format::NTriples);
+
+    let text = str::from_utf8(&exported).unwrap();
     assert!(text.contains("publisher> <urn:dela:"), "{text}");
-    assert!(graph.len() > 3);
+    let graph = rdf::parse(&exported, Format::NTriples, None).unwrap();
+    assert!(graph.len() > input_triples);
 }

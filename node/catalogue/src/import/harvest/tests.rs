@@ -7,6 +7,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::record::RecordKind;
 
 use super::*;
+use crate::import::reader::tests::{FEED_PREFIXES, create, delete};
 use crate::import::url::Url;
 use crate::import::{ImportError, read};
 
@@ -80,7 +81,7 @@ pub(super) fn parameter(url: Url<'_>, name: &str) -> Option<String> {
 }
 
 /// Returns a numeric query parameter, or `default` if the URL does not have it.
-pub(super) fn number(url: Url<'_>, name: &str, default: usize) -> usize {
+pub(super) fn parameter_or(url: Url<'_>, name: &str, default: usize) -> usize {
     parameter(url, name).map_or(default, |value| value.parse().unwrap())
 }
 
@@ -93,14 +94,17 @@ pub(super) fn titles(imported: &Imported) -> Vec<String> {
     titles
 }
 
-/// Imports a file. With `is_whole`, one page of several is accepted as the whole catalogue.
-pub(super) fn import_file(
-    text: &str,
-    format: Option<Form>,
-    is_whole: bool,
-) -> Result<Imported, ImportError> {
-    let options = ImportOptions { format, base: None, is_whole };
-    read(text.as_bytes(), &options, &AgencyId::of_inception(b"a fictional agency"))
+/// Imports a file, and detects its format.
+pub(super) fn import_file(text: &str) -> Result<Imported, ImportError> {
+    import_with(text, &ImportOptions::default())
+}
+
+pub(super) fn import_with(text: &str, options: &ImportOptions) -> Result<Imported, ImportError> {
+    read(text.as_bytes(), options, &AgencyId::of_inception(b"a fictional agency"))
+}
+
+pub(super) fn page_url(number: u32) -> String {
+    format!("{CATALOGUE}?page={number}")
 }
 
 impl Fetch for Site {
@@ -131,18 +135,28 @@ pub(super) fn iris(harvest: &Harvest) -> Vec<&str> {
     harvest.imported.entries.iter().map(|entry| entry.description.iri()).collect()
 }
 
-pub(super) const AT: &str = "https://data.example.org/catalogue";
+pub(super) const CATALOGUE: &str = "https://data.example.org/catalogue";
+
+#[test]
+fn a_single_document_is_harvested_with_its_url_as_base() {
+    let site = Site::default().turtle(CATALOGUE, "<a> a dcat:Dataset .");
+
+    let harvest = site.harvest(CATALOGUE).unwrap();
+
+    assert_eq!(iris(&harvest), ["https://data.example.org/a"]);
+    assert_eq!(harvest.documents, 1);
+    assert!(!harvest.body.is_empty());
+}
 
 #[test]
 fn a_harvest_returns_validators_for_the_next() {
-    let site = Site::default().turtle(AT, "<a> a dcat:Dataset .");
-    let read = site.harvest(AT).unwrap();
-    assert_eq!(iris(&read), ["https://data.example.org/a"]);
-    assert_eq!((read.documents, read.body.is_empty()), (1, false));
-    let known = Some(&read.validators);
     let agency = AgencyId::of_inception(b"a fictional agency");
-    let again = harvest(&site, AT, &HarvestOptions::default(), known, &agency).unwrap();
-    assert!(matches!(again, Harvested::NotModified));
+    let site = Site::default().turtle(CATALOGUE, "<a> a dcat:Dataset .");
+    let validators = site.harvest(CATALOGUE).unwrap().validators;
+
+    let second = harvest(&site, CATALOGUE, &HarvestOptions::default(), Some(&validators), &agency);
+
+    assert!(matches!(second, Ok(Harvested::NotModified)));
 }
 
 #[test]
@@ -151,13 +165,14 @@ fn a_wrong_media_type_does_not_matter_where_the_content_is_clear() {
                xmlns:dcat=\"http://www.w3.org/ns/dcat#\">\
                <dcat:Dataset rdf:about=\"https://example.org/a\"/></rdf:RDF>";
     for media_type in ["text/plain", "text/turtle", "text/html; charset=utf-8"] {
-        let site = Site::default().page(AT, media_type, xml);
-        assert_eq!(iris(&site.harvest(AT).unwrap()), ["https://example.org/a"]);
+        let site = Site::default().page(CATALOGUE, media_type, xml);
+        assert_eq!(iris(&site.harvest(CATALOGUE).unwrap()), ["https://example.org/a"]);
     }
 }
 
-/// Returns a site with three pages, whose links are written by `next`.
-fn paged(next: fn(u32) -> String) -> Site {
+/// Returns a site whose page links are written by `next`. Each page has one dataset, and repeats
+/// the catalogue `:c` with its publisher.
+fn site_with_three_pages(next: fn(u32) -> String) -> Site {
     let page = |number: u32, next: String| {
         format!(
             ":c a dcat:Catalog ; dct:title \"C\" ; dcat:dataset :d{number} ;
@@ -166,184 +181,236 @@ fn paged(next: fn(u32) -> String) -> Site {
         )
     };
     Site::default()
-        .turtle(AT, &page(1, next(2)))
-        .turtle(&format!("{AT}?page=2"), &page(2, next(3)))
-        .turtle(&format!("{AT}?page=3"), &page(3, "<?page=3> a hydra:PagedCollection .".to_owned()))
+        .turtle(CATALOGUE, &page(1, next(2)))
+        .turtle(&format!("{CATALOGUE}?page=2"), &page(2, next(3)))
+        .turtle(
+            &format!("{CATALOGUE}?page=3"),
+            &page(3, "<?page=3> a hydra:PagedCollection .".to_owned()),
+        )
 }
+
+const HYDRA_LINK_STYLES: [fn(u32) -> String; 4] = [
+    |page| {
+        format!(
+            "<> a hydra:PagedCollection ; hydra:totalItems 3 ; hydra:itemsPerPage 1 ;
+                hydra:nextPage \"http://hub:8080/catalogue?page={page}\" ."
+        )
+    },
+    |page| {
+        format!("<> a hydra:PartialCollectionView ; hydra:next <?page={page}> ; hydra:first <> .")
+    },
+    |page| format!("<> a hydra:PartialCollection ; hydra:nextPage <?page={page}> ."),
+    |page| format!("[] a hydra:PartialCollectionView ; hydra:next \"?page={page}\" ."),
+];
 
 #[test]
 fn pages_are_followed_in_either_hydra_vocabulary() {
-    let links: [fn(u32) -> String; 4] = [
-        |page| {
-            format!(
-                "<> a hydra:PagedCollection ; hydra:totalItems 3 ; hydra:itemsPerPage 1 ;
-                    hydra:nextPage \"http://hub:8080/catalogue?page={page}\" ."
-            )
-        },
-        |page| {
-            format!(
-                "<> a hydra:PartialCollectionView ; hydra:next <?page={page}> ; hydra:first <> ."
-            )
-        },
-        |page| format!("<> a hydra:PartialCollection ; hydra:nextPage <?page={page}> ."),
-        |page| format!("[] a hydra:PartialCollectionView ; hydra:next \"?page={page}\" ."),
-    ];
-    for link in links {
-        let site = paged(link);
-        let read = site.harvest(AT).unwrap();
-        assert_eq!(
-            iris(&read),
-            ["c", "d1", "d2", "d3"].map(|n| format!("https://example.org/{n}"))
-        );
-        assert_eq!((read.documents, read.validators), (3, Validators::default()));
+    for link_style in HYDRA_LINK_STYLES {
+        let harvest = site_with_three_pages(link_style).harvest(CATALOGUE).unwrap();
 
-        let catalogue = &read.imported.entries[0].description;
-        assert_eq!(catalogue.triples().count(), 6, "the publisher is repeated");
-        let hydra = |iri: &str| iri.contains("hydra");
-        let triples = read.imported.entries.iter().flat_map(|entry| entry.description.triples());
-        assert!(!triples.into_iter().any(|(_, predicate, _)| hydra(predicate)));
-        assert!(read.imported.not_carried.triples > 0);
+        let catalogue_and_datasets =
+            ["c", "d1", "d2", "d3"].map(|name| format!("https://example.org/{name}"));
+        assert_eq!(iris(&harvest), catalogue_and_datasets);
+        assert_eq!(harvest.documents, 3);
+    }
+}
+
+#[test]
+fn a_paged_catalogue_has_no_validators() {
+    for link_style in HYDRA_LINK_STYLES {
+        let harvest = site_with_three_pages(link_style).harvest(CATALOGUE).unwrap();
+
+        assert_eq!(harvest.validators, Validators::default());
+    }
+}
+
+#[test]
+fn a_publisher_that_every_page_repeats_is_stored_once() {
+    let catalogue_triples_on_one_page = 6;
+    for link_style in HYDRA_LINK_STYLES {
+        let harvest = site_with_three_pages(link_style).harvest(CATALOGUE).unwrap();
+
+        let catalogue = &harvest.imported.entries[0].description;
+        assert_eq!(catalogue.triples().count(), catalogue_triples_on_one_page);
+    }
+}
+
+#[test]
+fn page_links_are_not_imported() {
+    for link_style in HYDRA_LINK_STYLES {
+        let imported = site_with_three_pages(link_style).harvest(CATALOGUE).unwrap().imported;
+
+        for entry in &imported.entries {
+            for (_, predicate, _) in entry.description.triples() {
+                assert!(!predicate.contains("hydra"), "{predicate}");
+            }
+        }
+        assert!(imported.not_carried.triples > 0);
     }
 }
 
 #[test]
 fn pages_that_lead_back_are_refused() {
     let site = Site::default()
-        .turtle(AT, ":a a dcat:Dataset . <> a hydra:PagedCollection ; hydra:next <?page=2> .")
-        .turtle(&format!("{AT}?page=2"), ":b a dcat:Dataset . <> hydra:next <?page=1> .")
-        .turtle(&format!("{AT}?page=1"), ":c a dcat:Dataset . <> hydra:next <?page=2> .");
-    let error = site.harvest(AT).unwrap_err();
-    assert_eq!(
-        error.to_string(),
-        format!("the page links form a loop: {AT}?page=2 was already read")
-    );
-    assert_eq!(site.requested().len(), 3);
+        .turtle(
+            CATALOGUE,
+            ":a a dcat:Dataset . <> a hydra:PagedCollection ; hydra:next <?page=2> .",
+        )
+        .turtle(&page_url(2), ":b a dcat:Dataset . <> hydra:next <?page=1> .")
+        .turtle(&page_url(1), ":c a dcat:Dataset . <> hydra:next <?page=2> .");
 
-    // The same page under new URLs is also a loop.
-    let mut site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next \"?page=1\" .");
-    for page in 1..5 {
-        let body = format!(":b a dcat:Dataset . <{AT}> hydra:next \"?page=2\" .");
-        site = site.turtle(&format!("{AT}?page={page}"), &body);
-    }
-    assert!(matches!(site.harvest(AT), Err(HarvestError::Circle { .. })));
+    let error = site.harvest(CATALOGUE).unwrap_err();
+
+    let expected = format!("the page links form a loop: {} was already read", page_url(2));
+    assert_eq!(error.to_string(), expected);
+    assert_eq!(site.requested().len(), 3);
 }
 
 #[test]
-fn a_last_page_that_links_to_itself_is_the_end_if_all_came() {
-    let last = |total: u32| {
-        let words = format!("a hydra:PagedCollection ; hydra:totalItems {total}");
+fn the_same_page_under_new_urls_is_a_loop() {
+    let first = ":a a dcat:Dataset . <> hydra:next \"?page=1\" .";
+    let repeated = format!(":b a dcat:Dataset . <{CATALOGUE}> hydra:next \"?page=2\" .");
+    let mut site = Site::default().turtle(CATALOGUE, first);
+    for number in 1..5 {
+        site = site.turtle(&page_url(number), &repeated);
+    }
+
+    let error = site.harvest(CATALOGUE).unwrap_err();
+
+    assert!(matches!(error, HarvestError::Circle { .. }), "{error}");
+}
+
+#[test]
+fn a_last_page_that_links_to_itself_is_the_end_only_if_all_datasets_came() {
+    let two_datasets_with_total = |total: u32| {
+        let paging =
+            format!("<> a hydra:PagedCollection ; hydra:totalItems {total} ; hydra:next <?page=2>");
         Site::default()
-            .turtle(AT, &format!(":a a dcat:Dataset . <> {words} ; hydra:next <?page=2> ."))
-            .turtle(
-                &format!("{AT}?page=2"),
-                &format!(":b a dcat:Dataset . <> {words} ; hydra:next <?page=2> ."),
-            )
+            .turtle(CATALOGUE, &format!(":a a dcat:Dataset . {paging} ."))
+            .turtle(&page_url(2), &format!(":b a dcat:Dataset . {paging} ."))
     };
-    assert_eq!(last(2).harvest(AT).unwrap().imported.entries.len(), 2);
-    assert!(matches!(last(3).harvest(AT), Err(HarvestError::Circle { .. })));
+
+    let complete = two_datasets_with_total(2).harvest(CATALOGUE);
+    let incomplete = two_datasets_with_total(3).harvest(CATALOGUE);
+
+    assert_eq!(complete.unwrap().imported.entries.len(), 2);
+    assert!(matches!(incomplete, Err(HarvestError::Circle { .. })));
 }
 
 #[test]
 fn fewer_than_promised_is_an_error() {
-    let site = Site::default()
-        .turtle(AT, ":a a dcat:Dataset . <> a hydra:PagedCollection ; hydra:totalItems \"5\" .");
-    let error = site.harvest(AT).unwrap_err();
-    assert_eq!(error.to_string(), format!("{AT} reports 5 entries but returned 1"));
+    let site = Site::default().turtle(
+        CATALOGUE,
+        ":a a dcat:Dataset . <> a hydra:PagedCollection ; hydra:totalItems \"5\" .",
+    );
+    let error = site.harvest(CATALOGUE).unwrap_err();
+    assert_eq!(error.to_string(), format!("{CATALOGUE} reports 5 entries but returned 1"));
     assert!(error.may_pass());
 }
 
 #[test]
 fn a_page_that_is_missing_is_an_error() {
-    let site = Site::default().turtle(AT, ":a a dcat:Dataset . <> hydra:next <?page=2> .");
-    let error = site.harvest(AT).unwrap_err();
-    assert_eq!(error.to_string(), format!("{AT}?page=2 returned HTTP 404"));
+    let site = Site::default().turtle(CATALOGUE, ":a a dcat:Dataset . <> hydra:next <?page=2> .");
+    let error = site.harvest(CATALOGUE).unwrap_err();
+    assert_eq!(error.to_string(), format!("{CATALOGUE}?page=2 returned HTTP 404"));
     assert!(!error.may_pass());
 }
 
 #[test]
-fn a_catalogue_that_changes_meanwhile_is_read_again() {
-    let first = |total: u32| {
-        format!(":a a dcat:Dataset . <> hydra:totalItems {total} ; hydra:next <?page=2> .")
-    };
-    let second = ":b a dcat:Dataset . <> hydra:totalItems 2 .";
-
-    // The total changes between the pages of the first attempt, so both pages are fetched twice.
+fn a_catalogue_that_changes_between_pages_is_read_again() {
+    let first_page = ":a a dcat:Dataset . <> hydra:totalItems 1 ; hydra:next <?page=2> .";
+    let first_page_later = ":a a dcat:Dataset . <> hydra:totalItems 2 ; hydra:next <?page=2> .";
     let site = Site::default()
-        .turtle(AT, &first(1))
-        .turtle(AT, &first(2))
-        .turtle(&format!("{AT}?page=2"), second);
-    assert_eq!(site.harvest(AT).unwrap().documents, 4);
+        .turtle(CATALOGUE, first_page)
+        .turtle(CATALOGUE, first_page_later)
+        .turtle(&page_url(2), ":b a dcat:Dataset . <> hydra:totalItems 2 .");
 
-    // Here the totals never agree.
-    let site = Site::default().turtle(AT, &first(1)).turtle(&format!("{AT}?page=2"), second);
-    assert!(matches!(site.harvest(AT), Err(HarvestError::Changing { .. })));
+    let harvest = site.harvest(CATALOGUE).unwrap();
+
+    assert_eq!(harvest.documents, 4, "both pages are fetched twice");
+}
+
+#[test]
+fn pages_whose_totals_never_agree_are_an_error() {
+    let site = Site::default()
+        .turtle(CATALOGUE, ":a a dcat:Dataset . <> hydra:totalItems 1 ; hydra:next <?page=2> .")
+        .turtle(&page_url(2), ":b a dcat:Dataset . <> hydra:totalItems 2 .");
+
+    let error = site.harvest(CATALOGUE).unwrap_err();
+
+    assert!(matches!(error, HarvestError::Changing { .. }), "{error}");
 }
 
 // Other forms.
 
 #[test]
 fn a_data_json_is_harvested() {
-    let body = "{\"dataset\": [{\"identifier\": \"a\", \"title\": \"A\"}]}";
-    let read = Site::default().page(AT, "application/json", body).harvest(AT).unwrap();
-    assert_eq!((read.imported.format, read.imported.entries.len()), (Form::DcatUs, 2));
-    assert!(iris(&read).contains(&AT), "the catalogue is known by its address");
+    let body = r#"{"dataset": [{"identifier": "a", "title": "A"}]}"#;
+    let site = Site::default().page(CATALOGUE, "application/json", body);
+
+    let harvest = site.harvest(CATALOGUE).unwrap();
+
+    assert_eq!(harvest.imported.format, Form::DcatUs);
+    assert_eq!(harvest.imported.entries.len(), 2, "the dataset and the catalogue");
+    assert!(iris(&harvest).contains(&CATALOGUE), "the catalogue is known by its address");
 }
 
-#[test]
-fn all_pages_of_a_feed_are_read() {
-    use crate::import::reader::tests::{FEED_PREFIXES, activity};
-    let link = |pages: &[u32]| -> String {
+impl Site {
+    /// Serves a feed page with one activity, and with links to the pages with these numbers.
+    fn feed_page(self, address: &str, activity: &str, linked_pages: &[u32]) -> Self {
         let link = |page: &u32| {
             format!(
                 "<> tree:relation [ a tree:GreaterThanRelation ; tree:node <http://hub/catalogue?page={page}> ] .\n"
             )
         };
-        pages.iter().map(link).collect()
-    };
-    let page = |links: &[u32], activity: String| {
-        format!(
-            "{FEED_PREFIXES}<#feed> a ldes:EventStream ; tree:view <{AT}> .\n{}{activity}",
-            link(links)
-        )
-    };
-    let created = |name: &str, title: &str| {
-        activity(
-            &format!(":{name}1"),
-            "Create",
-            &format!(":{name}"),
-            1,
-            &format!(":{name} a dcat:Dataset ; dct:title \"{title}\" ."),
-        )
-    };
-
-    // Page 2 deletes `:a`, and the pages link to each other in a cycle.
-    let site = Site::default()
-        .page(AT, "application/trig", &page(&[2, 3], created("a", "A")))
-        .page(
-            &format!("{AT}?page=2"),
-            "application/trig",
-            &page(&[1, 3], activity(":a2", "Delete", ":a", 2, "")),
-        )
-        .page(&format!("{AT}?page=3"), "application/trig", &page(&[], created("b", "B")))
-        .page(&format!("{AT}?page=1"), "application/trig", &page(&[2], created("c", "C")));
-    let read = site.harvest(AT).unwrap();
-    assert_eq!(iris(&read), ["https://example.org/b", "https://example.org/c"]);
-    assert_eq!((read.documents, read.imported.format), (4, Form::Feed));
-
-    // A linked page that is missing fails the harvest.
-    let site = Site::default().page(AT, "application/trig", &page(&[2], created("a", "A")));
-    assert!(matches!(site.harvest(AT), Err(HarvestError::Fetch(_))));
+        let links: String = linked_pages.iter().map(link).collect();
+        let stream = format!("<#feed> a ldes:EventStream ; tree:view <{CATALOGUE}> .\n");
+        self.page(address, "application/trig", &[FEED_PREFIXES, &stream, &links, activity].concat())
+    }
 }
 
+#[test]
+fn all_pages_of_a_feed_are_read_although_their_links_form_a_cycle() {
+    let create_a = create(":a", "2024-05-01", "a dcat:Dataset ; dct:title \"A\"");
+    let create_b = create(":b", "2024-05-01", "a dcat:Dataset ; dct:title \"B\"");
+    let create_c = create(":c", "2024-05-01", "a dcat:Dataset ; dct:title \"C\"");
+    let delete_a = delete(":a", "2024-05-02");
+    // The last argument lists the pages that each one links to.
+    let site = Site::default()
+        .feed_page(CATALOGUE, &create_a, &[2, 3])
+        .feed_page(&page_url(1), &create_c, &[2])
+        .feed_page(&page_url(2), &delete_a, &[1, 3])
+        .feed_page(&page_url(3), &create_b, &[]);
+
+    let harvest = site.harvest(CATALOGUE).unwrap();
+
+    assert_eq!(iris(&harvest), ["https://example.org/b", "https://example.org/c"]);
+    assert_eq!(harvest.documents, 4);
+    assert_eq!(harvest.imported.format, Form::Feed);
+}
+
+#[test]
+fn a_missing_page_of_a_feed_fails_the_harvest() {
+    let missing_page = 2;
+    let activity = create(":a", "2024-05-01", "a dcat:Dataset ; dct:title \"A\"");
+    let site = Site::default().feed_page(CATALOGUE, &activity, &[missing_page]);
+
+    let error = site.harvest(CATALOGUE).unwrap_err();
+
+    assert!(matches!(error, HarvestError::Fetch(_)), "{error}");
+}
+
+const CKAN_ROOT: &str = "https://ckan.example.org/";
+
 /// Returns a CKAN site that reports `count` packages and returns `pages` from its search.
-fn ckan(count: u32, pages: &[&[u32]]) -> Site {
+fn ckan_site(count: u32, pages: &[&[u32]]) -> Site {
     let package = |id: &u32| format!("{{\"id\": \"p{id}\", \"title\": \"P{id}\"}}");
     let answer =
         |result: &str| format!("{{\"help\": \"\", \"success\": true, \"result\": {result}}}");
     let action = "https://ckan.example.org/api/3/action/";
     let status = answer("{\"site_title\": \"Exempelby\", \"ckan_version\": \"2.11.5\"}");
     let mut site = Site::default()
-        .page("https://ckan.example.org/", "text/html", "<!DOCTYPE html><html></html>")
+        .page(CKAN_ROOT, "text/html", "<!DOCTYPE html><html></html>")
         .page(&format!("{action}status_show"), "application/json", &status);
     let mut start = 0;
     for ids in pages {
@@ -359,39 +426,67 @@ fn ckan(count: u32, pages: &[&[u32]]) -> Site {
 }
 
 #[test]
-fn a_ckan_site_is_recognised_and_read_to_its_end() {
-    for address in
-        ["https://ckan.example.org/", "https://ckan.example.org/api/3/action/package_list"]
-    {
-        let read = ckan(3, &[&[1, 2], &[2, 3], &[]]).harvest(address).unwrap();
-        let expected = ["", "/dataset/p1", "/dataset/p2", "/dataset/p3"];
-        assert_eq!(iris(&read), expected.map(|path| format!("https://ckan.example.org{path}")));
-        assert_eq!(read.imported.format, Form::Ckan);
+fn a_ckan_site_is_read_to_its_end_from_its_root_or_its_api() {
+    let package_count = 3;
+    let package_ids_by_page: &[&[u32]] = &[&[1, 2], &[2, 3], &[]];
+    let expected = ["", "/dataset/p1", "/dataset/p2", "/dataset/p3"]
+        .map(|path| format!("https://ckan.example.org{path}"));
+
+    for address in [CKAN_ROOT, "https://ckan.example.org/api/3/action/package_list"] {
+        let harvest = ckan_site(package_count, package_ids_by_page).harvest(address).unwrap();
+
+        assert_eq!(iris(&harvest), expected);
+        assert_eq!(harvest.imported.format, Form::Ckan);
     }
 }
 
 #[test]
-fn half_a_ckan_site_is_an_error() {
-    let harvest = |site: Site| site.harvest("https://ckan.example.org/").unwrap_err();
-    let half = harvest(ckan(5, &[&[1, 2], &[]]));
-    assert!(matches!(half, HarvestError::Half { came: 2, total: 5, .. }), "{half}");
+fn a_ckan_site_with_fewer_packages_than_it_counts_is_an_error() {
+    let package_count = 5;
+    let site = ckan_site(package_count, &[&[1, 2], &[]]);
 
-    let again = harvest(ckan(4, &[&[1, 2], &[1, 2]]));
-    assert!(again.to_string().contains("its paging does not work"), "{again}");
+    let error = site.harvest(CKAN_ROOT).unwrap_err();
 
-    // The second page should begin with package 2, so the list has shifted between the requests.
-    for shifted in [&[1, 2, 3], &[3, 4, 5]] {
-        let moving = harvest(ckan(4, &[&[1, 2], shifted]));
-        assert!(matches!(moving, HarvestError::Changing { .. }), "{moving}");
+    assert!(matches!(error, HarvestError::Half { came: 2, total: 5, .. }), "{error}");
+}
+
+#[test]
+fn a_ckan_site_that_repeats_a_page_is_an_error() {
+    let package_count = 4;
+    let site = ckan_site(package_count, &[&[1, 2], &[1, 2]]);
+
+    let error = site.harvest(CKAN_ROOT).unwrap_err();
+
+    assert!(error.to_string().contains("its paging does not work"), "{error}");
+}
+
+#[test]
+fn a_ckan_list_that_shifts_between_pages_is_an_error() {
+    let package_count = 4;
+    let first_page = &[1, 2];
+    // Pages overlap by one package, so the second should begin with package 2.
+    for second_page in [&[1, 2, 3], &[3, 4, 5]] {
+        let site = ckan_site(package_count, &[first_page, second_page]);
+
+        let error = site.harvest(CKAN_ROOT).unwrap_err();
+
+        assert!(matches!(error, HarvestError::Changing { .. }), "{error}");
     }
+}
 
-    let missing = harvest(ckan(4, &[&[1, 2]]));
-    assert_ne!(missing.to_string(), "");
+#[test]
+fn a_ckan_site_without_its_second_page_is_an_error() {
+    let package_count = 4;
+    let site = ckan_site(package_count, &[&[1, 2]]);
+
+    let error = site.harvest(CKAN_ROOT).unwrap_err();
+
+    assert_ne!(error.to_string(), "");
 }
 
 #[test]
 fn a_web_page_is_reported_as_html() {
-    let site = Site::default().page(AT, "text/html", "<!DOCTYPE html><html></html>");
-    let error = site.harvest(AT).unwrap_err();
+    let site = Site::default().page(CATALOGUE, "text/html", "<!DOCTYPE html><html></html>");
+    let error = site.harvest(CATALOGUE).unwrap_err();
     assert!(error.to_string().contains("this is an HTML page"), "{error}");
 }

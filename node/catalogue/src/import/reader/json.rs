@@ -407,54 +407,79 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_keep_their_lines_and_spelling() {
-        let text = "{\n \"a\": [1.50, null,\n true], \"b\": {\"c\":\n \"\\u00e5\\n\"}}";
+    fn values_keep_their_spelling() {
+        let text = r#"{ "a": [1.50, null, true], "b": {"c": "\u00e5\n"}}"#;
+
         let value = parse(text.as_bytes(), &mut Vec::new()).unwrap();
-        assert_eq!(value.to_string(), "{\"a\":[1.50,null,true],\"b\":{\"c\":\"å\\n\"}}");
-        let lines = |name: &str| value.get(name).unwrap().line;
-        assert_eq!((value.line, lines("a"), lines("b")), (1, 2, 3));
-        assert_eq!(value.get("b").unwrap().get("c").unwrap().line, 4);
+
+        assert_eq!(value.to_string(), r#"{"a":[1.50,null,true],"b":{"c":"å\n"}}"#);
+    }
+
+    #[test]
+    fn values_know_the_line_where_they_start() {
+        let text = r#"{
+            "a": [1.50, null,
+            true], "b": {"c":
+            "x"}}"#;
+
+        let root = parse(text.as_bytes(), &mut Vec::new()).unwrap();
+
+        assert_eq!(root.line, 1);
+        assert_eq!(root.get("a").unwrap().line, 2);
+        assert_eq!(root.get("b").unwrap().line, 3);
+        assert_eq!(root.get("b").unwrap().get("c").unwrap().line, 4);
     }
 
     #[test]
     fn invalid_json_is_reported_with_its_line() {
         for (text, line) in [("{\"a\":\n1,,}", 2), ("{}\n{}", 2), ("{\n\"a\": ", 2), ("{", 1)] {
-            assert_eq!(
-                parse(text.as_bytes(), &mut Vec::new()).unwrap_err().line,
-                Some(line),
-                "{text}"
-            );
+            let error = parse(text.as_bytes(), &mut Vec::new()).unwrap_err();
+            assert_eq!(error.line, Some(line), "{text}");
         }
-        let deep = "[".repeat(5_000);
-        assert!(parse(deep.as_bytes(), &mut Vec::new()).unwrap_err().message.contains("nested"));
     }
 
     #[test]
-    fn formats_are_detected_by_top_level_keys() {
-        let cases = [
-            ("{\"dataset\": []}", Shape::DcatUs),
-            (
-                "{\"@context\": \"https://project-open-data.cio.gov/v1.1/schema/catalog.jsonld\", \
-                 \"dataset\": []}",
-                Shape::DcatUs,
-            ),
-            (
-                "{\"@context\": {\"dataset\": \"http://www.w3.org/ns/dcat#dataset\"}, \"dataset\": []}",
-                Shape::Other,
-            ),
-            ("{\"help\": \"x\", \"success\": true, \"result\": {\"dataset\": []}}", Shape::Ckan),
-            ("{\"@type\": \"Catalog\", \"service\": []}", Shape::DcatUs),
-            ("{\"service\": []}", Shape::Other),
-            ("{\"x\": {\"dataset\": []}}", Shape::Other),
-            ("[]", Shape::Other),
-            ("[{\"title\": \"a\", \"identifier\": \"b\"}]", Shape::DcatUs),
-            ("[{\"title\": \"a\", \"identifier\": \"b\", \"resources\": []}]", Shape::Ckan),
-            ("{\"name\": \"a\", \"resources\": [{\"path\": \"a.csv\"}]}", Shape::Other),
-            ("[{\"id\": 1, \"notes\": \"a\"}]", Shape::Other),
-            ("[{\"@id\": \"urn:a\", \"urn:title\": []}]", Shape::Other),
-        ];
-        for (text, form) in cases {
-            assert_eq!(shape(text.as_bytes()), form, "{text}");
+    fn deeply_nested_json_is_refused() {
+        let error = parse("[".repeat(5_000).as_bytes(), &mut Vec::new()).unwrap_err();
+
+        assert!(error.message.contains("nested"), "{}", error.message);
+    }
+
+    #[test]
+    fn a_data_json_is_detected_by_its_top_level_keys() {
+        for text in [
+            r#"{"dataset": []}"#,
+            r#"{"@context": "https://project-open-data.cio.gov/v1.1/schema/catalog.jsonld",
+                "dataset": []}"#,
+            r#"{"@type": "Catalog", "service": []}"#,
+            r#"[{"title": "a", "identifier": "b"}]"#,
+        ] {
+            assert_eq!(shape(text.as_bytes()), Shape::DcatUs, "{text}");
+        }
+    }
+
+    #[test]
+    fn ckan_is_detected_by_its_top_level_keys() {
+        for text in [
+            r#"{"help": "x", "success": true, "result": {"dataset": []}}"#,
+            r#"[{"title": "a", "identifier": "b", "resources": []}]"#,
+        ] {
+            assert_eq!(shape(text.as_bytes()), Shape::Ckan, "{text}");
+        }
+    }
+
+    #[test]
+    fn similar_json_is_not_taken_for_a_known_format() {
+        for text in [
+            r#"{"@context": {"dataset": "http://www.w3.org/ns/dcat#dataset"}, "dataset": []}"#,
+            r#"{"service": []}"#,
+            r#"{"x": {"dataset": []}}"#,
+            "[]",
+            r#"{"name": "a", "resources": [{"path": "a.csv"}]}"#,
+            r#"[{"id": 1, "notes": "a"}]"#,
+            r#"[{"@id": "urn:a", "urn:title": []}]"#,
+        ] {
+            assert_eq!(shape(text.as_bytes()), Shape::Other, "{text}");
         }
     }
 }

@@ -8,19 +8,34 @@ use dela_protocol::id::AgencyId;
 use crate::import::{Form, ImportError, ImportOptions, Imported, read};
 use crate::rdf::Remark;
 
-fn import(text: &str, form: Option<Form>) -> Result<Imported, ImportError> {
-    let options = ImportOptions { format: form, ..ImportOptions::default() };
-    read(text.as_bytes(), &options, &AgencyId::of_inception(b"a fictional agency"))
+fn import(text: &str) -> Result<Imported, ImportError> {
+    import_with(text, &ImportOptions::default())
 }
 
-/// Returns the entities by title.
-fn resources(imported: &Imported) -> BTreeMap<String, Resource> {
+fn import_as_ckan(text: &str) -> Imported {
+    let options = ImportOptions { format: Some(Form::Ckan), ..ImportOptions::default() };
+    import_with(text, &options).unwrap()
+}
+
+fn import_with(text: &str, options: &ImportOptions) -> Result<Imported, ImportError> {
+    read(text.as_bytes(), options, &AgencyId::of_inception(b"a fictional agency"))
+}
+
+fn sorted_titles(imported: &Imported) -> Vec<String> {
+    resources_by_title(imported).into_keys().collect()
+}
+
+fn resource_titled(imported: &Imported, title: &str) -> Resource {
+    resources_by_title(imported).remove(title).unwrap()
+}
+
+fn resources_by_title(imported: &Imported) -> BTreeMap<String, Resource> {
     let resources = imported.entries.iter().map(|entry| Resource::of(&entry.description));
     resources.map(|one| (one.title_in(&["en"]).unwrap_or("-").to_owned(), one)).collect()
 }
 
 /// Returns the objects of every property whose IRI ends in `property`.
-fn objects<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
+fn property_values<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
     let entries = imported.entries.iter();
     let triples = entries.flat_map(|entry| entry.description.triples());
     triples
@@ -29,7 +44,7 @@ fn objects<'a>(imported: &'a Imported, property: &str) -> Vec<&'a str> {
         .collect()
 }
 
-fn found<'a>(imported: &'a Imported, rule: &str) -> Vec<&'a Remark> {
+fn warnings_of_rule<'a>(imported: &'a Imported, rule: &str) -> Vec<&'a Remark> {
     imported.warnings.iter().filter(|remark| remark.rule() == rule).collect()
 }
 
@@ -71,14 +86,18 @@ const DATA_JSON: &str = r#"{
 }"#;
 
 #[test]
-fn a_data_json_is_read_as_dcat() {
-    let imported = import(DATA_JSON, None).unwrap();
-    // The entries are the catalogue and three datasets. The empty object is left out.
-    assert_eq!((imported.format, imported.entries.len()), (Form::DcatUs, 4));
+fn a_data_json_gives_an_entry_for_each_dataset_that_is_not_empty() {
+    let imported = import(DATA_JSON).unwrap();
+
+    assert_eq!(imported.format, Form::DcatUs);
+    assert_eq!(imported.entries.len(), 4, "the catalogue and three of the four datasets");
     assert_eq!(imported.not_carried.triples, 0);
-    let resources = resources(&imported);
-    let gauges = &resources["Gauges"];
-    assert!(gauges.iri.starts_with("urn:dela:"));
+}
+
+#[test]
+fn the_fields_of_a_data_json_become_dcat_properties() {
+    let gauges = resource_titled(&import(DATA_JSON).unwrap(), "Gauges");
+
     assert_eq!(gauges.identifier, ["gauges-1"]);
     assert_eq!(gauges.publisher[0].name[0].text, "Bureau of Water");
     assert_eq!(gauges.contact_point[0].email, ["jo@example.org"]);
@@ -86,60 +105,92 @@ fn a_data_json_is_read_as_dcat() {
     assert_eq!(gauges.distribution[0].format, ["CSV"]);
     assert!(gauges.distribution[0].media_type[0].ends_with("media-types/text/csv"));
     assert!(gauges.access_rights[0].ends_with("access-right/RESTRICTED"));
-    assert_eq!(resources["Named"].iri, "https://example.org/c");
-    assert_eq!(resources["Named"].spatial, ["Exampleland"]);
+}
 
-    // Fields without a DCAT term keep their own names.
-    assert_eq!(objects(&imported, "schema#accessLevel"), ["restricted public"]);
-    assert_eq!(objects(&imported, "schema#bureauCode"), ["018:10"]);
-    assert_eq!(objects(&imported, "schema#dataQuality"), ["true"]);
-    assert_eq!(objects(&imported, "schema#ourOwn"), ["{\"a\":[1,\"b\"]}"]);
-    assert!(objects(&imported, "#bbox")[0].starts_with("POLYGON((-83.7 42.2,"));
-    // A collection is referred to by the IRI it got.
-    assert!(objects(&imported, "/isPartOf").contains(&resources["707"].iri.as_str()));
+#[test]
+fn only_a_dataset_without_an_id_gets_a_generated_iri() {
+    let imported = import(DATA_JSON).unwrap();
+
+    assert!(resource_titled(&imported, "Gauges").iri.starts_with("urn:dela:"));
+    assert_eq!(resource_titled(&imported, "Named").iri, "https://example.org/c");
+}
+
+#[test]
+fn a_place_in_a_data_json_is_a_name_or_a_box() {
+    let imported = import(DATA_JSON).unwrap();
+
+    assert_eq!(resource_titled(&imported, "Named").spatial, ["Exampleland"]);
+    assert!(property_values(&imported, "#bbox")[0].starts_with("POLYGON((-83.7 42.2,"));
+}
+
+#[test]
+fn fields_without_a_dcat_term_keep_their_own_names() {
+    let imported = import(DATA_JSON).unwrap();
+
+    assert_eq!(property_values(&imported, "schema#accessLevel"), ["restricted public"]);
+    assert_eq!(property_values(&imported, "schema#bureauCode"), ["018:10"]);
+    assert_eq!(property_values(&imported, "schema#dataQuality"), ["true"]);
+    assert_eq!(property_values(&imported, "schema#ourOwn"), ["{\"a\":[1,\"b\"]}"]);
+}
+
+#[test]
+fn a_collection_is_referred_to_by_its_generated_iri() {
+    let imported = import(DATA_JSON).unwrap();
+
+    let collection = resource_titled(&imported, "707");
+    assert!(property_values(&imported, "/isPartOf").contains(&collection.iri.as_str()));
 }
 
 #[test]
 fn bad_values_in_a_data_json_are_named_by_path_and_line() {
-    let imported = import(DATA_JSON, None).unwrap();
-    let places = |rule: &str| -> Vec<(String, Option<u64>)> {
-        found(&imported, rule).iter().map(|one| (one.subject.clone(), one.line)).collect()
-    };
-    let place = |path: &str, line| vec![(path.to_owned(), Some(line))];
+    let imported = import(DATA_JSON).unwrap();
 
-    // The line numbers count from the start of `DATA_JSON`.
-    assert_eq!(places("json-value"), place("$.dataset[1].title", 27));
-    assert_eq!(places("json-null"), place("$.dataset[1].spatial", 29));
-    assert_eq!(places("json-part-of"), place("$.dataset[1].isPartOf", 30));
-    assert_eq!(places("json-temporal"), place("$.dataset[1].temporal", 31));
-    assert_eq!(places("json-dataset"), place("$.dataset[2]", 33));
-    assert_eq!(places("json-identifier"), place("$.dataset[3]", 34));
-    assert!(found(&imported, "entity-iri").len() <= 1, "only the catalogue has no identifier");
+    for (rule, path, line) in [
+        ("json-value", "$.dataset[1].title", 27),
+        ("json-null", "$.dataset[1].spatial", 29),
+        ("json-part-of", "$.dataset[1].isPartOf", 30),
+        ("json-temporal", "$.dataset[1].temporal", 31),
+        ("json-dataset", "$.dataset[2]", 33),
+        ("json-identifier", "$.dataset[3]", 34),
+    ] {
+        let warnings = warnings_of_rule(&imported, rule);
+        assert_eq!(warnings.len(), 1, "{rule}");
+        assert_eq!(warnings[0].subject, path);
+        assert_eq!(warnings[0].line, Some(line), "{rule}");
+    }
 }
 
 #[test]
-fn a_data_json_is_the_same_again_when_its_datasets_are_moved() {
-    let mut value: serde_json::Value = serde_json::from_str(DATA_JSON).unwrap();
-    value["dataset"].as_array_mut().unwrap().reverse();
-    let [one, other] =
-        [DATA_JSON.to_owned(), value.to_string()].map(|text| import(&text, None).unwrap().entries);
-    assert_eq!(one, other);
+fn an_iri_made_from_an_identifier_gives_no_warning() {
+    let imported = import(DATA_JSON).unwrap();
+
+    let warnings = warnings_of_rule(&imported, "entity-iri");
+    assert!(warnings.len() <= 1, "only the catalogue has no identifier");
+}
+
+#[test]
+fn the_order_of_the_datasets_in_a_data_json_does_not_matter() {
+    let mut reversed: serde_json::Value = serde_json::from_str(DATA_JSON).unwrap();
+    reversed["dataset"].as_array_mut().unwrap().reverse();
+
+    assert_eq!(import(&reversed.to_string()).unwrap().entries, import(DATA_JSON).unwrap().entries);
 }
 
 #[test]
 fn one_dataset_more_changes_no_other() {
-    let mut value: serde_json::Value = serde_json::from_str(DATA_JSON).unwrap();
-    let more = serde_json::json!({"title": "More", "identifier": "more"});
-    value["dataset"].as_array_mut().unwrap().push(more);
-    let one = import(DATA_JSON, None).unwrap().entries;
-    let more = import(&value.to_string(), None).unwrap().entries;
-    assert_eq!(more.len(), one.len() + 1);
-    assert!(one.iter().all(|entry| more.contains(entry)));
+    let new_dataset = serde_json::json!({"title": "More", "identifier": "more"});
+    let mut extended: serde_json::Value = serde_json::from_str(DATA_JSON).unwrap();
+    extended["dataset"].as_array_mut().unwrap().push(new_dataset);
+
+    let before = import(DATA_JSON).unwrap().entries;
+    let after = import(&extended.to_string()).unwrap().entries;
+
+    assert_eq!(after.len(), before.len() + 1);
+    assert!(before.iter().all(|entry| after.contains(entry)));
 }
 
-#[test]
-fn version_3_of_a_data_json_is_read_with_all_that_it_nests() {
-    let text = r#"{
+/// A catalogue with a dataset, a service, a series and an inner catalogue.
+const DATA_JSON_V3: &str = r#"{
   "@context": "https://resources.data.gov/dcat-us/3.0.0/schema", "@type": "Catalog",
   "title": "Outer", "publisher": {"@type": "Organization", "name": "Bureau"},
   "dataset": [{"@type": "Dataset", "identifier": "ds-1", "title": "Gauges",
@@ -158,33 +209,66 @@ fn version_3_of_a_data_json_is_read_with_all_that_it_nests() {
     {"identifier": "ds-1", "title": "Another"}]}]
 }"#;
 
-    let imported = import(text, None).unwrap();
-    let resources = resources(&imported);
-    let titles: Vec<&str> = resources.keys().map(String::as_str).collect();
-    assert_eq!(titles, ["2001", "API", "Another", "Gauges", "Inner", "Inside", "Outer", "Years"]);
-    let gauges = &resources["Gauges"];
-    assert_eq!(gauges.contact_point[0].email, ["jo@example.org"]);
-    assert!(gauges.distribution[0].media_type[0].ends_with("media-types/text/csv"));
-    assert_eq!(resources["Outer"].publisher[0].name[0].text, "Bureau");
-    assert_eq!(resources["Inside"].identifier, ["ds-2"]);
-    assert_eq!(objects(&imported, "#servesDataset"), [gauges.iri.as_str()]);
-    assert!(objects(&imported, "#seriesMember").contains(&resources["2001"].iri.as_str()));
-    assert_eq!(objects(&imported, "locn#geometry"), ["POINT(1 2)"]);
-    assert_eq!(objects(&imported, "dcat-us#identifierNote").len(), 0);
-    assert_eq!(objects(&imported, "dcat-us#a"), ["1"]);
-    assert_eq!(found(&imported, "json-same-iri")[0].subject, "$.catalog[0].dataset[2]");
-    assert_eq!(found(&imported, "json-dataset")[0].subject, "$.catalog[0].dataset[1]");
+#[test]
+fn everything_nested_in_a_version_3_data_json_becomes_an_entry() {
+    let imported = import(DATA_JSON_V3).unwrap();
+
+    let expected = ["2001", "API", "Another", "Gauges", "Inner", "Inside", "Outer", "Years"];
+    assert_eq!(sorted_titles(&imported), expected);
     assert_eq!(imported.not_carried.triples, 0);
 }
 
 #[test]
-fn half_a_character_costs_one_character_and_no_catalogue() {
-    // The escape is one half of a UTF-16 surrogate pair.
+fn the_fields_of_a_version_3_data_json_become_dcat_properties() {
+    let imported = import(DATA_JSON_V3).unwrap();
+
+    let gauges = resource_titled(&imported, "Gauges");
+    assert_eq!(gauges.contact_point[0].email, ["jo@example.org"]);
+    assert!(gauges.distribution[0].media_type[0].ends_with("media-types/text/csv"));
+    assert_eq!(resource_titled(&imported, "Outer").publisher[0].name[0].text, "Bureau");
+    assert_eq!(resource_titled(&imported, "Inside").identifier, ["ds-2"]);
+    assert_eq!(property_values(&imported, "locn#geometry"), ["POINT(1 2)"]);
+}
+
+#[test]
+fn references_by_identifier_in_a_version_3_data_json_become_iris() {
+    let imported = import(DATA_JSON_V3).unwrap();
+
+    let served_dataset = resource_titled(&imported, "Gauges");
+    let series_member = resource_titled(&imported, "2001");
+    assert_eq!(property_values(&imported, "#servesDataset"), [served_dataset.iri]);
+    assert!(property_values(&imported, "#seriesMember").contains(&series_member.iri.as_str()));
+}
+
+#[test]
+fn an_unknown_object_in_a_version_3_data_json_keeps_its_fields() {
+    // A dataset has `"identifierNote": {"a": 1}`.
+    let imported = import(DATA_JSON_V3).unwrap();
+
+    assert!(property_values(&imported, "dcat-us#identifierNote").is_empty());
+    assert_eq!(property_values(&imported, "dcat-us#a"), ["1"]);
+}
+
+#[test]
+fn a_warning_in_an_inner_catalogue_has_its_whole_path() {
+    let imported = import(DATA_JSON_V3).unwrap();
+
+    assert_eq!(warnings_of_rule(&imported, "json-same-iri")[0].subject, "$.catalog[0].dataset[2]");
+    assert_eq!(warnings_of_rule(&imported, "json-dataset")[0].subject, "$.catalog[0].dataset[1]");
+}
+
+#[test]
+fn half_a_surrogate_pair_is_replaced_with_a_warning() {
+    let line_of_title = 7;
     let text = DATA_JSON.replace("\"Gauges\"", "\"Water\\udc92s gauges\"");
-    let imported = import(&text, None).unwrap();
-    assert!(resources(&imported).contains_key("Water\u{FFFD}s gauges"));
-    let [remark] = found(&imported, "json-escape")[..] else { panic!() };
-    assert_eq!((remark.subject.as_str(), remark.line), ("Water\\udc92s gauges", Some(7)));
+
+    let imported = import(&text).unwrap();
+
+    assert!(resources_by_title(&imported).contains_key("Water\u{FFFD}s gauges"));
+    let warnings = warnings_of_rule(&imported, "json-escape");
+    assert_eq!(warnings.len(), 1);
+    assert_eq!(warnings[0].subject, "Water\\udc92s gauges");
+    assert_eq!(warnings[0].line, Some(line_of_title));
 }
 
 pub(in crate::import) const PACKAGE: &str = r#"{
@@ -209,16 +293,27 @@ pub(in crate::import) const PACKAGE: &str = r#"{
   ]
 }"#;
 
-#[test]
-fn packages_of_ckan_are_read_as_dcat() {
-    let answer =
+/// Imports `PACKAGE` from a search response, whose format is detected, and as a bare package.
+fn ckan_package_imported_both_ways() -> [Imported; 2] {
+    let search_response =
         format!("{{\"success\": true, \"result\": {{\"count\": 1, \"results\": [{PACKAGE}]}}}}");
-    for (text, form) in [(answer.as_str(), None), (PACKAGE, Some(Form::Ckan))] {
-        let imported = import(text, form).unwrap();
-        assert_eq!((imported.format, imported.entries.len()), (Form::Ckan, 1));
+    [import(&search_response).unwrap(), import_as_ckan(PACKAGE)]
+}
+
+#[test]
+fn a_ckan_package_becomes_one_entry_without_warnings() {
+    for imported in ckan_package_imported_both_ways() {
+        assert_eq!(imported.format, Form::Ckan);
+        assert_eq!(imported.entries.len(), 1);
         assert_eq!(imported.warnings, []);
-        let resources = resources(&imported);
-        let gauges = &resources["Gauges"];
+    }
+}
+
+#[test]
+fn the_fields_of_a_ckan_package_become_dcat_properties() {
+    for imported in ckan_package_imported_both_ways() {
+        let gauges = resource_titled(&imported, "Gauges");
+
         assert_eq!(gauges.identifier, ["6f1c"]);
         assert_eq!(gauges.publisher[0].name[0].text, "Bureau of Water");
         assert_eq!(gauges.contact_point[0].name, ["Jo Doe"]);
@@ -226,38 +321,55 @@ fn packages_of_ckan_are_read_as_dcat() {
         assert_eq!(gauges.modified.as_deref(), Some("2024-01-02T03:04:05.123456"));
         assert_eq!(gauges.temporal[0].start.as_deref(), Some("2020-01-01"));
         assert!(gauges.theme[0].ends_with("data-theme/ENVI"));
-        let distribution = &gauges.distribution[0];
+        assert_eq!(property_values(&imported, "locn#geometry").len(), 1);
+    }
+}
+
+#[test]
+fn a_ckan_resource_becomes_a_distribution() {
+    for imported in ckan_package_imported_both_ways() {
+        let distribution = &resource_titled(&imported, "Gauges").distribution[0];
+
         assert_eq!(distribution.access_url, ["https://example.org/g.csv"]);
         assert_eq!(distribution.license, ["http://creativecommons.org/publicdomain/zero/1.0/"]);
         assert_eq!(distribution.byte_size.as_deref(), Some("1234"));
+    }
+}
 
-        // The fields that ckanext-dcat omits: the URL slug, a second contact, the licence's id and
-        // custom fields. A resource's id is in its IRI only if the site is known.
-        let mut names = objects(&imported, "schema.org/name");
+#[test]
+fn ckan_fields_without_a_dcat_term_are_kept_by_name() {
+    for imported in ckan_package_imported_both_ways() {
+        let mut names = property_values(&imported, "schema.org/name");
         names.sort_unstable();
+
+        // `id` is the resource's, which is in its IRI only if the site is known.
         assert_eq!(names, ["author", "colour", "id", "license_id", "name", "weight"]);
-        assert_eq!(objects(&imported, "locn#geometry").len(), 1);
     }
 }
 
 #[test]
 fn a_dump_of_ckan_has_a_package_on_each_line() {
-    let line = PACKAGE.replace('\n', " ");
-    let other = line.replace("6f1c", "7a2d").replace("Gauges", "More");
-    let imported = import(&format!("{line}\n{other}\n"), Some(Form::Ckan)).unwrap();
+    let first = PACKAGE.replace('\n', " ");
+    let second = first.replace("6f1c", "7a2d").replace("Gauges", "More");
+
+    let imported = import_as_ckan(&format!("{first}\n{second}\n"));
+
     assert_eq!(imported.entries.len(), 2);
 }
 
 #[test]
-fn packages_that_share_an_address_stay_two() {
-    let one = r#"{"id": "1", "title": "A", "uri": "https://example.org/a"}"#;
-    let other = one.replace("\"1\"", "\"2\"").replace("\"A\"", "\"B\"");
-    let imported = import(&format!("[{one}, {one}, {other}]"), Some(Form::Ckan)).unwrap();
-    let resources = resources(&imported);
-    assert_eq!(resources.keys().collect::<Vec<_>>(), ["A", "B"]);
-    assert_eq!(resources["A"].iri, "https://example.org/a");
-    assert_eq!(objects(&imported, "schema.org/value"), ["https://example.org/a"]);
-    assert_eq!(found(&imported, "json-same-iri")[0].subject, "$[2]");
+fn different_packages_that_share_a_uri_stay_apart() {
+    let imported = import_as_ckan(
+        r#"[{"id": "1", "title": "A", "uri": "https://example.org/a"},
+            {"id": "1", "title": "A", "uri": "https://example.org/a"},
+            {"id": "2", "title": "B", "uri": "https://example.org/a"}]"#,
+    );
+
+    assert_eq!(sorted_titles(&imported), ["A", "B"]);
+    assert_eq!(resource_titled(&imported, "A").iri, "https://example.org/a");
+    // B keeps the URI as a custom field.
+    assert_eq!(property_values(&imported, "schema.org/value"), ["https://example.org/a"]);
+    assert_eq!(warnings_of_rule(&imported, "json-same-iri")[0].subject, "$[2]");
 }
 
 pub(in crate::import) const FEED_PREFIXES: &str = "@prefix ldes: <https://w3id.org/ldes#> .
@@ -269,78 +381,106 @@ pub(in crate::import) const FEED_PREFIXES: &str = "@prefix ldes: <https://w3id.o
     @prefix foaf: <http://xmlns.com/foaf/0.1/> .
     @prefix : <https://example.org/> .\n";
 
-/// An activity on a day of May 2024.
-pub(in crate::import) fn activity(
-    name: &str,
-    kind: &str,
-    object: &str,
-    day: u8,
-    content: &str,
-) -> String {
-    let graph =
-        if content.is_empty() { String::new() } else { format!("\n{name} {{ {content} }}") };
+/// Returns an activity of a feed. Its graph has the `statements` about `object`, if there are any.
+fn activity(kind: &str, object: &str, date: &str, statements: Option<&str>) -> String {
+    let name = format!("{object}-{date}");
+    let graph = statements.map(|statements| format!("{name} {{ {object} {statements} . }}"));
     format!(
         "{name} a as:{kind} ; as:object {object} ;
-            as:published \"2024-05-{day:02}T00:00:00Z\"^^xsd:dateTime . {graph}\n"
+            as:published \"{date}T00:00:00Z\"^^xsd:dateTime .
+         {}\n",
+        graph.unwrap_or_default()
     )
 }
 
-#[test]
-fn a_feed_is_the_newest_of_each_entity() {
-    let feed = [
-        FEED_PREFIXES.to_owned(),
-        ":feed a ldes:EventStream ; tree:member :1, :2, :3, :4, :5, :6, :7 .\n".to_owned(),
-        // The newest activity precedes the oldest.
-        activity(
-            ":3",
-            "Update",
-            ":d",
-            3,
-            ":d a dcat:Dataset ; dct:title \"New\" ; dct:publisher :p ; dcat:distribution :f .",
-        ),
-        activity(":1", "Create", ":d", 1, ":d a dcat:Dataset ; dct:title \"Old\" ."),
-        activity(":2", "Create", ":p", 1, ":p a foaf:Agent ; foaf:name \"P\" ."),
-        activity(":4", "Create", ":f", 1, ":f a dcat:Distribution ; dcat:accessURL :u ."),
-        activity(":5", "Create", ":gone", 1, ":gone a dcat:Dataset ; dct:title \"Gone\" ."),
-        activity(":6", "Delete", ":gone", 2, ""),
-        activity(
-            ":7",
-            "Create",
-            ":c",
-            1,
-            ":c a dcat:Catalog ; dct:title \"C\" ; dcat:dataset :d .",
-        ),
-    ]
-    .concat();
-    let imported = import(&feed, None).unwrap();
-    assert_eq!(imported.format, Form::Feed);
-    let resources = resources(&imported);
-    assert_eq!(resources.keys().collect::<Vec<_>>(), ["C", "New"]);
-    let dataset = &resources["New"];
-    assert_eq!(dataset.publisher[0].name[0].text, "P");
-    assert_eq!(dataset.distribution[0].access_url, ["https://example.org/u"]);
-    assert!(!format!("{imported:?}").contains("activitystreams"));
-    assert_eq!(imported.warnings, []);
+pub(in crate::import) fn create(object: &str, date: &str, statements: &str) -> String {
+    activity("Create", object, date, Some(statements))
+}
 
-    // An entity that is updated but never created shows that the start of the feed is missing.
-    let continued = feed.replace("as:Create ; as:object :c ", "as:Update ; as:object :c ");
-    let found = import(&continued, None).unwrap().warnings;
-    assert_eq!((found.len(), found[0].rule()), (1, "feed-in-part"));
+fn update(object: &str, date: &str, statements: &str) -> String {
+    activity("Update", object, date, Some(statements))
+}
+
+pub(in crate::import) fn delete(object: &str, date: &str) -> String {
+    activity("Delete", object, date, None)
+}
+
+/// Returns a feed that does not list its members.
+fn feed_without_members(content: &str) -> String {
+    format!("{FEED_PREFIXES} :feed a ldes:EventStream .\n{content}")
+}
+
+fn feed_of(activities: &[String]) -> String {
+    let names: Vec<&str> = activities.iter().filter_map(|text| text.split(' ').next()).collect();
+    let members = format!(":feed tree:member {} .\n", names.join(", "));
+    feed_without_members(&(members + &activities.concat()))
 }
 
 #[test]
-fn an_incomplete_feed_is_refused() {
-    let stream = format!("{FEED_PREFIXES} :feed a ldes:EventStream .\n");
-    let without = activity(":1", "Create", ":d", 1, "");
-    let error = import(&format!("{stream}{without}"), None).unwrap_err().to_string();
-    assert!(error.contains("has no description of its object"), "{error}");
+fn a_feed_gives_the_newest_state_of_each_entity() {
+    let feed = feed_of(&[
+        update(":d", "2024-05-03", "a dcat:Dataset ; dct:title \"New\""),
+        create(":d", "2024-05-01", "a dcat:Dataset ; dct:title \"Old\""),
+        create(":gone", "2024-05-01", "a dcat:Dataset ; dct:title \"Gone\""),
+        delete(":gone", "2024-05-02"),
+        create(":c", "2024-05-01", "a dcat:Catalog ; dct:title \"C\" ; dcat:dataset :d"),
+    ]);
 
-    let next =
-        "<> tree:relation [ a tree:Relation ; tree:node <https://example.org/feed?page=2> ] .";
-    let whole = activity(":1", "Create", ":d", 1, ":d a dcat:Dataset .");
-    let error = import(&format!("{stream}{whole}{next}"), None).unwrap_err();
-    assert_eq!(
-        error,
-        ImportError::OnePageOfFeed { next: "https://example.org/feed?page=2".to_owned() }
-    );
+    let imported = import(&feed).unwrap();
+
+    assert_eq!(imported.format, Form::Feed);
+    assert_eq!(sorted_titles(&imported), ["C", "New"]);
+    assert!(!format!("{imported:?}").contains("activitystreams"));
+    assert_eq!(imported.warnings, []);
+}
+
+#[test]
+fn a_dataset_in_a_feed_is_joined_with_its_parts() {
+    let new_state = "a dcat:Dataset ; dct:title \"New\" ; dct:publisher :p ; dcat:distribution :f";
+    let feed = feed_of(&[
+        update(":d", "2024-05-03", new_state),
+        create(":d", "2024-05-01", "a dcat:Dataset ; dct:title \"Old\""),
+        create(":p", "2024-05-01", "a foaf:Agent ; foaf:name \"P\""),
+        create(":f", "2024-05-01", "a dcat:Distribution ; dcat:accessURL :u"),
+    ]);
+
+    let imported = import(&feed).unwrap();
+
+    let dataset = resource_titled(&imported, "New");
+    assert_eq!(dataset.publisher[0].name[0].text, "P");
+    assert_eq!(dataset.distribution[0].access_url, ["https://example.org/u"]);
+    assert_eq!(imported.warnings, []);
+}
+
+#[test]
+fn an_update_without_a_create_shows_that_the_start_of_a_feed_is_missing() {
+    let feed = feed_of(&[
+        create(":d", "2024-05-01", "a dcat:Dataset ; dct:title \"Old\""),
+        update(":c", "2024-05-01", "a dcat:Catalog ; dct:title \"C\" ; dcat:dataset :d"),
+    ]);
+
+    let warnings = import(&feed).unwrap().warnings;
+
+    assert_eq!(warnings.len(), 1);
+    assert_eq!(warnings[0].rule(), "feed-in-part");
+}
+
+#[test]
+fn a_feed_that_creates_an_entity_without_describing_it_is_refused() {
+    let feed = feed_without_members(&activity("Create", ":d", "2024-05-01", None));
+
+    let error = import(&feed).unwrap_err().to_string();
+
+    assert!(error.contains("has no description of its object"), "{error}");
+}
+
+#[test]
+fn one_page_of_a_feed_is_refused() {
+    let next = "https://example.org/feed?page=2";
+    let link = format!("<> tree:relation [ a tree:Relation ; tree:node <{next}> ] .");
+    let activity = create(":d", "2024-05-01", "a dcat:Dataset");
+
+    let error = import(&feed_without_members(&(activity + &link))).unwrap_err();
+
+    assert_eq!(error, ImportError::OnePageOfFeed { next: next.to_owned() });
 }

@@ -77,15 +77,15 @@ mod tests {
 
     #[test]
     fn only_unpaired_surrogates_are_replaced() {
-        let cases = [
+        for (json, expected) in [
             (r#"["a\udc92s"]"#, r#"["a\ufffds"]"#),
             (r#"["\ud83d\ude00 \\udc92"]"#, r#"["\ud83d\ude00 \\udc92"]"#),
             (r#"["\ud83d\ud83d\ude00"]"#, r#"["\ufffd\ud83d\ude00"]"#),
             (r#"["\ud83d"]"#, r#"["\ufffd"]"#),
             (r#"["\å\ud8"]"#, r#"["\å\ud8"]"#),
-        ];
-        for (text, whole) in cases {
-            assert_eq!(without(text, &halves(text)), whole);
+        ] {
+            let unpaired = halves(json);
+            assert_eq!(without(json, &unpaired), expected);
         }
     }
 }

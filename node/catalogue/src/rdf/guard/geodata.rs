@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_documents_of_geodata_systems_are_named() {
+    fn other_documents_of_geodata_systems_are_refused_by_name() {
         let cases = [
             ("<metadata xml:lang='sv'><Esri/></metadata>", "Esri ArcGIS"),
             ("<WMT_MS_Capabilities version='1.1.1'/>", "(WMS)"),
@@ -109,6 +109,10 @@ mod tests {
             let error = refuse(text, None).unwrap_err();
             assert!(error.message.contains(name), "{error}");
         }
+    }
+
+    #[test]
+    fn rdf_that_resembles_a_geodata_document_is_accepted() {
         assert_eq!(refuse("<Capabilities> a <Dataset> .", None), Ok(()));
         assert_eq!(refuse("<rdf:RDF><metadata/></rdf:RDF>", None), Ok(()));
     }

@@ -115,39 +115,45 @@ pub fn pxweb_config_address(table: &str) -> String {
 mod tests {
     use super::*;
 
+    const SCB_TABLE: &str = "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Tabell";
+    const SSB_TABLE: &str = "http://data.ssb.no/api/v0/no/table/07459/";
+    const OTHER_TABLE: &str = "http://a.example:81/Stat/api/v1/en/db/x/T.1.px?y";
+    const VERSION_2_TABLE: &str = "https://a.example/x/api/v2/tables/T1/metadata?lang=sv";
+
     #[test]
-    fn version_2_and_the_configuration_are_derived_from_a_table() {
-        for (table, name, config, roots) in [
-            (
-                "https://api.scb.se/OV0104/v1/doris/sv/ssd/BE/Tabell",
-                "Tabell",
-                "https://api.scb.se/OV0104/v1/doris/sv/?config",
-                &["https://statistikdatabasen.scb.se/api/v2"][..],
-            ),
-            (
-                "http://data.ssb.no/api/v0/no/table/07459/",
-                "07459",
-                "http://data.ssb.no/api/v0/no/?config",
-                &["https://data.ssb.no/api/pxwebapi/v2"],
-            ),
-            (
-                "http://a.example:81/Stat/api/v1/en/db/x/T.1.px?y",
-                "T.1",
-                "http://a.example:81/Stat/api/v1/en/?config",
-                &["http://a.example:81/api/v2", "http://a.example:81/Stat/api/v2"],
-            ),
+    fn a_table_is_named_after_the_last_segment_of_its_url() {
+        assert_eq!(PxWebRoute::of(SCB_TABLE).unwrap().table_name(), "Tabell");
+        assert_eq!(PxWebRoute::of(SSB_TABLE).unwrap().table_name(), "07459");
+        assert_eq!(PxWebRoute::of(OTHER_TABLE).unwrap().table_name(), "T.1");
+    }
+
+    #[test]
+    fn the_roots_of_version_2_are_known_or_guessed_from_an_older_table() {
+        let roots = |table| PxWebRoute::of(table).unwrap().version_2_roots();
+
+        assert_eq!(roots(SCB_TABLE), ["https://statistikdatabasen.scb.se/api/v2"]);
+        assert_eq!(roots(SSB_TABLE), ["https://data.ssb.no/api/pxwebapi/v2"]);
+        assert_eq!(
+            roots(OTHER_TABLE),
+            ["http://a.example:81/api/v2", "http://a.example:81/Stat/api/v2"]
+        );
+    }
+
+    #[test]
+    fn a_version_2_table_needs_no_route() {
+        assert_eq!(PxWebRoute::of(VERSION_2_TABLE), None);
+    }
+
+    #[test]
+    fn the_url_of_the_configuration_is_derived_from_a_table() {
+        for (table, config) in [
+            (SCB_TABLE, "https://api.scb.se/OV0104/v1/doris/sv/?config"),
+            (SSB_TABLE, "http://data.ssb.no/api/v0/no/?config"),
+            (OTHER_TABLE, "http://a.example:81/Stat/api/v1/en/?config"),
+            (VERSION_2_TABLE, "https://a.example/x/api/v2/config"),
+            ("https://a.example/T.px?x", "https://a.example/T.px?config"),
         ] {
-            let route = PxWebRoute::of(table).unwrap();
-            assert_eq!(route.table_name(), name);
-            assert_eq!(route.version_2_roots(), roots);
             assert_eq!(pxweb_config_address(table), config);
         }
-        let new = "https://a.example/x/api/v2/tables/T1/metadata?lang=sv";
-        assert_eq!(PxWebRoute::of(new), None);
-        assert_eq!(pxweb_config_address(new), "https://a.example/x/api/v2/config");
-        assert_eq!(
-            pxweb_config_address("https://a.example/T.px?x"),
-            "https://a.example/T.px?config"
-        );
     }
 }

@@ -5,14 +5,15 @@ use serde_json::{Value, json};
 use crate::check::noticed;
 use crate::fetch::{Answer, Fetch, FetchError, Request};
 use crate::import::harvest::tests::{
-    AT, Server, Site, harvest_from, import_file, iris, number, parameter, titles,
+    CATALOGUE, Server, Site, harvest_from, import_file, import_with, iris, parameter, parameter_or,
+    titles,
 };
 use crate::import::url::Url;
-use crate::import::{Form, Harvest, HarvestError, ImportError, Imported};
+use crate::import::{Form, Harvest, HarvestError, ImportError, ImportOptions, Imported};
 use crate::language::Language;
 
 const SITE: &str = "https://portal.example/data";
-const UUID: &str = "00000000-0000-4000-8000-0000000000a1";
+const GRANNBY_UUID: &str = "00000000-0000-4000-8000-0000000000a1";
 
 fn package(name: &str, organization: &str, group: &str, tag: &str) -> Value {
     json!({
@@ -23,18 +24,24 @@ fn package(name: &str, organization: &str, group: &str, tag: &str) -> Value {
 }
 
 /// Returns a public package in which `field` is set to `value`.
-fn with(name: &str, field: &str, value: Value) -> Value {
+fn package_with(name: &str, field: &str, value: Value) -> Value {
     let mut package = package(name, "provby", "water", "lakes");
     package[field] = value;
     package
 }
 
-fn response(result: &Value) -> String {
+fn ckan_response(result: &Value) -> String {
     json!({ "success": true, "result": result }).to_string()
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Filters {
+    Applied,
+    Ignored,
+}
+
 /// A shared portal that returns two packages at a time, as one with a low `rows_max` does.
-fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
+fn portal(url: Url<'_>, filters: Filters) -> Result<String, u16> {
     let packages = [
         package("baths", "provby", "water", "lakes"),
         package("ferries", "grannby", "water", "boats"),
@@ -46,9 +53,9 @@ fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
         return Ok("<!DOCTYPE html><html></html>".to_owned());
     };
     let id = parameter(url, "id");
-    Ok(response(&match action {
+    Ok(ckan_response(&match action {
         "status_show" => json!({ "site_title": "The county's portal" }),
-        "organization_show" if id.as_deref() == Some(UUID) => json!({ "name": "grannby" }),
+        "organization_show" if id.as_deref() == Some(GRANNBY_UUID) => json!({ "name": "grannby" }),
         "package_list" => packages.iter().map(|package| package["name"].clone()).collect(),
         "package_show" => {
             packages.into_iter().find(|package| package["name"] == json!(id)).ok_or(404_u16)?
@@ -57,7 +64,7 @@ fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
             let mut found = packages.to_vec();
             let clauses =
                 ["q", "fq"].map(|name| parameter(url, name).unwrap_or_default()).join(" ");
-            let applied = if applies_filters { clauses.as_str() } else { "" };
+            let applied = if filters == Filters::Applied { clauses.as_str() } else { "" };
             for clause in applied.split_whitespace() {
                 let (field, value) = clause.split_once(':').unwrap_or(("name", clause));
                 let pointer = match field {
@@ -70,7 +77,7 @@ fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
                 };
                 found.retain(|one| one.pointer(pointer).unwrap() == value.trim_matches('"'));
             }
-            let page: Vec<_> = found.iter().skip(number(url, "start", 0)).take(2).collect();
+            let page: Vec<_> = found.iter().skip(parameter_or(url, "start", 0)).take(2).collect();
             json!({ "count": found.len(), "results": page })
         }
         _ => return Err(404),
@@ -78,42 +85,75 @@ fn portal(url: Url<'_>, applies_filters: bool) -> Result<String, u16> {
 }
 
 fn harvest_portal(path: &str) -> Result<Harvest, HarvestError> {
-    harvest_from(&Server(|url: Url<'_>| portal(url, true)), &format!("{SITE}{path}"))
+    harvest_from(&Server(|url: Url<'_>| portal(url, Filters::Applied)), &format!("{SITE}{path}"))
+}
+
+const ALL_DATASETS: &str = "baths ferries schools wells";
+const DATASETS_OF_PROVBY: &str = "baths schools wells";
+const DATASETS_OF_GRANNBY: &str = "ferries";
+
+/// Asserts which datasets a path on the portal gives, and that the catalogue is the portal itself.
+#[track_caller]
+fn assert_harvests(path: &str, expected_titles: &str) {
+    let harvest = harvest_portal(path).unwrap_or_else(|error| panic!("{path}: {error}"));
+    assert_eq!(titles(&harvest.imported).join(" "), expected_titles, "{path}");
+    assert!(iris(&harvest).contains(&SITE), "{path}");
 }
 
 #[test]
-fn filters_in_a_url_are_passed_on() {
-    // Of the four packages in `portal`, only "ferries" belongs to another organisation, "grannby".
-    let all = "baths ferries schools wells";
-    let provby = "baths schools wells";
-    for (path, expected) in [
-        ("", all),
-        ("/dataset/?page=2&sort=name+asc&q=&_tags_limit=0&utm_source=mail", all),
-        ("/api/3/action/package_search?rows=1&start=3&facet.field=tags", all),
-        ("/api/3/action/package_search?fq=organization:provby", provby),
-        ("/api/action/package_search?q=organization%3Aprovby&rows=1", provby),
-        ("/api/3/action/package_search?fq=organization:provby&fq=groups:water", "baths wells"),
-        ("/api/3/action/package_search?fq_list=tags:boats", "ferries"),
-        ("/api/3/action/package_search?organization=grannby", "ferries"),
-        ("/api/3/action/organization_show?id=provby&include_datasets=true", provby),
-        ("/api/3/action/group_package_show?id=people", "schools"),
-        ("/api/3/action/package_show?id=wells", "wells"),
-        ("/sv/api/3/action/package_show?id=wells", "wells"),
-        ("/dataset/?organization=provby", provby),
-        ("/dataset?groups=water&organization=provby&tags=lakes#results", "baths"),
-        ("/dataset?q=schools", "schools"),
-        ("/?tags=boats", "ferries"),
-        ("/organization/provby", provby),
-        ("/sv/organization/provby/?groups=people", "schools"),
-        ("/en_GB/organization/about/provby", provby),
-        (&format!("/organization/{UUID}"), "ferries"),
-        ("/group/water", "baths ferries wells"),
-        ("/dataset/baths", "baths"),
+fn parameters_that_are_not_filters_are_ignored() {
+    for path in [
+        "",
+        "/dataset/?page=2&sort=name+asc&q=&_tags_limit=0&utm_source=mail",
+        "/api/3/action/package_search?rows=1&start=3&facet.field=tags",
     ] {
-        let read = harvest_portal(path).unwrap_or_else(|error| panic!("{path}: {error}"));
-        assert_eq!(titles(&read.imported).join(" "), expected, "{path}");
-        assert!(iris(&read).contains(&SITE), "{path}");
+        assert_harvests(path, ALL_DATASETS);
     }
+}
+
+#[test]
+fn an_organisation_in_a_url_selects_its_datasets() {
+    for path in [
+        "/api/3/action/package_search?fq=organization:provby",
+        "/api/action/package_search?q=organization%3Aprovby&rows=1",
+        "/api/3/action/organization_show?id=provby&include_datasets=true",
+        "/dataset/?organization=provby",
+        "/organization/provby",
+        "/en_GB/organization/about/provby",
+    ] {
+        assert_harvests(path, DATASETS_OF_PROVBY);
+    }
+    assert_harvests("/api/3/action/package_search?organization=grannby", DATASETS_OF_GRANNBY);
+    assert_harvests(&format!("/organization/{GRANNBY_UUID}"), DATASETS_OF_GRANNBY);
+}
+
+#[test]
+fn a_group_in_a_url_selects_its_datasets() {
+    assert_harvests("/api/3/action/group_package_show?id=people", "schools");
+    assert_harvests("/group/water", "baths ferries wells");
+}
+
+#[test]
+fn a_tag_in_a_url_selects_its_datasets() {
+    assert_harvests("/api/3/action/package_search?fq_list=tags:boats", "ferries");
+    assert_harvests("/?tags=boats", "ferries");
+}
+
+#[test]
+fn a_name_in_a_url_selects_that_dataset() {
+    assert_harvests("/api/3/action/package_show?id=wells", "wells");
+    assert_harvests("/sv/api/3/action/package_show?id=wells", "wells");
+    assert_harvests("/dataset?q=schools", "schools");
+    assert_harvests("/dataset/baths", "baths");
+}
+
+#[test]
+fn several_filters_in_a_url_all_apply() {
+    let search = "/api/3/action/package_search";
+
+    assert_harvests(&format!("{search}?fq=organization:provby&fq=groups:water"), "baths wells");
+    assert_harvests("/dataset?groups=water&organization=provby&tags=lakes#results", "baths");
+    assert_harvests("/sv/organization/provby/?groups=people", "schools");
 }
 
 #[test]
@@ -136,9 +176,9 @@ fn a_filter_that_cannot_be_applied_is_refused_by_name() {
 
 #[test]
 fn a_site_that_ignores_the_organisation_is_refused() {
+    let site = Server(|url: Url<'_>| portal(url, Filters::Ignored));
+
     for path in ["/organization/provby", "/api/3/action/package_search?fq=organization:provby"] {
-        // With `false`, the portal returns every package, whatever the filter.
-        let site = Server(|url: Url<'_>| portal(url, false));
         let error = harvest_from(&site, &format!("{SITE}{path}")).unwrap_err();
         assert!(error.to_string().contains("which the site ignores"), "{error}");
     }
@@ -146,35 +186,41 @@ fn a_site_that_ignores_the_organisation_is_refused() {
 
 #[test]
 fn content_negotiation_does_not_drop_the_filter() {
-    // The site's root returns RDF for the whole catalogue, which must not be used.
-    let site = Server(|url: Url<'_>| match url.base {
-        SITE => {
-            Ok("<https://portal.example/all> a <http://www.w3.org/ns/dcat#Dataset> .".to_owned())
-        }
-        _ => portal(url, true),
+    let unfiltered_rdf = "<https://portal.example/all> a <http://www.w3.org/ns/dcat#Dataset> .";
+    let site_with_rdf_at_its_root = Server(|url: Url<'_>| match url.base {
+        SITE => Ok(unfiltered_rdf.to_owned()),
+        _ => portal(url, Filters::Applied),
     });
-    let read = harvest_from(&site, &format!("{SITE}?organization=grannby")).unwrap();
-    assert_eq!(titles(&read.imported), ["ferries"]);
+    let address = format!("{SITE}?organization=grannby");
+
+    let harvest = harvest_from(&site_with_rdf_at_its_root, &address).unwrap();
+
+    assert_eq!(titles(&harvest.imported), [DATASETS_OF_GRANNBY]);
+}
+
+/// Redirects every other host to the portal's root, without the path and the query.
+struct RedirectToPortalRoot;
+
+impl Fetch for RedirectToPortalRoot {
+    fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
+        let address = if request.address.starts_with(SITE) { request.address } else { SITE };
+        let server = Server(|url: Url<'_>| portal(url, Filters::Applied));
+        server.get(&Request { address, ..request.clone() })
+    }
 }
 
 #[test]
 fn a_redirect_does_not_drop_the_filter() {
-    struct Moved;
-    // Every other address redirects to the portal's root, without the path and the query.
-    impl Fetch for Moved {
-        fn get(&self, request: &Request<'_>) -> Result<Answer, FetchError> {
-            let address = if request.address.starts_with(SITE) { request.address } else { SITE };
-            Server(|url: Url<'_>| portal(url, true)).get(&Request { address, ..request.clone() })
-        }
-    }
-    let read =
-        harvest_from(&Moved, "https://old.example/organization/provby?groups=water").unwrap();
-    assert_eq!(titles(&read.imported), ["baths", "wells"]);
+    let old_address = "https://old.example/organization/provby?groups=water";
+
+    let harvest = harvest_from(&RedirectToPortalRoot, old_address).unwrap();
+
+    assert_eq!(titles(&harvest.imported), ["baths", "wells"]);
 }
 
 /// One public package with two hidden resources, five private, two draft and one deleted package.
-fn mixed_packages() -> Vec<Value> {
-    let mut open = with(
+fn one_public_and_eight_hidden_packages() -> Vec<Value> {
+    let mut open = package_with(
         "open",
         "resources",
         json!([
@@ -191,14 +237,14 @@ fn mixed_packages() -> Vec<Value> {
     open["private"] = json!("False");
     vec![
         open,
-        with("secret1", "private", json!(true)),
-        with("secret2", "private", json!("True")),
-        with("secret3", "private", json!(1)),
-        with("secret4", "capacity", json!("private")),
-        with("secret5", "extras", json!([{ "key": "private", "value": "true" }])),
-        with("secret6", "state", json!("draft")),
-        with("secret7", "state", json!("draft-complete")),
-        with("secret8", "state", json!("Deleted")),
+        package_with("secret1", "private", json!(true)),
+        package_with("secret2", "private", json!("True")),
+        package_with("secret3", "private", json!(1)),
+        package_with("secret4", "capacity", json!("private")),
+        package_with("secret5", "extras", json!([{ "key": "private", "value": "true" }])),
+        package_with("secret6", "state", json!("draft")),
+        package_with("secret7", "state", json!("draft-complete")),
+        package_with("secret8", "state", json!("Deleted")),
     ]
 }
 
@@ -214,72 +260,116 @@ fn assert_only_public(imported: &Imported) {
 
 #[test]
 fn packages_that_are_not_public_are_left_out_of_every_kind_of_file() {
-    let packages = mixed_packages();
+    let packages = one_public_and_eight_hidden_packages();
     let search = json!({ "count": 9, "results": packages });
-    let lines = |write: fn(&Value) -> String| packages.iter().map(write).collect::<Vec<_>>();
     let organization = json!({ "name": "provby", "is_organization": true, "packages": packages });
+    let bare_packages: Vec<String> = packages.iter().map(Value::to_string).collect();
+    let package_responses: Vec<String> = packages.iter().map(ckan_response).collect();
+    let as_ckan = ImportOptions { format: Some(Form::Ckan), ..ImportOptions::default() };
+
     for file in [
-        response(&search),
+        ckan_response(&search),
         search.to_string(),
-        response(&json!(packages)),
+        ckan_response(&json!(packages)),
         json!(packages).to_string(),
-        lines(Value::to_string).join("\n"),
-        lines(response).join("\n"),
-        format!("[{}]", lines(response).join(",")),
-        response(&organization),
+        bare_packages.join("\n"),
+        package_responses.join("\n"),
+        format!("[{}]", package_responses.join(",")),
+        ckan_response(&organization),
         json!([organization]).to_string(),
     ] {
-        assert_only_public(&import_file(&file, Some(Form::Ckan), false).unwrap());
+        assert_only_public(&import_with(&file, &as_ckan).unwrap());
     }
+}
 
-    let error = import_file(&response(&packages[1]), None, false).unwrap_err();
+#[test]
+fn a_file_with_only_private_packages_is_refused() {
+    let private = package_with("secret1", "private", json!(true));
+
+    let error = import_file(&ckan_response(&private)).unwrap_err();
+
     assert!(error.to_string().contains("every package is private"), "{error}");
+}
 
-    // DKAN writes "Published" in `private` for a public dataset.
-    let dkan = json!({ "id": "1", "title": "a", "private": "Published", "state": "Active" });
-    assert_eq!(import_file(&response(&dkan), None, false).unwrap().warnings, []);
+#[test]
+fn a_package_that_dkan_marks_as_published_is_public() {
+    let package = json!({ "id": "1", "title": "a", "private": "Published", "state": "Active" });
+
+    assert_eq!(import_file(&ckan_response(&package)).unwrap().warnings, []);
 }
 
 #[test]
 fn packages_that_are_not_public_are_left_out_of_a_site() {
+    let packages = one_public_and_eight_hidden_packages();
     let site = Server(|url: Url<'_>| {
-        let results = mixed_packages().split_off(number(url, "start", 0));
-        Ok(response(&json!({ "count": 9, "results": results })))
+        let start = parameter_or(url, "start", 0);
+        Ok(ckan_response(&json!({ "count": 9, "results": packages[start..] })))
     });
+
     for address in ["https://portal.example/api/3", "https://files.example/dump.json"] {
-        assert_only_public(&harvest_from(&site, address).unwrap().imported);
+        let harvest = harvest_from(&site, address).unwrap();
+        assert_only_public(&harvest.imported);
     }
 }
 
+/// Returns one page of a search that counts three packages in all.
+fn page_of_three_results(names: &[&str]) -> String {
+    let results: Vec<_> = names.iter().map(|name| package(name, "provby", "a", "b")).collect();
+    ckan_response(&json!({ "count": 3, "results": results }))
+}
+
 #[test]
-fn a_saved_search_must_have_as_many_packages_as_it_counts() {
-    let page = |names: &[&str]| {
-        let results: Vec<_> = names.iter().map(|name| package(name, "provby", "a", "b")).collect();
-        response(&json!({ "count": 3, "results": results }))
-    };
-    let first = page(&["a", "b"]);
-    let second = page(&["c"]);
+fn a_saved_search_with_fewer_packages_than_it_counts_is_refused() {
+    let error = import_file(&page_of_three_results(&["a", "b"])).unwrap_err();
 
-    let error = import_file(&first, None, false).unwrap_err();
-    assert_eq!(
-        error.to_string(),
-        "this is one page of several: it has 2 of the catalogue's 3 entries"
-    );
-    // With `true`, a partial file is accepted with a warning.
-    assert_eq!(import_file(&first, None, true).unwrap().warnings[0].rule(), "one-page");
+    let expected = "this is one page of several: it has 2 of the catalogue's 3 entries";
+    assert_eq!(error.to_string(), expected);
+}
 
-    let both = import_file(&format!("{first}\n{second}"), None, false).unwrap();
-    assert_eq!(titles(&both), ["a", "b", "c"]);
-    // The same page twice has four packages, but only two different ones.
-    let twice = import_file(&format!("{first}\n{first}"), None, false);
-    assert!(twice.unwrap_err().to_string().starts_with("this is one page of several"));
+#[test]
+fn a_partial_saved_search_that_is_declared_whole_gives_a_warning() {
+    let declared_whole = ImportOptions { is_whole: true, ..ImportOptions::default() };
 
-    let saved = Site::default().page(AT, "application/json", &first).harvest(AT);
-    assert!(matches!(saved, Err(HarvestError::Half { came: 2, total: 3, .. })));
+    let imported = import_with(&page_of_three_results(&["a", "b"]), &declared_whole).unwrap();
 
-    let organization = json!({
-        "is_organization": true, "package_count": 11, "packages": [package("a", "provby", "a", "b")],
-    });
-    let cut = import_file(&response(&organization), None, false);
-    assert_eq!(cut.unwrap_err(), ImportError::incomplete(1, Some(11)));
+    assert_eq!(imported.warnings[0].rule(), "one-page");
+}
+
+#[test]
+fn the_pages_of_a_saved_search_are_read_from_one_file() {
+    let pages = [page_of_three_results(&["a", "b"]), page_of_three_results(&["c"])];
+
+    let imported = import_file(&pages.join("\n")).unwrap();
+
+    assert_eq!(titles(&imported), ["a", "b", "c"]);
+}
+
+#[test]
+fn a_repeated_page_does_not_complete_a_saved_search() {
+    let page = page_of_three_results(&["a", "b"]);
+
+    let error = import_file(&format!("{page}\n{page}")).unwrap_err();
+
+    assert!(error.to_string().starts_with("this is one page of several"), "{error}");
+}
+
+#[test]
+fn a_partial_saved_search_at_a_url_fails_the_harvest() {
+    let page = page_of_three_results(&["a", "b"]);
+    let site = Site::default().page(CATALOGUE, "application/json", &page);
+
+    let error = site.harvest(CATALOGUE).unwrap_err();
+
+    assert!(matches!(error, HarvestError::Half { came: 2, total: 3, .. }), "{error}");
+}
+
+#[test]
+fn a_saved_organisation_with_fewer_packages_than_it_counts_is_refused() {
+    let packages = [package("a", "provby", "a", "b")];
+    let organization =
+        json!({ "is_organization": true, "package_count": 11, "packages": packages });
+
+    let error = import_file(&ckan_response(&organization)).unwrap_err();
+
+    assert_eq!(error, ImportError::incomplete(1, Some(11)));
 }

@@ -7,7 +7,7 @@ use dela_protocol::id::AgencyId;
 use super::*;
 use crate::fetch::{Answer, Fetch, Request, Validators};
 use crate::import::harvest::tests::harvest_from;
-use crate::import::reader::iso::tests::{record, response};
+use crate::import::reader::iso::tests::{csw_response, record};
 use crate::language::Language;
 use crate::reading::{self, Place, Reading, Task, Unreadable};
 
@@ -20,12 +20,12 @@ enum Fault {
     None,
     CannotSort,
     /// Fails every page with this record, with HTTP 200.
-    Broken(u64),
+    BrokenRecord(u64),
     /// Sends record 1 in place of this one.
-    Loses(u64),
+    LosesRecord(u64),
     /// Times out on pages larger than this.
-    Slow(u64),
-    StopsAt(u64),
+    TimesOutOnPagesOver(u64),
+    StopsAfterRecord(u64),
     IgnoresPosition,
     Grows,
 }
@@ -53,18 +53,21 @@ impl Server {
         let mut matched = RECORDS;
         match self.fault {
             Fault::CannotSort if url.contains("sortBy") => return Some(EXCEPTION.to_owned()),
-            Fault::Broken(bad) if page.contains(&bad) => return Some(EXCEPTION.to_owned()),
-            Fault::Loses(lost) => {
+            Fault::BrokenRecord(bad) if page.contains(&bad) => return Some(EXCEPTION.to_owned()),
+            Fault::LosesRecord(lost) => {
                 page = page.iter().map(|n| if *n == lost { 1 } else { *n }).collect();
             }
-            Fault::Slow(limit) if size > limit => return None,
-            Fault::StopsAt(last) if start > last => return None,
+            Fault::TimesOutOnPagesOver(limit) if size > limit => return None,
+            Fault::StopsAfterRecord(last) if start > last => return None,
             Fault::IgnoresPosition => page = (1..=7).collect(),
             Fault::Grows => matched += start,
             _ => {}
         }
         let owner = |n: u64| if n.is_multiple_of(3) { "Åby kommun" } else { "Lowland" };
-        Some(response(matched, &page.into_iter().map(|n| record(n, owner(n))).collect::<String>()))
+        Some(csw_response(
+            matched,
+            &page.into_iter().map(|n| record(n, owner(n))).collect::<String>(),
+        ))
     }
 
     fn read(&self, address: &str) -> Result<Reading, Unreadable> {
@@ -96,10 +99,12 @@ impl Fetch for Server {
     }
 }
 
-/// Returns the number of harvested datasets, and whether the harvest is incomplete.
-fn outcome(fault: Fault, address: &str) -> (u64, bool) {
-    let account = Server::new(fault).read(address).unwrap().account;
-    (account.report.datasets, account.is_incomplete())
+/// Asserts that a harvest is complete and has every record.
+#[track_caller]
+fn assert_read_in_full(server: &Server, address: &str) {
+    let account = server.read(address).unwrap().account;
+    assert_eq!(account.report.datasets, RECORDS, "{address}");
+    assert!(!account.is_incomplete(), "{address}");
 }
 
 #[test]
@@ -111,20 +116,33 @@ fn every_form_of_the_url_gives_the_whole_catalogue() {
         "https://geo.example/ows?service=CSW&request=GetRecords&startPosition=11&maxRecords=2",
         "https://geo.example/geonetwork/srv/swe/catalog.search#/home",
     ] {
-        assert_eq!(outcome(Fault::None, address), (RECORDS, false), "{address}");
+        assert_read_in_full(&Server::new(Fault::None), address);
     }
 }
 
 #[test]
-fn a_constraint_is_sent_and_the_owner_is_not() {
+fn the_owner_filter_ignores_how_the_name_is_typed() {
+    let records_of_aby_kommun = RECORDS / 3;
+    // The name has a decomposed Å, other capitals and extra spaces.
+    let address = with_owner(ENDPOINT, " A\u{30a}BY  kommun");
+
+    let reading = Server::new(Fault::None).read(&address).unwrap();
+
+    assert_eq!(reading.account.report.datasets, records_of_aby_kommun);
+}
+
+#[test]
+fn a_constraint_is_sent_but_the_owner_is_not() {
     let server = Server::new(Fault::None);
-    let address = format!("{ENDPOINT}?request=GetRecords&CONSTRAINT=AnyText+like+'%25a%25'");
-    // The owner is "Åby kommun" with a decomposed Å, other capitals and extra spaces.
-    let reading = server.read(&with_owner(&address, " A\u{30a}BY  kommun")).unwrap();
-    assert_eq!(reading.account.report.datasets, RECORDS / 3);
+    let constrained = format!("{ENDPOINT}?request=GetRecords&CONSTRAINT=AnyText+like+'%25a%25'");
+
+    server.read(&with_owner(&constrained, "Åby kommun")).unwrap();
+
     for url in server.requested.take() {
-        assert!(url.starts_with(ENDPOINT) && url.contains("sortBy") && !url.contains("owner"));
+        assert!(url.starts_with(ENDPOINT), "{url}");
+        assert!(url.contains("sortBy"), "{url}");
         assert_eq!(address::parameter(&url, "constraint").unwrap(), "AnyText like '%a%'");
+        assert!(!url.contains("owner"), "{url}");
     }
 }
 
@@ -136,29 +154,42 @@ fn an_unknown_owner_gives_the_list_of_owners() {
 
 #[test]
 fn a_server_that_cannot_sort_or_is_slow_is_read_in_full() {
-    for fault in [Fault::CannotSort, Fault::Slow(4)] {
-        assert_eq!(outcome(fault, ENDPOINT), (RECORDS, false));
-    }
+    assert_read_in_full(&Server::new(Fault::CannotSort), ENDPOINT);
+    assert_read_in_full(&Server::new(Fault::TimesOutOnPagesOver(4)), ENDPOINT);
 }
 
 #[test]
 fn a_missing_record_makes_the_harvest_incomplete() {
-    for fault in [Fault::Broken(1), Fault::Broken(17), Fault::Broken(RECORDS), Fault::Loses(9)] {
-        assert_eq!(outcome(fault, ENDPOINT), (RECORDS - 1, true));
-    }
+    for fault in [
+        Fault::BrokenRecord(1),
+        Fault::BrokenRecord(17),
+        Fault::BrokenRecord(RECORDS),
+        Fault::LosesRecord(9),
+    ] {
+        let account = Server::new(fault).read(ENDPOINT).unwrap().account;
 
-    let error = harvest_from(&Server::new(Fault::Broken(17)), ENDPOINT).unwrap_err();
+        assert_eq!(account.report.datasets, RECORDS - 1);
+        assert!(account.is_incomplete());
+    }
+}
+
+#[test]
+fn the_error_for_a_broken_record_names_its_position() {
+    let error = harvest_from(&Server::new(Fault::BrokenRecord(17)), ENDPOINT).unwrap_err();
+
     assert!(error.to_string().ends_with("29/30, startPosition=17"), "{error}");
 }
 
 #[test]
-fn a_failing_server_fails_the_harvest() {
+fn a_failing_server_gives_a_temporary_error() {
     for (fault, cause) in [
-        (Fault::StopsAt(15), "cannot be reached"),
+        (Fault::StopsAfterRecord(15), "cannot be reached"),
         (Fault::IgnoresPosition, "reports 30 entries but returned 7"),
         (Fault::Grows, "changed while"),
     ] {
         let error = Server::new(fault).read(ENDPOINT).unwrap_err();
-        assert!(error.message.contains(cause) && error.may_pass, "{error}");
+
+        assert!(error.message.contains(cause), "{error}");
+        assert!(error.may_pass, "{error}");
     }
 }
