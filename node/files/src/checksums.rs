@@ -276,7 +276,7 @@ impl Read for ContentReader<'_> {
 mod tests {
     use super::*;
 
-    fn content(length: usize) -> Vec<u8> {
+    fn sample_content(length: usize) -> Vec<u8> {
         (0..=250).cycle().take(length).collect()
     }
 
@@ -294,50 +294,95 @@ mod tests {
         assert_eq!(with_checksums(b"123456789"), expected);
     }
 
+    /// Content lengths at and around the boundaries of blocks and chunks.
+    const LENGTHS: [usize; 5] = [0, 1, BLOCK_BYTES, BLOCK_BYTES + 1, CHUNK_BYTES + BLOCK_BYTES + 5];
+
+    /// Returns empty, short and long ranges that start at and around the boundaries of a block.
+    fn ranges_within(length: usize) -> Vec<core::ops::Range<usize>> {
+        let starts = [0, 1, BLOCK_BYTES - 1, BLOCK_BYTES, length].map(|start| start.min(length));
+        let from = |start: usize| [start, start + 2, length].map(|end| start..end.min(length));
+        starts.into_iter().flat_map(from).collect()
+    }
+
+    fn write_and_open(path: &Path, content: &[u8]) -> CheckedFile {
+        fs::write(path, with_checksums(content)).unwrap();
+        CheckedFile::open(path).unwrap()
+    }
+
     #[test]
     fn every_range_of_the_content_is_read_back() {
         let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("a");
-        for length in [0, 1, BLOCK_BYTES, BLOCK_BYTES + 1, CHUNK_BYTES + BLOCK_BYTES + 5] {
-            let content = content(length);
-            fs::write(&path, with_checksums(&content)).unwrap();
-            let file = CheckedFile::open(&path).unwrap();
+        for length in LENGTHS {
+            let content = sample_content(length);
+            let file = write_and_open(&folder.path().join("a"), &content);
+
             file.verify().unwrap();
-            for start in [0, 1, BLOCK_BYTES - 1, BLOCK_BYTES, length].map(|at| at.min(length)) {
-                for end in [start, start + 2, length].map(|at| at.min(length)) {
-                    let mut read = vec![0; end - start];
-                    file.read_at(start as u64, &mut read).unwrap();
-                    assert_eq!(read, content[start..end]);
-                }
+            for range in ranges_within(length) {
+                let mut buffer = vec![0; range.len()];
+                file.read_at(range.start as u64, &mut buffer).unwrap();
+                assert_eq!(buffer, content[range]);
             }
+        }
+    }
+
+    #[test]
+    fn a_read_beyond_the_end_fails_but_is_not_damage() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("a");
+        for length in LENGTHS {
+            let file = write_and_open(&path, &sample_content(length));
+
             assert!(file.read_at(length as u64, &mut [0]).is_err());
-            assert!(path.exists(), "a read beyond the end is not damage");
+            assert!(path.exists(), "only a damaged file is deleted");
         }
     }
 
     #[test]
     fn every_flipped_byte_and_every_truncation_is_detected() {
-        let sound = with_checksums(&content(BLOCK_BYTES + 100));
-        verify_checksums(&sound).unwrap();
-        for at in 0..sound.len() {
-            let mut flipped = sound.clone();
-            flipped[at] ^= 1 << (at % 8);
-            assert!(verify_checksums(&flipped).is_err(), "flipped at {at}");
-            assert!(verify_checksums(&sound[..at]).is_err(), "cut at {at}");
+        let intact = with_checksums(&sample_content(BLOCK_BYTES + 100));
+        verify_checksums(&intact).unwrap();
+
+        for position in 0..intact.len() {
+            let mut flipped = intact.clone();
+            flipped[position] ^= 1 << (position % 8);
+
+            assert!(verify_checksums(&flipped).is_err(), "flipped at {position}");
+            assert!(verify_checksums(&intact[..position]).is_err(), "cut at {position}");
         }
     }
 
+    fn damage_second_block(path: &Path) {
+        File::options().write(true).open(path).unwrap().write_all_at(&[255], BLOCK).unwrap();
+    }
+
     #[test]
-    fn a_damaged_file_is_deleted_but_its_replacement_is_not() {
+    fn a_file_is_deleted_when_a_read_reaches_a_damaged_block() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a");
-        let sound = with_checksums(&content(2 * BLOCK_BYTES));
-        fs::write(&path, &sound).unwrap();
-        let [first, second] = [(); 2].map(|()| CheckedFile::open(&path).unwrap());
-        File::options().write(true).open(&path).unwrap().write_all_at(&[255], BLOCK).unwrap();
-        first.read_at(0, &mut [0; 8]).unwrap();
-        assert!(first.read_at(BLOCK + 9, &mut [0]).is_err() && !path.exists());
-        fs::write(&path, &sound).unwrap();
-        assert!(second.verify().is_err() && path.exists());
+        let file = write_and_open(&path, &sample_content(2 * BLOCK_BYTES));
+        damage_second_block(&path);
+
+        let in_first_block = file.read_at(0, &mut [0; 8]);
+        let in_second_block = file.read_at(BLOCK + 9, &mut [0]);
+
+        assert!(in_first_block.is_ok());
+        assert!(in_second_block.is_err());
+        assert!(!path.exists());
+    }
+
+    #[test]
+    fn a_reader_of_a_damaged_file_does_not_delete_its_replacement() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("a");
+        let content = sample_content(2 * BLOCK_BYTES);
+        let old_reader = write_and_open(&path, &content);
+        damage_second_block(&path);
+        fs::remove_file(&path).unwrap();
+        fs::write(&path, with_checksums(&content)).unwrap();
+
+        let verified = old_reader.verify();
+
+        assert!(verified.is_err());
+        assert!(path.exists());
     }
 }

@@ -131,13 +131,13 @@ mod tests {
     use super::*;
     use crate::{Condition, Contents, StoredTable};
 
-    fn ledger() -> Vec<u8> {
+    fn compressible_csv() -> Vec<u8> {
         (0..100_000)
             .flat_map(|row| format!("{row};Provby kommun;{}\n", row % 977).into_bytes())
             .collect()
     }
 
-    fn store(content: &[u8]) -> (tempfile::TempDir, Files, FileId) {
+    fn store_with_file(content: &[u8]) -> (tempfile::TempDir, Files, FileId) {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
         let [draft, tables] = [files.draft(), files.draft()];
@@ -149,67 +149,101 @@ mod tests {
         (folder, files, received.file)
     }
 
-    #[test]
-    fn a_compacted_file_has_the_same_bytes_pieces_and_hash() {
-        let content = ledger();
-        let (_folder, files, file) = store(&content);
-        files.compact(&file, &|| false).unwrap();
+    const PIECE_BYTES: usize = 1 << 20;
 
-        assert!(files.bytes_of(&file) < content.len() as u64 / 4);
-        assert_eq!(files.length(&file), content.len() as u64);
-        assert_eq!(files.condition(&file), Condition::Intact);
-        assert!(files.scrub(&file).unwrap());
-        for (number, piece) in (0..).zip(content.chunks(1 << 20)) {
-            assert!(files.piece(&file, number).unwrap().unwrap().bytes == piece);
+    fn never_stop() -> bool {
+        false
+    }
+
+    fn bytes_on_disk(files: &Files, file: &FileId) -> Vec<u8> {
+        fs::read(files.place(file)).unwrap()
+    }
+
+    fn names_in_folder(files: &Files) -> usize {
+        fs::read_dir(files.folder()).unwrap().count()
+    }
+
+    fn assert_reads_as(files: &Files, file: &FileId, content: &[u8]) {
+        assert_eq!(files.length(file), content.len() as u64);
+        assert_eq!(files.condition(file), Condition::Intact);
+        assert!(files.scrub(file).unwrap());
+        for (number, piece) in (0..).zip(content.chunks(PIECE_BYTES)) {
+            assert!(files.piece(file, number).unwrap().unwrap().bytes == piece);
         }
-        assert_eq!(files.receive_from(&files.place(&file)).unwrap().file, file);
-        assert!(matches!(files.table(&file, "", 0).unwrap(), StoredTable::Outdated));
+        assert_eq!(files.receive_from(&files.place(file)).unwrap().file, *file);
+    }
 
-        // The compressed form can itself be shared.
-        let packed = fs::read(files.place(&file)).unwrap();
-        let (_folder, files, file) = store(&packed);
-        assert!(fs::read(files.plain(&file).unwrap().path()).unwrap() == packed);
+    fn assert_can_be_shared_as_it_is(content: &[u8]) {
+        let (_folder, files, file) = store_with_file(content);
+        assert!(fs::read(files.plain(&file).unwrap().path()).unwrap() == content);
     }
 
     #[test]
-    fn a_stop_or_a_removal_during_the_compression_leaves_nothing_behind() {
-        let content = ledger();
-        let (_folder, files, file) = store(&content);
-        let names = || fs::read_dir(files.folder()).unwrap().count();
-        let has_begun = Cell::new(false);
-        files.compact(&file, &|| has_begun.replace(true)).unwrap();
-        assert!(fs::read(files.place(&file)).unwrap() == content);
-        assert_eq!(names(), 3);
+    fn a_compacted_file_takes_less_space_but_reads_the_same() {
+        let content = compressible_csv();
+        let (_folder, files, file) = store_with_file(&content);
 
-        files.compact(&file, &|| files.remove(&[file].into()).is_err()).unwrap();
-        assert_eq!(names(), 0);
+        files.compact(&file, &never_stop).unwrap();
+
+        assert!(files.bytes_of(&file) < content.len() as u64 / 4);
+        assert!(
+            matches!(files.table(&file, "", 0).unwrap(), StoredTable::Outdated),
+            "tables remain"
+        );
+        assert_reads_as(&files, &file, &content);
+
+        let compressed_form = bytes_on_disk(&files, &file);
+        assert_can_be_shared_as_it_is(&compressed_form);
+    }
+
+    #[test]
+    fn an_interrupted_compression_leaves_nothing_behind() {
+        let content = compressible_csv();
+        let (_folder, files, file) = store_with_file(&content);
+
+        let has_begun = Cell::new(false);
+        let stop_once_begun = || has_begun.replace(true);
+        files.compact(&file, &stop_once_begun).unwrap();
+        assert!(bytes_on_disk(&files, &file) == content);
+        assert_eq!(names_in_folder(&files), 3, "the file, its piece hashes and its tables");
+
+        let remove_meanwhile = || {
+            files.remove(&[file].into()).unwrap();
+            false
+        };
+        files.compact(&file, &remove_meanwhile).unwrap();
+        assert_eq!(names_in_folder(&files), 0);
     }
 
     #[test]
     fn a_damaged_original_is_not_replaced() {
-        let (_folder, files, file) = store(&ledger());
-        File::options()
-            .write(true)
-            .open(files.place(&file))
-            .unwrap()
-            .write_all_at(b"x", 9)
-            .unwrap();
-        files.compact(&file, &|| false).unwrap();
+        let (_folder, files, file) = store_with_file(&compressible_csv());
+        let original = File::options().write(true).open(files.place(&file)).unwrap();
+        original.write_all_at(b"x", 9).unwrap();
+
+        files.compact(&file, &never_stop).unwrap();
+
         assert!(!files.open_stored(&file).unwrap().is_compressed());
         assert_eq!(files.condition(&file), Condition::Damaged);
     }
 
     #[test]
     fn damage_to_a_compressed_file_is_found() {
-        let (_folder, files, file) = store(&ledger());
-        files.compact(&file, &|| false).unwrap();
-        let intact = fs::read(files.place(&file)).unwrap();
-        for position in (8..84).chain([intact.len() / 2, intact.len() - 1]) {
-            let mut changed = intact.clone();
-            changed[position] ^= 0x80;
-            for damaged in [&changed, &intact[..position]] {
+        let (_folder, files, file) = store_with_file(&compressible_csv());
+        files.compact(&file, &never_stop).unwrap();
+        let intact = bytes_on_disk(&files, &file);
+        let near_the_start = 8..84;
+        let middle_and_end = [intact.len() / 2, intact.len() - 1];
+
+        for position in near_the_start.chain(middle_and_end) {
+            let mut flipped = intact.clone();
+            flipped[position] ^= 0x80;
+            let truncated = &intact[..position];
+
+            for damaged in [&flipped, truncated] {
                 fs::write(files.place(&file), damaged).unwrap();
-                assert!(!files.scrub(&file).unwrap(), "byte {position}");
+                let is_intact = files.scrub(&file).unwrap();
+                assert!(!is_intact, "byte {position}");
             }
         }
     }

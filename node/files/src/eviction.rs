@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     /// Adds a sparse file that was last used `number` seconds after 1970.
-    fn cached(files: &Files, number: u8, bytes: u64) -> FileId {
+    fn add_file(files: &Files, number: u8, bytes: u64) -> FileId {
         let file = FileId::from_bytes([number; 32]);
         File::create(files.place(&file)).unwrap().set_len(bytes).unwrap();
         let note = File::create(with_suffix(&files.place(&file), NOTE)).unwrap();
@@ -136,23 +136,37 @@ mod tests {
         file
     }
 
+    /// Adds three files, and returns them from the least to the most recently used.
+    fn add_three_files_of_100_bytes(files: &Files) -> [FileId; 3] {
+        [1, 2, 3].map(|number| add_file(files, number, 100))
+    }
+
+    fn change_time(path: &std::path::Path) -> (i64, i64) {
+        let metadata = path.metadata().unwrap();
+        (metadata.ctime(), metadata.ctime_nsec())
+    }
+
     #[test]
     fn the_least_recently_used_file_goes_first() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let [first, _, third] = [1, 2, 3].map(|number| cached(&files, number, 100));
-        files.mark_used(&first);
+        let [oldest, _middle, newest] = add_three_files_of_100_bytes(&files);
+        files.mark_used(&oldest);
+
         files.shrink(200).unwrap();
-        assert_eq!(files.all().unwrap(), BTreeSet::from([first, third]));
+
+        assert_eq!(files.all().unwrap(), BTreeSet::from([oldest, newest]));
     }
 
     #[test]
     fn a_file_beyond_the_budget_evicts_the_others_and_stays() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let large = cached(&files, 1, BUDGET_BYTES_MAX + 1);
-        cached(&files, 2, 100);
+        let large = add_file(&files, 1, BUDGET_BYTES_MAX + 1);
+        let _small = add_file(&files, 2, 100);
+
         files.shrink_to_budget(&large).unwrap();
+
         assert_eq!(files.all().unwrap(), BTreeSet::from([large]));
     }
 
@@ -161,24 +175,38 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let limits = CacheLimits { file_bytes: 200, ..CacheLimits::default() };
         let files = Files::copies(folder.path()).unwrap().with_cache_limits(limits);
-        let [_, second, third] = [1, 2, 3].map(|number| cached(&files, number, 100));
-        files.shrink_to_budget(&third).unwrap();
-        assert_eq!(files.all().unwrap(), BTreeSet::from([second, third]));
+        let [_oldest, middle, newest] = add_three_files_of_100_bytes(&files);
+
+        files.shrink_to_budget(&newest).unwrap();
+
+        assert_eq!(files.all().unwrap(), BTreeSet::from([middle, newest]));
     }
 
     #[test]
-    fn a_linked_replica_frees_no_room_and_is_not_touched_by_use() {
+    fn a_file_that_is_linked_as_a_replica_frees_no_room() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let file = cached(&files, 1, 100);
-        let replica = folder.path().join("replica");
-        assert_eq!(files.freed_by(&file), 100);
-        std::fs::hard_link(files.place(&file), &replica).unwrap();
+        let bytes = 100;
+        let file = add_file(&files, 1, bytes);
+        assert_eq!(files.freed_by(&file), bytes);
+
+        std::fs::hard_link(files.place(&file), folder.path().join("replica")).unwrap();
+
         assert_eq!(files.freed_by(&file), 0);
-        let changed = || replica.metadata().map(|it| (it.ctime(), it.ctime_nsec())).unwrap();
-        let before = changed();
+    }
+
+    #[test]
+    fn the_cache_does_not_touch_a_linked_replica() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::copies(folder.path()).unwrap();
+        let file = add_file(&files, 1, 100);
+        let replica = folder.path().join("replica");
+        std::fs::hard_link(files.place(&file), &replica).unwrap();
+        let changed_at = change_time(&replica);
+
         files.mark_used(&file);
-        assert_eq!(changed(), before);
+        assert_eq!(change_time(&replica), changed_at);
+
         files.shrink(0).unwrap();
         assert!(replica.exists());
     }
@@ -187,8 +215,11 @@ mod tests {
     fn a_file_that_can_never_fit_evicts_nothing() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        cached(&files, 1, 100);
-        assert_eq!(files.make_room(u64::MAX).unwrap_err().kind(), io::ErrorKind::StorageFull);
-        assert_eq!(files.all().unwrap().len(), 1);
+        let cached = add_file(&files, 1, 100);
+
+        let error = files.make_room(u64::MAX).unwrap_err();
+
+        assert_eq!(error.kind(), io::ErrorKind::StorageFull);
+        assert_eq!(files.all().unwrap(), BTreeSet::from([cached]));
     }
 }

@@ -126,31 +126,56 @@ mod tests {
 
     use super::*;
 
-    fn export(files: &Files, file: &FileId, key: &blake3::Hash) -> io::Result<PathBuf> {
+    fn store_export_of_100_bytes(
+        files: &Files,
+        file: &FileId,
+        key: &blake3::Hash,
+    ) -> io::Result<PathBuf> {
         let draft = files.export_draft(file, key)?;
         fs::write(draft.path(), [0; 100])?;
         assert_eq!(files.export(file, key), None, "a draft is not served");
         files.keep_export(file, key, &draft)
     }
 
-    #[test]
-    fn exports_are_evicted_by_last_use_and_removed_with_their_file() {
+    fn store_with_one_file() -> (tempfile::TempDir, Files, FileId) {
         let data = tempfile::tempdir().unwrap();
         let files = Files::own(data.path()).unwrap();
         let file = FileId::from_bytes([7; 32]);
         fs::write(files.place(&file), "a").unwrap();
-        let keys = [b"a", b"b", b"c"].map(|key| blake3::hash(key));
-        for (age, key) in (1..).zip(&keys) {
-            let stored = File::open(export(&files, &file, key).unwrap()).unwrap();
-            stored.set_modified(UNIX_EPOCH + Duration::from_secs(age)).unwrap();
+        (data, files, file)
+    }
+
+    #[test]
+    fn the_least_recently_used_export_is_evicted() {
+        let (_data, files, file) = store_with_one_file();
+        let [oldest, middle, newest] = [b"a", b"b", b"c"].map(|key| blake3::hash(key));
+        for (key, used_at) in [(oldest, 1), (middle, 2), (newest, 3)] {
+            let path = store_export_of_100_bytes(&files, &file, &key).unwrap();
+            File::open(path)
+                .unwrap()
+                .set_modified(UNIX_EPOCH + Duration::from_secs(used_at))
+                .unwrap();
         }
-        files.export(&file, &keys[0]).unwrap();
+
+        // Looking an export up counts as a use.
+        files.export(&file, &oldest).unwrap();
         files.shrink_exports(250).unwrap();
-        assert_eq!(keys.map(|key| files.export(&file, &key).is_some()), [true, false, true]);
+
+        assert!(files.export(&file, &oldest).is_some());
+        assert!(files.export(&file, &middle).is_none());
+        assert!(files.export(&file, &newest).is_some());
+    }
+
+    #[test]
+    fn a_removed_file_keeps_no_export_not_even_a_late_one() {
+        let (_data, files, file) = store_with_one_file();
+        store_export_of_100_bytes(&files, &file, &blake3::hash(b"a")).unwrap();
 
         files.remove(&BTreeSet::from([file])).unwrap();
-        let late = export(&files, &file, &keys[1]).unwrap_err();
-        assert_eq!(late.kind(), io::ErrorKind::NotFound);
-        assert_eq!(fs::read_dir(folder(files.folder())).unwrap().count(), 0);
+        let late_export = store_export_of_100_bytes(&files, &file, &blake3::hash(b"b"));
+
+        assert_eq!(late_export.unwrap_err().kind(), io::ErrorKind::NotFound);
+        let exports_folder = folder(files.folder());
+        assert_eq!(fs::read_dir(exports_folder).unwrap().count(), 0);
     }
 }

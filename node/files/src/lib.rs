@@ -371,34 +371,64 @@ fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    fn received(files: &Files, text: &str) -> Received {
+    fn receive(files: &Files, text: &str) -> Received {
         let draft = files.draft();
         fs::write(draft.path(), text).unwrap();
         Files::received(draft).unwrap()
     }
 
-    #[test]
-    fn drafts_are_deleted_and_kept_files_are_stored_under_their_hash() {
-        let folder = tempfile::tempdir().unwrap();
-        let files = Files::own(folder.path()).unwrap();
-        let one = received(&files, "abc");
-        assert_eq!(
-            one.sha256.to_string(),
-            "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
-        );
-        let file = one.file;
-        drop(one);
-        assert_eq!(files.find(&file), None);
-
-        let one = received(&files, "abc");
+    fn receive_and_keep(files: &Files, text: &str) -> FileId {
+        let received = receive(files, text);
         let tables = files.draft();
         fs::write(tables.path(), "").unwrap();
-        files.keep(&one, &tables).unwrap();
-        drop((one, tables));
+        files.keep(&received, &tables).unwrap();
+        received.file
+    }
+
+    #[test]
+    fn a_received_file_has_its_sha256() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+
+        let received = receive(&files, "abc");
+
+        let sha256_of_abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+        assert_eq!(received.sha256.to_string(), sha256_of_abc);
+    }
+
+    #[test]
+    fn a_received_file_that_is_not_kept_is_deleted() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let received = receive(&files, "abc");
+        let file = received.file;
+
+        drop(received);
+
+        assert_eq!(files.find(&file), None);
+        assert_eq!(fs::read_dir(files.folder()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn a_kept_file_survives_a_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let file = receive_and_keep(&files, "abc");
         assert_eq!(fs::read(files.find(&file).unwrap()).unwrap(), b"abc");
-        Files::own(folder.path()).unwrap();
-        assert_eq!(files.all().unwrap(), BTreeSet::from([file]), "a start leaves it where it is");
+
+        let restarted = Files::own(folder.path()).unwrap();
+
+        assert_eq!(restarted.all().unwrap(), BTreeSet::from([file]));
+    }
+
+    #[test]
+    fn a_removed_file_leaves_nothing_behind() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let file = receive_and_keep(&files, "abc");
+
         files.remove(&BTreeSet::from([file])).unwrap();
+
         assert_eq!(fs::read_dir(folder.path().join(data_folder::FILES)).unwrap().count(), 0);
     }
 
@@ -406,11 +436,15 @@ mod tests {
     fn a_damaged_note_does_not_hide_the_others() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::copies(folder.path()).unwrap();
-        let good = FileId::from_bytes([1; 32]);
+        let intact = FileId::from_bytes([1; 32]);
         let damaged = FileId::from_bytes([2; 32]);
-        files.note(&good, "text").unwrap();
-        fs::write(with_suffix(&files.place(&damaged), NOTE), [0xff]).unwrap();
-        assert!(files.notes().unwrap().contains(&(good, "text".to_owned())));
+        let not_utf_8 = [0xff];
+        files.note(&intact, "text").unwrap();
+        fs::write(with_suffix(&files.place(&damaged), NOTE), not_utf_8).unwrap();
+
+        let notes = files.notes().unwrap();
+
+        assert!(notes.contains(&(intact, "text".to_owned())));
     }
 
     #[test]
@@ -418,10 +452,12 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
         let file = FileId::from_bytes([7; 32]);
-        for name in ["7.draft".to_owned(), format!("{file}.pieces.new"), format!("{file}.of")] {
-            fs::write(folder.path().join(data_folder::FILES).join(name), "half").unwrap();
+        for leftover in ["7.draft".to_owned(), format!("{file}.pieces.new"), format!("{file}.of")] {
+            fs::write(files.folder().join(leftover), "half").unwrap();
         }
-        Files::own(folder.path()).unwrap();
-        assert_eq!(fs::read_dir(&*files.folder).unwrap().count(), 0);
+
+        let restarted = Files::own(folder.path()).unwrap();
+
+        assert_eq!(fs::read_dir(restarted.folder()).unwrap().count(), 0);
     }
 }

@@ -92,16 +92,23 @@ mod tests {
     fn the_hashes_do_not_depend_on_how_the_bytes_arrive() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
-        for length in [0, 1, 1 << 20, (1 << 20) + 1, 2 << 20] {
+        let piece = 1 << 20;
+        let unaligned_chunk = 700_001;
+
+        for length in [0, 1, piece, piece + 1, 2 * piece] {
             let content: Vec<u8> = (0..251).cycle().take(length).collect();
-            let mut arriving = Receiving::new(files.draft()).unwrap();
-            content.chunks(700_001).try_for_each(|chunk| arriving.add(chunk)).unwrap();
-            let received = arriving.finish().unwrap();
+
+            let mut receiving = Receiving::new(files.draft()).unwrap();
+            for chunk in content.chunks(unaligned_chunk) {
+                receiving.add(chunk).unwrap();
+            }
+            let received = receiving.finish().unwrap();
+
             assert_eq!(received.file.as_bytes(), blake3::hash(&content).as_bytes());
             assert_eq!(received.sha256, Sha256::from_bytes(sha2::Sha256::digest(&content).into()));
-            assert!(
-                Leaves::read(&received.leaves.bytes(), &received.file, length as u64).is_some()
-            );
+            let verified_leaves =
+                Leaves::read(&received.leaves.bytes(), &received.file, length as u64);
+            assert!(verified_leaves.is_some());
         }
     }
 }

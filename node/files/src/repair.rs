@@ -54,21 +54,40 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn a_request_for_a_damaged_or_missing_file_is_reported() {
+    fn store_that_reports_faults() -> (tempfile::TempDir, Files, mpsc::Receiver<FileId>) {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::own(folder.path()).unwrap();
-        let (sender, reported) = mpsc::channel();
+        let (sender, faults) = mpsc::channel();
         files.on_fault(move |file| sender.send(*file).unwrap());
-        let [damaged, missing] = [1, 2].map(|byte| FileId::from_bytes([byte; 32]));
+        (folder, files, faults)
+    }
+
+    #[test]
+    fn a_request_for_pieces_of_a_damaged_or_missing_file_is_reported() {
+        let (_folder, files, faults) = store_that_reports_faults();
+        let damaged = FileId::from_bytes([1; 32]);
+        let missing = FileId::from_bytes([2; 32]);
         fs::write(files.place(&damaged), "other bytes").unwrap();
+
         for file in [damaged, missing] {
-            assert_eq!(files.answer(&PieceQuestion::Leaves(file)), None);
-            assert_eq!(reported.try_recv(), Ok(file));
-            assert!(files.piece(&file, 0).is_err());
-            assert_eq!(reported.try_recv(), Ok(file));
+            let piece_hashes = files.answer(&PieceQuestion::Leaves(file));
+            assert_eq!(piece_hashes, None);
+            assert_eq!(faults.try_recv(), Ok(file));
+
+            let first_piece = files.piece(&file, 0);
+            assert!(first_piece.is_err());
+            assert_eq!(faults.try_recv(), Ok(file));
         }
-        assert_eq!(files.find_requested(&missing), None);
-        assert_eq!(reported.try_recv(), Ok(missing));
+    }
+
+    #[test]
+    fn a_request_for_a_whole_file_that_is_missing_is_reported() {
+        let (_folder, files, faults) = store_that_reports_faults();
+        let missing = FileId::from_bytes([2; 32]);
+
+        let path = files.find_requested(&missing);
+
+        assert_eq!(path, None);
+        assert_eq!(faults.try_recv(), Ok(missing));
     }
 }

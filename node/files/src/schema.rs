@@ -167,35 +167,49 @@ impl Instructions {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_reader_that_ignores_a_range_sees_no_confirmation() {
-        let json = r#"{"tables": [{"status": "confirmed", "dialect": {"range": "A1:B4"}}]}"#;
+    /// Returns a schema as it is signed, and asserts that this release reads it back unchanged.
+    fn signed_form(json: &str) -> String {
         let schema = EditionSchema::decode(json).unwrap();
         let signed = schema.encode();
         assert_eq!(EditionSchema::decode(&signed), Some(schema));
+        signed
+    }
+
+    #[test]
+    fn a_reader_that_ignores_a_range_sees_no_confirmation() {
+        let signed =
+            signed_form(r#"{"tables": [{"status": "confirmed", "dialect": {"range": "A1:B4"}}]}"#);
+
         // Release 0.3.0 decodes in the same way, without the fields about ranges.
-        let old = EditionSchema::decode(&signed.replace("range", "unknown")).unwrap();
-        assert_eq!(old.tables[0].status, Status::Inferred);
-        assert_eq!(old.tables[0].warnings, [range_ignored()]);
+        let read_by_old_release =
+            EditionSchema::decode(&signed.replace("range", "unknown")).unwrap();
+
+        assert_eq!(read_by_old_release.tables[0].status, Status::Inferred);
+        assert_eq!(read_by_old_release.tables[0].warnings, [range_ignored()]);
     }
 
     #[test]
     fn a_reader_that_ignores_a_convention_sees_no_confirmation() {
-        let json = r#"{"tables": [{"status": "confirmed", "columns": [{"convention": "fill-down"}]}, {"status": "confirmed"}]}"#;
-        let schema = EditionSchema::decode(json).unwrap();
-        let signed = schema.encode();
-        assert_eq!(EditionSchema::decode(&signed), Some(schema));
-        // Release 0.2.0 only parses the JSON. This release will meet later conventions.
-        let readings: [EditionSchema; 2] = [
-            serde_json::from_str(&signed).unwrap(),
-            EditionSchema::decode(&signed.replace("fill-down", "later")).unwrap(),
-        ];
-        for EditionSchema { tables, .. } in readings {
-            assert_eq!(
-                (tables[0].status, &*tables[0].warnings[0].code),
-                (Status::Inferred, "outdated-reader")
-            );
-            assert_eq!((tables[1].status, tables[1].warnings.len()), (Status::Confirmed, 0));
+        let signed = signed_form(
+            r#"{"tables": [
+                {"status": "confirmed", "columns": [{"convention": "fill-down"}]},
+                {"status": "confirmed"}
+            ]}"#,
+        );
+
+        // Release 0.2.0 only parses the JSON.
+        let read_by_old_release: EditionSchema = serde_json::from_str(&signed).unwrap();
+        let with_future_convention =
+            EditionSchema::decode(&signed.replace("fill-down", "later")).unwrap();
+
+        for schema in [read_by_old_release, with_future_convention] {
+            let with_convention = &schema.tables[0];
+            assert_eq!(with_convention.status, Status::Inferred);
+            assert_eq!(with_convention.warnings[0].code, "outdated-reader");
+
+            let without_convention = &schema.tables[1];
+            assert_eq!(without_convention.status, Status::Confirmed);
+            assert!(without_convention.warnings.is_empty());
         }
     }
 }

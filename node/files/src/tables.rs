@@ -220,44 +220,67 @@ mod tests {
         Ok((0..3).flat_map(|row| batch.table().row(row)).map(str::to_owned).collect())
     }
 
-    #[test]
-    fn a_flip_at_any_byte_gives_the_right_sums_or_an_error() {
+    const SUMS_BY_CLUB: [&str; 6] = ["Ash", "29102325", "Elm", "29498275", "Oak", "29894225"];
+
+    /// Returns a file of tables with the 150 rows that add up to [`SUMS_BY_CLUB`].
+    fn stored_table_of_clubs() -> Vec<u8> {
         let rows = (0..150).map(|n| format!("{};{}\n", ["Ash", "Elm", "Oak"][n % 3], n * 7_919));
         let csv = format!("club;amount\n{}", rows.collect::<Vec<_>>().concat());
         let encoded = dela_tables::read(csv.as_bytes(), Hint::default()).unwrap()[0].encode();
         let contents = Contents { lengths: vec![encoded.len() as u64], ..Contents::default() };
-        let folder = tempfile::tempdir().unwrap();
-        let mut sound = Vec::new();
-        contents.write(&[encoded], &mut sound).unwrap();
-        let path = folder.path().join("a.tables");
-        let opened = || match open(&path, "", 0).unwrap() {
+        let mut stored = Vec::new();
+        contents.write(&[encoded], &mut stored).unwrap();
+        stored
+    }
+
+    fn open_unless_outdated(path: &Path) -> Option<TableFile> {
+        match open(path, "", 0).unwrap() {
             StoredTable::Found(table) => Some(table),
             StoredTable::Outdated => None,
             StoredTable::Absent(_) => panic!("the table is taken for absent"),
-        };
-        let expected = ["Ash", "29102325", "Elm", "29498275", "Oak", "29894225"];
-        for (at, byte) in (0_u64..).zip(&sound) {
-            fs::write(&path, &sound).unwrap();
-            let running = opened().unwrap();
-            let file = File::options().write(true).open(&path).unwrap();
-            file.write_all_at(&[byte ^ (1 << (at % 8))], at).unwrap();
-            let restarted = opened();
-            let results: Vec<_> = restarted.iter().chain([&running]).map(sums).collect();
-            assert!(results.iter().flatten().all(|cells| *cells == expected), "byte {at}");
-            assert!(opened().is_none(), "damage at byte {at} causes no rebuild");
         }
+    }
+
+    fn overwrite_byte(path: &Path, position: u64, byte: u8) {
+        File::options().write(true).open(path).unwrap().write_all_at(&[byte], position).unwrap();
+    }
+
+    #[test]
+    fn a_flip_at_any_byte_gives_the_right_sums_or_an_error() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("a.tables");
+        let intact = stored_table_of_clubs();
+
+        for (position, byte) in (0_u64..).zip(&intact) {
+            fs::write(&path, &intact).unwrap();
+            let opened_before = open_unless_outdated(&path).unwrap();
+            overwrite_byte(&path, position, byte ^ (1 << (position % 8)));
+            let opened_after = open_unless_outdated(&path);
+
+            for table in opened_after.iter().chain([&opened_before]) {
+                if let Ok(sums) = sums(table) {
+                    assert_eq!(sums, SUMS_BY_CLUB, "byte {position}");
+                }
+            }
+            let is_rebuilt = open_unless_outdated(&path).is_none();
+            assert!(is_rebuilt, "damage at byte {position} causes no rebuild");
+        }
+    }
+
+    fn is_outdated_after(contents: &Contents, age: Duration) -> bool {
+        let mut file = tempfile::NamedTempFile::new().unwrap();
+        contents.write(&[], &mut file).unwrap();
+        file.as_file().set_modified(SystemTime::now() - age).unwrap();
+        matches!(open(file.path(), "", 0).unwrap(), StoredTable::Outdated)
     }
 
     #[test]
     fn only_an_interrupted_result_expires() {
-        let is_outdated = |is_interrupted, age| {
-            let mut file = tempfile::NamedTempFile::new().unwrap();
-            Contents { is_interrupted, ..Contents::default() }.write(&[], &mut file).unwrap();
-            file.as_file().set_modified(SystemTime::now() - age).unwrap();
-            matches!(open(file.path(), "", 0).unwrap(), StoredTable::Outdated)
-        };
-        assert!(is_outdated(true, Contents::RETRY_AFTER * 2));
-        assert!(!is_outdated(true, Duration::ZERO));
-        assert!(!is_outdated(false, Contents::RETRY_AFTER * 2));
+        let interrupted = Contents { is_interrupted: true, ..Contents::default() };
+        let finished = Contents { is_interrupted: false, ..Contents::default() };
+
+        assert!(is_outdated_after(&interrupted, Contents::RETRY_AFTER * 2));
+        assert!(!is_outdated_after(&interrupted, Duration::ZERO));
+        assert!(!is_outdated_after(&finished, Contents::RETRY_AFTER * 2));
     }
 }

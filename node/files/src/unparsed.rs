@@ -61,9 +61,10 @@ mod tests {
     use super::*;
     use crate::Condition;
 
-    /// Stores a replica of two and a half pieces.
-    fn stored(files: &Files) -> (FileId, Vec<u8>) {
-        let bytes: Vec<u8> = (0..=250).cycle().take(5 * 512 * 1024).collect();
+    const PIECE_LENGTH: usize = 1024 * 1024;
+
+    fn store_two_and_a_half_pieces(files: &Files) -> (FileId, Vec<u8>) {
+        let bytes: Vec<u8> = (0..=250).cycle().take(5 * PIECE_LENGTH / 2).collect();
         let draft = files.draft();
         fs::write(draft.path(), &bytes).unwrap();
         let received = Files::received(draft).unwrap();
@@ -74,39 +75,58 @@ mod tests {
     #[test]
     fn a_replica_is_intact_without_tables() {
         let folder = tempfile::tempdir().unwrap();
-        let (file, bytes) = stored(&Files::replicas(folder.path()).unwrap());
-        let files = Files::replicas(folder.path()).unwrap();
-        assert_eq!(files.condition(&file), Condition::Intact);
-        assert_eq!(files.piece(&file, 2).unwrap().unwrap().bytes, bytes[2 * 1024 * 1024..]);
-        assert!(files.piece(&file, 3).unwrap().is_none());
+        let (file, bytes) = store_two_and_a_half_pieces(&Files::replicas(folder.path()).unwrap());
+
+        let restarted = Files::replicas(folder.path()).unwrap();
+
+        assert_eq!(restarted.condition(&file), Condition::Intact);
+        let last_piece = restarted.piece(&file, 2).unwrap().unwrap();
+        assert_eq!(last_piece.bytes, bytes[2 * PIECE_LENGTH..]);
+        assert!(restarted.piece(&file, 3).unwrap().is_none());
     }
 
     #[test]
     fn a_damaged_piece_is_never_returned() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::replicas(folder.path()).unwrap();
-        let (file, mut bytes) = stored(&files);
-        bytes[1024 * 1024 + 7] ^= 1;
+        let (file, mut bytes) = store_two_and_a_half_pieces(&files);
+
+        let in_second_piece = PIECE_LENGTH + 7;
+        bytes[in_second_piece] ^= 1;
         fs::write(files.place(&file), bytes).unwrap();
+
         assert!(files.piece(&file, 0).unwrap().is_some());
         assert!(is_damage(&files.piece(&file, 1).unwrap_err()));
-        assert!(!files.scrub(&file).unwrap());
+        let is_intact = files.scrub(&file).unwrap();
+        assert!(!is_intact);
     }
 
     #[test]
-    fn scrubbing_repairs_the_piece_hashes_and_records_the_time() {
+    fn scrubbing_repairs_the_piece_hashes() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::replicas(folder.path()).unwrap();
-        let (file, _) = stored(&files);
-        let hashes = with_suffix(&files.place(&file), PIECES);
-        fs::write(&hashes, [7; 96]).unwrap();
+        let (file, _) = store_two_and_a_half_pieces(&files);
+        let three_wrong_hashes = [7; 96];
+        fs::write(with_suffix(&files.place(&file), PIECES), three_wrong_hashes).unwrap();
         assert!(is_damage(&files.piece(&file, 0).unwrap_err()));
-        assert!(files.scrub(&file).unwrap());
-        assert!(files.piece(&file, 0).unwrap().is_some());
 
-        let opened = File::options().write(true).open(&hashes).unwrap();
-        opened.set_modified(SystemTime::UNIX_EPOCH).unwrap();
-        assert!(files.scrub(&file).unwrap());
+        let is_intact = files.scrub(&file).unwrap();
+
+        assert!(is_intact);
+        assert!(files.piece(&file, 0).unwrap().is_some());
+    }
+
+    #[test]
+    fn scrubbing_records_its_time_on_the_piece_hashes() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::replicas(folder.path()).unwrap();
+        let (file, _) = store_two_and_a_half_pieces(&files);
+        let hashes = File::options().write(true).open(with_suffix(&files.place(&file), PIECES));
+        hashes.unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+
+        let is_intact = files.scrub(&file).unwrap();
+
+        assert!(is_intact);
         assert!(files.verified_at(&file).unwrap() > SystemTime::UNIX_EPOCH);
     }
 }
