@@ -210,76 +210,96 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
     /// Runs a node whose system clock begins at `system`, and returns that clock's last time.
-    fn run(state: &mut ClockState, mut system: Timestamp, minutes: u32) -> Timestamp {
+    fn run_for(state: &mut ClockState, mut system: Timestamp, duration: Duration) -> Timestamp {
         state.advance(Duration::ZERO, system);
-        for _ in 0..minutes {
+        for _ in 0..duration.as_secs() / MINUTE.as_secs() {
             system = system.after(MINUTE);
             state.advance(MINUTE, system);
         }
         system
     }
 
-    fn steady() -> ClockState {
+    fn trusting_start() -> ClockState {
         ClockState { trusted: START, doubted: None }
     }
 
     #[test]
     fn a_brief_jump_is_never_believed_however_often_it_happens() {
-        for wrong in [START.after(DAY * 400), START.after(DAY * 70), Timestamp::default()] {
-            let mut state = steady();
-            let mut real = START;
+        let year_1970 = Timestamp::default();
+        for wrong_time in [START.after(DAY * 400), START.after(DAY * 70), year_1970] {
+            let mut clock = trusting_start();
+            let mut real_time = START;
+
             for _ in 0..5 {
-                run(&mut state, wrong, 300);
-                real = real.after(HOUR * 5);
-                assert_eq!(state.trusted, real);
-                real = run(&mut state, real, 1);
-                assert_eq!(state, ClockState { trusted: real, doubted: None });
+                run_for(&mut clock, wrong_time, HOUR * 5);
+                real_time = real_time.after(HOUR * 5);
+                assert_eq!(clock.trusted, real_time);
+
+                // The system clock is corrected.
+                real_time = run_for(&mut clock, real_time, MINUTE);
+                assert_eq!(clock, ClockState { trusted: real_time, doubted: None });
             }
         }
     }
 
     #[test]
-    fn a_jump_that_lasts_is_believed() {
-        for (system, minutes) in
-            [(START.after(DAY * 200), 360), (START.after(DAY), 60), (Timestamp::default(), 360)]
+    fn a_jump_is_believed_when_it_has_lasted_for_its_wait() {
+        let year_1970 = Timestamp::default();
+        for (jumped_to, wait) in
+            [(START.after(DAY * 200), HOUR * 6), (START.after(DAY), HOUR), (year_1970, HOUR * 6)]
         {
-            let mut state = steady();
-            let system = run(&mut state, system, minutes - 1);
-            assert_ne!(state.trusted, system);
-            let system = run(&mut state, system, 1);
-            assert_eq!(state, ClockState { trusted: system, doubted: None });
+            let mut clock = trusting_start();
+
+            let a_minute_early = run_for(&mut clock, jumped_to, wait.saturating_sub(MINUTE));
+            assert_ne!(clock.trusted, a_minute_early);
+
+            let after_the_wait = run_for(&mut clock, a_minute_early, MINUTE);
+            assert_eq!(clock, ClockState { trusted: after_the_wait, doubted: None });
         }
     }
 
     #[test]
     fn a_node_that_runs_ten_minutes_a_day_follows_the_calendar() {
-        let mut state = steady();
+        let mut clock = trusting_start();
         for day in 1..400 {
-            let system = run(&mut state, START.after(DAY * day), 10);
-            assert!(system.since(state.trusted) < DAY * 75, "day {day}");
+            let system_time = run_for(&mut clock, START.after(DAY * day), MINUTE * 10);
+            assert!(system_time.since(clock.trusted) < DAY * 75, "day {day}");
         }
     }
 
     #[test]
     fn a_wrong_clock_gains_nothing_from_the_wait_after_real_downtime() {
-        let mut state = steady();
-        let real = run(&mut state, START.after(DAY * 30), 359);
-        run(&mut state, START.after(DAY * 400), 60);
-        assert_eq!(state.trusted, real.after(HOUR));
+        let mut clock = trusting_start();
+        let real_time = run_for(&mut clock, START.after(DAY * 30), WAIT_MAX.saturating_sub(MINUTE));
+
+        run_for(&mut clock, START.after(DAY * 400), HOUR);
+
+        assert_eq!(clock.trusted, real_time.after(HOUR));
     }
 
     #[test]
     fn a_jump_between_two_runs_is_noticed() {
         let folder = tempfile::tempdir().unwrap();
-        let stopped = Timestamp::parse_rfc3339("2020-01-01T00:00:00Z").unwrap();
-        SteadyClock::open(folder.path(), Some(stopped)).save().unwrap();
-        let system = now();
-        let bounds = SteadyClock::of(folder.path()).bounds(system);
-        assert!(distance(bounds.earliest, stopped) < HOUR && bounds.latest == system);
+        let stopped_at = Timestamp::parse_rfc3339("2020-01-01T00:00:00Z").unwrap();
+        SteadyClock::open(folder.path(), Some(stopped_at)).save().unwrap();
+        let system_time = now();
 
+        let bounds = SteadyClock::of(folder.path()).bounds(system_time);
+
+        assert!(distance(bounds.earliest, stopped_at) < HOUR);
+        assert_eq!(bounds.latest, system_time);
+    }
+
+    #[test]
+    fn a_clock_with_a_damaged_file_trusts_the_system_time() {
+        let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join(FILE_NAME), "damaged").unwrap();
-        let bounds = SteadyClock::of(folder.path()).bounds(system);
-        assert_eq!((bounds.earliest, bounds.latest), (system, system));
+        let system_time = now();
+
+        let bounds = SteadyClock::of(folder.path()).bounds(system_time);
+
+        assert_eq!(bounds.earliest, system_time);
+        assert_eq!(bounds.latest, system_time);
     }
 
     #[test]

@@ -231,48 +231,114 @@ pub fn folder_bytes(folder: &Path) -> io::Result<u64> {
 mod tests {
     use super::*;
 
+    fn reserve_size(folder: &Path) -> u64 {
+        fs::metadata(folder.join(RESERVE)).map_or(0, |reserve| reserve.len())
+    }
+
+    fn set_reserve_size(folder: &Path, bytes: u64) {
+        fs::File::create(folder.join(RESERVE)).unwrap().set_len(bytes).unwrap();
+    }
+
+    /// Returns a folder and the size of its reserve.
+    fn folder_with_full_reserve() -> (tempfile::TempDir, u64) {
+        let folder = tempfile::tempdir().unwrap();
+        let (_, total) = space(folder.path()).unwrap();
+        set_reserve_size(folder.path(), reserve_of(total));
+        (folder, reserve_of(total))
+    }
+
+    fn fail_with_full_disk() -> io::Result<()> {
+        Err(io::ErrorKind::StorageFull.into())
+    }
+
+    #[test]
+    fn a_write_that_fails_for_another_reason_does_not_use_the_reserve() {
+        let (folder, full_size) = folder_with_full_reserve();
+
+        let result =
+            with_reserve(folder.path(), || Err::<(), _>(io::ErrorKind::PermissionDenied.into()));
+
+        assert!(result.is_err());
+        assert_eq!(reserve_size(folder.path()), full_size);
+    }
+
+    #[test]
+    fn writes_that_can_wait_leave_room_for_an_urgent_one() {
+        let (folder, _) = folder_with_full_reserve();
+        for _ in 0..100 {
+            with_spare_reserve(folder.path(), fail_with_full_disk).unwrap_err();
+        }
+        let size_before = reserve_size(folder.path());
+        let write_once_room_is_freed = || {
+            if reserve_size(folder.path()) < size_before { Ok(()) } else { fail_with_full_disk() }
+        };
+
+        let result = with_reserve(folder.path(), write_once_room_is_freed);
+
+        assert!(result.is_ok());
+    }
+
     #[test]
     fn urgent_writes_use_at_most_half_of_the_reserve() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join(RESERVE);
-        let whole = reserve_of(space(folder.path()).unwrap().1);
-        fs::File::create(&path).unwrap().set_len(whole).unwrap();
-        let size = || fs::metadata(&path).unwrap().len();
-        let fail = |kind: io::ErrorKind| with_reserve(folder.path(), || Err::<(), _>(kind.into()));
-        assert!(fail(io::ErrorKind::PermissionDenied).is_err());
-        assert_eq!(size(), whole);
+        let (folder, full_size) = folder_with_full_reserve();
+
         for _ in 0..100 {
-            let full = || Err::<(), _>(io::ErrorKind::StorageFull.into());
-            assert!(with_spare_reserve(folder.path(), full).is_err());
+            with_reserve(folder.path(), fail_with_full_disk).unwrap_err();
         }
-        let left = size();
-        let write = || if size() < left { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) };
-        with_reserve(folder.path(), write).unwrap();
-        for _ in 0..100 {
-            assert!(fail(io::ErrorKind::StorageFull).is_err());
-        }
-        assert!((whole / 2..whole / 2 + URGENT_WRITE_BYTES).contains(&size()));
+
+        let remaining = reserve_size(folder.path());
+        assert!(remaining >= full_size / 2);
+        assert!(remaining < full_size / 2 + URGENT_WRITE_BYTES);
     }
 
     #[test]
     fn the_reserve_is_kept_while_there_is_room() {
         let folder = tempfile::tempdir().unwrap();
-        let mut disk = Disk::of(folder.path());
+        let disk = Disk::of(folder.path());
+
         disk.keep_reserve();
+        let reserved = reserve_size(folder.path());
         let (free, total) = space(folder.path()).unwrap();
-        let size = || fs::metadata(folder.path().join(RESERVE)).map_or(0, |kept| kept.len());
-        let kept = size();
-        assert!(kept <= reserve_of(total));
-        if kept > 1 {
-            // A small reserve from a nearly full disk grows once there is space.
-            let reserve = fs::File::options().write(true).open(folder.path().join(RESERVE));
-            reserve.unwrap().set_len(1).unwrap();
-            disk.keep_reserve();
-            assert!(size() > 1);
-        }
+        assert!(reserved <= reserve_of(total));
+
+        // The test uses the real disk, which may be full or unable to reserve space.
+        let has_reserve_and_room = reserved > 0 && free >= reserve_of(total);
         disk.make_room();
-        assert_eq!(folder.path().join(RESERVE).exists(), kept > 0 && free >= reserve_of(total));
-        assert_eq!(disk.room() == DiskSpace::Ample, free >= SPARE_BYTES.min(total / 4));
+        assert_eq!(folder.path().join(RESERVE).exists(), has_reserve_and_room);
+    }
+
+    #[test]
+    fn a_small_reserve_grows_once_there_is_space() {
+        let folder = tempfile::tempdir().unwrap();
+        let disk = Disk::of(folder.path());
+        disk.keep_reserve();
+        let can_reserve_space = reserve_size(folder.path()) > 1;
+        if !can_reserve_space {
+            return;
+        }
+        set_reserve_size(folder.path(), 1);
+
+        disk.keep_reserve();
+
+        assert!(reserve_size(folder.path()) > 1);
+    }
+
+    #[test]
+    fn room_is_ample_if_the_spare_space_is_free() {
+        let folder = tempfile::tempdir().unwrap();
+        let (free, total) = space(folder.path()).unwrap();
+
+        let is_ample = Disk::of(folder.path()).room() == DiskSpace::Ample;
+
+        assert_eq!(is_ample, free >= SPARE_BYTES.min(total / 4));
+    }
+
+    #[test]
+    fn a_disk_does_not_take_more_than_it_can_hold() {
+        let folder = tempfile::tempdir().unwrap();
+        let (_, total) = space(folder.path()).unwrap();
+        let disk = Disk::of(folder.path());
+
         assert!(!disk.takes(u64::MAX));
         assert!(!disk.takes_replicas(total));
     }

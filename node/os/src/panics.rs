@@ -83,11 +83,15 @@ mod tests {
 
     #[test]
     fn a_waiting_future_does_not_lend_its_policy_to_the_thread() {
-        let mut waiting = pin!(OnPanic::Unwind.scope(poll_fn(|_| {
+        let never_ready = poll_fn(|_| {
             assert_eq!(OnPanic::current(), OnPanic::Unwind);
             Poll::<()>::Pending
-        })));
-        assert!(waiting.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        });
+        let mut future = pin!(OnPanic::Unwind.scope(never_ready));
+
+        let poll = future.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+
+        assert!(poll.is_pending());
         assert_eq!(OnPanic::current(), OnPanic::Abort);
     }
 }

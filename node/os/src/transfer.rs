@@ -87,23 +87,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_is_completed_from_any_step() {
+    fn an_interrupted_transfer_is_completed_from_any_step() {
         // Nothing can be renamed onto a folder with `lost+found`, as onto a mount point.
-        for (step, files) in [
+        for (step, files_on_disk) in [
             ("the start", &["from/db", "from/blobs/1", "to/lost+found/x"][..]),
             ("copying", &["from/db", "from/blobs/1", "to/half", "to.copying.partial"]),
             ("deleting", &["from/db", "to/db", "to/blobs/1", "to.copied.partial"]),
             ("the end", &["to/db", "to/blobs/1", "to.copied.partial"]),
         ] {
             let root = tempfile::tempdir().unwrap();
-            for name in files {
+            for name in files_on_disk {
                 atomic_file::replace(&root.path().join(name), b"x").unwrap();
             }
-            let to = root.path().join("to");
-            transfer(&root.path().join("from"), &to).unwrap();
-            assert_eq!(list_folder(root.path()).unwrap(), std::slice::from_ref(&to), "{step}");
-            assert_eq!(list_folder(&to).unwrap().len(), 2, "{step}");
-            assert!(to.join("db").exists() && to.join("blobs/1").exists(), "{step}");
+            let target = root.path().join("to");
+
+            transfer(&root.path().join("from"), &target).unwrap();
+
+            assert!(target.join("db").exists(), "{step}");
+            assert!(target.join("blobs/1").exists(), "{step}");
+            assert_eq!(list_folder(&target).unwrap().len(), 2, "{step}");
+            assert_eq!(list_folder(root.path()).unwrap(), [target], "{step}");
         }
     }
 }

@@ -209,53 +209,90 @@ fn original(path: &Path) -> Option<PathBuf> {
 mod tests {
     use super::*;
 
-    fn findings(data: &Path) -> Vec<(String, bool)> {
-        let describe = |damage: Damage| (damage.path.display().to_string(), damage.error.is_none());
-        find(data).into_iter().map(describe).collect()
+    #[derive(Debug, PartialEq)]
+    enum Found {
+        InPlace,
+        SetAside,
+    }
+
+    #[track_caller]
+    fn assert_damage(data: &Path, expected: &[(&str, Found)]) {
+        let describe = |damage: Damage| {
+            let found = if damage.error.is_some() { Found::InPlace } else { Found::SetAside };
+            (damage.path.display().to_string(), found)
+        };
+        let damage: Vec<_> = find(data).into_iter().map(describe).collect();
+        let damage: Vec<_> = damage.iter().map(|(path, found)| (path.as_str(), found)).collect();
+        let expected: Vec<_> = expected.iter().map(|(path, found)| (*path, found)).collect();
+        assert_eq!(damage, expected);
+    }
+
+    fn folder_with(names_and_contents: &[(&str, &str)]) -> tempfile::TempDir {
+        let data = tempfile::tempdir().unwrap();
+        for (name, content) in names_and_contents {
+            atomic_file::replace(&data.path().join(name), content.as_bytes()).unwrap();
+        }
+        data
     }
 
     #[test]
-    fn only_damage_that_cannot_be_rebuilt_is_found() {
-        let data = tempfile::tempdir().unwrap();
-        let write = |name: &str, text: &str| {
-            atomic_file::replace(&data.path().join(name), text.as_bytes()).unwrap();
-        };
+    fn unreadable_files_and_files_that_were_set_aside_are_damage() {
+        let data = folder_with(&[("counts.damaged", "x"), ("hidden.json", "{"), ("jobs/bad", "x")]);
+
+        let expected = [
+            ("counts", Found::SetAside),
+            ("hidden.json", Found::InPlace),
+            ("jobs/bad", Found::InPlace),
+        ];
+        assert_damage(data.path(), &expected);
+    }
+
+    #[test]
+    fn intact_unfinished_and_rebuildable_files_are_not_damage() {
+        let data = folder_with(&[
+            ("policy.json", "{}"),
+            ("jobs/good.waiting", "x"),
+            ("jobs/next.new", "x"),
+            // This file is rebuilt if it cannot be read.
+            ("problems", "x"),
+            // The last line of a log may be in the middle of being appended.
+            ("trace", "{}\n{\"a"),
+        ]);
         crate::state_file::write(&data.path().join("jobs/good"), "dela job 1", &1).unwrap();
-        for name in ["jobs/good.waiting", "jobs/next.new", "problems", "jobs/bad", "counts.damaged"]
-        {
-            write(name, "x");
-        }
-        write("policy.json", "{}");
-        write("hidden.json", "{");
-        // The last line may be in the middle of being appended.
-        write("trace", "{}\n{\"a");
-        let expected = [("counts", true), ("hidden.json", false), ("jobs/bad", false)];
-        assert_eq!(findings(data.path()), expected.map(|(path, is_aside)| (path.into(), is_aside)));
+
+        assert_damage(data.path(), &[]);
+    }
+
+    #[test]
+    fn a_log_with_a_blank_line_and_no_final_line_end_needs_no_repair() {
+        let data = folder_with(&[("trace", "\n{\"a\":1}\n{\"b\":2}")]);
+
+        repair_log(&data.path().join("trace"));
+
+        assert_damage(data.path(), &[]);
     }
 
     #[test]
     fn a_repaired_log_keeps_its_intact_lines_and_its_original() {
         let data = tempfile::tempdir().unwrap();
         let log = data.path().join("trace");
-        fs::write(&log, "\n{\"a\":1}\n{\"b\":2}").unwrap();
-        repair_log(&log);
-        assert!(findings(data.path()).is_empty());
-
         let damaged = b"{\"a\":1}\n\xff\0\n7\n{\"b\":2}\n{\"c";
         fs::write(&log, damaged).unwrap();
+
         repair_log(&log);
+
         assert_eq!(fs::read_to_string(&log).unwrap(), "{\"a\":1}\n{\"b\":2}\n");
         assert_eq!(fs::read(with_suffix(&log, DAMAGED)).unwrap(), damaged);
-        assert_eq!(findings(data.path()), [("trace".to_owned(), true)]);
+        assert_damage(data.path(), &[("trace", Found::SetAside)]);
     }
 
     #[test]
-    fn an_erasure_empties_a_damaged_file_and_keeps_its_problem() {
-        let data = tempfile::tempdir().unwrap();
-        let path = data.path().join("restored-records.damaged");
-        fs::write(&path, "cells").unwrap();
+    fn an_emptied_damaged_file_is_still_reported() {
+        let data = folder_with(&[("restored-records.damaged", "cells")]);
+
         crate::data_folder::empty_damaged_files(data.path()).unwrap();
-        assert_eq!(fs::read(path).unwrap(), b"");
-        assert_eq!(findings(data.path()), [("restored-records".to_owned(), true)]);
+
+        assert_eq!(fs::read(data.path().join("restored-records.damaged")).unwrap(), b"");
+        assert_damage(data.path(), &[("restored-records", Found::SetAside)]);
     }
 }

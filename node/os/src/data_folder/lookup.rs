@@ -137,11 +137,14 @@ mod tests {
     #[test]
     fn an_entry_lists_only_its_own_finished_files() {
         let data = tempfile::tempdir().unwrap();
-        for name in ["links/on", "links/a", "links/b.damaged", "links/c.new", "jobs/d"] {
+        let own = ["links/a", "links/b.damaged"];
+        let unfinished = ["links/c.new"];
+        let of_other_entries = ["links/on", "jobs/d"];
+        for name in [&own[..], &unfinished, &of_other_entries].concat() {
             replace(&data.path().join(name), b"").unwrap();
         }
-        let paths = declared("links/*").paths(data.path()).unwrap();
-        assert_eq!(paths, ["links/a", "links/b.damaged"].map(PathBuf::from));
+
+        assert_eq!(declared("links/*").paths(data.path()).unwrap(), own.map(PathBuf::from));
         assert!(declared("held/*/label").paths(data.path()).unwrap().is_empty());
     }
 }

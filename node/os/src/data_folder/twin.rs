@@ -102,6 +102,7 @@ mod tests {
         for name in [ANCHOR, NAME] {
             fs::copy(original.path().join(name), copy.path().join(name)).unwrap();
         }
+
         assert_eq!(Provenance::read(original.path()).unwrap(), Provenance::Original);
         assert_eq!(Provenance::read(copy.path()).unwrap(), Provenance::Copy);
 

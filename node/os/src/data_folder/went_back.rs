@@ -164,6 +164,7 @@ pub fn clear(data: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
 
+    /// Creates these files. Each has a content that makes [`TOKENS`] list the token "script".
     fn folder_with(names: &[&str]) -> tempfile::TempDir {
         let data = tempfile::tempdir().unwrap();
         fs::create_dir(data.path().join("jobs")).unwrap();
@@ -173,42 +174,81 @@ mod tests {
         data
     }
 
+    fn set_flag(data: &Path) -> bool {
+        set(data, None).unwrap()
+    }
+
+    #[test]
+    fn setting_the_flag_again_stops_nothing_more() {
+        let folder = folder_with(&["jobs/a", "jobs/b", TOKENS]);
+
+        let first_stops_something = set_flag(folder.path());
+        let second_stops_something = set_flag(folder.path());
+
+        assert!(first_stops_something);
+        assert!(!second_stops_something);
+    }
+
+    #[test]
+    fn only_jobs_that_existed_and_are_not_released_wait() {
+        let folder = folder_with(&["jobs/a", "jobs/b", TOKENS]);
+        set_flag(folder.path());
+
+        release(folder.path(), "jobs/a").unwrap();
+
+        assert!(!waits(folder.path(), "jobs/a"));
+        assert!(waits(folder.path(), "jobs/b"));
+        assert!(!waits(folder.path(), "jobs/new"));
+    }
+
     #[test]
     fn clearing_the_flag_releases_everything_but_the_tokens() {
-        let folder = folder_with(&["jobs/a", "jobs/b", TOKENS]);
+        let folder = folder_with(&["jobs/b", TOKENS]);
         let data = folder.path();
-        assert!(set(data, None).unwrap() && !set(data, None).unwrap());
-        release(data, "jobs/a").unwrap();
-        assert_eq!(
-            ["jobs/a", "jobs/b", "jobs/new"].map(|it| waits(data, it)),
-            [false, true, false]
-        );
+        set_flag(data);
+
         clear(data).unwrap();
         assert!(!waits(data, "jobs/b"));
         assert!(WentBack::read(data).unwrap().disabled_tokens.contains("script"));
+
         release_token(data, "script").unwrap();
-        assert!(!data.join(NAME).exists());
+        assert!(!data.join(NAME).exists(), "the flag's file goes with the last token");
     }
 
     #[test]
-    fn old_markers_become_the_flag_and_disable_no_token() {
-        let folder = folder_with(&["jobs/a", "jobs/b", "jobs/b.waiting", TOKENS]);
+    fn old_markers_become_the_flag_without_disabling_tokens() {
+        let old_marker = "jobs/b.waiting";
+        let folder = folder_with(&["jobs/a", "jobs/b", old_marker, TOKENS]);
+
         migrate(folder.path()).unwrap();
+
         let flag = WentBack::read(folder.path()).unwrap();
-        assert!(flag.since.is_some() && flag.disabled_tokens.is_empty());
+        assert!(flag.since.is_some());
+        assert!(flag.disabled_tokens.is_empty());
         assert_eq!(Vec::from_iter(flag.waiting), ["jobs/b"]);
-        assert!(!folder.path().join("jobs/b.waiting").exists());
+        assert!(!folder.path().join(old_marker).exists());
     }
 
     #[test]
-    fn the_warning_about_a_retired_key_stops_no_job_and_ends_with_the_flag() {
+    fn a_retired_key_sets_the_flag_but_stops_no_job() {
         let folder = folder_with(&["jobs/a"]);
-        let data = folder.path();
-        note_retired_key(data).unwrap();
-        let flag = WentBack::read(data).unwrap();
-        assert!(flag.since.is_some() && flag.is_signed_by_retired_key && !waits(data, "jobs/a"));
-        clear(data).unwrap();
-        assert!(!data.join(NAME).exists());
+
+        note_retired_key(folder.path()).unwrap();
+
+        let flag = WentBack::read(folder.path()).unwrap();
+        assert!(flag.since.is_some());
+        assert!(flag.is_signed_by_retired_key);
+        assert!(!waits(folder.path(), "jobs/a"));
+    }
+
+    #[test]
+    fn clearing_the_flag_ends_the_warning_about_a_retired_key() {
+        let folder = folder_with(&["jobs/a"]);
+        note_retired_key(folder.path()).unwrap();
+
+        clear(folder.path()).unwrap();
+
+        assert!(!folder.path().join(NAME).exists());
     }
 
     #[test]

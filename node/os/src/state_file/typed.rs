@@ -146,31 +146,67 @@ mod tests {
 
     use super::*;
 
-    const REBUILT: StateFile<u32> = StateFile::declared("told");
-    const REPORTED: StateFile<u32> = StateFile::declared("counts");
-    const REFUSED: StateFile<u32> = StateFile::declared("replica-rules");
+    const REBUILT_IF_DAMAGED: StateFile<u32> = StateFile::declared("told");
+    const REPORTED_IF_DAMAGED: StateFile<u32> = StateFile::declared("counts");
+    const REFUSED_IF_DAMAGED: StateFile<u32> = StateFile::declared("replica-rules");
+
+    /// Returns contents that are empty, not text, of another type, and changed after sealing.
+    fn damaged_contents() -> [Vec<u8>; 4] {
+        let other_type = seal("dela counts 1", &"seven").unwrap();
+        let mut flipped = REPORTED_IF_DAMAGED.encode(&7).unwrap();
+        *flipped.last_mut().unwrap() = b'8';
+        [b"".to_vec(), b"\xff\xfe\n".to_vec(), other_type, flipped]
+    }
+
+    fn file_with(content: &[u8]) -> (tempfile::TempDir, std::path::PathBuf) {
+        let data = tempfile::tempdir().unwrap();
+        let path = data.path().join("state");
+        fs::write(&path, content).unwrap();
+        (data, path)
+    }
 
     #[test]
-    fn damage_has_the_effect_that_the_registry_declares() {
+    fn a_file_that_never_existed_is_missing() {
         let data = tempfile::tempdir().unwrap();
-        let other_type = seal("dela counts 1", &"seven").unwrap();
-        let mut flipped = REPORTED.encode(&7).unwrap();
-        *flipped.last_mut().unwrap() = b'8';
-        for (case, bytes) in
-            [b"".as_slice(), b"\xff\xfe\n", &other_type, &flipped].iter().enumerate()
-        {
-            let path = data.path().join(case.to_string());
-            assert_eq!(REPORTED.read(&path).unwrap(), Stored::Missing);
-            fs::write(&path, bytes).unwrap();
-            assert_eq!(REBUILT.read(&path).unwrap(), Stored::Missing);
-            let refusal = REFUSED.read(&path).unwrap_err().to_string();
-            assert!(refusal.contains("restore it from a backup"), "{refusal}");
-            for _ in 0..2 {
-                assert_eq!(REPORTED.read(&path).unwrap(), Stored::Lost);
-            }
-            REPORTED.write(&path, &9).unwrap();
-            assert_eq!(REPORTED.read(&path).unwrap(), Stored::Present(9));
-            assert_eq!(fs::read(path.with_extension("damaged")).unwrap(), *bytes);
+
+        assert_eq!(REPORTED_IF_DAMAGED.read(&data.path().join("state")).unwrap(), Stored::Missing);
+    }
+
+    #[test]
+    fn a_damaged_file_that_can_be_rebuilt_counts_as_missing() {
+        for content in damaged_contents() {
+            let (_data, path) = file_with(&content);
+
+            assert_eq!(REBUILT_IF_DAMAGED.read(&path).unwrap(), Stored::Missing);
+            assert!(path.exists());
+        }
+    }
+
+    #[test]
+    fn a_damaged_file_that_is_essential_is_an_error() {
+        for content in damaged_contents() {
+            let (_data, path) = file_with(&content);
+
+            let error = REFUSED_IF_DAMAGED.read(&path).unwrap_err().to_string();
+
+            assert!(error.contains("restore it from a backup"), "{error}");
+            assert!(path.exists());
+        }
+    }
+
+    #[test]
+    fn a_damaged_file_that_is_reported_is_set_aside_and_lost_until_rewritten() {
+        for content in damaged_contents() {
+            let (_data, path) = file_with(&content);
+
+            let first_read = REPORTED_IF_DAMAGED.read(&path).unwrap();
+            let second_read = REPORTED_IF_DAMAGED.read(&path).unwrap();
+            assert_eq!(first_read, Stored::Lost);
+            assert_eq!(second_read, Stored::Lost);
+
+            REPORTED_IF_DAMAGED.write(&path, &9).unwrap();
+            assert_eq!(REPORTED_IF_DAMAGED.read(&path).unwrap(), Stored::Present(9));
+            assert_eq!(fs::read(path.with_extension("damaged")).unwrap(), content);
         }
     }
 }

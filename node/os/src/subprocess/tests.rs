@@ -39,7 +39,7 @@ fn deeper(depth: u64) -> u64 {
 }
 
 /// Runs a child that crashes in the given way, and returns the classification of its exit.
-fn death(way: &str) -> Option<WorkerExit> {
+fn exit_of_child(way: &str) -> Option<WorkerExit> {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", "subprocess::tests::each_cause_of_a_workers_death_is_distinguished"]);
     command.args(["--nocapture", "--test-threads=1"]).env(WAY, way);
@@ -69,27 +69,40 @@ fn each_cause_of_a_workers_death_is_distinguished() {
         ("bug", WorkerExit::Bug),
     ];
     for (way, expected) in ways {
-        assert_eq!(death(way), Some(expected), "{way}");
+        assert_eq!(exit_of_child(way), Some(expected), "{way}");
     }
-    assert_eq!(death("open"), None, "what a reader can reach");
+    assert_eq!(
+        exit_of_child("open"),
+        None,
+        "a child that the sandbox keeps from opening anything exits normally"
+    );
 }
 
-#[test]
-fn there_is_a_warning_only_if_the_system_refuses_the_filter() {
+/// Imitates a systemd unit whose filter lacks the `seccomp` call.
+fn forbid_seccomp_on_this_thread() {
     use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 
-    assert_eq!(sandbox_warning(), None);
-    assert!(std::fs::File::open("/dev/null").is_ok(), "the probe must not confine its caller");
-
-    // This imitates a systemd unit whose filter lacks the call.
     let refuse = SeccompAction::Errno(libc::EPERM.try_into().unwrap());
     let calls = [(libc::SYS_seccomp, Vec::new())].into();
     let architecture = std::env::consts::ARCH.try_into().unwrap();
     let filter = SeccompFilter::new(calls, SeccompAction::Allow, refuse, architecture).unwrap();
-    let restricted = std::thread::spawn(|| {
-        seccompiler::apply_filter(&BpfProgram::try_from(filter).unwrap()).unwrap();
+    seccompiler::apply_filter(&BpfProgram::try_from(filter).unwrap()).unwrap();
+}
+
+#[test]
+fn there_is_no_warning_if_the_system_accepts_the_filter() {
+    assert_eq!(sandbox_warning(), None);
+    assert!(std::fs::File::open("/dev/null").is_ok(), "the probe must not confine its caller");
+}
+
+#[test]
+fn there_is_a_warning_if_the_system_refuses_the_filter() {
+    let restricted_thread = std::thread::spawn(|| {
+        forbid_seccomp_on_this_thread();
         sandbox_warning()
     });
-    let warning = restricted.join().unwrap().unwrap();
+
+    let warning = restricted_thread.join().unwrap().unwrap();
+
     assert!(warning.contains("allow the `seccomp` system call"), "{warning}");
 }
