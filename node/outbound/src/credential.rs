@@ -129,14 +129,24 @@ impl Credential {
 mod tests {
     use super::*;
 
+    fn credential_for(prefix: &str) -> [Credential; 1] {
+        [Credential::new(prefix, None, None, "secret").unwrap()]
+    }
+
+    /// Returns the header that is sent to the URL of a source.
+    fn header_sent_to(credentials: &[Credential], url: &str) -> Option<String> {
+        let (name, value) = Credential::header_for(credentials, url, url)?;
+        Some(format!("{name}: {}", value.to_str().unwrap()))
+    }
+
     #[test]
-    fn a_credential_stays_below_its_prefix() {
-        let all = [Credential::new("https://A.example/dcat/", None, None, "secret").unwrap()];
-        let is_sent = |url| Credential::header_for(&all, url, url).is_some();
-        assert!(
-            is_sent("https://a.example/dcat?page=2") && is_sent("https://a.example:443/dcat/2")
-        );
-        for url in [
+    fn a_credential_is_sent_only_below_its_prefix() {
+        let credentials = credential_for("https://A.example/dcat/");
+
+        for below in ["https://a.example/dcat?page=2", "https://a.example:443/dcat/2"] {
+            assert!(header_sent_to(&credentials, below).is_some(), "{below}");
+        }
+        for elsewhere in [
             "http://a.example/dcat",
             "https://a.example:8443/dcat",
             "https://b.a.example/dcat",
@@ -145,28 +155,38 @@ mod tests {
             "https://a.example/dcat/../admin",
             "https://a.example/dcat/%2E%2E%2Fadmin",
         ] {
-            assert!(!is_sent(url), "{url}");
+            assert_eq!(header_sent_to(&credentials, elsewhere), None, "{elsewhere}");
         }
-        let linked = Credential::header_for(&all, "https://b.example/", "https://a.example/dcat");
-        assert!(linked.is_none());
-        assert!(!format!("{all:?}").contains("secret"));
+    }
+
+    #[test]
+    fn a_credential_is_not_sent_for_a_link_from_another_source() {
+        let credentials = credential_for("https://A.example/dcat/");
+        let source = "https://b.example/";
+
+        assert!(Credential::header_for(&credentials, source, "https://a.example/dcat").is_none());
+    }
+
+    #[test]
+    fn the_secret_is_never_shown() {
+        assert!(!format!("{:?}", credential_for("https://A.example/dcat/")).contains("secret"));
     }
 
     #[test]
     fn the_longest_prefix_gives_the_header() {
-        let all = [
+        let credentials = [
             Credential::new("https://a.example/b", Some("X-API-Key"), None, "key").unwrap(),
             Credential::new("https://a.example", None, Some("basic"), "a:b").unwrap(),
             Credential::new("https://a.example/c", None, Some("bearer"), "token").unwrap(),
         ];
-        let sent = |path: &str| {
-            let url = format!("https://a.example{path}");
-            let (name, value) = Credential::header_for(&all, &url, &url).unwrap();
-            format!("{name}: {}", value.to_str().unwrap())
-        };
-        assert_eq!(sent("/"), "authorization: Basic YTpi");
-        assert_eq!(sent("/b/1"), "x-api-key: key");
-        assert_eq!(sent("/c"), "authorization: Bearer token");
+
+        for (url, header) in [
+            ("https://a.example/", "authorization: Basic YTpi"),
+            ("https://a.example/b/1", "x-api-key: key"),
+            ("https://a.example/c", "authorization: Bearer token"),
+        ] {
+            assert_eq!(header_sent_to(&credentials, url).unwrap(), header);
+        }
     }
 
     #[test]

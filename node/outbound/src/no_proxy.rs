@@ -114,20 +114,40 @@ impl NoProxy {
 mod tests {
     use super::*;
 
-    #[test]
-    fn names_domains_networks_and_loopback_are_exceptions() {
+    fn sample_list() -> NoProxy {
         let entries = ["A.example, .b.example", "*.å.example", "10.20.0.0/16", "c.example:8443"];
+        NoProxy::parse(&entries.map(str::to_owned)).unwrap()
+    }
+
+    #[test]
+    fn names_domains_and_networks_are_exceptions() {
+        let entries = ["A.example, .b.example", "*.å.example", "10.20.0.0/16"];
+
         let list = NoProxy::parse(&entries.map(str::to_owned)).unwrap();
+
         for host in ["a.example.", "x.A.example", "b.example", "x.xn--5ca.example", "10.20.3.4"] {
             assert!(list.has_host(host, 443), "{host}");
         }
-        for host in ["localhost", "127.0.0.2", "[::1]", "[::ffff:127.0.0.1]"] {
-            assert!(list.has_host(host, 80), "{host}");
-        }
-        for host in ["data.example", "a.example.test", "10.21.0.1", "c.example"] {
+        for host in ["data.example", "a.example.test", "10.21.0.1"] {
             assert!(!list.has_host(host, 443), "{host}");
         }
-        assert!(list.has_host("c.example", 8443));
+    }
+
+    #[test]
+    fn loopback_is_an_exception_without_being_listed() {
+        for host in ["localhost", "127.0.0.2", "[::1]", "[::ffff:127.0.0.1]"] {
+            assert!(sample_list().has_host(host, 80), "{host}");
+        }
+    }
+
+    #[test]
+    fn an_entry_with_a_port_applies_only_to_that_port() {
+        assert!(sample_list().has_host("c.example", 8443));
+        assert!(!sample_list().has_host("c.example", 443));
+    }
+
+    #[test]
+    fn a_star_in_the_variable_makes_every_host_an_exception() {
         assert!(NoProxy::from_variable("<local>,*").has_host("data.example", 80));
     }
 

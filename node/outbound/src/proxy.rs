@@ -195,31 +195,57 @@ mod tests {
     }
 
     #[test]
-    fn passwords_are_never_shown() {
+    fn an_error_hides_the_password() {
         for url in ["socks5://a:secret@b:1", "http://a:secret@b/proxy.pac", "a:secret@b:99999"] {
             let error = Proxy::parse(url).unwrap_err().to_string();
-            assert!(error.contains("***@b") && !error.contains("secret"), "{error}");
+
+            assert!(error.contains("***@b"), "{error}");
+            assert!(!error.contains("secret"), "{error}");
         }
+    }
+
+    #[test]
+    fn debug_output_hides_the_password() {
         let shown = format!("{:?}", Proxy::parse("http://a:secret@b:1").unwrap());
-        assert!(!shown.contains("secret") && !shown.contains(&BASE64.encode(b"a:secret")));
+
+        assert!(!shown.contains("secret"), "{shown}");
+        assert!(!shown.contains(&BASE64.encode(b"a:secret")), "{shown}");
+    }
+
+    /// Returns the host and port of the proxy that these environment variables give for a scheme.
+    fn proxy_for(scheme: &str, variables: &[(&str, &str)]) -> Result<Option<String>, String> {
+        let variable = |name: &str| {
+            variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned())
+        };
+        let proxy = Proxy::from_environment(scheme == "https", variable);
+        Ok(proxy.map_err(|error| error.to_string())?.map(|proxy| proxy.authority().to_owned()))
     }
 
     #[test]
     fn the_variable_of_the_scheme_comes_first() {
-        let chosen = |is_https, variables: &[(&str, &str)]| {
-            let variable = |name: &str| {
-                variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned())
-            };
-            let proxy = Proxy::from_environment(is_https, variable);
-            proxy.map(|proxy| proxy.map_or_default(|proxy| proxy.authority().to_owned()))
-        };
-        let all = [("HTTPS_PROXY", "s:1"), ("http_proxy", "h:1"), ("ALL_PROXY", "a:1")];
-        assert_eq!(chosen(true, &all).unwrap(), "s:1");
-        assert_eq!(chosen(false, &all).unwrap(), "h:1");
-        assert_eq!(chosen(true, &all[1..]).unwrap(), "a:1");
-        assert_eq!(chosen(true, &[("https_proxy", "")]).unwrap(), "");
+        let variables = [("HTTPS_PROXY", "s:1"), ("http_proxy", "h:1"), ("ALL_PROXY", "a:1")];
+
+        assert_eq!(proxy_for("https", &variables), Ok(Some("s:1".into())));
+        assert_eq!(proxy_for("http", &variables), Ok(Some("h:1".into())));
+    }
+
+    #[test]
+    fn all_proxy_comes_before_the_variable_of_the_other_scheme() {
+        let variables = [("http_proxy", "h:1"), ("ALL_PROXY", "a:1")];
+
+        assert_eq!(proxy_for("https", &variables), Ok(Some("a:1".into())));
+    }
+
+    #[test]
+    fn an_empty_variable_gives_no_proxy() {
+        assert_eq!(proxy_for("https", &[("https_proxy", "")]), Ok(None));
+    }
+
+    #[test]
+    fn an_unusable_variable_is_an_error_only_if_there_is_no_other() {
         let socks = ("all_proxy", "socks5://a:1");
-        assert_eq!(chosen(true, &[socks, ("HTTP_PROXY", "h:1")]).unwrap(), "h:1");
-        assert!(chosen(true, &[socks]).is_err());
+
+        assert_eq!(proxy_for("https", &[socks, ("HTTP_PROXY", "h:1")]), Ok(Some("h:1".into())));
+        assert!(proxy_for("https", &[socks]).is_err());
     }
 }

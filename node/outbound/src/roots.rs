@@ -118,31 +118,52 @@ mod tests {
         format!("-----BEGIN CERTIFICATE-----\r\n{text}-----END CERTIFICATE-----\r\n")
     }
 
+    fn certificates_in(file: &[u8]) -> Vec<Vec<u8>> {
+        parse(file).unwrap().iter().map(|certificate| certificate.der().to_vec()).collect()
+    }
+
     #[test]
     fn a_ca_file_is_read_however_it_was_saved() {
         let der: &[u8] = &webpki_root_certs::TLS_SERVER_ROOT_CERTS[0];
-        let text = format!("\u{feff}{}# Växjö\n{}", pem(der), pem(der));
-        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for (bytes, count) in [(der, 1), (text.as_bytes(), 2), (&wide, 2)] {
-            let found = parse(bytes).unwrap();
-            assert_eq!(found.iter().map(Certificate::der).collect::<Vec<_>>(), vec![der; count]);
-        }
-        let truncated = pem(&der[..300]);
-        for bytes in [&b""[..], b"<html>", &der[..300], truncated.as_bytes()] {
-            assert!(parse(bytes).is_none());
+        let two_as_pem = format!("\u{feff}{}# Växjö\n{}", pem(der), pem(der));
+        let two_as_utf_16: Vec<u8> = two_as_pem.encode_utf16().flat_map(u16::to_le_bytes).collect();
+
+        assert_eq!(certificates_in(der), [der]);
+        assert_eq!(certificates_in(two_as_pem.as_bytes()), [der, der]);
+        assert_eq!(certificates_in(&two_as_utf_16), [der, der]);
+    }
+
+    #[test]
+    fn a_file_without_a_whole_certificate_is_refused() {
+        let truncated = &webpki_root_certs::TLS_SERVER_ROOT_CERTS[0][..300];
+
+        for file in [&b""[..], b"<html>", truncated, pem(truncated).as_bytes()] {
+            assert!(parse(file).is_none());
         }
     }
 
     #[test]
+    fn a_missing_file_is_named_in_the_error() {
+        let folder = tempfile::tempdir().unwrap();
+
+        let error = Roots::with_file(&folder.path().join("ca.pem")).unwrap_err();
+
+        assert!(error.to_string().contains("ca.pem"), "{error}");
+    }
+
+    #[test]
     fn the_file_adds_to_the_public_authorities() {
-        let mut own = webpki_root_certs::TLS_SERVER_ROOT_CERTS[0].to_vec();
-        *own.last_mut().unwrap() ^= 1;
+        let public_authorities = webpki_root_certs::TLS_SERVER_ROOT_CERTS;
+        // One changed bit makes a certificate that is not among the public ones.
+        let mut private_authority = public_authorities[0].to_vec();
+        *private_authority.last_mut().unwrap() ^= 1;
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("ca.pem");
-        assert!(Roots::with_file(&path).unwrap_err().to_string().contains("ca.pem"));
-        std::fs::write(&path, pem(&own)).unwrap();
+        std::fs::write(&path, pem(&private_authority)).unwrap();
+
         let roots = Roots::with_file(&path).unwrap();
-        assert!(roots.der().any(|der| der == own));
-        assert!(roots.der().count() > webpki_root_certs::TLS_SERVER_ROOT_CERTS.len());
+
+        assert!(roots.der().any(|der| der == private_authority));
+        assert!(roots.der().count() > public_authorities.len());
     }
 }

@@ -45,7 +45,7 @@ impl Resolver for MockDns {
 
 /// Starts a server that sends `response` to every request and keeps the connection open. Returns
 /// its port and the requests.
-fn serve(response: &'static str) -> (u16, mpsc::Receiver<String>) {
+fn start_server(response: &'static str) -> (u16, mpsc::Receiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let (sender, requests) = mpsc::channel();
@@ -72,7 +72,7 @@ fn serve(response: &'static str) -> (u16, mpsc::Receiver<String>) {
 }
 
 /// Returns a policy with a proxy on this port. Its credentials are `a:b`, or `YTpi` in Base64.
-fn policy(port: u16) -> Policy {
+fn policy_with_proxy(port: u16) -> Policy {
     let proxy = Proxy::parse(&format!("http://a:b@127.0.0.1:{port}")).unwrap();
     Policy { proxy: Some(proxy), ..Policy::default() }
 }
@@ -84,33 +84,39 @@ fn agent(policy: &Policy) -> Agent {
     policy.build(Agent::config_builder(), Some(guard), MockDns)
 }
 
-fn failure(policy: &Policy, url: &str) -> ConnectError {
+fn connect_error(policy: &Policy, url: &str) -> ConnectError {
     let error = agent(policy).get(url).call().unwrap_err();
     ConnectError::of(&error).unwrap_or_else(|| panic!("{error}")).clone()
 }
 
 #[test]
 fn every_plain_request_goes_to_the_proxy_in_absolute_form() {
-    let (port, requests) = serve(OK);
-    let agent = agent(&policy(port));
+    let (proxy_port, proxy_requests) = start_server(OK);
+    let agent = agent(&policy_with_proxy(proxy_port));
+
+    // The second request could otherwise reuse the connection and lose its absolute form.
     for _ in 0..2 {
         let mut response = agent.post("http://public.example:8080/a?b").send("body").unwrap();
         assert_eq!(response.body_mut().read_to_string().unwrap(), "ok");
-        let request = requests.recv().unwrap();
-        let start = "POST http://public.example:8080/a?b HTTP/1.1\r\n\
-                     Proxy-Authorization: Basic YTpi\r\n";
-        assert!(request.starts_with(start) && request.ends_with("\r\n\r\nbody"), "{request}");
+
+        let request = proxy_requests.recv().unwrap();
+        let expected_start = "POST http://public.example:8080/a?b HTTP/1.1\r\n\
+                              Proxy-Authorization: Basic YTpi\r\n";
+        assert!(request.starts_with(expected_start), "{request}");
+        assert!(request.ends_with("\r\n\r\nbody"), "{request}");
     }
 }
 
 #[test]
-fn https_is_tunnelled_and_a_tls_failure_is_named() {
-    let (port, requests) = serve("HTTP/1.1 200 Connection established\r\n\r\n");
-    let error = failure(&policy(port), "https://public.example/secret");
-    assert!(matches!(error, ConnectError::Tls(_)), "{error}");
+fn https_is_tunnelled_through_the_proxy() {
+    let (proxy_port, proxy_requests) = start_server("HTTP/1.1 200 Connection established\r\n\r\n");
+
+    let error = connect_error(&policy_with_proxy(proxy_port), "https://public.example/secret");
+
     let expected = "CONNECT public.example:443 HTTP/1.1\r\nHost: public.example:443\r\n\
                     Proxy-Authorization: Basic YTpi\r\n\r\n";
-    assert_eq!(requests.recv().unwrap(), expected);
+    assert_eq!(proxy_requests.recv().unwrap(), expected);
+    assert!(matches!(error, ConnectError::Tls(_)), "the mock does not speak TLS: {error}");
 }
 
 #[test]
@@ -122,42 +128,64 @@ fn the_refusals_of_a_proxy_are_told_apart() {
         ("HTTP/1.0 503\r\n\r\n", ConnectError::ProxyGateway(503)),
         ("SSH-2.0 200\r\n\r\n", not_http),
     ] {
-        assert_eq!(failure(&policy(serve(response).0), "https://public.example/"), expected);
+        let (proxy_port, _) = start_server(response);
+
+        let error = connect_error(&policy_with_proxy(proxy_port), "https://public.example/");
+
+        assert_eq!(error, expected);
     }
 }
 
 #[test]
-fn the_guard_holds_behind_a_proxy() {
-    let (port, requests) = serve(OK);
-    let mut policy = policy(port);
-    assert_eq!(failure(&policy, "http://unknown.example/"), ConnectError::Unresolved);
+fn a_host_with_a_private_address_is_refused_even_behind_a_proxy() {
+    let (proxy_port, proxy_requests) = start_server(OK);
 
-    for is_delegated in [false, true] {
-        policy.delegates_address_check = is_delegated;
+    for delegates_address_check in [false, true] {
+        let policy = Policy { delegates_address_check, ..policy_with_proxy(proxy_port) };
         for host in ["private.example", "mixed.example"] {
-            let expected = ConnectError::Forbidden(format!("{host} is private"));
-            assert_eq!(failure(&policy, &format!("http://{host}/")), expected);
+            let error = connect_error(&policy, &format!("http://{host}/"));
+            assert_eq!(error, ConnectError::Forbidden(format!("{host} is private")));
         }
     }
 
-    // With the check delegated, an unresolved host goes to the proxy. No earlier request did.
-    agent(&policy).get("http://unknown.example/").call().unwrap();
-    let first = requests.recv().unwrap();
-    assert!(first.starts_with("GET http://unknown.example/ "), "{first}");
+    assert!(proxy_requests.try_recv().is_err(), "a request reached the proxy");
+}
+
+#[test]
+fn an_unresolved_host_goes_to_the_proxy_only_if_the_check_is_delegated() {
+    let (proxy_port, proxy_requests) = start_server(OK);
+    let checking = policy_with_proxy(proxy_port);
+    let delegating = Policy { delegates_address_check: true, ..policy_with_proxy(proxy_port) };
+
+    assert_eq!(connect_error(&checking, "http://unknown.example/"), ConnectError::Unresolved);
+    assert!(proxy_requests.try_recv().is_err(), "a request reached the proxy");
+
+    agent(&delegating).get("http://unknown.example/").call().unwrap();
+    let request = proxy_requests.recv().unwrap();
+    assert!(request.starts_with("GET http://unknown.example/ "), "{request}");
+}
+
+fn policy_with_exception(proxy_port: u16, entry: &str) -> Policy {
+    let exceptions = NoProxy::parse(&[entry.to_owned()]).unwrap();
+    let mut policy = policy_with_proxy(proxy_port);
+    policy.proxy = policy.proxy.map(|proxy| proxy.with_exceptions(exceptions));
+    policy
 }
 
 #[test]
 fn exceptions_are_reached_directly_without_the_credentials() {
-    let (proxy, proxied) = serve(OK);
-    let (port, requests) = serve(OK);
-    let mut policy = policy(proxy);
-    // The second matches only by the host's address, which is loopback.
+    let (proxy_port, proxy_requests) = start_server(OK);
+    let (server_port, server_requests) = start_server(OK);
+
+    // The empty entry also matches, because the host resolves to a loopback address.
     for entry in ["direct.example", ""] {
-        let exceptions = NoProxy::parse(&[entry.to_owned()]).unwrap();
-        policy.proxy = policy.proxy.map(|proxy| proxy.with_exceptions(exceptions));
-        agent(&policy).get(format!("http://direct.example:{port}/a")).call().unwrap();
-        let request = requests.recv().unwrap();
-        assert!(request.starts_with("GET /a ") && !request.contains("Proxy"), "{request}");
+        let agent = agent(&policy_with_exception(proxy_port, entry));
+        agent.get(format!("http://direct.example:{server_port}/a")).call().unwrap();
+
+        let request = server_requests.recv().unwrap();
+        assert!(request.starts_with("GET /a "), "{request}");
+        assert!(!request.contains("Proxy"), "{request}");
     }
-    assert!(proxied.try_recv().is_err());
+
+    assert!(proxy_requests.try_recv().is_err(), "a request reached the proxy");
 }
