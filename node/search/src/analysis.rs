@@ -192,15 +192,34 @@ mod tests {
     }
 
     #[test]
-    fn analysis_normalises_case_inflection_and_diacritics() {
+    fn a_text_is_split_into_lower_case_words() {
+        assert_eq!(Analysis::new().words("Vägnät, GTFS-RT!"), ["vägnät", "gtfs", "rt"]);
+    }
+
+    #[test]
+    fn inflected_words_have_the_same_stem() {
         let mut analysis = Analysis::new();
-        assert_eq!(analysis.words("Vägnät, GTFS-RT!"), ["vägnät", "gtfs", "rt"]);
+
         assert_eq!(analysis.swedish("vägarna"), analysis.swedish("väg"));
         assert_eq!(analysis.english("roads"), Some("road".to_owned()));
+    }
+
+    #[test]
+    fn folding_removes_diacritics() {
+        assert_eq!(Analysis::new().folded("Förskolor i Åmossa"), "forskolor amossa");
+    }
+
+    #[test]
+    fn stop_words_and_overlong_words_are_dropped() {
+        let mut analysis = Analysis::new();
+
         assert_eq!(analysis.swedish("och"), None);
-        assert_eq!(analysis.folded("Förskolor i Åmossa"), "forskolor amossa");
         assert_eq!(analysis.folded("data"), "");
         assert_eq!(analysis.folded(&"ö".repeat(WORD_BYTES_MAX)), "");
+    }
+
+    #[test]
+    fn decomposed_letters_are_composed() {
         assert_eq!(composed("fo\u{308}rskola i A\u{30a}mossa"), "förskola i Åmossa");
     }
 }

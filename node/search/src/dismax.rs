@@ -416,7 +416,7 @@ mod tests {
         BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, TermQuery, TermSetQuery,
     };
     use tantivy::schema::{Schema, TEXT};
-    use tantivy::{Index, doc};
+    use tantivy::{Index, Searcher, doc};
 
     use super::*;
     use crate::query_parser::beginning_with;
@@ -443,8 +443,7 @@ mod tests {
         }
     }
 
-    #[test]
-    fn hits_and_scores_match_tantivy_for_any_seek_distance() {
+    fn index_of_divisors() -> (Searcher, Field) {
         let mut schema = Schema::builder();
         let field = schema.add_text_field("text", TEXT);
         let index = Index::create_in_ram(schema.build());
@@ -456,47 +455,75 @@ mod tests {
             writer.add_document(doc!(field => text)).unwrap();
         }
         writer.commit().unwrap();
-        let searcher = index.reader().unwrap().searcher();
-        let scorer = |query: &dyn Query| {
-            let weight = query.weight(EnableScoring::enabled_from_searcher(&searcher)).unwrap();
-            weight.scorer(searcher.segment_reader(0), 0.5).unwrap()
-        };
+        (index.reader().unwrap().searcher(), field)
+    }
+
+    /// Returns queries in which every divisor, and the absent word "0", is each kind of alternative.
+    fn sample_queries(field: Field) -> Vec<BlockDisMax> {
         let words = [&[0; 4], &DIVISORS[..], &[0; 4]].concat();
         let words: Vec<String> = words.iter().map(DocId::to_string).collect();
-        for words in words.windows(4) {
-            let best = BlockDisMax::of([
+        let query = |words: &[String]| {
+            BlockDisMax::of([
                 Alternative::term(field, &words[0], 4.0),
                 Alternative::beginning(field, &words[1][..1], 1.5),
                 Alternative::Scored(to_tantivy_query(&Alternative::term(field, &words[2], 2.0))),
                 Alternative::term(field, &words[3], 0.3),
                 Alternative::any_of(
-                    ["701", "6", "17"].map(|it| Term::from_field_text(field, it)),
+                    ["701", "6", "17"].map(|word| Term::from_field_text(field, word)),
                     0.7,
                 ),
-            ]);
-            let ways = best.ways.iter().map(to_tantivy_query).collect();
-            let mut theirs = scorer(&DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
-            let mut expected = Vec::new();
-            while theirs.doc() != TERMINATED {
-                expected.push((theirs.doc(), theirs.score()));
-                theirs.advance();
+            ])
+        };
+        words.windows(4).map(query).collect()
+    }
+
+    fn scorer(searcher: &Searcher, query: &dyn Query) -> Box<dyn Scorer> {
+        let weight = query.weight(EnableScoring::enabled_from_searcher(searcher)).unwrap();
+        weight.scorer(searcher.segment_reader(0), 0.5).unwrap()
+    }
+
+    fn hits_by_tantivy(searcher: &Searcher, query: &BlockDisMax) -> Vec<(DocId, Score)> {
+        let ways = query.ways.iter().map(to_tantivy_query).collect();
+        let mut scorer =
+            scorer(searcher, &DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
+        let mut hits = Vec::new();
+        while scorer.doc() != TERMINATED {
+            hits.push((scorer.doc(), scorer.score()));
+            scorer.advance();
+        }
+        hits
+    }
+
+    /// Moves a scorer to its end, `distance` entries at a time, and compares every hit that it stops at.
+    fn assert_seeking_finds(scorer: &mut dyn Scorer, distance: DocId, expected: &[(DocId, Score)]) {
+        let mut target = 0;
+        for (doc, score) in expected {
+            if *doc < target {
+                continue;
             }
-            for stride in DIVISORS.into_iter().chain([TERMINATED]) {
-                let mut ours = scorer(&best);
-                let mut target = 0;
-                for (doc, score) in &expected {
-                    if *doc >= target {
-                        assert_eq!(ours.doc(), *doc, "{words:?} by {stride}");
-                        assert!((ours.score() - score).abs() < 1e-4, "{words:?} at {doc}");
-                        target = (doc + stride).min(TERMINATED);
-                        if stride == 1 {
-                            ours.advance()
-                        } else {
-                            ours.seek(target)
-                        };
-                    }
-                }
-                assert_eq!([ours.doc(), ours.advance()], [TERMINATED; 2]);
+            assert_eq!(scorer.doc(), *doc, "seeking by {distance}");
+            assert!((scorer.score() - score).abs() < 1e-4, "at {doc}, seeking by {distance}");
+
+            target = (doc + distance).min(TERMINATED);
+            if distance == 1 {
+                scorer.advance();
+            } else {
+                scorer.seek(target);
+            }
+        }
+        assert_eq!(scorer.doc(), TERMINATED);
+        assert_eq!(scorer.advance(), TERMINATED);
+    }
+
+    #[test]
+    fn hits_and_scores_match_tantivy_for_any_seek_distance() {
+        let (searcher, field) = index_of_divisors();
+
+        for query in sample_queries(field) {
+            let expected = hits_by_tantivy(&searcher, &query);
+
+            for distance in DIVISORS.into_iter().chain([TERMINATED]) {
+                assert_seeking_finds(&mut scorer(&searcher, &query), distance, &expected);
             }
         }
     }

@@ -169,34 +169,43 @@ mod tests {
     use super::*;
     use crate::Document;
 
+    fn document(id: u8, signed_at_ms: u64) -> Document {
+        Document {
+            id: EntityId::from_bytes([id; 16]),
+            agency: AgencyId::from_bytes([1; 32]),
+            kind: DatasetKind::Dataset,
+            resource: Resource::default(),
+            agency_name: String::new(),
+            modified: String::new(),
+            marks: Marks::default(),
+            signed_at: Timestamp::from_millis(signed_at_ms),
+            tables: Vec::new(),
+            note: None,
+        }
+    }
+
+    /// Returns the sorted signing times of all entries, in milliseconds.
+    fn signing_times(search: &Search, cache_size: u64) -> Vec<u64> {
+        let mut times = Vec::new();
+        let mut visit = |entry: Facts| times.push(entry.signed_at.as_millis());
+        search.visit_facts_caching(cache_size, &mut visit).unwrap();
+        times.sort_unstable();
+        times
+    }
+
     #[test]
     fn an_index_that_is_too_large_for_the_cache_gives_the_same_facts() {
         let dir = tempfile::tempdir().unwrap();
         let search = Search::open(dir.path()).unwrap();
         let mut writer = search.writer().unwrap();
-        // The last entry replaces the first.
-        for (change, id) in [(1, 1), (2, 2), (3, 1)] {
-            let document = Document {
-                id: EntityId::from_bytes([id; 16]),
-                agency: AgencyId::from_bytes([1; 32]),
-                kind: DatasetKind::Dataset,
-                resource: Resource::default(),
-                agency_name: String::new(),
-                modified: String::new(),
-                marks: Marks::default(),
-                signed_at: Timestamp::from_millis(change),
-                tables: Vec::new(),
-                note: None,
-            };
-            writer.put(&document).unwrap();
-            writer.commit(change).unwrap();
+        // The last document replaces the first.
+        for (id, signed_at) in [(1, 1), (2, 2), (1, 3)] {
+            writer.put(&document(id, signed_at)).unwrap();
+            writer.commit(signed_at).unwrap();
         }
-        for cached_max in [1, CACHED_MAX] {
-            let mut times = Vec::new();
-            let mut visit = |entry: Facts| times.push(entry.signed_at.as_millis());
-            search.visit_facts_caching(cached_max, &mut visit).unwrap();
-            times.sort_unstable();
-            assert_eq!(times, [2, 3], "{cached_max}");
+
+        for cache_size in [1, CACHED_MAX] {
+            assert_eq!(signing_times(&search, cache_size), [2, 3], "{cache_size}");
         }
     }
 }

@@ -92,20 +92,27 @@ impl Word {
 mod tests {
     use super::*;
 
-    fn marked(typed: &str, text: &str) -> Vec<String> {
+    fn highlighted_words(typed: &str, text: &str) -> Vec<String> {
         let marks = Highlighter::new(typed).marks(text);
         marks.into_iter().map(|range| text[range].to_owned()).collect()
     }
 
     #[test]
-    fn words_are_marked_as_they_are_found() {
+    fn words_are_highlighted_in_the_forms_that_the_search_finds() {
         let text = "Vägarna i Åmossa, vägnät och roads; Luftkvaliteten mäts.";
-        assert_eq!(marked("väg", text), ["Vägarna", "vägnät"]);
-        assert_eq!(marked("road", text), ["roads"]);
-        assert_eq!(marked("kvalitet", text), ["Luftkvaliteten"]);
-        assert_eq!(marked("ÅMOSSA", text), ["Åmossa"]);
-        assert_eq!(marked("i och", text), [] as [&str; 0], "stop words");
-        assert_eq!(marked("", text), [] as [&str; 0]);
-        assert_eq!(marked(&"väg ".repeat(5_000), text), [] as [&str; 0]);
+
+        assert_eq!(highlighted_words("väg", text), ["Vägarna", "vägnät"]);
+        assert_eq!(highlighted_words("road", text), ["roads"]);
+        assert_eq!(highlighted_words("kvalitet", text), ["Luftkvaliteten"]);
+        assert_eq!(highlighted_words("ÅMOSSA", text), ["Åmossa"]);
+    }
+
+    #[test]
+    fn stop_words_and_empty_or_overlong_queries_highlight_nothing() {
+        let text = "Vägarna i Åmossa, vägnät och roads; Luftkvaliteten mäts.";
+
+        for query in ["i och", "", &"väg ".repeat(5_000)] {
+            assert!(highlighted_words(query, text).is_empty());
+        }
     }
 }

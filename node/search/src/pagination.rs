@@ -253,15 +253,23 @@ mod tests {
 
     #[test]
     fn a_cursor_is_valid_only_for_its_own_query() {
+        let own_query = 5;
+        let other_query = 6;
         let id = EntityId::from_bytes([7; 16]);
-        let place = SortPosition::of(b"luftkvalitet", &id);
-        let cursor = place.cursor(5);
-        assert_eq!(SortPosition::read(&cursor, 5).unwrap(), place);
-        assert_eq!(place.entity(), id);
-        for (cursor, fingerprint) in
-            [(cursor.as_str(), 6), ("", 5), ("AQ", 5), ("å", 5), (&"A".repeat(600), 5)]
-        {
-            assert!(matches!(SortPosition::read(cursor, fingerprint), Err(SearchError::BadCursor)));
+        let position = SortPosition::of(b"luftkvalitet", &id);
+
+        let cursor = position.cursor(own_query);
+
+        assert_eq!(SortPosition::read(&cursor, own_query).unwrap(), position);
+        assert_eq!(position.entity(), id);
+        assert!(matches!(SortPosition::read(&cursor, other_query), Err(SearchError::BadCursor)));
+    }
+
+    #[test]
+    fn a_malformed_cursor_is_refused() {
+        let query = 5;
+        for cursor in ["", "AQ", "å", &"A".repeat(600)] {
+            assert!(matches!(SortPosition::read(cursor, query), Err(SearchError::BadCursor)));
         }
     }
 }

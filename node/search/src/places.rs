@@ -317,6 +317,10 @@ mod tests {
         ] {
             assert_eq!(key_of_name(name).as_deref(), expected, "{name}");
         }
+    }
+
+    #[test]
+    fn counties_are_listed_by_key_with_their_codes() {
         assert!(COUNTIES.contains(&("dalarna län".to_owned(), "20")));
     }
 

@@ -533,13 +533,22 @@ mod tests {
     }
 
     #[test]
-    fn published_date_formats_are_parsed() {
-        let day = seconds("2024-05-06");
-        assert_eq!(day, seconds("2024-05-06T00:00:00Z"));
-        assert_eq!(day, seconds("2024-05-06T02:00:00+02:00"));
-        assert_eq!(seconds("2024-05-06T10:00:00"), day + 36_000);
+    fn a_date_without_a_time_or_zone_is_in_utc() {
+        let midnight = seconds("2024-05-06");
+
+        assert_eq!(seconds("2024-05-06T00:00:00Z"), midnight);
+        assert_eq!(seconds("2024-05-06T02:00:00+02:00"), midnight);
+        assert_eq!(seconds("2024-05-06T10:00:00"), midnight + 10 * 60 * 60);
+    }
+
+    #[test]
+    fn a_year_or_a_month_sorts_at_its_start() {
         assert!(seconds("2024") < seconds("2024-02"));
-        assert!(seconds("2024-02") < day);
+        assert!(seconds("2024-02") < seconds("2024-05-06"));
+    }
+
+    #[test]
+    fn a_text_that_is_not_a_date_counts_as_zero() {
         assert_eq!(seconds("förra veckan"), 0);
         assert_eq!(seconds(""), 0);
     }

@@ -40,38 +40,77 @@ impl<T> SegmentCache<T> {
 
 #[cfg(test)]
 mod tests {
-    use tantivy::schema::{INDEXED, Schema};
+    use tantivy::schema::{Field, INDEXED, Schema};
     use tantivy::{Index, IndexWriter, Term, doc};
 
     use super::*;
 
-    #[test]
-    fn only_new_segments_and_those_with_new_deletions_are_computed() {
-        let mut schema = Schema::builder();
-        let id = schema.add_u64_field("id", INDEXED);
-        let index = Index::create_in_ram(schema.build());
-        let mut writer: IndexWriter = index.writer_with_num_threads(1, 15_000_000).unwrap();
-        let cache = SegmentCache::default();
-        // Returns the number of entries, and how many of them were read.
-        let mut change = |added: &[u64], deleted: &[u64]| {
-            for number in added {
-                writer.add_document(doc!(id => *number)).unwrap();
+    /// An index, with a cache of the number of entries in each segment.
+    struct CountedIndex {
+        writer: IndexWriter,
+        id: Field,
+        cache: SegmentCache<u32>,
+    }
+
+    #[derive(Debug, PartialEq)]
+    struct Entries {
+        total: u32,
+        /// The entries in segments whose counts were not in the cache.
+        recounted: u32,
+    }
+
+    impl CountedIndex {
+        fn new() -> Self {
+            let mut schema = Schema::builder();
+            let id = schema.add_u64_field("id", INDEXED);
+            let index = Index::create_in_ram(schema.build());
+            let writer = index.writer_with_num_threads(1, 15_000_000).unwrap();
+            Self { writer, id, cache: SegmentCache::default() }
+        }
+
+        fn add_segment(&mut self, ids: &[u64]) {
+            for id in ids {
+                self.writer.add_document(doc!(self.id => *id)).unwrap();
             }
-            for number in deleted {
-                writer.delete_term(Term::from_field_u64(id, *number));
-            }
-            writer.commit().unwrap();
-            let mut read = 0;
-            let values = cache.values(&index.reader().unwrap().searcher(), |_, segment| {
-                read += segment.num_docs();
+            self.writer.commit().unwrap();
+        }
+
+        fn delete(&mut self, id: u64) {
+            self.writer.delete_term(Term::from_field_u64(self.id, id));
+            self.writer.commit().unwrap();
+        }
+
+        fn count(&self) -> Entries {
+            let searcher = self.writer.index().reader().unwrap().searcher();
+            let mut recounted = 0;
+            let counts = self.cache.values(&searcher, |_, segment| {
+                recounted += segment.num_docs();
                 Ok(segment.num_docs())
             });
-            (values.unwrap().iter().map(|count| **count).sum::<u32>(), read)
-        };
-        assert_eq!(change(&[1, 2, 3], &[]), (3, 3));
-        assert_eq!(change(&[4], &[]), (4, 1));
-        assert_eq!(change(&[], &[2]), (3, 2));
-        assert_eq!(change(&[], &[4]), (2, 0));
-        assert_eq!(cache.0.lock().len(), 1);
+            Entries { total: counts.unwrap().iter().map(|count| **count).sum(), recounted }
+        }
+
+        fn cached_segments(&self) -> usize {
+            self.cache.0.lock().len()
+        }
+    }
+
+    #[test]
+    fn only_new_segments_and_those_with_new_deletions_are_computed() {
+        let mut index = CountedIndex::new();
+
+        index.add_segment(&[1, 2, 3]);
+        assert_eq!(index.count(), Entries { total: 3, recounted: 3 });
+
+        index.add_segment(&[4]);
+        assert_eq!(index.count(), Entries { total: 4, recounted: 1 });
+
+        index.delete(2);
+        assert_eq!(index.count(), Entries { total: 3, recounted: 2 });
+
+        // This removes the second segment altogether.
+        index.delete(4);
+        assert_eq!(index.count(), Entries { total: 2, recounted: 0 });
+        assert_eq!(index.cached_segments(), 1);
     }
 }

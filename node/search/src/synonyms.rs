@@ -215,30 +215,45 @@ mod tests {
 
     #[test]
     fn every_line_of_the_lists_has_both_sides() {
-        let known = Synonyms::known();
-        let lines = (1..).zip(LIST.lines()).chain((1..).zip(GLOSSARY.lines()));
-        for (number, line) in lines.filter(|(_, line)| !line.starts_with('#')) {
-            let (typed, meant) = line.split_once('\t').unwrap_or_else(|| panic!("line {number}"));
-            assert!(!typed.trim().is_empty() && !meant.trim().is_empty(), "line {number}");
+        let lines = LIST.lines().chain(GLOSSARY.lines());
+
+        for line in lines.filter(|line| !line.starts_with('#')) {
+            let (typed, meant) = line.split_once('\t').expect(line);
+            assert_ne!(typed.trim(), "", "{line}");
+            assert_ne!(meant.trim(), "", "{line}");
         }
+    }
+
+    #[test]
+    fn the_lists_are_loaded_in_full() {
+        let known = Synonyms::known();
+
         assert!(known.lines.len() > 1_000);
         assert!(known.question_words.iter().all(|words| words.len() > 20));
     }
 
+    fn has_synonym(query: &str, synonym: &str) -> bool {
+        let mut analysis = Analysis::new();
+        let words = analysis.words(query);
+        let forms: Vec<Forms> = words.iter().map(|word| Forms::of(word, &mut analysis)).collect();
+        Synonyms::known()
+            .meant(&forms)
+            .into_iter()
+            .flatten()
+            .any(|meant| meant.words.join(" ") == synonym)
+    }
+
     #[test]
     fn everyday_words_map_to_catalogue_terms() {
-        let mut analysis = Analysis::new();
-        let mut meant = |question: &str| -> Vec<String> {
-            let words = analysis.words(question);
-            let forms: Vec<Forms> = words.iter().map(|it| Forms::of(it, &mut analysis)).collect();
-            let all = Synonyms::known().meant(&forms).into_iter().flatten();
-            all.map(|meant| meant.words.join(" ")).collect()
-        };
-        assert!(meant("invånare").contains(&"folkmängd".to_owned()));
-        assert!(meant("lediga jobb").contains(&"vakanser".to_owned()));
-        assert!(!meant("lediga").contains(&"vakanser".to_owned()), "only together");
-        assert!(meant("folkmängd").contains(&"befolkning".to_owned()));
-        assert!(meant("playground").contains(&"lekplats".to_owned()));
-        assert!(meant("förskolan").contains(&"preschool".to_owned()));
+        assert!(has_synonym("invånare", "folkmängd"));
+        assert!(has_synonym("folkmängd", "befolkning"));
+        assert!(has_synonym("playground", "lekplats"));
+        assert!(has_synonym("förskolan", "preschool"));
+    }
+
+    #[test]
+    fn the_synonym_of_a_phrase_needs_all_its_words() {
+        assert!(has_synonym("lediga jobb", "vakanser"));
+        assert!(!has_synonym("lediga", "vakanser"));
     }
 }

@@ -177,58 +177,81 @@ impl TokenStream for Terms<'_> {
 mod tests {
     use super::*;
 
-    fn read(by: &TokenizerManager, name: &str, text: &str) -> (Vec<String>, Vec<usize>) {
-        let mut read = Vec::new();
-        let mut analyzer = by.get(name).unwrap();
+    /// Returns the text and the position of each token.
+    fn tokenize(
+        tokenizers: &TokenizerManager,
+        name: &str,
+        text: &str,
+    ) -> (Vec<String>, Vec<usize>) {
+        let mut tokens = Vec::new();
+        let mut analyzer = tokenizers.get(name).unwrap();
         analyzer
             .token_stream(text)
-            .process(&mut |token| read.push((token.text.clone(), token.position)));
-        read.into_iter().unzip()
+            .process(&mut |token| tokens.push((token.text.clone(), token.position)));
+        tokens.into_iter().unzip()
+    }
+
+    /// Asserts that indexing the forms gives the tokens that the analyzers make of the text.
+    fn assert_forms_match_the_analyzers(forms: &Forms, text: &str) {
+        let (for_forms, for_texts) = (tokenizers(), analysis::analyzers());
+        let indexed = |name, terms| tokenize(&for_forms, name, terms);
+        let analysed = |name, text| tokenize(&for_texts, name, text);
+        let folded = Analysis::new().folded(text);
+
+        assert_eq!(indexed(analysis::WORDS, &forms.words), analysed(analysis::WORDS, text));
+        assert_eq!(indexed(analysis::WORDS, &forms.folded), analysed(analysis::WORDS, &folded));
+        // Stems have no positions in the index.
+        assert_eq!(
+            indexed(analysis::SWEDISH, &forms.swedish).0,
+            analysed(analysis::SWEDISH, text).0
+        );
+        assert_eq!(
+            indexed(analysis::ENGLISH, &forms.english).0,
+            analysed(analysis::ENGLISH, text).0
+        );
     }
 
     #[test]
     fn fresh_and_cached_terms_match_the_analyzers() {
-        let ours = tokenizers();
-        let theirs = analysis::analyzers();
-        let mut tokens = TokenCache::new();
-        let long = format!(
-            "före {} efter {}",
-            "ö".repeat(WORD_BYTES_MAX / 2),
-            "a".repeat(WORD_BYTES_MAX - 1)
-        );
-        let texts =
-            ["", " – ", "Vägarna och the Roads, GTFS-RT!", "İZMİR ΟΔΟΣ Straße ½ ⑴ m² 東京", &long];
-        for text in texts.iter().chain(&texts) {
-            let forms = tokens.forms(text);
-            let both = |name, terms, text| (read(&ours, name, terms), read(&theirs, name, text));
-            let folded = Analysis::new().folded(text);
-            for (found, expected) in [
-                both(analysis::WORDS, &forms.words, text),
-                both(analysis::WORDS, &forms.folded, &folded),
-            ] {
-                assert_eq!(found, expected);
-            }
-            // Stems have no positions in the index.
-            for (name, terms) in
-                [(analysis::SWEDISH, &forms.swedish), (analysis::ENGLISH, &forms.english)]
-            {
-                let ((found, _), (expected, _)) = both(name, terms, text);
-                assert_eq!(found, expected);
+        let too_long = "ö".repeat(WORD_BYTES_MAX / 2);
+        let just_short_enough = "a".repeat(WORD_BYTES_MAX - 1);
+        let with_long_words = format!("före {too_long} efter {just_short_enough}");
+        let texts = [
+            "",
+            " – ",
+            "Vägarna och the Roads, GTFS-RT!",
+            "İZMİR ΟΔΟΣ Straße ½ ⑴ m² 東京",
+            &with_long_words,
+        ];
+        let mut cache = TokenCache::new();
+
+        for _pass in ["fresh", "cached"] {
+            for text in texts {
+                assert_forms_match_the_analyzers(cache.forms(text), text);
             }
         }
     }
 
     #[test]
-    fn the_cache_is_bounded() {
-        let mut tokens = TokenCache::new();
-        tokens.forms(&"ö".repeat(WORD_BYTES_MAX));
-        assert!(tokens.known.is_empty());
-        for number in 0..=CACHED_WORDS_MAX {
-            tokens.forms(&number.to_string());
+    fn an_overlong_word_is_not_cached() {
+        let mut cache = TokenCache::new();
+
+        cache.forms(&"ö".repeat(WORD_BYTES_MAX));
+
+        assert!(cache.known.is_empty());
+    }
+
+    #[test]
+    fn a_full_cache_starts_again_with_the_next_word() {
+        let mut cache = TokenCache::new();
+        for number in 0..CACHED_WORDS_MAX {
+            cache.forms(&number.to_string());
         }
-        assert_eq!(
-            (tokens.known.len(), tokens.terms),
-            (1, format!("{CACHED_WORDS_MAX} ").repeat(3))
-        );
+
+        let next_word = CACHED_WORDS_MAX.to_string();
+        cache.forms(&next_word);
+
+        assert_eq!(cache.known.len(), 1);
+        assert_eq!(cache.terms, format!("{next_word} ").repeat(3), "the word and its two stems");
     }
 }

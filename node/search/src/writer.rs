@@ -292,25 +292,36 @@ fn earlier_failure() -> TantivyError {
 mod tests {
     use super::*;
 
+    fn segment_count(search: &Search) -> usize {
+        search.inner.reader.searcher().segment_readers().len()
+    }
+
+    fn wait_for_merges(search: &Search, writer: &mut Writer) {
+        // Waiting for merges consumes the engine's writer, so swap in a dummy.
+        let dummy = tantivy::Index::create_in_ram(search.inner.index.schema());
+        let dummy = dummy.writer_with_num_threads(1, MEMORY_BYTES).unwrap();
+        writer.engine.replace(dummy).unwrap().wait_merging_threads().unwrap();
+        writer.settle().unwrap();
+    }
+
     #[test]
     fn settling_runs_the_deferred_merges() {
         let dir = tempfile::tempdir().unwrap();
         let search = Search::open(dir.path()).unwrap();
-        let segments = || search.inner.reader.searcher().segment_readers().len();
         let mut writer = search.writer().unwrap();
         writer.set_behind(true);
         for cursor in 1..=10 {
             writer.write(|engine| engine.add_document(tantivy::TantivyDocument::new())).unwrap();
             writer.commit(cursor).unwrap();
         }
-        assert_eq!(segments(), 10);
+        assert_eq!(segment_count(&search), 10);
+
         writer.settle().unwrap();
-        // Waiting for merges consumes the engine's writer, so swap in a dummy.
-        let other = tantivy::Index::create_in_ram(search.inner.index.schema());
-        let other = other.writer_with_num_threads(1, MEMORY_BYTES).unwrap();
-        writer.engine.replace(other).unwrap().wait_merging_threads().unwrap();
-        writer.settle().unwrap();
-        assert_eq!((segments(), search.len(), writer.cursor()), (1, 10, 10));
+        wait_for_merges(&search, &mut writer);
+
+        assert_eq!(segment_count(&search), 1);
+        assert_eq!(search.len(), 10);
+        assert_eq!(writer.cursor(), 10);
     }
 
     #[test]
