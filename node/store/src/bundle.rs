@@ -297,58 +297,107 @@ mod tests {
 
     use super::*;
 
-    fn read(last: Position, value: &[u8]) -> Result<Vec<(RecordHeader, Vec<u8>)>, TableError> {
+    fn read_bundle(
+        last: Position,
+        value: &[u8],
+    ) -> Result<Vec<(RecordHeader, Vec<u8>)>, TableError> {
         let bundle = Bundle::read(&tables::record_key(0, last), &value.into())?;
         bundle.records().map(|one| Ok((one.header, one.bytes()?.to_vec()))).collect()
     }
 
-    #[test]
-    fn records_of_any_length_and_number_round_trip() {
-        let lengths = [3; 600].into_iter().chain([RECORD_BYTES_MAX, 1, BYTES_MAX - 1, 1]);
+    type TestRecord = (RecordHeader, Vec<u8>);
+
+    /// Returns consecutive records of these lengths, with alternating kinds and standings.
+    fn records_of_lengths(lengths: &[usize]) -> Vec<TestRecord> {
         let standings = [Standing::Verified, Standing::Unverified, Standing::Quarantined];
         let records = (1..).zip(lengths).zip(standings.into_iter().cycle());
-        let records = records.map(|((seq, length), standing)| {
-            let [.., byte] = u64::to_be_bytes(seq);
-            (RecordHeader { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; length])
-        });
-        let records: Vec<_> = records.collect();
+        let record = |((seq, length), standing): ((u64, &usize), Standing)| {
+            let [.., byte] = seq.to_be_bytes();
+            (RecordHeader { position: at(seq), kind: 1 + byte % 2, standing }, vec![byte; *length])
+        };
+        records.map(record).collect()
+    }
+
+    /// Returns verified records with these kinds and contents, numbered from 1.
+    fn records_of_kinds(kinds_and_contents: &[(u8, &[u8])]) -> Vec<TestRecord> {
+        let record = |(seq, (kind, bytes)): (u64, &(u8, &[u8]))| {
+            (
+                RecordHeader { position: at(seq), kind: *kind, standing: Standing::Verified },
+                bytes.to_vec(),
+            )
+        };
+        (1..).zip(kinds_and_contents).map(record).collect()
+    }
+
+    /// Returns each bundle with the position of its last record.
+    fn bundle(records: &[TestRecord]) -> Vec<(Position, Vec<u8>)> {
         let mut packer = Packer::for_commits().unwrap();
         let mut bundler = Bundler::new(&mut packer);
-        let mut values: Vec<_> =
-            records.iter().flat_map(|(label, bytes)| bundler.add(*label, bytes)).collect();
-        values.extend(bundler.close());
-        let back: Vec<_> = values.iter().map(|(last, value)| read(*last, value).unwrap()).collect();
-        assert_eq!(back.iter().map(Vec::len).collect::<Vec<_>>(), [255, 255, 90, 1, 2, 1]);
-        assert_eq!(back.concat(), records);
+        let mut bundles: Vec<_> =
+            records.iter().flat_map(|(header, bytes)| bundler.add(*header, bytes)).collect();
+        bundles.extend(bundler.close());
+        bundles
+    }
 
-        let (last, value) = &values[4];
-        assert!(read(last.next(), value).is_err(), "under another key");
-        assert!((0..value.len()).all(|cut| read(*last, &value[..cut]).is_err()));
+    #[test]
+    fn records_of_any_length_and_number_round_trip() {
+        let mut lengths = vec![3; 600];
+        lengths.extend([RECORD_BYTES_MAX, 1, BYTES_MAX - 1, 1]);
+        let records = records_of_lengths(&lengths);
+
+        let bundles = bundle(&records);
+
+        let read_back: Vec<_> =
+            bundles.iter().map(|(last, value)| read_bundle(*last, value).unwrap()).collect();
+        assert_eq!(read_back.concat(), records);
+        // A bundle has at most 255 records and `BYTES_MAX` bytes, unless one record is larger.
+        let records_per_bundle: Vec<_> = read_back.iter().map(Vec::len).collect();
+        assert_eq!(records_per_bundle, [255, 255, 90, 1, 2, 1]);
+    }
+
+    #[test]
+    fn a_bundle_under_another_key_is_an_error() {
+        let (last, value) = bundle(&records_of_lengths(&[1, BYTES_MAX - 1])).remove(0);
+
+        assert!(read_bundle(last, &value).is_ok());
+        assert!(read_bundle(last.next(), &value).is_err());
+    }
+
+    #[test]
+    fn a_truncated_bundle_is_an_error() {
+        let (last, value) = bundle(&records_of_lengths(&[1, BYTES_MAX - 1])).remove(0);
+
+        for length in 0..value.len() {
+            assert!(read_bundle(last, &value[..length]).is_err(), "cut to {length} bytes");
+        }
     }
 
     #[test]
     fn incompressible_records_and_withdrawals_get_their_own_bundles() {
+        let [withdrawal, dataset, other_kind] = [0, 1, 2];
+        let small = b"Luft".as_slice();
         let mut noise = vec![0; 2 * PACKED_BYTES_MAX];
         blake3::Hasher::new().finalize_xof().fill(&mut noise);
-        let small = b"Luft".as_slice();
-        let records = [(1, small), (1, &noise), (0, small), (0, small), (1, small), (2, small)];
-        let mut packer = Packer::for_commits().unwrap();
-        let mut bundler = Bundler::new(&mut packer);
-        let mut made = Vec::new();
-        for (seq, (kind, bytes)) in (1..).zip(records) {
-            made.extend(bundler.add(
-                RecordHeader { position: at(seq), kind, standing: Standing::Verified },
-                bytes,
-            ));
-        }
-        made.extend(bundler.close());
-        assert_eq!(made.iter().map(|(last, _)| last.seq).collect::<Vec<_>>(), [1, 2, 4, 6]);
-        assert_eq!(read(at(2), &made[1].1).unwrap()[0].1, noise);
+        let records = records_of_kinds(&[
+            (dataset, small),
+            (dataset, &noise),
+            (withdrawal, small),
+            (withdrawal, small),
+            (dataset, small),
+            (other_kind, small),
+        ]);
+
+        let bundles = bundle(&records);
+
+        let last_record_of_each: Vec<_> = bundles.iter().map(|(last, _)| last.seq).collect();
+        assert_eq!(last_record_of_each, [1, 2, 4, 6]);
+        let (last, bundle_of_noise) = &bundles[1];
+        assert_eq!(read_bundle(*last, bundle_of_noise).unwrap(), records[1..2]);
     }
 
     #[test]
     fn a_record_of_format_1_is_a_bundle_of_one() {
-        let label = RecordHeader { position: at(7), kind: 5, standing: Standing::Quarantined };
-        assert_eq!(read(at(7), b"\x05\x40Luft").unwrap(), [(label, b"Luft".to_vec())]);
+        let header = RecordHeader { position: at(7), kind: 5, standing: Standing::Quarantined };
+        assert_eq!(read_bundle(at(7), b"\x05\x40Luft").unwrap(), [(header, b"Luft".to_vec())]);
     }
 }

@@ -353,51 +353,72 @@ mod tests {
 
     use super::*;
 
+    fn open_store(dir: &Path) -> SledStore {
+        let federation = FederationId::from_bytes([1; _]);
+        SledStore::open(&dir.join("store"), &dir.join("mark"), federation).unwrap().store
+    }
+
     #[test]
     fn a_disk_that_fills_during_a_rewrite_remains_the_cause_until_the_store_is_reopened() {
         let dir = tempfile::tempdir().unwrap();
-        let open = || {
-            let folder = dir.path().join("store");
-            let mark = dir.path().join("mark");
-            SledStore::open(&folder, &mark, FederationId::from_bytes([1; _])).unwrap().store
-        };
-        let mut store = open();
-        let noted = Timestamp::from_millis(7);
-        store.note_routine_rewrite(noted).unwrap();
+        let mut store = open_store(dir.path());
+        let stored_value = Timestamp::from_millis(7);
+        store.note_routine_rewrite(stored_value).unwrap();
 
-        let rewritten = store.rewrite_with(|dir| {
+        let rewrite = store.rewrite_with(|dir| {
             swap::commit(dir)?;
             Err(io::ErrorKind::StorageFull.into())
         });
-        for result in [rewritten.map(drop), store.last_routine_rewrite().map(drop), store.flush()] {
-            assert!(matches!(result, Err(StoreError::DiskFull { .. })), "{result:?}");
-        }
+
+        assert!(matches!(rewrite, Err(StoreError::DiskFull { .. })));
+        assert!(matches!(store.last_routine_rewrite(), Err(StoreError::DiskFull { .. })));
+        assert!(matches!(store.flush(), Err(StoreError::DiskFull { .. })));
+
         drop(store);
-        assert_eq!(open().last_routine_rewrite().unwrap(), Some(noted));
+        let reopened = open_store(dir.path());
+        assert_eq!(reopened.last_routine_rewrite().unwrap(), Some(stored_value));
     }
 
+    const MB: u64 = 1024 * 1024;
+
     #[test]
-    fn a_store_as_large_as_its_uncompressed_records_counts_as_grown() {
-        const MB: u64 = 1024 * 1024;
-        for (bytes, held, last, expected) in [
-            (60 * MB, MB, None, false),
-            (100 * MB, 101 * MB, None, false),
-            (100 * MB, 100 * MB, None, true),
-            (100 * MB, 50 * MB, Some(90 * MB), false),
-            (140 * MB, 50 * MB, Some(90 * MB), true),
+    fn a_large_store_that_is_as_large_as_its_uncompressed_records_counts_as_grown() {
+        let never_compacted = None;
+        for (store_bytes, record_bytes, expected) in [
+            (60 * MB, MB, false), // It is too small to matter.
+            (100 * MB, 101 * MB, false),
+            (100 * MB, 100 * MB, true),
         ] {
-            assert_eq!(is_grown(bytes, held, last), expected, "{bytes}, {held} after {last:?}");
+            assert_eq!(
+                is_grown(store_bytes, record_bytes, never_compacted),
+                expected,
+                "{record_bytes}"
+            );
         }
     }
 
     #[test]
-    fn a_grown_store_is_marked_for_the_next_start() {
+    fn a_compacted_store_counts_as_grown_only_when_it_is_half_as_large_again() {
+        let record_bytes = 50 * MB;
+        let after_last_compaction = Some(90 * MB);
+
+        assert!(!is_grown(100 * MB, record_bytes, after_last_compaction));
+        assert!(is_grown(140 * MB, record_bytes, after_last_compaction));
+    }
+
+    #[test]
+    fn only_a_store_that_is_larger_than_its_records_is_marked_for_the_next_start() {
         let dir = tempfile::tempdir().unwrap();
-        let file = fs::File::create(dir.path().join("db")).unwrap();
-        file.set_len(GROWN_BYTES_MIN).unwrap();
-        note_growth(dir.path(), GROWN_BYTES_MIN * 2).unwrap();
-        assert!(!dir.path().join(GROWN).exists());
-        note_growth(dir.path(), GROWN_BYTES_MIN / 2).unwrap();
-        assert!(dir.path().join(GROWN).exists());
+        let store_bytes = GROWN_BYTES_MIN;
+        fs::File::create(dir.path().join("db")).unwrap().set_len(store_bytes).unwrap();
+        let marker = dir.path().join(GROWN);
+
+        let many_record_bytes = store_bytes * 2;
+        note_growth(dir.path(), many_record_bytes).unwrap();
+        assert!(!marker.exists());
+
+        let few_record_bytes = store_bytes / 2;
+        note_growth(dir.path(), few_record_bytes).unwrap();
+        assert!(marker.exists());
     }
 }

@@ -119,33 +119,33 @@ mod tests {
     fn records_round_trip_and_incompressible_ones_are_stored_plain() {
         let mut packer = Packer::for_commits().unwrap();
         let text = "Luftkvalitet i Norrvik. http://www.w3.org/ns/dcat#Dataset".repeat(9);
-        let noise: Vec<u8> = blake3::Hasher::new().finalize_xof().fill_to(300);
-        for (record, codec) in [(text.into_bytes(), ZSTD_1), (noise, PLAIN), (Vec::new(), PLAIN)] {
-            let (found, stored) = packer.pack(&record);
-            assert_eq!(found, codec);
-            assert_eq!(unpack(found, &stored).unwrap(), record);
+        let mut noise = vec![0; 300];
+        blake3::Hasher::new().finalize_xof().fill(&mut noise);
+
+        for (record, expected_codec) in
+            [(text.into_bytes(), ZSTD_1), (noise, PLAIN), (Vec::new(), PLAIN)]
+        {
+            let (codec, packed) = packer.pack(&record);
+
+            assert_eq!(codec, expected_codec);
+            assert_eq!(unpack(codec, &packed).unwrap(), record);
         }
     }
 
     #[test]
     fn a_value_that_claims_to_be_huge_is_refused() {
-        let bomb = vec![0; RECORD_BYTES_MAX + 1];
-        let (codec, packed) = Packer::for_commits().unwrap().pack(&bomb);
+        let too_large = vec![0; RECORD_BYTES_MAX + 1];
+        let (codec, packed) = Packer::for_commits().unwrap().pack(&too_large);
+
         assert!(packed.len() < 1_000);
         assert!(unpack(codec, &packed).is_err());
-        assert!(unpack(9, b"?").is_err());
+    }
+
+    #[test]
+    fn a_value_that_cannot_be_decoded_is_refused() {
+        let unknown_codec = 9;
+
+        assert!(unpack(unknown_codec, b"?").is_err());
         assert!(unpack(ZSTD_1, b"not zstd").is_err());
-    }
-
-    trait FillTo {
-        fn fill_to(self, length: usize) -> Vec<u8>;
-    }
-
-    impl FillTo for blake3::OutputReader {
-        fn fill_to(mut self, length: usize) -> Vec<u8> {
-            let mut bytes = vec![0; length];
-            self.fill(&mut bytes);
-            bytes
-        }
     }
 }

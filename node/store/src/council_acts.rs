@@ -109,14 +109,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn acts_keep_their_order_and_a_torn_one_is_dropped() {
+    fn a_missing_file_has_no_acts() {
+        let folder = tempfile::tempdir().unwrap();
+
+        assert!(Acts::beside(&folder.path().join("high-water")).read().unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_torn_act_is_dropped_and_the_others_keep_their_order() {
         let folder = tempfile::tempdir().unwrap();
         let acts = Acts::beside(&folder.path().join("high-water"));
-        assert_eq!(acts.read().unwrap(), Vec::<Vec<u8>>::new());
         acts.add(&[b"one".to_vec(), b"two".to_vec()]).unwrap();
+
+        let first_of_nine_bytes = [0, 0, 0, 9, b't'];
         let mut file = OpenOptions::new().append(true).open(&acts.path).unwrap();
-        file.write_all(&[0, 0, 0, 9, b't']).unwrap();
+        file.write_all(&first_of_nine_bytes).unwrap();
         assert_eq!(acts.read().unwrap(), [b"one", b"two"]);
+
         acts.add(&[b"three".to_vec()]).unwrap();
         assert_eq!(acts.read().unwrap(), [b"one".as_slice(), b"two", b"three"]);
     }

@@ -142,16 +142,18 @@ mod tests {
         let dir = Path::new("/srv/dela/store");
         let full = || io::Error::from(io::ErrorKind::StorageFull);
         let denied = io::Error::from(io::ErrorKind::PermissionDenied);
-        let short = io::Error::from(io::ErrorKind::UnexpectedEof);
+        let truncated = io::Error::from(io::ErrorKind::UnexpectedEof);
+
         let cases = [
             (StoreError::io(dir, full()), "free some space and restart delad"),
             (StoreError::engine(dir, sled::Error::Io(full())), "free some space and restart delad"),
             (StoreError::io(dir, denied), "the user that runs delad must be able to write there"),
-            (StoreError::engine(dir, sled::Error::Io(short)), "is damaged"),
+            (StoreError::engine(dir, sled::Error::Io(truncated)), "is damaged"),
             (StoreError::engine(dir, sled::Error::ReportableBug("oops".to_owned())), "(oops)"),
         ];
-        for (error, words) in cases {
-            assert!(error.to_string().contains(words), "{error}");
+
+        for (error, advice) in cases {
+            assert!(error.to_string().contains(advice), "{error}");
             assert!(error.to_string().contains("/srv/dela/store"), "{error}");
         }
     }

@@ -111,49 +111,81 @@ impl Reader {
 mod tests {
     use super::*;
 
-    /// Returns the numbers of a store that was opened with each of these last changes.
-    fn opened(starts: &[(u64, u64)]) -> EventNumbers {
+    /// Returns the numbers of a store that was opened once with each of these last changes. Stores
+    /// with the same `history` draw the same random numbers.
+    fn history_opened_after(history: u64, last_changes: &[u64]) -> EventNumbers {
         let mut numbers = EventNumbers::default();
-        for (last_change, random) in starts {
+        for (random, last_change) in (history..).zip(last_changes) {
             numbers = EventNumbers::decode(&numbers.encode());
             numbers.start_range(*last_change, random << 56);
         }
         numbers
     }
 
+    fn opened_after_changes(last_changes: &[u64]) -> EventNumbers {
+        history_opened_after(1, last_changes)
+    }
+
     #[test]
     fn a_change_keeps_its_number_across_restarts() {
-        let first = opened(&[(0, 1)]);
-        let later = opened(&[(0, 1), (5, 2), (5, 3), (8, 4)]);
-        assert!((0..=5).all(|change| first.number(change) == later.number(change)));
-        for change in 0..12 {
-            assert_eq!(later.change(later.number(change)), Some(change));
-            assert!(later.number(change) < later.number(change + 1));
+        let first_run = opened_after_changes(&[0]);
+        let after_restarts = opened_after_changes(&[0, 5, 5, 8]);
+
+        for change in 0..=5 {
+            assert_eq!(first_run.number(change), after_restarts.number(change));
         }
-        assert_eq!(later.0.len(), 3);
+    }
+
+    #[test]
+    fn numbers_increase_and_lead_back_to_their_changes() {
+        let numbers = opened_after_changes(&[0, 5, 5, 8]);
+
+        for change in 0..12 {
+            assert_eq!(numbers.change(numbers.number(change)), Some(change));
+            assert!(numbers.number(change) < numbers.number(change + 1));
+        }
+    }
+
+    #[test]
+    fn a_run_without_changes_leaves_no_range() {
+        let EventNumbers(ranges) = opened_after_changes(&[0, 5, 5, 8]);
+
+        assert_eq!(ranges.len(), 3);
     }
 
     #[test]
     fn the_number_of_an_undone_change_is_unknown() {
-        let before = opened(&[(0, 1)]);
-        let rolled_back = opened(&[(0, 1), (5, 2)]);
-        assert_eq!(rolled_back.change(before.number(5)), Some(5));
-        assert_eq!(rolled_back.change(before.number(6)), None);
-        assert_eq!(opened(&[(0, 2)]).change(before.number(3)), None);
+        let before = opened_after_changes(&[0]);
+        let rolled_back_to_5 = opened_after_changes(&[0, 5]);
+
+        assert_eq!(rolled_back_to_5.change(before.number(5)), Some(5));
+        assert_eq!(rolled_back_to_5.change(before.number(6)), None);
+    }
+
+    #[test]
+    fn a_number_from_another_store_is_unknown() {
+        let number = history_opened_after(1, &[0]).number(3);
+
+        assert_eq!(history_opened_after(2, &[0]).change(number), None);
     }
 
     #[test]
     fn the_numbers_of_an_earlier_release_stay_valid() {
-        let upgraded = opened(&[(7, 1)]);
+        let upgraded = opened_after_changes(&[7]);
+
         assert_eq!(upgraded.change(7), Some(7));
         assert_eq!(upgraded.change(8), None);
     }
 
     #[test]
     fn pruning_the_log_keeps_the_remaining_numbers() {
-        let mut numbers = opened(&[(0, 1), (5, 2), (8, 3)]);
-        let before = [5, 8].map(|change| numbers.number(change));
+        let mut numbers = opened_after_changes(&[0, 5, 8]);
+        let pruned = numbers.number(5);
+        let remaining = numbers.number(8);
+
         numbers.forget_before(8);
-        assert_eq!(before.map(|number| numbers.change(number)), [None, Some(8)]);
+
+        assert_eq!(numbers.change(pruned), None);
+        assert_eq!(numbers.change(remaining), Some(8));
     }
 }

@@ -80,15 +80,18 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let db = sled::Config::new().path(dir.path()).flush_every_ms(None).open().unwrap();
         let mut files = EngineFiles::open(dir.path()).unwrap();
-        let mut flush = || {
+        let mut flush_and_count_synced_blobs = || {
             let blobs = files.blobs().unwrap();
             db.flush().unwrap();
             files.sync(blobs).unwrap()
         };
+
+        // The engine makes a blob file only for a large value.
         db.insert("small", &[1]).unwrap();
-        assert_eq!(flush(), 0);
+        assert_eq!(flush_and_count_synced_blobs(), 0);
+
         db.insert("large", vec![1; 1024 * 1024]).unwrap();
-        assert_eq!(flush(), 1);
-        assert_eq!(flush(), 0);
+        assert_eq!(flush_and_count_synced_blobs(), 1);
+        assert_eq!(flush_and_count_synced_blobs(), 0);
     }
 }

@@ -94,14 +94,28 @@ mod tests {
         published: Position { epoch: 1, seq: 77 },
     };
 
+    const NEW_AGENCY: bool = false;
+    const KNOWN_AGENCY: bool = true;
+
+    #[test]
+    fn a_new_agency_starts_at_the_default_mark_and_keeps_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("high-water");
+
+        let at_first_start = begin(&path, NEW_AGENCY).unwrap();
+        let at_second_start = begin(&path, KNOWN_AGENCY).unwrap();
+
+        assert_eq!(at_first_start, HighWater::default());
+        assert_eq!(at_second_start, HighWater::default());
+    }
+
     #[test]
     fn a_known_agency_without_a_mark_counts_as_having_published() {
         let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("high-water");
-        assert_eq!(begin(&path, false).unwrap(), HighWater::default());
-        assert_eq!(begin(&path, true).unwrap(), HighWater::default());
-        std::fs::remove_file(&path).unwrap();
-        assert!(begin(&path, true).unwrap().published > Position::START);
+
+        let mark = begin(&folder.path().join("high-water"), KNOWN_AGENCY).unwrap();
+
+        assert!(mark.published > Position::START);
     }
 
     #[test]
@@ -114,31 +128,39 @@ mod tests {
     }
 
     #[test]
-    fn a_draft_that_a_crash_left_behind_is_not_read() {
+    fn a_draft_that_a_crash_left_behind_disturbs_neither_reads_nor_writes() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("high-water");
         write(&path, MARK).unwrap();
+
         fs::write(dir.path().join("high-water.new"), b"half").unwrap();
         assert_eq!(read(&path).unwrap(), MARK);
+
         write(&path, HighWater::default()).unwrap();
         assert_eq!(read(&path).unwrap(), HighWater::default());
     }
 
     #[test]
-    fn nothing_unreadable_counts_as_zero() {
-        let whole = encode(MARK);
-        for length in 0..whole.len() {
-            assert!(decode(&whole[..length]).is_err(), "read from {length} bytes");
+    fn every_truncation_and_every_flipped_byte_is_an_error() {
+        let intact = encode(MARK);
+
+        for position in 0..intact.len() {
+            let mut flipped = intact.clone();
+            flipped[position] ^= 0x10;
+
+            assert!(decode(&intact[..position]).is_err(), "read from {position} bytes");
+            assert!(decode(&flipped).is_err(), "read with byte {position} flipped");
         }
-        for index in 0..whole.len() {
-            let mut flipped = whole.clone();
-            flipped[index] ^= 0x10;
-            assert!(decode(&flipped).is_err(), "read with byte {index} flipped");
-        }
+    }
+
+    #[test]
+    fn the_error_for_a_damaged_file_advises_a_restore() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("high-water");
-        fs::write(&path, &whole[..20]).unwrap();
+        fs::write(&path, &encode(MARK)[..20]).unwrap();
+
         let error = read(&path).unwrap_err().to_string();
+
         assert!(error.contains("restore the file from a backup"), "{error}");
     }
 }

@@ -95,7 +95,7 @@ mod tests {
 
     /// Recovers a folder with these files, each of which has the content `old` or `new`. Returns
     /// the files that it then has.
-    fn recovered(files: &str) -> String {
+    fn files_after_recovery(files: &str) -> String {
         let dir = tempfile::tempdir().unwrap();
         for (name, content) in files.split(' ').filter_map(|file| file.split_once('=')) {
             let path = dir.path().join(name);
@@ -115,18 +115,25 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_at_any_step_leaves_the_old_store_or_the_new_one() {
-        let old = "blobs/1=old db=old snap.1=old version=old";
-        assert_eq!(recovered(&format!("{old} copy/db=new")), old);
-        for interrupted in [
+    fn a_crash_while_the_copy_is_written_leaves_the_old_store() {
+        let old_store = "blobs/1=old db=old snap.1=old version=old";
+
+        assert_eq!(files_after_recovery(&format!("{old_store} copy/db=new")), old_store);
+    }
+
+    #[test]
+    fn a_crash_after_the_copy_is_complete_leaves_the_new_store() {
+        // Each file is written as `path=content`. The swap does not replace `version`.
+        for files_at_crash in [
             "blobs/1=old db=old snap.1=old complete/blobs/2=new complete/db=new",
             "snap.1=old complete/blobs/2=new complete/db=new",
             "moving/blobs/2=new moving/db=new",
             "db=new moving/blobs/2=new",
             "db=new blobs/2=new",
         ] {
-            let files = recovered(&format!("{interrupted} version=old"));
-            assert_eq!(files, "blobs/2=new db=new version=old", "{interrupted}");
+            let files = files_after_recovery(&format!("{files_at_crash} version=old"));
+
+            assert_eq!(files, "blobs/2=new db=new version=old", "{files_at_crash}");
         }
     }
 }

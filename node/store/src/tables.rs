@@ -511,35 +511,47 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_sort_as_numbers_do() {
-        let at = |epoch, seq| Position { epoch, seq };
-        let places = [
-            (0, at(0, 1)),
-            (0, at(0, 256)),
-            (0, at(1, 0)),
-            (1, at(0, 0)),
-            (256, at(0, 1)),
-            (256, at(256, 1)),
-        ];
-        let keys: Vec<_> = places.iter().map(|(number, at)| record_key(*number, *at)).collect();
-        assert!(keys.is_sorted());
-        for ((_, position), key) in places.iter().zip(&keys) {
-            assert_eq!(key_position(key).unwrap(), *position);
+    fn record_keys_sort_as_their_numbers_do() {
+        let ascending = [(0, 0, 1), (0, 0, 256), (0, 1, 0), (1, 0, 0), (256, 0, 1), (256, 256, 1)];
+
+        let mut keys = Vec::new();
+        for (catalogue, epoch, seq) in ascending {
+            let position = Position { epoch, seq };
+            let key = record_key(catalogue, position);
+            assert_eq!(key_position(&key).unwrap(), position);
+            keys.push(key);
         }
+
+        assert!(keys.is_sorted());
     }
 
-    #[test]
-    fn a_commit_round_trips_and_invalid_bytes_are_rejected() {
-        let commit = Commit {
+    fn commit_of_changes_7_and_8() -> Commit {
+        Commit {
             first: 7,
             at: Timestamp::from_millis(5),
             agency: 3,
             entities: vec![EntityId::from_bytes([1; 16]), EntityId::from_bytes([2; 16])],
-        };
+        }
+    }
+
+    #[test]
+    fn a_commit_has_one_change_for_each_entity() {
+        assert_eq!(commit_of_changes_7_and_8().last(), 8);
+    }
+
+    #[test]
+    fn a_commit_round_trips() {
+        let commit = commit_of_changes_7_and_8();
+
+        assert_eq!(Commit::decode(&commit.first.to_be_bytes(), &commit.encode()), Some(commit));
+    }
+
+    #[test]
+    fn a_truncated_commit_is_rejected() {
+        let commit = commit_of_changes_7_and_8();
         let key = commit.first.to_be_bytes();
         let value = commit.encode();
-        assert_eq!(commit.last(), 8);
-        assert_eq!(Commit::decode(&key, &value), Some(commit));
+
         assert_eq!(Commit::decode(&key, &value[..value.len() - 1]), None);
         assert_eq!(Commit::decode(&key, &value[..12]), None);
         assert_eq!(Commit::decode(&key[1..], &value), None);

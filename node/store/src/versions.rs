@@ -83,12 +83,22 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_are_kept_in_order_and_each_once() {
-        let some = vec![version(3), version(1), version(3)];
-        assert_eq!(decode(&encode(some)).unwrap(), [version(1), version(3)]);
-        let many = decode(&encode((0..60).map(version).collect())).unwrap();
-        assert_eq!(many.len(), KEPT_MAX);
-        assert_eq!(many.last(), Some(&version(59)));
+    fn versions_are_stored_in_order_without_duplicates() {
+        let stored = encode(vec![version(3), version(1), version(3)]);
+
+        assert_eq!(decode(&stored).unwrap(), [version(1), version(3)]);
+    }
+
+    #[test]
+    fn only_the_newest_versions_are_kept() {
+        let kept = decode(&encode((0..60).map(version).collect())).unwrap();
+
+        assert_eq!(kept.len(), KEPT_MAX);
+        assert_eq!(kept.last(), Some(&version(59)));
+    }
+
+    #[test]
+    fn only_whole_versions_are_decoded() {
         assert_eq!(decode(&[]).unwrap(), []);
         assert!(decode(&[1; 7]).is_err());
     }
