@@ -336,19 +336,23 @@ mod tests {
     }
 
     #[test]
-    fn every_subcommand_and_flag_has_help_without_a_full_stop() {
-        let command = Cli::command();
-        for subcommand in command.get_subcommands() {
+    fn every_subcommand_has_help_without_a_full_stop() {
+        for subcommand in Cli::command().get_subcommands() {
             let about = subcommand.get_about().map_or_default(ToString::to_string);
-            assert!(
-                !about.is_empty() && !about.ends_with('.'),
-                "{}: {about}",
-                subcommand.get_name()
-            );
+
+            assert_ne!(about, "", "{}", subcommand.get_name());
+            assert!(!about.ends_with('.'), "{about}");
+        }
+    }
+
+    #[test]
+    fn every_flag_has_help_without_a_full_stop() {
+        for subcommand in Cli::command().get_subcommands() {
             for argument in subcommand.get_arguments() {
                 let help = argument.get_help().map_or_default(ToString::to_string);
-                let name = format!("{} {}", subcommand.get_name(), argument.get_id());
-                assert!(!help.is_empty() && !help.ends_with('.'), "{name}: {help}");
+
+                assert_ne!(help, "", "{} {}", subcommand.get_name(), argument.get_id());
+                assert!(!help.ends_with('.'), "{help}");
             }
         }
     }

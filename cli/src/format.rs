@@ -157,11 +157,17 @@ mod tests {
     fn api_names_match_the_command_line_values() {
         for format in InputFormat::value_variants() {
             assert_eq!(format.to_possible_value().unwrap().get_name(), format.name());
-            let known = Some(*format).filter(|format| format.has_media_type());
-            assert_eq!(InputFormat::of_media_type(format.media_type()), known);
         }
         for format in OutputFormat::value_variants() {
             assert_eq!(format.to_possible_value().unwrap().get_name(), format.name());
+        }
+    }
+
+    #[test]
+    fn a_format_is_found_by_its_media_type_if_it_has_its_own() {
+        for format in InputFormat::value_variants() {
+            let expected = format.has_media_type().then_some(*format);
+            assert_eq!(InputFormat::of_media_type(format.media_type()), expected);
         }
     }
 

@@ -417,19 +417,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn datasets_are_named_by_id_iri_or_title() {
-        let id = |text: &str| Ok(DatasetName::Id(text.to_owned()));
-        assert_eq!("3FA4B21C".parse(), id("3fa4b21c"));
-        assert_eq!(
-            "0123456789abcdef0123456789abcdef".parse(),
-            id("0123456789abcdef0123456789abcdef")
-        );
-        let iri = "https://data.example.org/dataset/1";
-        assert_eq!(iri.parse(), Ok(DatasetName::Iri(iri.to_owned())));
-        assert_eq!("urn:x".parse(), Ok(DatasetName::Iri("urn:x".to_owned())));
-        for text in ["3fa4", "befolkning", "a b:c"] {
-            assert_eq!(text.parse(), Ok(DatasetName::Title(text.to_owned())));
+    fn hex_digits_name_a_dataset_by_id() {
+        let full_id = "0123456789abcdef0123456789abcdef";
+
+        assert_eq!("3FA4B21C".parse(), Ok(DatasetName::Id("3fa4b21c".to_owned())));
+        assert_eq!(full_id.parse(), Ok(DatasetName::Id(full_id.to_owned())));
+    }
+
+    #[test]
+    fn a_text_with_a_scheme_names_a_dataset_by_iri() {
+        for iri in ["https://data.example.org/dataset/1", "urn:x"] {
+            assert_eq!(iri.parse(), Ok(DatasetName::Iri(iri.to_owned())));
         }
+    }
+
+    #[test]
+    fn other_text_names_a_dataset_by_title() {
+        for title in ["3fa4", "befolkning", "a b:c"] {
+            assert_eq!(title.parse(), Ok(DatasetName::Title(title.to_owned())));
+        }
+    }
+
+    #[test]
+    fn an_empty_name_or_a_broken_url_names_no_dataset() {
         for text in ["", "-", "https://", "https://x/ y"] {
             assert!(text.parse::<DatasetName>().is_err(), "{text}");
         }

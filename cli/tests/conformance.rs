@@ -5,12 +5,14 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::node::RunResult;
+
 const SCHEMA: &str = r#"{"fields": [
     {"name": "namn", "constraints": {"required": true}}, {"name": "djup", "type": "number"}
 ]}"#;
 
-/// Checks a file, and returns the exit code, stdout and stderr.
-fn check(csv: &str, more: &[&str]) -> (Option<i32>, String, String) {
+/// Checks `bad.csv` against [`SCHEMA`]. The file `a.csv` makes "Badplats" an alias of "namn".
+fn check_against_schema(csv: &str, flags: &[&str]) -> RunResult {
     let folder = tempfile::tempdir().unwrap();
     let files = [("bad.csv", csv), ("s.json", SCHEMA), ("a.csv", "alias,column\nBadplats,namn\n")];
     for (name, text) in files {
@@ -19,34 +21,43 @@ fn check(csv: &str, more: &[&str]) -> (Option<i32>, String, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_dela"))
         .current_dir(folder.path())
         .args(["check", "bad.csv", "--schema", "s.json", "--language", "en"])
-        .args(more)
+        .args(flags)
         .output()
         .unwrap();
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
-    (output.status.code(), text(output.stdout), text(output.stderr))
+    RunResult::from(output)
 }
 
 #[test]
 fn a_file_conforms_only_with_the_aliases_of_its_columns() {
+    // The schema requires the column "namn", and `a.csv` makes "Badplats" its alias.
     let csv = "Badplats;Djup\nÅviken;1,5\nAlsjön;2\n";
-    let (code, stdout, _) = check(csv, &["--aliases", "a.csv"]);
-    assert_eq!(code, Some(0));
-    assert!(stdout.contains("Badplats is read as namn"), "{stdout}");
 
-    let (code, _, stderr) = check(csv, &[]);
-    assert_eq!(code, Some(1));
-    assert!(stderr.contains("has no table with the specification's columns"), "{stderr}");
+    let with_aliases = check_against_schema(csv, &["--aliases", "a.csv"]);
+    with_aliases.assert_exit_code(0);
+    with_aliases.assert_stdout_contains("Badplats is read as namn");
+
+    let without_aliases = check_against_schema(csv, &[]);
+    without_aliases.assert_exit_code(1);
+    without_aliases.assert_stderr_contains("has no table with the specification's columns");
+}
+
+const TEXT_AS_DEPTH_IN_ROW_2: &str = "namn;djup\nÅviken;1,5\nAlsjön;grunt\nEkudden;3\n";
+
+#[test]
+fn a_deviating_cell_fails_the_check() {
+    let result = check_against_schema(TEXT_AS_DEPTH_IN_ROW_2, &[]);
+
+    result.assert_exit_code(1);
+    result.assert_stdout_contains("djup: not-a-number in 1 row");
+    result.assert_stdout_contains("grunt");
+    result.assert_stderr_contains("bad.csv has 1 deviating row");
 }
 
 #[test]
-fn deviating_cells_are_listed_and_fail_the_check() {
-    let csv = "namn;djup\nÅviken;1,5\nAlsjön;grunt\nEkudden;3\n";
-    let (code, stdout, stderr) = check(csv, &[]);
-    assert_eq!(code, Some(1));
-    assert!(stdout.contains("djup: not-a-number in 1 row") && stdout.contains("grunt"), "{stdout}");
-    assert!(stderr.contains("bad.csv has 1 deviating row"), "{stderr}");
+fn a_deviating_cell_is_listed_in_json_with_its_row() {
+    let result = check_against_schema(TEXT_AS_DEPTH_IN_ROW_2, &["--json"]);
 
-    let json: Value = serde_json::from_str(&check(csv, &["--json"]).1).unwrap();
+    let json: Value = serde_json::from_str(&result.stdout).unwrap();
     assert_eq!(json["conforms"], false);
     assert_eq!(json["tables"][0]["conformance"]["deviations"][0]["examples"][0]["row"], 2);
 }

@@ -9,10 +9,10 @@ use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
 use serde_json::json;
 
-use crate::node::{CannedResponse, FakeNode, ID, TOKEN, dela};
+use crate::node::{CannedResponse, FakeNode, ID, TOKEN, dela, temporary_file};
 
 /// Returns the findings about a minimal dataset of an agency that has entered no details.
-fn findings(language: Language) -> Vec<Finding> {
+fn findings_of_minimal_dataset(language: Language) -> Vec<Finding> {
     let text = vec![Text { text: "Prover".to_owned(), language: None }];
     let new =
         NewDataset { title: text.clone(), description: text.clone(), ..NewDataset::default() };
@@ -27,7 +27,7 @@ fn findings(language: Language) -> Vec<Finding> {
 }
 
 /// Returns the list that `dela publish` prints if the node sends these findings.
-fn publish(warnings: Vec<Finding>, language: Language) -> String {
+fn list_printed_by_publish(warnings: Vec<Finding>, language: Language) -> String {
     let node = FakeNode::answering(move |_| {
         CannedResponse::json(&json!({
             "id": ID, "iri": "", "title": "Prover", "warnings": warnings,
@@ -36,84 +36,92 @@ fn publish(warnings: Vec<Finding>, language: Language) -> String {
     });
     let flags =
         ["--node", &node.url, "publish", "--title=Prover", "--description=D", "--token", TOKEN];
-    let printed = dela(&flags, &[("LANG", language.tag().as_ref())]).done();
+    let printed = dela(&flags, &[("LANG", language.tag().as_ref())]).expect_success();
     printed.split_once("To fix\n").unwrap().1.to_owned()
 }
 
 #[test]
-fn every_finding_of_publish_has_plain_words_and_a_remedy() {
+fn every_finding_of_publish_is_shown_with_a_remedy_and_without_jargon() {
+    let listed_at_most = 3;
+    let jargon = ["dcterms:", "dcat:", "foaf:", "IRI", "urn:", "http", "techn", "teknisk"];
+
     for language in [Language::Swedish, Language::English] {
-        // The command lists at most three findings at a time.
-        for some in findings(language).chunks(3) {
-            let list = publish(some.to_vec(), language);
-            for term in ["dcterms:", "dcat:", "foaf:", "IRI", "urn:", "http", "techn", "teknisk"] {
+        for findings in findings_of_minimal_dataset(language).chunks(listed_at_most) {
+            let list = list_printed_by_publish(findings.to_vec(), language);
+
+            assert_eq!(list.matches("  remedy ").count(), findings.len(), "{list}");
+            for term in jargon {
                 assert!(!list.contains(term), "{term}: {list}");
             }
-            assert_eq!(list.matches("  remedy ").count(), some.len(), "{list}");
         }
     }
 }
 
-#[test]
-fn a_warning_about_privacy_comes_first_and_a_remedy_names_a_flag_or_a_page() {
-    let mut all = findings(Language::English);
-    let remedy = "remove the number".to_owned();
-    let privacy = Finding {
-        rule: "personal-identity-number".to_owned(),
-        remedy,
-        ..all[all.len() - 1].clone()
-    };
-    all.retain(|one| ["publisher-type", "dataset-contact", "dataset-theme"].contains(&&*one.rule));
-    all.push(privacy);
+/// Returns the findings of the minimal dataset that have these rules, in the order of the check.
+fn findings_of_rules(rules: &[&str]) -> Vec<Finding> {
+    let mut findings = findings_of_minimal_dataset(Language::English);
+    findings.retain(|finding| rules.contains(&finding.rule.as_str()));
+    findings
+}
 
-    let list = publish(all, Language::English);
-    let remedies = list.lines().filter_map(|line| Some(line.strip_prefix("  remedy")?.trim()));
+fn privacy_warning(remedy: &str) -> Finding {
+    let any_warning = findings_of_minimal_dataset(Language::English).pop().unwrap();
+    Finding {
+        rule: "personal-identity-number".to_owned(),
+        remedy: remedy.to_owned(),
+        ..any_warning
+    }
+}
+
+fn remedies_in(list: &str) -> Vec<&str> {
+    list.lines().filter_map(|line| Some(line.strip_prefix("  remedy")?.trim())).collect()
+}
+
+#[test]
+fn publish_lists_three_findings_with_the_one_about_privacy_first() {
+    let mut findings = findings_of_rules(&["publisher-type", "dataset-contact", "dataset-theme"]);
+    findings.push(privacy_warning("remove the number"));
+
+    let list = list_printed_by_publish(findings, Language::English);
+
     let expected = [
         "remove the number",
         "enter it in your agency's details on the node's page /share/setup",
         "repeat the command with --contact-name NAME --contact-email EMAIL",
     ];
-    assert_eq!(remedies.collect::<Vec<_>>(), expected, "{list}");
-    // The list ends after three of the four findings.
+    assert_eq!(remedies_in(&list), expected, "{list}");
     assert!(list.ends_with("and 1 more finding\n"), "{list}");
 }
 
-#[test]
-fn a_doubt_about_a_column_is_shown_and_not_counted_as_a_gap() {
-    let mut all = findings(Language::English);
-    let gaps = all.len();
-
-    // This finding is about a column of the file, and not about the description.
-    let message = "1,250 can mean 1.25 or 1250".to_owned();
-    let path = Some("Halt: mg".to_owned());
-    all.push(Finding { subject: "a.csv".to_owned(), path, message, ..all[0].clone() });
-
-    let node = FakeNode::answering(move |request| {
+/// Starts a node that already has any file of four bytes, and reports these findings about it.
+fn node_that_reports(findings: Vec<Finding>) -> FakeNode {
+    FakeNode::answering(move |request| {
         if request.line.starts_with("POST /api/v1/uploads") {
-            let begun =
-                CannedResponse::new(201, "text/plain", "").with("Location", "/api/v1/uploads/a-4");
-            return begun.with("Upload-Offset", "4");
+            return CannedResponse::new(201, "text/plain", "")
+                .with("Location", "/api/v1/uploads/a-4")
+                .with("Upload-Offset", "4");
         }
         CannedResponse::json(&json!({
-            "id": ID, "iri": "", "title": "Prover", "warnings": all, "position": {"epoch": 0, "seq": 1},
+            "id": ID, "iri": "", "title": "Prover", "warnings": findings,
+            "position": {"epoch": 0, "seq": 1},
         }))
-    });
+    })
+}
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("a.csv");
-    std::fs::write(&file, "a\n1\n").unwrap();
-    let flags = [
-        "--node",
-        &node.url,
-        "put",
-        file.to_str().unwrap(),
-        "--new",
-        "--description=D",
-        "--token",
-        TOKEN,
-    ];
+#[test]
+fn a_doubt_about_a_column_is_shown_but_not_counted_as_a_gap() {
+    let gaps = findings_of_minimal_dataset(Language::English);
+    let doubt = Finding {
+        subject: "a.csv".to_owned(),
+        path: Some("Halt: mg".to_owned()),
+        message: "1,250 can mean 1.25 or 1250".to_owned(),
+        ..gaps[0].clone()
+    };
+    let node = node_that_reports([gaps.clone(), vec![doubt]].concat());
+    let (_folder, file) = temporary_file("a.csv", "a\n1\n");
 
-    let messages = dela(&flags, &[]).stderr;
-    assert!(messages.contains("warning: 1,250 can mean"), "{messages}");
-    assert!(messages.contains(&format!("has {gaps} gaps")), "{messages}");
+    let result = node.dela_with_token(&["put", &file, "--new", "--description=D"]);
+
+    result.assert_stderr_contains("warning: 1,250 can mean");
+    result.assert_stderr_contains(&format!("has {} gaps", gaps.len()));
 }

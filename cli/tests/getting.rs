@@ -9,13 +9,13 @@ use dela_protocol::id::FileId;
 use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, view};
 use crate::uploads::report;
 
-const FILE: &[u8] = b"Badplats;Halt\nEkudden;12\n";
+const CONTENT: &[u8] = b"Badplats;Halt\nEkudden;12\n";
 
 /// Starts a node that lists files with these names, and responds to the nth download with
 /// `serve(n)`.
-fn sharing(names: &[&str], serve: fn(usize) -> CannedResponse) -> FakeNode {
-    let file = FileId::from_bytes(*blake3::hash(FILE).as_bytes());
-    let edition = Edition { file, bytes: FILE.len() as u64, ..report().edition };
+fn node_with_files(names: &[&str], serve: fn(usize) -> CannedResponse) -> FakeNode {
+    let file = FileId::from_bytes(*blake3::hash(CONTENT).as_bytes());
+    let edition = Edition { file, bytes: CONTENT.len() as u64, ..report().edition };
     let listed =
         |name: &&str| DataFile { name: (*name).to_owned(), editions: vec![edition.clone()] };
     let mut dataset = view();
@@ -30,80 +30,131 @@ fn sharing(names: &[&str], serve: fn(usize) -> CannedResponse) -> FakeNode {
     })
 }
 
+fn whole_file(_attempt: usize) -> CannedResponse {
+    CannedResponse::new(200, "text/csv", CONTENT)
+}
+
 #[test]
-fn a_download_waits_for_the_node_and_resumes_where_it_broke_off() {
-    let node = sharing(&["prover.csv"], |attempt| match attempt {
-        // The node first has no file yet, then sends 9 bytes and disconnects, and then sends the
-        // rest.
+fn a_download_survives_a_pending_file_and_a_broken_connection() {
+    let node = node_with_files(&["prover.csv"], |attempt| match attempt {
         0 => CannedResponse::problem(503, "unavailable", "still being downloaded", "retry")
             .with("X-File-Pending", "true")
             .with("Retry-After", "1"),
-        1 => CannedResponse::new(200, "text/csv", &FILE[..9]).broken_off(),
-        _ => CannedResponse::new(206, "text/csv", &FILE[9..]),
+        1 => CannedResponse::new(200, "text/csv", &CONTENT[..9]).broken_off(),
+        _ => CannedResponse::new(206, "text/csv", &CONTENT[9..]),
     });
-
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.csv");
-    let ended = node.dela(&["get", ID, "-o", path.to_str().unwrap()]);
-    assert!(ended.code == 0 && ended.stderr.starts_with("waiting: the node"), "{ended:?}");
-    assert_eq!(fs::read(path).unwrap(), FILE);
-    assert_eq!(node.received().last().unwrap().headers["range"], "bytes=9-");
+
+    let result = node.dela(&["get", ID, "-o", path.to_str().unwrap()]);
+
+    result.assert_exit_code(0);
+    assert!(result.stderr.starts_with("waiting: the node"), "{result:?}");
+    assert_eq!(fs::read(path).unwrap(), CONTENT);
+    assert_eq!(node.last_request().headers["range"], "bytes=9-");
 }
 
 #[test]
 fn a_hash_mismatch_leaves_no_file() {
-    let node = sharing(&["prover.csv"], |_| {
-        CannedResponse::new(200, "text/csv", FILE.to_ascii_uppercase())
+    let node = node_with_files(&["prover.csv"], |_| {
+        CannedResponse::new(200, "text/csv", CONTENT.to_ascii_uppercase())
     });
     let folder = tempfile::tempdir().unwrap();
-    let ended = node.dela(&["get", ID, "-o", folder.path().join("a.csv").to_str().unwrap()]);
-    assert!(ended.code == 1 && ended.stderr.contains("do not match the hash"), "{ended:?}");
+    let path = folder.path().join("a.csv");
+
+    let result = node.dela(&["get", ID, "-o", path.to_str().unwrap()]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("do not match the hash");
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
 }
 
 #[test]
 fn a_file_that_no_node_has_is_not_waited_for() {
-    let node =
-        sharing(&["a.csv"], |_| CannedResponse::problem(503, "unavailable", "nowhere", "retry"));
-    assert_eq!(node.dela(&["get", ID, "-o", "-"]).code, 1);
-    // The requests are one for the dataset and one for the file, with no retry.
-    assert_eq!(node.received().len(), 2);
+    let unavailable = |_| CannedResponse::problem(503, "unavailable", "nowhere", "retry");
+    let node = node_with_files(&["a.csv"], unavailable);
+
+    let result = node.dela(&["get", ID, "-o", "-"]);
+
+    result.assert_exit_code(1);
+    assert_eq!(node.received().len(), 2, "one for the dataset and one for the file");
+}
+
+fn no_file(_attempt: usize) -> CannedResponse {
+    CannedResponse::new(404, "text/csv", "")
 }
 
 #[test]
-fn a_file_is_chosen_by_name_and_never_saved_outside_the_folder_or_over_another() {
-    let node =
-        sharing(&["a.csv", "../b.csv", "Cargo.toml"], |_| CannedResponse::new(404, "text/csv", ""));
-    for (name, code, reason) in [
-        (&[][..], 2, "its files are: a.csv, ../b.csv"),
-        (&["c.csv"], 1, "no such file"),
-        (&["../b.csv"], 1, "cannot be used as a file name"),
-        // The test runs in the crate's folder, which has this file.
-        (&["Cargo.toml"], 1, "already exists"),
-    ] {
-        let ended = node.dela(&[&["get", ID], name].concat());
-        assert!(ended.code == code && ended.stderr.contains(reason), "{ended:?}");
-    }
+fn one_of_several_files_is_chosen_by_name() {
+    let node = node_with_files(&["a.csv", "b.csv"], whole_file);
 
-    let node = sharing(&["a.csv", "b.csv"], |_| CannedResponse::new(200, "text/csv", FILE));
-    assert_eq!(node.dela(&["get", ID, "b.csv", "-o", "-"]).bytes, FILE);
+    assert_eq!(node.dela(&["get", ID, "b.csv", "-o", "-"]).bytes, CONTENT);
+}
+
+#[test]
+fn several_files_are_listed_if_none_is_named() {
+    let result = node_with_files(&["a.csv", "../b.csv"], no_file).dela(&["get", ID]);
+
+    result.assert_exit_code(2);
+    result.assert_stderr_contains("its files are: a.csv, ../b.csv");
+}
+
+#[test]
+fn a_name_that_the_dataset_lacks_is_an_error() {
+    let result = node_with_files(&["a.csv", "../b.csv"], no_file).dela(&["get", ID, "c.csv"]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("no such file");
+}
+
+#[test]
+fn a_file_is_never_saved_outside_the_folder() {
+    let result = node_with_files(&["a.csv", "../b.csv"], no_file).dela(&["get", ID, "../b.csv"]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("cannot be used as a file name");
+}
+
+#[test]
+fn a_file_is_never_saved_over_another() {
+    // The test runs in the crate's folder, which has this file.
+    let existing = "Cargo.toml";
+
+    let result = node_with_files(&["a.csv", existing], no_file).dela(&["get", ID, existing]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("already exists");
 }
 
 #[cfg(unix)]
 #[test]
-fn a_link_or_a_pipe_is_written_to_and_not_replaced() {
-    let node = sharing(&["prover.csv"], |_| CannedResponse::new(200, "text/csv", FILE));
+fn a_symbolic_link_is_written_through_and_not_replaced() {
+    let node = node_with_files(&["prover.csv"], whole_file);
     let folder = tempfile::tempdir().unwrap();
-    let [file, link, pipe] = ["file", "link", "pipe"].map(|name| folder.path().join(name));
-    fs::write(&file, "old").unwrap();
-    std::os::unix::fs::symlink(&file, &link).unwrap();
-    assert_eq!(node.dela(&["get", ID, "-o", link.to_str().unwrap()]).code, 0);
-    assert!(link.is_symlink() && fs::read(file).unwrap() == FILE);
+    let target = folder.path().join("file");
+    let link = folder.path().join("link");
+    fs::write(&target, "old").unwrap();
+    std::os::unix::fs::symlink(&target, &link).unwrap();
 
-    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let source = pipe.clone();
-    let reader = std::thread::spawn(move || fs::read(source).unwrap());
-    assert_eq!(node.dela(&["get", ID, "-o", pipe.to_str().unwrap()]).code, 0);
+    node.dela(&["get", ID, "-o", link.to_str().unwrap()]).expect_success();
+
+    assert!(link.is_symlink());
+    assert_eq!(fs::read(target).unwrap(), CONTENT);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_named_pipe_is_written_to_and_not_replaced() {
+    let node = node_with_files(&["prover.csv"], whole_file);
+    let folder = tempfile::tempdir().unwrap();
+    let pipe = folder.path().join("pipe");
+    let mkfifo = std::process::Command::new("mkfifo").arg(&pipe).status().unwrap();
+    assert!(mkfifo.success());
+    let read_end = pipe.clone();
+    let reader = std::thread::spawn(move || fs::read(read_end).unwrap());
+
+    node.dela(&["get", ID, "-o", pipe.to_str().unwrap()]).expect_success();
+
     assert!(!pipe.is_file());
-    assert_eq!(reader.join().unwrap(), FILE);
+    assert_eq!(reader.join().unwrap(), CONTENT);
 }

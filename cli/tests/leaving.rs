@@ -50,56 +50,58 @@ fn leave(node: &FakeNode) -> RunResult {
     node.dela(&["leave", "--yes", "--token", TOKEN])
 }
 
-/// Returns the mutating requests that a node has received, without dry runs.
-pub(crate) fn changes(node: &FakeNode) -> Vec<String> {
-    let lines = node.received().into_iter().map(|request| request.line);
-    lines.filter(|line| !line.starts_with("GET") && !line.contains("dry_run")).collect()
-}
-
 #[test]
 fn a_refused_resignation_withdraws_nothing() {
-    let node = FakeNode::answering(|request| {
+    let reason = "nobody else sits on the council";
+    let node = FakeNode::answering(move |request| {
         if request.line.starts_with(RESIGNATION) {
-            return CannedResponse::problem(
-                409,
-                "no-say",
-                "nobody else sits on the council",
-                "amend it",
-            );
+            return CannedResponse::problem(409, "no-say", reason, "amend it");
         }
         member(request)
     });
-    let ended = leave(&node);
-    assert_eq!(ended.code, 1, "{ended:?}");
-    assert!(ended.stderr.contains("nobody else sits on the council"), "{}", ended.stderr);
-    assert_eq!(changes(&node), Vec::<String>::new());
+
+    let result = leave(&node);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains(reason);
+    assert!(node.mutating_requests().is_empty());
+}
+
+/// Starts a node that cuts its response to the resignation, while the returned flag is set.
+fn node_with_broken_resignation() -> (FakeNode, Arc<AtomicBool>) {
+    let is_broken = Arc::new(AtomicBool::new(true));
+    let flag = Arc::clone(&is_broken);
+    let node = FakeNode::answering(move |request| {
+        let response = member(request);
+        if request.line == RESIGNATION && flag.load(Ordering::Relaxed) {
+            return response.broken_off();
+        }
+        response
+    });
+    (node, is_broken)
+}
+
+fn assert_removes_sources_then_withdraws_then_resigns(requests: &[String]) {
+    let (first, last_two) = requests.split_at(requests.len() - 2);
+    assert!(first.iter().all(|line| line.starts_with("DELETE /api/v1/sources/")), "{first:?}");
+    assert_eq!(last_two, ["POST /api/v1/withdrawals", RESIGNATION]);
 }
 
 #[test]
 fn leaving_resumes_after_an_interruption() {
-    let is_broken = Arc::new(AtomicBool::new(true));
-    let breaks = Arc::clone(&is_broken);
-    let node = FakeNode::answering(move |request| {
-        let answer = member(request);
-        if request.line == RESIGNATION && breaks.load(Ordering::Relaxed) {
-            return answer.broken_off();
-        }
-        answer
-    });
+    let (node, is_broken) = node_with_broken_resignation();
 
-    // The first run loses the response to its last request, the resignation.
-    assert_eq!(leave(&node).code, 3);
+    let interrupted = leave(&node);
+    interrupted.assert_exit_code(3);
+    let requests_of_one_run = node.mutating_requests();
+    assert_removes_sources_then_withdraws_then_resigns(&requests_of_one_run);
 
     is_broken.store(false, Ordering::Relaxed);
-    let stdout = leave(&node).done();
-    for expected in ["24 entries withdrawn", "is no longer a member", "Remaining data"] {
-        assert!(stdout.contains(expected), "{expected}: {stdout}");
-    }
-
-    // Both runs send the same requests: they remove the sources, withdraw and resign.
-    let changes = changes(&node);
-    let of_one = changes.len() / 2;
-    assert_eq!(changes[..of_one], changes[of_one..]);
-    assert!(changes[..of_one - 2].iter().all(|line| line.starts_with("DELETE /api/v1/sources/")));
-    assert_eq!(changes[of_one - 2..of_one], ["POST /api/v1/withdrawals", RESIGNATION]);
+    let resumed = leave(&node);
+    resumed.assert_exit_code(0);
+    resumed.assert_stdout_contains("24 entries withdrawn");
+    resumed.assert_stdout_contains("is no longer a member");
+    resumed.assert_stdout_contains("Remaining data");
+    let requests_of_second_run = &node.mutating_requests()[requests_of_one_run.len()..];
+    assert_eq!(requests_of_second_run, requests_of_one_run);
 }

@@ -4,12 +4,12 @@
 mod links;
 mod notes;
 mod replicas;
+mod run;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
@@ -26,6 +26,8 @@ use dela_protocol::id::{AgencyId, Digest, EntityId, FederationId, NodeId, Record
 use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
 use serde::Serialize;
+
+pub(crate) use self::run::{RunResult, closed_port_url, dela, temporary_file};
 
 /// The token that the mock node accepts.
 pub(crate) const TOKEN: &str = "5f3a90b1c2d3";
@@ -141,6 +143,43 @@ impl FakeNode {
         self.received.lock().unwrap().clone()
     }
 
+    /// Returns the method, path and query of each request so far.
+    pub(crate) fn request_lines(&self) -> Vec<String> {
+        self.received().into_iter().map(|request| request.line).collect()
+    }
+
+    /// Returns the lines of the requests that change something, without dry runs.
+    pub(crate) fn mutating_requests(&self) -> Vec<String> {
+        let mut lines = self.request_lines();
+        lines.retain(|line| !line.starts_with("GET") && !line.contains("dry_run"));
+        lines
+    }
+
+    /// Returns the first request whose line begins with `start`.
+    pub(crate) fn first_request_to(&self, start: &str) -> ReceivedRequest {
+        self.received().into_iter().find(|request| request.line.starts_with(start)).unwrap()
+    }
+
+    pub(crate) fn last_request(&self) -> ReceivedRequest {
+        self.received().pop().unwrap()
+    }
+
+    /// Returns the body of the last request that has one.
+    pub(crate) fn last_body(&self) -> String {
+        let request = self.received().into_iter().rfind(|request| !request.body.is_empty());
+        String::from_utf8(request.unwrap().body).unwrap()
+    }
+
+    /// Runs `dela` against this node, with its token.
+    pub(crate) fn dela_with_token(&self, arguments: &[&str]) -> RunResult {
+        self.dela(&[arguments, &["--token", TOKEN]].concat())
+    }
+
+    /// Runs `dela` against this node with the words of a line, in which `TOKEN` is its token.
+    pub(crate) fn dela_line(&self, line: &str) -> RunResult {
+        self.dela(&line.replace("TOKEN", TOKEN).split_whitespace().collect::<Vec<_>>())
+    }
+
     /// Runs `dela` against this node.
     pub(crate) fn dela(&self, arguments: &[&str]) -> RunResult {
         dela(&[&["--node", &self.url], arguments].concat(), &[])
@@ -187,40 +226,6 @@ fn serve(
         body.len() + missing
     );
     drop(writer.write_all(&[head.as_bytes(), &body].concat()));
-}
-
-/// The exit code and output of a run of `dela`.
-#[derive(Debug)]
-pub(crate) struct RunResult {
-    pub(crate) code: i32,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
-    pub(crate) bytes: Vec<u8>,
-}
-
-impl RunResult {
-    /// Asserts success and returns stdout.
-    pub(crate) fn done(self) -> String {
-        assert_eq!(self.code, 0, "{self:?}");
-        self.stdout
-    }
-}
-
-/// Runs `dela` with only these environment variables.
-pub(crate) fn dela(arguments: &[&str], environment: &[(&str, &Path)]) -> RunResult {
-    let ended = Command::new(env!("CARGO_BIN_EXE_dela"))
-        .args(arguments)
-        .env_clear()
-        .envs(environment.iter().copied())
-        .stdin(Stdio::null())
-        .output()
-        .unwrap();
-    RunResult {
-        code: ended.status.code().unwrap_or(-1),
-        stdout: String::from_utf8_lossy(&ended.stdout).into_owned(),
-        stderr: String::from_utf8_lossy(&ended.stderr).into_owned(),
-        bytes: ended.stdout,
-    }
 }
 
 /// Returns the mock node's default response to a request.

@@ -6,90 +6,126 @@ use std::process::{Command, Stdio};
 
 use dela_protocol::api::{NodeState, Status, Trouble, TroubleKind};
 
-use crate::node::{CannedResponse, FakeNode, ID, RECORD, TOKEN, TURTLE, dela, status};
+use crate::node::{
+    CannedResponse, FakeNode, ID, RECORD, RunResult, TOKEN, TURTLE, closed_port_url, dela, status,
+    temporary_file,
+};
 
 #[test]
 fn json_output_keeps_fields_from_later_versions() {
-    let plain = FakeNode::start().dela(&["peers", "--json"]).done();
+    let usual = FakeNode::start().dela(&["peers", "--json"]).expect_success();
     // The trailing zero would be lost if the client parsed the number and wrote it again.
-    let later = plain.trim_end().replacen('{', r#"{"added":1.50,"#, 1);
-    let body = later.clone();
-    let node =
+    let with_new_field = usual.trim_end().replacen('{', r#"{"added":1.50,"#, 1);
+    let body = with_new_field.clone();
+    let later_node =
         FakeNode::answering(move |_| CannedResponse::new(200, "application/json", body.clone()));
-    assert_eq!(node.dela(&["peers", "--json"]).done(), format!("{later}\n"));
+
+    let stdout = later_node.dela(&["peers", "--json"]).expect_success();
+
+    assert_eq!(stdout, format!("{with_new_field}\n"));
 }
 
 #[test]
-fn a_result_from_a_node_that_lacks_records_has_a_warning_on_stderr() {
-    let node = FakeNode::answering(|request| {
-        let missing = format!("{}=suspended, *=catching-up", "ab".repeat(32));
+fn a_result_from_a_node_that_lacks_records_has_a_warning_only_on_stderr() {
+    let missing = format!("{}=suspended, *=catching-up", "ab".repeat(32));
+    let incomplete_node = FakeNode::answering(move |request| {
         crate::node::answer(request).with("x-records-missing", &missing)
     });
-    let result = node.dela(&["search", "luft", "--json"]);
+    let search = ["search", "luft", "--json"];
+
+    let incomplete = incomplete_node.dela(&search);
+    let complete = FakeNode::start().dela(&search);
+
     assert_eq!(
-        result.stderr,
+        incomplete.stderr,
         "warning: the result may be incomplete, because the node lacks records from abababab \
          (suspended), some agencies (catching-up)\n"
     );
-    assert_eq!(result.done(), FakeNode::start().dela(&["search", "luft", "--json"]).done());
+    assert_eq!(incomplete.expect_success(), complete.expect_success());
 }
 
 #[test]
 fn piped_json_escapes_terminal_control_characters() {
     // JSON allows these unescaped: a control sequence introducer, a right-to-left override and DEL.
-    let name = "Å\u{9b}31m\u{202e}\u{7f}";
+    let text = "Å\u{9b}31m\u{202e}\u{7f}";
+    let escaped = r#""Å\u009b31m\u202e\u007f""#;
     let node = FakeNode::answering(move |request| {
         if request.line.contains("/rows") {
-            return CannedResponse::new(
-                200,
-                "application/x-ndjson",
-                format!("{{\"a\":\"{name}\"}}\n"),
-            );
+            let row = format!("{{\"a\":\"{text}\"}}\n");
+            return CannedResponse::new(200, "application/x-ndjson", row);
         }
-        CannedResponse::json(&Status { agency_name: name.to_owned(), ..status() })
+        CannedResponse::json(&Status { agency_name: text.to_owned(), ..status() })
     });
-    for verb in [&["status", "--json"][..], &["rows", ID, "--jsonl"]] {
-        let json = node.dela(verb).done();
-        assert!(json.contains(r#""Å\u009b31m\u202e\u007f""#), "{json}");
+
+    let status = node.dela(&["status", "--json"]).expect_success();
+    let rows = node.dela(&["rows", ID, "--jsonl"]).expect_success();
+
+    assert!(status.contains(escaped), "{status}");
+    assert!(rows.contains(escaped), "{rows}");
+}
+
+const TWO_LINE_REASON: Option<&str> = Some("first:\nsecond");
+
+/// Returns a status. An alert has the message "the alert".
+fn status_with(state: NodeState, reason: Option<&str>, alert: Option<TroubleKind>) -> Status {
+    let trouble = |kind| Trouble {
+        kind,
+        message: "the alert".to_owned(),
+        hint: "the fix".to_owned(),
+        since: status().started_at,
+    };
+    let troubles = alert.map(trouble).into_iter().collect();
+    Status { state, reason: reason.map(str::to_owned), troubles, ..status() }
+}
+
+/// Runs `dela status --check` against a node with this status. Asserts that `--json` gives the same
+/// exit code and the node's own JSON, and that the command succeeds without `--check`.
+fn check_status(status: Status) -> RunResult {
+    let json = serde_json::to_string(&status).unwrap();
+    let node = FakeNode::answering(move |_| CannedResponse::json(&status));
+    node.dela(&["status"]).assert_exit_code(0);
+
+    let result = node.dela(&["status", "--check"]);
+    let as_json = node.dela(&["status", "--check", "--json"]);
+    as_json.assert_exit_code(result.code);
+    assert_eq!(as_json.stdout.trim_end(), json);
+    result
+}
+
+#[test]
+fn the_status_check_passes_for_a_node_that_is_ready() {
+    use NodeState::{CatchingUp, Confirming, Ready};
+    for (state, reason, alert, expected) in [
+        (Ready, None, None, "ready"),
+        (Ready, None, Some(TroubleKind::Clock), "ready"),
+        (CatchingUp, None, None, "ready (catching up)"),
+        (Confirming, TWO_LINE_REASON, Some(TroubleKind::Agencies), "ready (confirming)"),
+    ] {
+        let result = check_status(status_with(state, reason, alert));
+
+        result.assert_exit_code(0);
+        assert_eq!(result.stdout, format!("the node is {expected}\n"));
+        assert_eq!(result.stderr, "");
     }
 }
 
 #[test]
-fn only_a_check_fails_on_a_node_that_is_not_ready() {
-    use NodeState::{CatchingUp, Confirming, Impaired, Ready, Recovering};
-    use TroubleKind::{Agencies, Clock, Disk};
-    let why = Some("first:\nsecond");
-    for (state, reason, alert, code, line) in [
-        (Ready, None, None, 0, "ready"),
-        (Ready, None, Some(Clock), 0, "ready"),
-        (CatchingUp, None, None, 0, "ready (catching up)"),
-        (CatchingUp, why, None, 1, "not ready (catching up): first: second"),
-        (Confirming, why, Some(Agencies), 0, "ready (confirming)"),
-        (Confirming, why, Some(Disk), 1, "not ready (confirming): the alert"),
-        (Recovering, why, None, 1, "not ready (recovering): first: second"),
-        (Impaired, why, Some(Disk), 1, "not ready (impaired): first: second"),
-        (Impaired, None, None, 1, "not ready (impaired): run `dela doctor`"),
+fn the_status_check_fails_in_one_line_for_a_node_that_is_not_ready() {
+    use NodeState::{CatchingUp, Confirming, Impaired, Recovering};
+    let reason = Some("first:\nsecond");
+    let disk_alert = Some(TroubleKind::Disk);
+    for (state, reason, alert, expected) in [
+        (CatchingUp, reason, None, "not ready (catching up): first: second"),
+        (Confirming, reason, disk_alert, "not ready (confirming): the alert"),
+        (Recovering, reason, None, "not ready (recovering): first: second"),
+        (Impaired, reason, disk_alert, "not ready (impaired): first: second"),
+        (Impaired, None, None, "not ready (impaired): run `dela doctor`"),
     ] {
-        let trouble = |kind| Trouble {
-            kind,
-            message: "the alert".to_owned(),
-            hint: "the fix".to_owned(),
-            since: status().started_at,
-        };
-        let troubles = alert.map(trouble).into_iter().collect();
-        let body = Status { state, reason: reason.map(str::to_owned), troubles, ..status() };
-        let json = serde_json::to_string(&body).unwrap();
-        let node = FakeNode::answering(move |_| CannedResponse::json(&body));
-        assert_eq!(node.dela(&["status"]).code, 0, "{line}");
+        let result = check_status(status_with(state, reason, alert));
 
-        let ended = node.dela(&["status", "--check"]);
-        let expected = match code {
-            0 => (0, format!("the node is {line}\n"), String::new()),
-            _ => (1, String::new(), format!("error: the node is {line}\n")),
-        };
-        assert_eq!((ended.code, ended.stdout, ended.stderr), expected);
-        let ended = node.dela(&["status", "--check", "--json"]);
-        assert_eq!((ended.code, ended.stdout.trim_end()), (code, json.as_str()));
+        result.assert_exit_code(1);
+        assert_eq!(result.stdout, "");
+        assert_eq!(result.stderr, format!("error: the node is {expected}\n"));
     }
 }
 
@@ -97,20 +133,19 @@ fn only_a_check_fails_on_a_node_that_is_not_ready() {
 fn a_check_reports_a_missing_node_in_one_line() {
     let proxy =
         FakeNode::answering(|_| CannedResponse::new(502, "text/html", "<p>Bad Gateway</p>"));
-    let ended = proxy.dela(&["status", "--check"]);
-    assert_eq!((ended.code, ended.stderr.lines().count()), (3, 1), "{ended:?}");
-    assert!(ended.stderr.contains("502"), "{ended:?}");
+
+    let result = proxy.dela(&["status", "--check"]);
+
+    result.assert_exit_code(3);
+    result.assert_stderr_contains("502");
+    assert_eq!(result.stderr.lines().count(), 1, "{result:?}");
 }
 
 #[test]
-fn reading_and_writing_subcommands_print_json() {
+fn reading_and_writing_subcommands_print_a_json_object() {
     let node = FakeNode::start();
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("a.ttl");
-    fs::write(&file, "<#d> a <#x> .").unwrap();
-    let file = file.to_str().unwrap();
-
-    let verbs: &[&[&str]] = &[
+    let (_folder, file) = temporary_file("a.ttl", "<#d> a <#x> .");
+    let commands: &[&[&str]] = &[
         &["status"],
         &["search"],
         &["search", "--facets"],
@@ -118,8 +153,8 @@ fn reading_and_writing_subcommands_print_json() {
         &["show", ID],
         &["show", ID, "--proof"],
         &["export", ID, "--proof"],
-        &["import", file, "--token", TOKEN],
-        &["publish", file, "--token", TOKEN],
+        &["import", &file, "--token", TOKEN],
+        &["publish", &file, "--token", TOKEN],
         &["withdraw", ID, "--reason", "x", "--token", TOKEN],
         &["agencies"],
         &["agencies", "sjöviks"],
@@ -127,45 +162,49 @@ fn reading_and_writing_subcommands_print_json() {
         &["peers", "--all"],
     ];
 
-    for verb in verbs {
-        let written = node.dela(&[*verb, &["--json"]].concat()).done();
-        let value: serde_json::Value = serde_json::from_str(&written).expect(&written);
-        assert!(value.is_object(), "{verb:?}");
+    for command in commands {
+        let json = node.dela(&[*command, &["--json"]].concat()).expect_json();
+        assert!(json.is_object(), "{command:?}");
     }
+}
 
-    let lines = node.dela(&["watch", "--since", "40", "--limit", "2", "--json"]).done();
-    assert_eq!(lines.lines().count(), 2);
-    for line in lines.lines() {
+#[test]
+fn watch_prints_one_line_of_json_for_each_event() {
+    let arguments = ["watch", "--since", "40", "--limit", "2", "--json"];
+
+    let stdout = FakeNode::start().dela(&arguments).expect_success();
+
+    assert_eq!(stdout.lines().count(), 2);
+    for line in stdout.lines() {
         serde_json::from_str::<serde_json::Value>(line).unwrap();
     }
 }
 
 #[test]
 fn a_file_is_checked_without_a_node() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("a.ttl");
-    fs::write(&file, "<https://data.example.org/d> a <http://www.w3.org/ns/dcat#Dataset> .")
-        .unwrap();
-    let file = file.to_str().unwrap();
-    let nobody = ["--node", "http://127.0.0.1:1"];
-    let ended = dela(&[&nobody[..], &["check", file, "--json"]].concat(), &[]);
-    let report: dela_protocol::api::CheckReport = serde_json::from_str(&ended.stdout).unwrap();
-    assert_eq!((ended.code, report.datasets, report.findings[0].line), (1, 1, Some(1)));
+    let bare_dataset = "<https://data.example.org/d> a <http://www.w3.org/ns/dcat#Dataset> .";
+    let (_folder, file) = temporary_file("a.ttl", bare_dataset);
+
+    let result = dela(&["--node", &closed_port_url(), "check", &file, "--json"], &[]);
+
+    result.assert_exit_code(1);
+    let report: dela_protocol::api::CheckReport = serde_json::from_str(&result.stdout).unwrap();
+    assert_eq!(report.datasets, 1);
+    assert_eq!(report.findings[0].line, Some(1));
+}
+
+/// Checks a file, and asserts that the output does not repeat a personal identity number in it.
+fn check_file(name: &str, content: &[u8]) -> RunResult {
+    let (_folder, file) = temporary_file(name, content);
+    let result = dela(&["check", &file], &[]);
+    assert!(!result.stdout.contains("1212"), "{result:?}");
+    assert!(!result.stderr.contains("1212"), "{result:?}");
+    result
 }
 
 #[test]
-fn check_reports_findings_and_warnings_for_files_without_a_table() {
-    let folder = tempfile::tempdir().unwrap();
-    let check = |name: &str, content: &[u8]| {
-        let file = folder.path().join(name);
-        fs::write(&file, content).unwrap();
-        let ended = dela(&["check", file.to_str().unwrap()], &[]);
-        // The output must not repeat the personal identity number that was found.
-        assert!(!format!("{}{}", ended.stdout, ended.stderr).contains("1212"), "{}", ended.stdout);
-        ended
-    };
-
-    for (name, content, code, expected) in [
+fn a_file_without_a_table_gets_a_privacy_check() {
+    for (name, content, exit_code, message) in [
         ("case.xml", &b"<case>19121212-1212</case>"[..], 1, "1 personal identity number,"),
         // This is an organisation number, which has the same shape but is not personal.
         ("case.md", b"Case 556036-0793", 0, "0 rows in 1 column"),
@@ -174,104 +213,117 @@ fn check_reports_findings_and_warnings_for_files_without_a_table() {
         ("beslut_121212-1212.pdf", b"%PDF-1.7", 1, "The name of the file"),
         ("cut.zip", b"PK\x03\x04", 1, "could not be fully checked"),
     ] {
-        let ended = check(name, content);
-        assert!(ended.stdout.contains(expected), "{name}: {}{}", ended.stdout, ended.stderr);
-        assert_eq!(ended.code, code, "{name}: {}", ended.stdout);
+        let result = check_file(name, content);
+
+        result.assert_stdout_contains(message);
+        result.assert_exit_code(exit_code);
     }
-
-    let dataset = b"<urn:x:d> a <http://www.w3.org/ns/dcat#Dataset>; <urn:x:p> '121212-1212' .";
-    assert!(check("a.ttl", dataset).stdout.contains("[personal-identity-number]"));
-
-    let broken = check("catalogue.xml", b"<rdf:RDF xmlns:dcat='http://www.w3.org/ns/dcat#'><");
-    assert_eq!((broken.code, broken.stdout.as_str()), (1, ""), "it is still read as a catalogue");
-
-    let unclear = check("case.xml", b"<case>556036-0793</case>");
-    assert_eq!(unclear.code, 1, "it may be an error page that was saved as a catalogue");
-    assert!(unclear.stderr.contains("privacy check found nothing"), "{}", unclear.stderr);
 }
 
 #[test]
-fn messages_go_to_stderr_and_quiet_suppresses_them() {
-    let node = FakeNode::start();
-    let ended = node.dela(&["search"]);
-    assert!(ended.stdout.starts_with("ID "), "{}", ended.stdout);
-    assert!(ended.stderr.contains("2 found") && ended.stderr.contains("hint: "));
-    assert_eq!(node.dela(&["search", "--quiet"]).stderr, "");
+fn a_personal_identity_number_in_a_catalogue_is_a_finding() {
+    let dataset = b"<urn:x:d> a <http://www.w3.org/ns/dcat#Dataset>; <urn:x:p> '121212-1212' .";
 
-    // The title for "evil" has its own control characters, which are replaced even when colour is
-    // on.
-    let coloured = node.dela(&["search", "evil", "--color", "always"]).done();
-    assert!(coloured.contains("\u{1b}[1m"), "{coloured}");
-    assert!(coloured.contains("Evil \u{fffd}[31m\u{fffd}title"), "{coloured}");
+    check_file("a.ttl", dataset).assert_stdout_contains("[personal-identity-number]");
+}
+
+#[test]
+fn broken_rdf_xml_is_still_checked_as_a_catalogue() {
+    let result = check_file("catalogue.xml", b"<rdf:RDF xmlns:dcat='http://www.w3.org/ns/dcat#'><");
+
+    result.assert_exit_code(1);
+    assert_eq!(result.stdout, "");
+}
+
+#[test]
+fn other_xml_fails_the_check_because_it_may_be_a_saved_error_page() {
+    let result = check_file("case.xml", b"<case>556036-0793</case>");
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("privacy check found nothing");
+}
+
+#[test]
+fn data_goes_to_stdout_and_messages_to_stderr() {
+    let result = FakeNode::start().dela(&["search"]);
+
+    assert!(result.stdout.starts_with("ID "), "{result:?}");
+    result.assert_stderr_contains("2 found");
+    result.assert_stderr_contains("hint: ");
+}
+
+#[test]
+fn quiet_suppresses_messages() {
+    assert_eq!(FakeNode::start().dela(&["search", "--quiet"]).stderr, "");
+}
+
+#[test]
+fn control_characters_in_a_title_are_replaced_even_when_colour_is_on() {
+    let bold = "\u{1b}[1m";
+
+    // For "evil", the mock node returns a title with a colour code and a right-to-left override.
+    let stdout = FakeNode::start().dela(&["search", "evil", "--color", "always"]).expect_success();
+
+    assert!(stdout.contains(bold), "{stdout}");
+    assert!(stdout.contains("Evil \u{fffd}[31m\u{fffd}title"), "{stdout}");
 }
 
 #[test]
 fn titles_are_in_the_language_of_the_locale() {
     let node = FakeNode::start();
     let arguments = ["--node", &node.url, "search"];
-    assert!(dela(&arguments, &[]).done().contains("Bathing"));
+    assert!(dela(&arguments, &[]).expect_success().contains("Bathing"));
     let swedish = [("LANG", std::path::Path::new("sv_SE.UTF-8"))];
-    assert!(dela(&arguments, &swedish).done().contains("Badvatten"));
+    assert!(dela(&arguments, &swedish).expect_success().contains("Badvatten"));
 }
 
 #[test]
 fn all_pages_are_joined() {
-    let node = FakeNode::start();
     // For the query "paged", the mock node returns two pages with one dataset each.
-    let written = node.dela(&["search", "paged", "--all", "--json"]).done();
-    let page: serde_json::Value = serde_json::from_str(&written).unwrap();
-    assert_eq!(page["datasets"].as_array().unwrap().len(), 2);
-    assert!(page.get("next").is_none());
+    let node = FakeNode::start();
 
-    let lines: Vec<String> = node.received().into_iter().map(|request| request.line).collect();
-    assert_eq!(
-        lines,
-        [
-            "GET /api/v1/datasets?q=paged&limit=100",
-            "GET /api/v1/datasets?q=paged&limit=100&after=c2"
-        ]
-    );
+    let json = node.dela(&["search", "paged", "--all", "--json"]).expect_json();
+
+    assert_eq!(json["datasets"].as_array().unwrap().len(), 2);
+    assert_eq!(json.get("next"), None);
+    let expected_requests = [
+        "GET /api/v1/datasets?q=paged&limit=100",
+        "GET /api/v1/datasets?q=paged&limit=100&after=c2",
+    ];
+    assert_eq!(node.request_lines(), expected_requests);
 }
 
 #[test]
 fn filters_go_to_the_node_as_the_api_names_them() {
     let node = FakeNode::start();
-    let flags = "search bad vatten --agency fjällboda --theme ENVI --theme TRAN --licence CC0-1.0 \
-                 --format CSV --kind data-service --sort modified --limit 7";
-    node.dela(&flags.split_whitespace().collect::<Vec<_>>()).done();
+    let id_of_fjallboda = "02".repeat(32);
 
-    // The name "fjällboda" is resolved to the id of the mock node's agency 2.
+    node.dela_line(
+        "search bad vatten --agency fjällboda --theme ENVI --theme TRAN --licence CC0-1.0 \
+         --format CSV --kind data-service --sort modified --limit 7",
+    )
+    .expect_success();
+
     let expected = format!(
-        "GET /api/v1/datasets?q=bad%20vatten&agency={}&theme=ENVI&theme=TRAN&licence=CC0-1.0\
-         &format=CSV&kind=data_service&sort=modified&limit=7",
-        "02".repeat(32)
+        "GET /api/v1/datasets?q=bad%20vatten&agency={id_of_fjallboda}&theme=ENVI&theme=TRAN\
+         &licence=CC0-1.0&format=CSV&kind=data_service&sort=modified&limit=7"
     );
-    assert_eq!(node.received().pop().unwrap().line, expected);
+    assert_eq!(node.last_request().line, expected);
 }
 
 #[test]
 fn flags_become_a_dataset_of_the_api() {
     let node = FakeNode::start();
-    let arguments = [
-        "publish",
-        "--token",
-        TOKEN,
-        "--title",
-        "Badvatten@sv",
-        "--description",
-        "Prover",
-        "--licence",
-        "CC0-1.0",
-        "--distribution",
-        "https://data.example.org/api",
-        "--download",
-        "https://data.example.org/1.csv,CSV",
-    ];
-    node.dela(&arguments).done();
 
-    let sent = node.received().into_iter().find(|sent| sent.line.starts_with("POST ")).unwrap();
-    assert_eq!(sent.headers.get("content-type").map(String::as_str), Some("application/json"));
-    let dataset: dela_protocol::api::NewDataset = serde_json::from_slice(&sent.body).unwrap();
+    node.dela_line(
+        "publish --token TOKEN --title Badvatten@sv --description Prover --licence CC0-1.0 \
+         --distribution https://data.example.org/api --download https://data.example.org/1.csv,CSV",
+    )
+    .expect_success();
+
+    let request = node.first_request_to("POST ");
+    assert_eq!(request.headers["content-type"], "application/json");
+    let dataset: dela_protocol::api::NewDataset = serde_json::from_slice(&request.body).unwrap();
     assert_eq!(dataset.title[0].language.as_deref(), Some("sv"));
     assert_eq!(dataset.description[0].language, None);
     assert_eq!(dataset.distribution.len(), 2);
@@ -279,86 +331,104 @@ fn flags_become_a_dataset_of_the_api() {
 }
 
 #[test]
-fn a_source_is_made_strict_and_lenient_again() {
+fn a_source_is_added_as_strict() {
     let node = FakeNode::start();
-    let with_token = |arguments: &[&str]| {
-        node.dela(&[arguments, &["--token", TOKEN]].concat()).done();
-        // Later requests have no body.
-        let mut received = node.received().into_iter().map(|request| request.body);
-        String::from_utf8(received.rfind(|body| !body.is_empty()).unwrap()).unwrap()
-    };
-    let address = "https://data.example.org/1/dcat.rdf";
-    let added = with_token(&["sources", "add", address, "--strict"]);
-    assert_eq!(added, format!("{{\"address\":\"{address}\",\"strict\":true}}"));
-    let set = |flag| with_token(&["sources", "set", "5ac2f1d0", flag]);
-    assert_eq!(set("--strict"), "{\"strict\":true}");
-    assert_eq!(set("--lenient"), "{\"strict\":false}");
+    let url = "https://data.example.org/1/dcat.rdf";
+
+    node.dela_with_token(&["sources", "add", url, "--strict"]).expect_success();
+
+    assert_eq!(node.last_body(), format!(r#"{{"address":"{url}","strict":true}}"#));
 }
 
 #[test]
-fn exports_are_the_exact_bytes() {
+fn a_source_is_made_strict_or_lenient() {
     let node = FakeNode::start();
-    assert_eq!(node.dela(&["export", ID, "--signed"]).bytes, RECORD);
-    assert_eq!(node.dela(&["export", "3fa4b21c"]).done(), TURTLE);
-    assert_eq!(node.dela(&["show", "3fa4b21c", "--rdf"]).done(), TURTLE);
-    assert_eq!(node.dela(&["export"]).done(), TURTLE);
+    for (flag, body) in [("--strict", r#"{"strict":true}"#), ("--lenient", r#"{"strict":false}"#)] {
+        node.dela_with_token(&["sources", "set", "5ac2f1d0", flag]).expect_success();
 
+        assert_eq!(node.last_body(), body);
+    }
+}
+
+#[test]
+fn an_export_to_stdout_is_the_exact_bytes() {
+    let node = FakeNode::start();
+
+    assert_eq!(node.dela(&["export", ID, "--signed"]).bytes, RECORD);
+    assert_eq!(node.dela(&["export", "3fa4b21c"]).expect_success(), TURTLE);
+    assert_eq!(node.dela(&["show", "3fa4b21c", "--rdf"]).expect_success(), TURTLE);
+}
+
+#[test]
+fn an_export_to_a_file_is_the_exact_bytes() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("record.cose");
-    node.dela(&["export", ID, "--signed", "-o", file.to_str().unwrap()]).done();
+
+    FakeNode::start()
+        .dela(&["export", ID, "--signed", "-o", file.to_str().unwrap()])
+        .expect_success();
+
     assert_eq!(fs::read(&file).unwrap(), RECORD);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "nothing is left beside it");
+}
 
-    // Without a dataset, the command exports the catalogue of the node's own agency.
-    let lines: Vec<String> = node.received().into_iter().map(|request| request.line).collect();
-    let own = format!("GET /api/v1/agencies/{}/catalogue?format=turtle", "01".repeat(32));
-    assert!(lines.contains(&own), "{lines:?}");
+#[test]
+fn an_export_without_a_dataset_is_the_catalogue_of_the_nodes_own_agency() {
+    let node = FakeNode::start();
+    let own_agency = "01".repeat(32);
+
+    let stdout = node.dela(&["export"]).expect_success();
+
+    assert_eq!(stdout, TURTLE);
+    let expected = format!("GET /api/v1/agencies/{own_agency}/catalogue?format=turtle");
+    assert_eq!(node.last_request().line, expected);
 }
 
 #[test]
 fn a_large_file_is_sent_completely_from_stdin() {
     let node = FakeNode::start();
-    let long = format!("# {}\n<#d> a <#x> .\n", "x".repeat(3 * 1024 * 1024));
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("long");
-    fs::write(&path, &long).unwrap();
-    let ended = Command::new(env!("CARGO_BIN_EXE_dela"))
+    let turtle = format!("# {}\n<#d> a <#x> .\n", "x".repeat(3 * 1024 * 1024));
+    let (_folder, file) = temporary_file("long", &turtle);
+
+    let output = Command::new(env!("CARGO_BIN_EXE_dela"))
         .args(["--node", &node.url, "import", "-", "--format", "turtle", "--token", TOKEN])
         .env_clear()
-        .stdin(fs::File::open(&path).unwrap())
+        .stdin(fs::File::open(file).unwrap())
         .output()
         .unwrap();
-    assert!(ended.status.success(), "{ended:?}");
-    let sent = node.received().into_iter().find(|sent| sent.line.starts_with("POST ")).unwrap();
-    assert_eq!(
-        (sent.line.as_str(), sent.body.len()),
-        ("POST /api/v1/imports?format=turtle", long.len())
-    );
+
+    assert!(output.status.success(), "{output:?}");
+    let request = node.first_request_to("POST ");
+    assert_eq!(request.line, "POST /api/v1/imports?format=turtle");
+    assert_eq!(request.body.len(), turtle.len());
+}
+
+fn node_with_catalogue(turtle: String) -> FakeNode {
+    FakeNode::answering(move |request| {
+        if request.line.contains("/catalogue") {
+            return CannedResponse::new(200, "text/turtle", turtle.clone());
+        }
+        crate::node::answer(request)
+    })
 }
 
 #[test]
 fn a_closed_pipe_is_success() {
-    // The body is far larger than a pipe's buffer, so the command is still writing when the pipe
-    // closes.
-    let body = "<urn:a> <urn:b> <urn:c> .\n".repeat(200_000);
-    let node = FakeNode::answering(move |request| {
-        if request.line.contains("/catalogue") {
-            return CannedResponse::new(200, "text/turtle", body.clone());
-        }
-        crate::node::answer(request)
-    });
-    let mut child = Command::new(env!("CARGO_BIN_EXE_dela"))
+    let larger_than_a_pipe_buffer = "<urn:a> <urn:b> <urn:c> .\n".repeat(200_000);
+    let node = node_with_catalogue(larger_than_a_pipe_buffer);
+    let mut export = Command::new(env!("CARGO_BIN_EXE_dela"))
         .args(["--node", &node.url, "export"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
 
-    // The reader takes 10 bytes and closes the pipe, as `head` does.
-    let mut first = [0; 10];
-    child.stdout.take().unwrap().read_exact(&mut first).unwrap();
-    let mut stderr_text = String::new();
-    child.stderr.take().unwrap().read_to_string(&mut stderr_text).unwrap();
-    assert!(child.wait().unwrap().success());
-    assert_eq!(stderr_text, "");
+    // Read a little and close the pipe, as `head` does.
+    let mut pipe = export.stdout.take().unwrap();
+    pipe.read_exact(&mut [0; 10]).unwrap();
+    drop(pipe);
+
+    let result = RunResult::from(export.wait_with_output().unwrap());
+    result.assert_exit_code(0);
+    assert_eq!(result.stderr, "");
 }

@@ -2,56 +2,69 @@
 
 use serde_json::Value;
 
-use crate::node::{CannedResponse, FakeNode, RunResult, TOKEN};
+use crate::node::{CannedResponse, FakeNode};
 
-fn replicas(node: &FakeNode, arguments: &[&str]) -> RunResult {
-    node.dela(&[&["replicas"], arguments, &["--token", TOKEN]].concat())
+#[test]
+fn the_pages_of_copies_are_joined() {
+    // The mock node has two copies, on a page each.
+    let json = FakeNode::start().dela_with_token(&["replicas", "copies", "--json"]).expect_json();
+
+    assert_eq!(json["copies"].as_array().unwrap().len(), 2);
+    assert_eq!(json["next"], Value::Null);
 }
 
 #[test]
-fn pages_are_joined_and_a_partial_list_says_so() {
-    let node = FakeNode::start();
-    // The mock node has two copies on a page each, and `stugor.csv` is the second.
-    let all: Value = serde_json::from_str(&replicas(&node, &["copies", "--json"]).done()).unwrap();
-    assert_eq!((all["copies"].as_array().unwrap().len(), &all["next"]), (2, &Value::Null));
+fn a_partial_list_of_copies_says_so() {
+    let second_copy = "stugor.csv";
 
-    let part = replicas(&node, &["copies", "--limit", "1"]);
-    assert!(part.stderr.contains("only 1 of 2 files are listed"), "{part:?}");
-    assert!(!part.done().contains("stugor.csv"));
+    let result = FakeNode::start().dela_with_token(&["replicas", "copies", "--limit", "1"]);
+
+    result.assert_stderr_contains("only 1 of 2 files are listed");
+    assert!(!result.expect_success().contains(second_copy));
 }
 
 #[test]
-fn undoing_names_the_rule_and_leaves_the_iri_to_the_node() {
+fn undoing_a_pin_by_iri_is_one_request_that_names_the_rule() {
     let node = FakeNode::start();
-    replicas(&node, &["pin", "--undo", "--dataset", "https://fjallboda.example/d/1"]).done();
-    let lines: Vec<String> = node.received().into_iter().map(|request| request.line).collect();
-    let [line] = lines.as_slice() else { panic!("{lines:?}") };
-    assert!(line.starts_with("DELETE /api/v1/replicas/rules/datasets/https"), "{line}");
-    assert!(line.ends_with("%2Fd%2F1?rule=pin"), "{line}");
+    let iri = "https://fjallboda.example/d/1";
+
+    node.dela_with_token(&["replicas", "pin", "--undo", "--dataset", iri]).expect_success();
+
+    assert_eq!(node.received().len(), 1);
+    let request = node.last_request().line;
+    assert!(request.starts_with("DELETE /api/v1/replicas/rules/datasets/https"), "{request}");
+    assert!(request.ends_with("%2Fd%2F1?rule=pin"), "{request}");
 }
 
 #[test]
 fn a_rule_needs_exactly_one_subject() {
     let node = FakeNode::start();
-    assert_eq!(replicas(&node, &["exclude"]).code, 2);
-    assert_eq!(replicas(&node, &["pin", "--agency", "a", "--dataset", "44444444"]).code, 2);
+
+    let without_subject = node.dela_line("replicas exclude --token TOKEN");
+    let with_two = node.dela_line("replicas pin --agency a --dataset 44444444 --token TOKEN");
+
+    without_subject.assert_exit_code(2);
+    with_two.assert_exit_code(2);
     assert!(node.received().is_empty());
 }
 
 #[test]
-fn an_older_node_is_recognised() {
+fn a_node_without_the_paths_for_replicas_is_reported_as_too_old() {
     let node = FakeNode::answering(|request| {
-        CannedResponse::problem(
-            404,
-            "not-found",
-            &format!("no such path: {}", request.line),
-            "look",
-        )
+        let detail = format!("no such path: {}", request.line);
+        CannedResponse::problem(404, "not-found", &detail, "look")
     });
-    let commands: [&[&str]; 3] = [&[], &["removals"], &["pin", "--dataset", "44444444"]];
-    let ended = commands.map(|arguments| replicas(&node, arguments));
-    for ended in ended.into_iter().chain([node.dela(&["replicas", "holders", "44444444"])]) {
-        assert_eq!(ended.code, 1);
-        assert!(ended.stderr.contains("too old") && ended.stderr.contains("upgrade"), "{ended:?}");
+
+    for command in [
+        "replicas --token TOKEN",
+        "replicas removals --token TOKEN",
+        "replicas pin --dataset 44444444 --token TOKEN",
+        "replicas holders 44444444",
+    ] {
+        let result = node.dela_line(command);
+
+        result.assert_exit_code(1);
+        result.assert_stderr_contains("too old");
+        result.assert_stderr_contains("upgrade");
     }
 }

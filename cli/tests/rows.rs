@@ -2,26 +2,31 @@
 
 use std::fs;
 
-use crate::node::{CannedResponse, FakeNode, ID};
+use crate::node::{CannedResponse, FakeNode, ID, temporary_file};
+
+/// Returns the line of the last request, with underscores decoded.
+fn last_query(node: &FakeNode) -> String {
+    node.last_request().line.replace("%5F", "_")
+}
 
 #[test]
 fn grouping_flags_become_parameters_that_an_older_node_does_not_ignore() {
     let node = FakeNode::start();
     let flags = "--group-by dag:month -g namn --sum belopp --count --count=namn -w belopp__max";
-    let arguments: Vec<&str> = ["rows", ID].into_iter().chain(flags.split(' ')).collect();
-    node.dela(&arguments).done();
-    let line = node.received().pop().unwrap().line.replace("%5F", "_");
+
+    node.dela_line(&format!("rows {ID} {flags}")).expect_success();
+
+    let query = last_query(&node);
     let expected = "belopp__max=true&dag__groupby=month&namn__groupby=true&belopp__sum=true&\
                     __count=true&namn__count=true";
-    assert!(line.contains(expected), "{line}");
+    assert!(query.contains(expected), "{query}");
 }
 
-#[test]
-fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
-    let node = FakeNode::answering(|request| {
+/// Starts a node whose table has two rows and the warning "has totals". The content of a download
+/// is the name of the requested format.
+fn node_that_echoes_the_format() -> FakeNode {
+    FakeNode::answering(|request| {
         if let Some((_, format)) = request.line.split_once("format=") {
-            // The body is the name of the requested format, so the saved file shows which one it
-            // was.
             return CannedResponse::new(200, "application/octet-stream", format)
                 .with("x-total-count", "2")
                 .with("x-table-warnings", "includes-totals");
@@ -29,57 +34,76 @@ fn the_extension_selects_the_format_and_warnings_go_to_stderr() {
         let warning = r#"{"code":"includes-totals","message":{"sv":"Totaler.","en":"has totals"}}"#;
         let page = format!(r#"{{"total":2,"columns":[],"rows":[],"warnings":[{warning}]}}"#);
         CannedResponse::new(200, "application/json", page)
-    });
+    })
+}
 
+#[test]
+fn a_download_has_the_format_of_its_extension() {
+    let node = node_that_echoes_the_format();
     let folder = tempfile::tempdir().unwrap();
+
     for (name, format) in [("a.csv", "csv"), ("a.XLSX", "xlsx"), ("a.parquet", "parquet")] {
         let path = folder.path().join(name);
-        let ended = node.dela(&["rows", ID, "-o", path.to_str().unwrap()]);
-        assert_eq!(ended.code, 0, "{ended:?}");
-        assert!(ended.stderr.contains("warning: has totals\nwrote 2 rows to "), "{ended:?}");
+
+        let result = node.dela(&["rows", ID, "-o", path.to_str().unwrap()]);
+
+        result.assert_exit_code(0);
+        result.assert_stderr_contains("warning: has totals\nwrote 2 rows to ");
         assert_eq!(fs::read_to_string(path).unwrap(), format);
     }
+}
 
-    let unknown = node.dela(&["rows", ID, "-o", "a.pdf"]);
-    assert!(unknown.code == 2 && unknown.stderr.contains("--format"), "{unknown:?}");
+#[test]
+fn an_unknown_extension_needs_a_format() {
+    let result = node_that_echoes_the_format().dela(&["rows", ID, "-o", "a.pdf"]);
+
+    result.assert_exit_code(2);
+    result.assert_stderr_contains("--format");
+}
+
+/// An aggregate always has one result row, so only `matching_rows` shows that nothing matched.
+fn node_with_sum_of(matching_rows: u32) -> FakeNode {
+    FakeNode::answering(move |request| {
+        if request.line.contains("format=csv") {
+            return CannedResponse::new(200, "text/csv", "a__sum\r\n\"\"\r\n")
+                .with("x-total-count", "1");
+        }
+        let page =
+            format!(r#"{{"total":1,"matching_rows":{matching_rows},"columns":[],"rows":[]}}"#);
+        CannedResponse::new(200, "application/json", page)
+    })
 }
 
 #[test]
 fn a_sum_of_no_rows_fails_as_other_queries_without_a_match_do() {
-    // An aggregate always has one result row, so only `matching_rows` shows that nothing matched.
-    for (matching_rows, code) in [(0, 1), (3, 0)] {
-        let node = FakeNode::answering(move |request| {
-            if request.line.contains("format=csv") {
-                return CannedResponse::new(200, "text/csv", "a__sum\r\n\"\"\r\n")
-                    .with("x-total-count", "1");
-            }
-            let page =
-                format!(r#"{{"total":1,"matching_rows":{matching_rows},"columns":[],"rows":[]}}"#);
-            CannedResponse::new(200, "application/json", page)
-        });
-        for form in ["--quiet", "--json", "--csv"] {
-            let ended = node.dela(&["rows", ID, "--sum", "a", "-w", "b=c", form]);
-            assert_eq!(ended.code, code, "{ended:?}");
+    for (matching_rows, exit_code) in [(0, 1), (3, 0)] {
+        let node = node_with_sum_of(matching_rows);
+
+        for output_flag in ["--quiet", "--json", "--csv"] {
+            let result = node.dela(&["rows", ID, "--sum", "a", "-w", "b=c", output_flag]);
+            result.assert_exit_code(exit_code);
         }
     }
 }
 
 #[test]
-fn a_broken_download_fails_and_leaves_the_earlier_file() {
+fn a_broken_download_fails_without_touching_the_earlier_file() {
     let node =
         FakeNode::answering(|_| CannedResponse::new(200, "text/csv", "a\r\n1\r\n").broken_off());
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a.csv");
-    fs::write(&path, "earlier").unwrap();
-    assert_ne!(node.dela(&["rows", ID, "-o", path.to_str().unwrap()]).code, 0);
-    assert_eq!(fs::read_to_string(&path).unwrap(), "earlier");
+    let (folder, file) = temporary_file("a.csv", "earlier");
+
+    let to_file = node.dela(&["rows", ID, "-o", &file]);
+    let to_stdout = node.dela(&["rows", ID, "--csv"]);
+
+    assert_ne!(to_file.code, 0);
+    assert_ne!(to_stdout.code, 0);
+    assert_eq!(fs::read_to_string(&file).unwrap(), "earlier");
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
-    assert_ne!(node.dela(&["rows", ID, "--csv"]).code, 0);
 }
 
 /// Starts a node that refuses unlimited CSV and returns one row at a time, of two. The second
 /// page reports `later_total`.
-fn paging_node(later_total: &'static str) -> FakeNode {
+fn older_node_with_two_pages(later_total: &'static str) -> FakeNode {
     FakeNode::answering(move |request| {
         let is_csv = request.line.contains("=csv");
         let is_first = !request.line.contains("after=1");
@@ -103,27 +127,39 @@ fn paging_node(later_total: &'static str) -> FakeNode {
 }
 
 #[test]
-fn the_pages_of_an_older_node_are_joined_unless_the_table_changes() {
-    let node = paging_node("2");
-    assert_eq!(node.dela(&["rows", ID, "--csv"]).done(), "a\r\n1\r\n2\r\n");
-    assert_eq!(node.dela(&["rows", ID, "--jsonl"]).done(), "{\"a\":1}\n{\"a\":2}\n");
-    assert_eq!(node.dela(&["rows", ID, "--csv", "--limit", "1"]).done(), "a\r\n1\r\n");
+fn the_pages_of_an_older_node_are_joined() {
+    let unchanged_total = "2";
+    let node = older_node_with_two_pages(unchanged_total);
 
-    // The total changes from 2 to 3 between the pages.
-    let changed = paging_node("3").dela(&["rows", ID, "--csv"]);
-    assert!(changed.code != 0 && changed.stderr.contains("the table changed"), "{changed:?}");
+    assert_eq!(node.dela(&["rows", ID, "--csv"]).expect_success(), "a\r\n1\r\n2\r\n");
+    assert_eq!(node.dela(&["rows", ID, "--jsonl"]).expect_success(), "{\"a\":1}\n{\"a\":2}\n");
+    assert_eq!(node.dela(&["rows", ID, "--csv", "--limit", "1"]).expect_success(), "a\r\n1\r\n");
+}
+
+#[test]
+fn a_table_that_changes_between_pages_is_an_error() {
+    let changed_total = "3";
+
+    let result = older_node_with_two_pages(changed_total).dela(&["rows", ID, "--csv"]);
+
+    assert_ne!(result.code, 0);
+    result.assert_stderr_contains("the table changed");
 }
 
 #[test]
 fn an_invalid_query_fails_a_download_with_the_nodes_message() {
     let node =
         FakeNode::answering(|_| CannedResponse::problem(400, "bad-request", "no column b", ""));
-    let ended = node.dela(&["rows", ID, "--csv", "-w", "b=c"]);
-    assert!(ended.code == 1 && ended.stderr.contains("no column b"), "{ended:?}");
+
+    let result = node.dela(&["rows", ID, "--csv", "-w", "b=c"]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("no column b");
 }
 
-/// Starts a node that has no dataset, and a partial combined table.
-fn combining_node() -> FakeNode {
+/// Starts a node that has no dataset, but the specification "Ledger". Its combined table lacks a
+/// file from Norrby.
+fn node_with_partial_specification() -> FakeNode {
     FakeNode::answering(|request| {
         let agency = "ab".repeat(32);
         if request.line.contains("/datasets?") {
@@ -172,38 +208,43 @@ fn combining_node() -> FakeNode {
 
 #[test]
 fn a_specification_is_named_by_its_whole_title() {
-    for arguments in [&["rows", "ledger"][..], &["rows", "Ledger", "--spec"]] {
-        let node = combining_node();
-        let ended = node.dela(arguments);
-        assert_eq!(ended.code, 0, "{ended:?}");
-        let line = node.received().pop().unwrap().line;
-        assert!(line.contains(&format!("/specifications/{ID}/rows")), "{line}");
-    }
+    for command in ["rows ledger", "rows Ledger --spec"] {
+        let node = node_with_partial_specification();
 
-    let ended = combining_node().dela(&["rows", "Ledg"]);
-    assert!(ended.stderr.contains("no dataset has the id or title"), "{ended:?}");
+        node.dela_line(command).expect_success();
+
+        let query = last_query(&node);
+        assert!(query.contains(&format!("/specifications/{ID}/rows")), "{query}");
+    }
 }
 
 #[test]
-fn a_specification_takes_the_place_of_a_dataset_and_its_gaps_go_to_stderr() {
-    let node = combining_node();
-    for form in ["--limit=1", "--json", "--csv"] {
-        let ended = node.dela(&["rows", ID, form]);
-        assert_eq!(ended.code, 0, "{ended:?}");
-        assert!(
-            ended.stderr.contains("warning: is partial\nmissing: Norrby, a.csv: Down.\n"),
-            "{ended:?}"
-        );
-        assert!(ended.stderr.contains("licence CC0-1.0; version v1"), "{ended:?}");
-    }
+fn a_part_of_a_title_names_no_specification() {
+    let result = node_with_partial_specification().dela(&["rows", "Ledg"]);
 
-    // These flags apply only to a specification, so no dataset is looked up first.
-    let node = combining_node();
+    result.assert_stderr_contains("no dataset has the id or title");
+}
+
+#[test]
+fn the_gaps_of_a_combined_table_go_to_stderr_in_every_output_format() {
+    let node = node_with_partial_specification();
+    for output_flag in ["--limit=1", "--json", "--csv"] {
+        let result = node.dela(&["rows", ID, output_flag]);
+
+        result.assert_exit_code(0);
+        result.assert_stderr_contains("warning: is partial\nmissing: Norrby, a.csv: Down.\n");
+        result.assert_stderr_contains("licence CC0-1.0; version v1");
+    }
+}
+
+#[test]
+fn flags_for_specifications_skip_the_lookup_of_a_dataset() {
+    let node = node_with_partial_specification();
+
     node.dela(&["rows", ID, "--complete", "--table-version", "v1"]);
-    let lines: Vec<String> = node.received().iter().map(|it| it.line.replace("%5F", "_")).collect();
-    let [line] = lines.as_slice() else { panic!("{lines:?}") };
-    assert!(
-        line.contains("/specifications/") && line.contains("_version=v1&_complete=true"),
-        "{line}"
-    );
+
+    assert_eq!(node.received().len(), 1);
+    let query = last_query(&node);
+    assert!(query.contains("/specifications/"), "{query}");
+    assert!(query.contains("_version=v1&_complete=true"), "{query}");
 }

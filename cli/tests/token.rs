@@ -6,9 +6,9 @@ use std::sync::Mutex;
 
 use serde_json::json;
 
-use crate::node::{self, CannedResponse, FakeNode, RunResult, TOKEN, dela};
+use crate::node::{self, CannedResponse, FakeNode, RunResult, TOKEN, dela, temporary_file};
 
-/// Imports a file with these flags and environment variables.
+/// Imports a file with these flags. The mock node accepts only `TOKEN`.
 fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> RunResult {
     let file =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories/publishing.in/catalogue.ttl");
@@ -16,8 +16,24 @@ fn import(node: &FakeNode, flags: &[&str], environment: &[(&str, &Path)]) -> Run
     dela(&[&fixed, flags].concat(), environment)
 }
 
+fn import_with_variable(node: &FakeNode, name: &str, value: impl AsRef<Path>) -> RunResult {
+    import(node, &[], &[(name, value.as_ref())])
+}
+
+fn import_without_settings(node: &FakeNode) -> RunResult {
+    import(node, &[], &[])
+}
+
+/// Creates a folder that has a token file in `subfolder`.
+fn home_with_token_in(subfolder: &str, token: &str) -> tempfile::TempDir {
+    let home = tempfile::tempdir().unwrap();
+    fs::create_dir_all(home.path().join(subfolder)).unwrap();
+    fs::write(home.path().join(subfolder).join("token"), token).unwrap();
+    home
+}
+
 /// Creates a folder whose file `token` contains this token.
-fn folder(token: &str) -> (tempfile::TempDir, PathBuf) {
+fn folder_with_token(token: &str) -> (tempfile::TempDir, PathBuf) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("token");
     fs::write(&file, format!("{token}\n")).unwrap();
@@ -37,166 +53,209 @@ fn node_reporting_token_file(path: PathBuf) -> FakeNode {
 
 #[test]
 fn token_flags_take_precedence_over_the_environment() {
-    let node = FakeNode::start();
-    let (right, file) = folder(TOKEN);
-    let (_wrong, other) = folder("other");
-
     // The mock node accepts only `TOKEN`, so each success shows which token was sent.
-    import(&node, &["--token", TOKEN], &[]).done();
-    import(&node, &["--token-file", file.to_str().unwrap()], &[("DELA_TOKEN", Path::new("x"))])
-        .done();
-    import(&node, &["--data", right.path().to_str().unwrap()], &[("DELA_TOKEN_FILE", &other)])
-        .done();
+    let node = FakeNode::start();
+    let (right_folder, right_file) = folder_with_token(TOKEN);
+    let (_wrong_folder, wrong_file) = folder_with_token("other");
+    let token_file_flag = ["--token-file", right_file.to_str().unwrap()];
+    let data_flag = ["--data", right_folder.path().to_str().unwrap()];
 
-    // Without a flag, each of the variables works.
-    import(&node, &[], &[("DELA_TOKEN", Path::new(TOKEN))]).done();
-    import(&node, &[], &[("DELA_TOKEN_FILE", &file)]).done();
-    import(&node, &[], &[("DELA_DATA", right.path())]).done();
+    import(&node, &["--token", TOKEN], &[]).expect_success();
+    import(&node, &token_file_flag, &[("DELA_TOKEN", Path::new("x"))]).expect_success();
+    import(&node, &data_flag, &[("DELA_TOKEN_FILE", &wrong_file)]).expect_success();
+}
+
+#[test]
+fn each_environment_variable_gives_the_token() {
+    let node = FakeNode::start();
+    let (folder, file) = folder_with_token(TOKEN);
+
+    import_with_variable(&node, "DELA_TOKEN", TOKEN).expect_success();
+    import_with_variable(&node, "DELA_TOKEN_FILE", file).expect_success();
+    import_with_variable(&node, "DELA_DATA", folder.path()).expect_success();
 }
 
 #[test]
 fn a_local_node_reports_its_token_file() {
-    let (_folder, file) = folder(TOKEN);
+    let (_folder, file) = folder_with_token(TOKEN);
     let node = node_reporting_token_file(file);
-    import(&node, &[], &[]).done();
 
-    // The reported path wins over the default data folder, which may belong to another node.
-    let home = tempfile::tempdir().unwrap();
-    fs::create_dir_all(home.path().join("dela")).unwrap();
-    fs::write(home.path().join("dela/token"), "other").unwrap();
-    import(&node, &[], &[("XDG_DATA_HOME", home.path())]).done();
+    import_without_settings(&node).expect_success();
+}
+
+#[test]
+fn the_reported_token_file_wins_over_the_default_data_folder() {
+    let (_folder, file) = folder_with_token(TOKEN);
+    let node = node_reporting_token_file(file);
+    let home_of_another_node = home_with_token_in("dela", "other");
+
+    import_with_variable(&node, "XDG_DATA_HOME", home_of_another_node.path()).expect_success();
 }
 
 #[cfg(not(target_os = "macos"))]
 #[test]
 fn the_data_folder_of_the_platform_is_the_last_resort() {
-    let node = FakeNode::start();
-    let home = tempfile::tempdir().unwrap();
-    let data = home.path().join(".local/share/dela");
-    fs::create_dir_all(&data).unwrap();
-    fs::write(data.join("token"), TOKEN).unwrap();
-    import(&node, &[], &[("HOME", home.path())]).done();
+    let home = home_with_token_in(".local/share/dela", TOKEN);
 
-    let nothing = tempfile::tempdir().unwrap();
-    let ended = import(&node, &[], &[("HOME", nothing.path())]);
-    assert_eq!(ended.code, 2);
-    assert!(ended.stderr.contains("needs a token, but none was found"), "{}", ended.stderr);
-    assert!(ended.stderr.contains("--data DIR"), "{}", ended.stderr);
+    import_with_variable(&FakeNode::start(), "HOME", home.path()).expect_success();
+}
+
+#[cfg(not(target_os = "macos"))]
+#[test]
+fn a_missing_token_is_explained() {
+    let empty_home = tempfile::tempdir().unwrap();
+
+    let result = import_with_variable(&FakeNode::start(), "HOME", empty_home.path());
+
+    result.assert_exit_code(2);
+    result.assert_stderr_contains("needs a token, but none was found");
+    result.assert_stderr_contains("--data DIR");
 }
 
 #[test]
-fn a_file_that_is_not_a_token_is_not_sent() {
-    let folder = tempfile::tempdir().unwrap();
-    let secret = folder.path().join("id_ed25519");
-    fs::write(&secret, "secret").unwrap();
-    let letter = folder.path().join("token");
-    fs::write(&letter, "Dear friend,\nthis is a letter").unwrap();
+fn a_reported_file_that_is_not_a_token_is_not_sent() {
+    let (_keys, wrong_name) = temporary_file("id_ed25519", "secret");
+    let (folder, wrong_content) = temporary_file("token", "Dear friend,\nthis is a letter");
+    let relative = PathBuf::from("token");
+    let missing = folder.path().join("x/token");
 
-    // The paths have the wrong file name, have the wrong content, are relative, and do not exist.
-    for path in [secret, letter, PathBuf::from("token"), folder.path().join("x/token")] {
+    for path in [wrong_name.into(), wrong_content.into(), relative, missing] {
         let node = node_reporting_token_file(path.clone());
-        let ended = import(&node, &[], &[]);
-        assert_eq!(ended.code, 2, "{ended:?}");
-        assert!(ended.stderr.contains("hint: "), "{}", ended.stderr);
-        assert!(
-            node.received().iter().all(|r| !r.headers.contains_key("authorization")),
-            "{path:?}"
-        );
+
+        let result = import_without_settings(&node);
+
+        result.assert_exit_code(2);
+        result.assert_stderr_contains("hint: ");
+        for request in node.received() {
+            assert!(!request.headers.contains_key("authorization"), "{path:?}");
+        }
     }
 }
 
 #[test]
 fn a_token_that_was_found_does_not_leave_this_machine() {
-    let (data, _file) = folder(TOKEN);
+    let (data, _file) = folder_with_token(TOKEN);
     let arguments = ["--node", "http://data.example.org", "withdraw", node::ID, "--reason", "x"];
-    let ended = dela(&arguments, &[("XDG_DATA_HOME", data.path())]);
-    assert_eq!(ended.code, 2, "{ended:?}");
-    assert!(ended.stderr.contains("warning: the token is sent unencrypted"));
+    let result = dela(&arguments, &[("XDG_DATA_HOME", data.path())]);
+    assert_eq!(result.code, 2, "{result:?}");
+    assert!(result.stderr.contains("warning: the token is sent unencrypted"));
 }
 
 #[test]
 fn a_rejected_token_is_reported_with_its_origin() {
     let node = FakeNode::start();
-    let (_folder, file) = folder("other");
-    let ended = import(&node, &["--token-file", file.to_str().unwrap()], &[]);
-    assert_eq!(ended.code, 1);
-    assert!(ended.stderr.contains(&format!("from {}\n", file.display())), "{}", ended.stderr);
+    let (_folder, file) = folder_with_token("other");
+    let result = import(&node, &["--token-file", file.to_str().unwrap()], &[]);
+    assert_eq!(result.code, 1);
+    assert!(result.stderr.contains(&format!("from {}\n", file.display())), "{}", result.stderr);
 }
 
-#[test]
-fn a_user_is_listed_and_then_ended_by_id() {
-    let node = FakeNode::answering(|request| {
+/// Starts a node at which Eva Ek has one session and two tokens.
+fn node_with_eva_signed_in() -> FakeNode {
+    FakeNode::answering(|request| {
         let at = "2026-01-01T08:00:00Z";
         let user = json!({
             "id": "sso:7", "who": "Eva Ek (sso:7)", "tokens": ["import", "watch"],
             "sessions": [{"role": "govern", "started_at": at, "used_at": at}],
         });
-        CannedResponse::json(&if request.line.starts_with("GET") {
-            json!({"users": [user]})
-        } else {
-            user
-        })
-    });
+        let is_list = request.line.starts_with("GET");
+        CannedResponse::json(&if is_list { json!({"users": [user]}) } else { user })
+    })
+}
 
-    let list = node.dela(&["session", "list", "--token", TOKEN]).done();
-    let row = list.lines().nth(1).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(row, "sso:7 Eva Ek govern 2026-01-01T08:00:00Z 2026-01-01T08:00:00Z import, watch");
+#[test]
+fn a_user_is_listed_with_sessions_and_tokens() {
+    let table = node_with_eva_signed_in().dela_with_token(&["session", "list"]).expect_success();
 
-    let ended = node.dela(&["session", "end", "Eva Ek", "--yes", "--token", TOKEN]);
-    assert!(ended.stderr.contains("or it can sign in again"), "{ended:?}");
+    let first_row = table.lines().nth(1).unwrap();
+    let cells = first_row.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_eq!(
-        ended.done(),
-        "✓ Ended 1 session of Eva Ek (sso:7)\n✓ Revoked the token for import\n✓ Revoked the token \
-         for watch\n"
+        cells,
+        "sso:7 Eva Ek govern 2026-01-01T08:00:00Z 2026-01-01T08:00:00Z import, watch"
     );
-    let last = node.received().pop().unwrap().line.replace("%3A", ":");
-    assert_eq!(last, "DELETE /api/v1/sessions?user=sso:7");
+}
+
+#[test]
+fn the_sessions_of_a_named_user_are_ended_by_id() {
+    let node = node_with_eva_signed_in();
+
+    let result = node.dela_with_token(&["session", "end", "Eva Ek", "--yes"]);
+
+    result.assert_stderr_contains("or it can sign in again");
+    let expected = "✓ Ended 1 session of Eva Ek (sso:7)\n\
+                    ✓ Revoked the token for import\n\
+                    ✓ Revoked the token for watch\n";
+    assert_eq!(result.expect_success(), expected);
+    assert_eq!(node.last_request().line.replace("%3A", ":"), "DELETE /api/v1/sessions?user=sso:7");
+}
+
+fn node_whose_tokens_expire_on(day: &str) -> FakeNode {
+    let named = json!({
+        "name": "import", "role": "read", "made_at": "2026-01-01T08:00:00Z", "until": day,
+        "has_ended": false,
+    });
+    FakeNode::answering(move |_| CannedResponse::json(&json!({"token": "t", "named": named})))
 }
 
 #[test]
 fn an_expiry_date_that_the_node_has_changed_is_reported() {
-    let named = json!({
-        "name": "import", "role": "read", "made_at": "2026-01-01T08:00:00Z", "until": "2027-01-05",
-        "has_ended": false,
-    });
-    let node =
-        FakeNode::answering(move |_| CannedResponse::json(&json!({"token": "t", "named": named})));
-    let add = ["token", "add", "import", "--role", "read", "--token", TOKEN];
+    let node = node_whose_tokens_expire_on("2027-01-05");
+    let add_token = "token add import --role read --token TOKEN";
+    let warning = "valid only until 2027-01-05";
 
-    // The node always returns 2027-01-05, which only the last case has requested.
-    for (until, warns) in
-        [(&[][..], true), (&["--until=2030-01-01"], true), (&["--until=2027-1-5"], false)]
-    {
-        let ended = node.dela(&[&add, until].concat());
-        assert_eq!(ended.stderr.contains("valid only until 2027-01-05"), warns, "{ended:?}");
+    let without_date = node.dela_line(add_token);
+    let with_later_date = node.dela_line(&format!("{add_token} --until=2030-01-01"));
+    let with_same_date = node.dela_line(&format!("{add_token} --until=2027-1-5"));
+
+    without_date.assert_stderr_contains(warning);
+    with_later_date.assert_stderr_contains(warning);
+    assert!(!with_same_date.stderr.contains(warning), "{with_same_date:?}");
+}
+
+/// A user's configuration folder, which holds their login.
+struct User(tempfile::TempDir);
+
+impl User {
+    fn new() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+
+    fn dela(&self, arguments: &[&str]) -> RunResult {
+        dela(arguments, &[("XDG_CONFIG_HOME", self.0.path())])
+    }
+
+    fn log_in(&self, node: &FakeNode, token: &str) -> RunResult {
+        let (_folder, file) = folder_with_token(token);
+        let api = format!("{}/api/v1", node.url);
+        self.dela(&["login", &api, "--token-file", file.to_str().unwrap()])
+    }
+
+    fn has_saved_settings(&self) -> bool {
+        self.0.path().join("dela").exists()
     }
 }
 
 #[test]
-fn a_login_is_used_only_for_its_node() {
-    let [node, other] = [(); 2].map(|()| FakeNode::start());
-    let (home, file) = folder(TOKEN);
-    let (_wrong, wrong_file) = folder("other");
-    let config = [("XDG_CONFIG_HOME", home.path())];
-    let log_in = |file: &Path| {
-        dela(
-            &["login", &format!("{}/api/v1", node.url), "--token-file", file.to_str().unwrap()],
-            &config,
-        )
-    };
+fn a_login_with_a_rejected_token_saves_nothing() {
+    let user = User::new();
 
-    // A login with a rejected token saves nothing.
-    assert_eq!(log_in(&wrong_file).code, 1);
-    assert!(!home.path().join("dela").exists());
+    let result = user.log_in(&FakeNode::start(), "other");
 
-    log_in(&file).done();
-    dela(&["sources"], &config).done();
-    assert_eq!(
-        dela(&["--node", &other.url, "sources"], &config).code,
-        2,
-        "it has no token for that node"
-    );
+    result.assert_exit_code(1);
+    assert!(!user.has_saved_settings());
+}
 
-    dela(&["logout"], &config).done();
-    assert_eq!(dela(&["--node", &node.url, "sources"], &config).code, 2);
+#[test]
+fn a_login_is_used_only_for_its_node_and_until_logout() {
+    let no_token = 2;
+    let node = FakeNode::start();
+    let other_node = FakeNode::start();
+    let user = User::new();
+
+    user.log_in(&node, TOKEN).expect_success();
+    user.dela(&["sources"]).expect_success();
+    user.dela(&["--node", &other_node.url, "sources"]).assert_exit_code(no_token);
+
+    user.dela(&["logout"]).expect_success();
+    user.dela(&["--node", &node.url, "sources"]).assert_exit_code(no_token);
 }

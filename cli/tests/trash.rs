@@ -5,13 +5,13 @@ use std::fs;
 use dela_protocol::api::{EditionReport, TrashList};
 use serde_json::{Value, json};
 
-use crate::leaving::changes;
-use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, RunResult, TOKEN};
+use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, temporary_file};
 use crate::uploads::report;
 
 /// The files in the trash: id, name and reason.
-const FILES: [(&str, &str, &str); 2] =
-    [("aaaa1111", "prover.csv", "withdrawn"), ("bbbb2222", "budget.csv", "unlisted")];
+const FILES: [(&str, &str, &str); 2] = [WITHDRAWN_PROVER, UNLISTED_BUDGET];
+const WITHDRAWN_PROVER: (&str, &str, &str) = ("aaaa1111", "prover.csv", "withdrawn");
+const UNLISTED_BUDGET: (&str, &str, &str) = ("bbbb2222", "budget.csv", "unlisted");
 
 const CONTENT: &str = "Badplats;Halt\nÅviken;12\n";
 
@@ -50,7 +50,7 @@ fn not_found() -> CannedResponse {
 }
 
 /// Starts a node with [`FILES`] in its trash that responds with `response` to one request.
-fn node_except(line: &'static str, response: fn() -> CannedResponse) -> FakeNode {
+fn node_with_trash_except(line: &'static str, response: fn() -> CannedResponse) -> FakeNode {
     FakeNode::answering(
         move |request| {
             if request.line == line { response() } else { with_trash(request) }
@@ -58,123 +58,192 @@ fn node_except(line: &'static str, response: fn() -> CannedResponse) -> FakeNode
     )
 }
 
-fn trash(node: &FakeNode, arguments: &[&str]) -> RunResult {
-    node.dela(&[&["trash"], arguments, &["--token", TOKEN]].concat())
-}
-
-fn ids(json: &str) -> Vec<String> {
+fn listed_ids(json: &str) -> Vec<String> {
     let list: TrashList = serde_json::from_str(json).unwrap();
     list.files.into_iter().map(|file| file.id).collect()
 }
 
 #[test]
-fn empty_deletes_only_the_listed_files_and_returns_them_as_one_list() {
+fn empty_deletes_each_listed_file_and_prints_them_as_one_list() {
     let node = FakeNode::answering(with_trash);
-    let json = trash(&node, &["empty", "--yes", "--json"]).done();
-    assert_eq!(serde_json::from_str::<Value>(&json).unwrap(), json!({"files": FILES.map(entry)}));
-    assert_eq!(changes(&node), ["DELETE /api/v1/trash/aaaa1111", "DELETE /api/v1/trash/bbbb2222"]);
+
+    let json = node.dela_with_token(&["trash", "empty", "--yes", "--json"]).expect_json();
+
+    assert_eq!(json, json!({"files": FILES.map(entry)}));
+    assert_eq!(
+        node.mutating_requests(),
+        ["DELETE /api/v1/trash/aaaa1111", "DELETE /api/v1/trash/bbbb2222"]
+    );
 }
 
 #[test]
 fn empty_deletes_nothing_if_the_trash_was_empty_when_listed() {
-    let node = node_except("GET /api/v1/trash", || CannedResponse::json(&TrashList::default()));
-    assert_eq!(trash(&node, &["empty", "--json"]).done(), "{\"files\":[]}\n");
-    assert_eq!(changes(&node), Vec::<String>::new());
+    let empty_list = || CannedResponse::json(&TrashList::default());
+    let node = node_with_trash_except("GET /api/v1/trash", empty_list);
+
+    let stdout = node.dela_with_token(&["trash", "empty", "--json"]).expect_success();
+
+    assert_eq!(stdout, "{\"files\":[]}\n");
+    assert!(node.mutating_requests().is_empty());
 }
 
 #[test]
 fn empty_skips_a_file_that_has_left_the_trash() {
-    let node = node_except("DELETE /api/v1/trash/aaaa1111", not_found);
-    let ended = trash(&node, &["empty", "--yes", "--json"]);
-    assert!(ended.stderr.contains("prover.csv is no longer in the trash"), "{ended:?}");
-    assert_eq!(ids(&ended.done()), ["bbbb2222"]);
+    let node = node_with_trash_except("DELETE /api/v1/trash/aaaa1111", not_found);
+
+    let result = node.dela_with_token(&["trash", "empty", "--yes", "--json"]);
+
+    result.assert_stderr_contains("prover.csv is no longer in the trash");
+    assert_eq!(listed_ids(&result.expect_success()), ["bbbb2222"]);
 }
 
 #[test]
 fn empty_reports_its_progress_when_a_deletion_fails() {
     let failure = || CannedResponse::problem(500, "internal", "disk error", "check the disk");
-    let ended = trash(&node_except("DELETE /api/v1/trash/bbbb2222", failure), &["empty", "--yes"]);
-    assert_eq!(ended.code, 1, "{ended:?}");
-    assert!(ended.stderr.contains("deleted 1 of 2 files"), "{ended:?}");
+    let node = node_with_trash_except("DELETE /api/v1/trash/bbbb2222", failure);
+
+    let result = node.dela_with_token(&["trash", "empty", "--yes"]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("deleted 1 of 2 files");
 }
 
 #[test]
 fn restore_all_does_not_warn_if_no_dataset_was_withdrawn() {
-    let node = node_except("GET /api/v1/trash", || {
-        CannedResponse::json(&json!({"files": [entry(FILES[1])]}))
-    });
-    let ended = trash(&node, &["restore", "--all"]);
-    assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{ended:?}");
-    assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
+    let list = || CannedResponse::json(&json!({"files": [entry(UNLISTED_BUDGET)]}));
+    let node = node_with_trash_except("GET /api/v1/trash", list);
+
+    let result = node.dela_with_token(&["trash", "restore", "--all"]);
+
+    result.assert_exit_code(0);
+    assert_eq!(result.stderr, "");
+    assert_eq!(node.mutating_requests(), ["POST /api/v1/trash/bbbb2222/restore"]);
 }
 
 #[test]
 fn restore_all_leaves_a_removed_file_even_with_yes() {
-    let node = node_except("GET /api/v1/trash", || {
+    let node = node_with_trash_except("GET /api/v1/trash", || {
         let removed = entry(("cccc3333", "bidrag.csv", "removed"));
-        CannedResponse::json(&json!({"files": [removed, entry(FILES[1])]}))
+        let unlisted = entry(("bbbb2222", "budget.csv", "unlisted"));
+        CannedResponse::json(&json!({"files": [removed, unlisted]}))
     });
-    let ended = trash(&node, &["restore", "--all", "--yes"]);
-    assert!(ended.code == 0 && ended.stderr.contains("bidrag.csv (cccc3333) stays"), "{ended:?}");
-    assert_eq!(changes(&node), ["POST /api/v1/trash/bbbb2222/restore"]);
+
+    let result = node.dela_with_token(&["trash", "restore", "--all", "--yes"]);
+
+    result.assert_exit_code(0);
+    result.assert_stderr_contains("bidrag.csv (cccc3333) stays");
+    assert_eq!(node.mutating_requests(), ["POST /api/v1/trash/bbbb2222/restore"]);
 }
 
 #[test]
-fn list_shows_each_file_with_its_reason_and_is_the_default() {
+fn list_shows_each_file_with_its_reason_and_dataset() {
     let node = FakeNode::answering(with_trash);
-    let table = trash(&node, &["list"]).done();
-    assert_eq!(table.lines().count(), 1 + FILES.len(), "{table}");
-    for (row, (id, name, reason)) in table.lines().skip(1).zip(FILES) {
-        let cells = [id, name, reason, "3fa4b21c Badvatten"];
-        assert!(cells.iter().all(|cell| row.contains(cell)), "{row}");
+
+    let table = node.dela_with_token(&["trash", "list"]).expect_success();
+
+    let rows: Vec<_> = table.lines().skip(1).collect();
+    assert_eq!(rows.len(), FILES.len(), "{table}");
+    for (row, (id, name, reason)) in rows.iter().zip(FILES) {
+        for cell in [id, name, reason, "3fa4b21c Badvatten"] {
+            assert!(row.contains(cell), "{cell}: {row}");
+        }
     }
-    assert_eq!(trash(&node, &[]).done(), table);
-    assert_eq!(ids(&trash(&node, &["list", "--json"]).done()), ["aaaa1111", "bbbb2222"]);
-    assert_eq!(changes(&node), Vec::<String>::new());
+    assert!(node.mutating_requests().is_empty());
+}
+
+#[test]
+fn list_is_the_default_subcommand() {
+    let node = FakeNode::answering(with_trash);
+
+    let by_default = node.dela_with_token(&["trash"]).expect_success();
+
+    assert_eq!(by_default, node.dela_with_token(&["trash", "list"]).expect_success());
+    assert!(node.mutating_requests().is_empty());
+}
+
+#[test]
+fn list_prints_json() {
+    let node = FakeNode::answering(with_trash);
+
+    let json = node.dela_with_token(&["trash", "list", "--json"]).expect_success();
+
+    assert_eq!(listed_ids(&json), ["aaaa1111", "bbbb2222"]);
+    assert!(node.mutating_requests().is_empty());
 }
 
 #[test]
 fn restore_sends_the_new_dataset_and_name() {
     let node = FakeNode::answering(with_trash);
-    let printed =
-        trash(&node, &["restore", "prover.csv", "--dataset", ID, "--name", "ny.csv"]).done();
-    assert!(printed.contains("Restored prover.csv"), "{printed}");
+    let restore = ["trash", "restore", "prover.csv", "--dataset", ID, "--name", "ny.csv"];
+
+    let stdout = node.dela_with_token(&restore).expect_success();
+
+    assert!(stdout.contains("Restored prover.csv"), "{stdout}");
     let expected = format!("POST /api/v1/trash/prover.csv/restore?dataset={ID}&name=ny.csv");
-    assert_eq!(changes(&node), [expected]);
+    assert_eq!(node.mutating_requests(), [expected]);
 }
 
 #[test]
 fn restore_all_continues_after_a_failure_and_exits_with_1() {
-    let node = node_except("POST /api/v1/trash/aaaa1111/restore", not_found);
-    let ended = trash(&node, &["restore", "--all", "--yes"]);
-    assert_eq!(ended.code, 1, "{ended:?}");
-    assert!(ended.stdout.contains("Restored budget.csv"), "{ended:?}");
-    assert!(ended.stderr.contains("1 file was not restored"), "{ended:?}");
+    let node = node_with_trash_except("POST /api/v1/trash/aaaa1111/restore", not_found);
+
+    let result = node.dela_with_token(&["trash", "restore", "--all", "--yes"]);
+
+    result.assert_exit_code(1);
+    result.assert_stdout_contains("Restored budget.csv");
+    result.assert_stderr_contains("1 file was not restored");
 }
 
 #[test]
-fn save_writes_a_new_file_and_never_overwrites_one() {
+fn save_writes_a_new_file() {
     let node = FakeNode::answering(with_trash);
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("saved.csv");
-    let save = |file| trash(&node, &["save", file, path.to_str().unwrap()]);
 
-    assert_eq!(save("missing.csv").code, 1);
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+    node.dela_with_token(&["trash", "save", "prover.csv", path.to_str().unwrap()]).expect_success();
 
-    save("prover.csv").done();
     assert_eq!(fs::read_to_string(&path).unwrap(), CONTENT);
+    assert!(node.mutating_requests().is_empty());
+}
 
-    fs::write(&path, "edited").unwrap();
-    assert_eq!(save("prover.csv").code, 1);
-    assert_eq!(fs::read_to_string(&path).unwrap(), "edited");
-    assert_eq!(changes(&node), Vec::<String>::new());
+#[test]
+fn saving_a_file_that_is_not_in_the_trash_writes_nothing() {
+    let node = FakeNode::answering(with_trash);
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("saved.csv");
+
+    let result = node.dela_with_token(&["trash", "save", "missing.csv", path.to_str().unwrap()]);
+
+    result.assert_exit_code(1);
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+    assert!(node.mutating_requests().is_empty());
+}
+
+#[test]
+fn save_never_overwrites_a_file() {
+    let node = FakeNode::answering(with_trash);
+    let (_folder, existing) = temporary_file("saved.csv", "edited");
+
+    let result = node.dela_with_token(&["trash", "save", "prover.csv", &existing]);
+
+    result.assert_exit_code(1);
+    assert_eq!(fs::read_to_string(&existing).unwrap(), "edited");
+    assert!(node.mutating_requests().is_empty());
 }
 
 #[test]
 fn empty_with_a_name_deletes_only_that_file() {
     let node = FakeNode::answering(with_trash);
-    assert!(trash(&node, &["empty", "budget.csv", "--yes"]).done().contains("Deleted 1 file\n"));
-    assert_eq!(changes(&node), ["DELETE /api/v1/trash/budget.csv"]);
-    assert_eq!(trash(&node, &["empty", "missing.csv", "--yes"]).code, 1);
+
+    let stdout = node.dela_with_token(&["trash", "empty", "budget.csv", "--yes"]).expect_success();
+
+    assert!(stdout.contains("Deleted 1 file\n"), "{stdout}");
+    assert_eq!(node.mutating_requests(), ["DELETE /api/v1/trash/budget.csv"]);
+}
+
+#[test]
+fn empty_with_an_unknown_name_fails() {
+    let node = FakeNode::answering(with_trash);
+
+    node.dela_with_token(&["trash", "empty", "missing.csv", "--yes"]).assert_exit_code(1);
 }

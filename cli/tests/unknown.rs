@@ -5,12 +5,12 @@ use dela_cli::Client;
 use dela_protocol::api::{DatasetKind, NodeState};
 use serde_json::{Value, json};
 
-use crate::node::{self, CannedResponse, FakeNode, ID, TOKEN};
+use crate::node::{self, CannedResponse, FakeNode, ID};
 
-const SHOWN: &str = "\"later\" (unknown)";
+const LATER_MARKED_UNKNOWN: &str = "\"later\" (unknown)";
 
 /// Starts the usual mock node, and applies `edit` to its JSON responses.
-fn node_with(edit: impl Fn(&mut Value) + Send + Sync + 'static) -> FakeNode {
+fn node_with_edited_json(edit: impl Fn(&mut Value) + Send + Sync + 'static) -> FakeNode {
     FakeNode::answering(move |request| {
         let mut response = node::answer(request);
         if let Ok(mut body) = serde_json::from_slice(&response.body) {
@@ -22,8 +22,8 @@ fn node_with(edit: impl Fn(&mut Value) + Send + Sync + 'static) -> FakeNode {
 }
 
 /// Starts a node that sends the value `later` at `pointer`.
-fn later_at(pointer: &'static str) -> FakeNode {
-    node_with(move |body| {
+fn node_sending_later_at(pointer: &'static str) -> FakeNode {
+    node_with_edited_json(move |body| {
         if let Some(value) = body.pointer_mut(pointer) {
             *value = json!("later");
         }
@@ -41,110 +41,153 @@ fn add_a_field_everywhere(value: &mut Value) {
     }
 }
 
-fn run(node: &FakeNode, line: &str) -> node::RunResult {
-    node.dela(&line.replace("TOKEN", TOKEN).split(' ').collect::<Vec<_>>())
+/// Commands, each with the JSON pointer of an enum value in the response that it shows.
+const COMMANDS_AND_ENUM_FIELDS: [(&str, &str); 16] = [
+    ("status", "/state"),
+    ("agencies", "/agencies/1/state"),
+    ("agencies Sjöviks", "/state"),
+    ("show 3fa4b21c", "/kind"),
+    ("sources --token TOKEN", "/sources/0/state"),
+    ("sources show 77b3e09a --token TOKEN", "/kind"),
+    ("sources show 77b3e09a --token TOKEN", "/runs/0/outcome"),
+    ("sources run 5ac2f1d0 --token TOKEN", "/run/outcome"),
+    ("links --token TOKEN", "/links/1/state"),
+    ("note list", "/notes/0/note/kind"),
+    ("note list", "/notes/0/state"),
+    ("note show 55555555", "/state"),
+    ("note show 55555555", "/answers/0/note/state"),
+    ("publish --title T --description D --token TOKEN", "/change"),
+    ("import https://data.example.org/dcat --dry-run --token TOKEN", "/changes/1/change"),
+    ("import https://data.example.org/dcat --token TOKEN", "/warnings/0/severity"),
+];
+
+#[test]
+fn an_unknown_value_is_shown_once_with_a_warning() {
+    for (command, pointer) in COMMANDS_AND_ENUM_FIELDS {
+        let result = node_sending_later_at(pointer).dela_line(command);
+
+        result.assert_stderr_contains("this version of dela does not know");
+        let stdout = result.expect_success();
+        assert_eq!(stdout.matches(LATER_MARKED_UNKNOWN).count(), 1, "{pointer}:\n{stdout}");
+    }
 }
 
 #[test]
-fn an_unknown_value_is_shown_unchanged() {
-    for (line, pointer) in [
-        ("status", "/state"),
-        ("agencies", "/agencies/1/state"),
-        ("agencies Sjöviks", "/state"),
-        ("show 3fa4b21c", "/kind"),
-        ("sources --token TOKEN", "/sources/0/state"),
-        ("sources show 77b3e09a --token TOKEN", "/kind"),
-        ("sources show 77b3e09a --token TOKEN", "/runs/0/outcome"),
-        ("sources run 5ac2f1d0 --token TOKEN", "/run/outcome"),
-        ("links --token TOKEN", "/links/1/state"),
-        ("note list", "/notes/0/note/kind"),
-        ("note list", "/notes/0/state"),
-        ("note show 55555555", "/state"),
-        ("note show 55555555", "/answers/0/note/state"),
-        ("publish --title T --description D --token TOKEN", "/change"),
-        ("import https://data.example.org/dcat --dry-run --token TOKEN", "/changes/1/change"),
-        ("import https://data.example.org/dcat --token TOKEN", "/warnings/0/severity"),
-    ] {
-        let node = later_at(pointer);
-        let ended = run(&node, line);
-        assert!(ended.stderr.contains("this version of dela does not know"), "{line}: {ended:?}");
-        let shown = ended.done();
-        assert_eq!(shown.matches(SHOWN).count(), 1, "{line}: {pointer}:\n{shown}");
-        let json: Value =
-            serde_json::from_str(&run(&node, &format!("{line} --json")).done()).unwrap();
-        assert_eq!(json.pointer(pointer), Some(&json!("later")), "{line}");
+fn an_unknown_value_is_unchanged_in_json() {
+    for (command, pointer) in COMMANDS_AND_ENUM_FIELDS {
+        let node = node_sending_later_at(pointer);
+
+        let json = node.dela_line(&format!("{command} --json")).expect_json();
+
+        assert_eq!(json.pointer(pointer), Some(&json!("later")), "{command}");
     }
 }
 
 #[test]
 fn only_the_entry_with_the_unknown_value_is_marked() {
-    let node = node_with(|body| {
-        // The placeholder's own value, and the unknown value as ordinary text.
+    // The client parses an unknown state as the placeholder "stale", which the first really has.
+    let node = node_with_edited_json(|body| {
         body["agencies"][0]["state"] = json!("stale");
         body["agencies"][0]["name"] = json!("later");
         body["agencies"][1]["state"] = json!("later");
     });
-    let shown = run(&node, "agencies").done();
-    let lines: Vec<&str> = shown.lines().collect();
-    assert!(lines[1].contains("later (this node)") && lines[1].contains("stale"), "{shown}");
-    assert!(lines[2].contains(SHOWN) && !lines[2].contains("stale"), "{shown}");
+
+    let table = node.dela(&["agencies"]).expect_success();
+
+    let rows: Vec<&str> = table.lines().skip(1).collect();
+    assert!(rows[0].contains("later (this node)"), "{table}");
+    assert!(rows[0].contains("stale"), "{table}");
+    assert!(rows[1].contains(LATER_MARKED_UNKNOWN), "{table}");
+    assert!(!rows[1].contains("stale"), "{table}");
+}
+
+/// An unknown value that resembles a part of serde's error message.
+const MISLEADING_VALUE: &str = "later `x`, expected `y`";
+
+/// Returns a client of a node that sends [`MISLEADING_VALUE`] in this field and as `agency_name`.
+fn client_of_node_with_unknown(field: &'static str) -> Client {
+    let node = node_with_edited_json(move |body| {
+        body[field] = json!(MISLEADING_VALUE);
+        body["agency_name"] = json!(MISLEADING_VALUE);
+    });
+    Client::new(node.url.parse().unwrap())
 }
 
 #[test]
-fn the_library_reports_which_values_are_placeholders() {
-    let node = node_with(|body| {
-        let field = if body.get("state").is_some() { "state" } else { "kind" };
-        body[field] = json!("later `x`, expected `y`");
-        body["agency_name"] = body[field].clone();
-    });
-    let client = Client::new(node.url.parse().unwrap());
-    let status = client.status().unwrap();
-    // `Impaired` is the placeholder for an unknown state. The same text in a name is left alone.
-    assert_eq!(status.value.state, NodeState::Impaired);
-    assert_eq!(status.value.agency_name, "later `x`, expected `y`");
-    let unknown = status.unknown_values();
-    let unknown: Vec<_> = unknown.iter().map(|one| (&*one.pointer, &*one.value)).collect();
-    assert_eq!(unknown, [("/state", "later `x`, expected `y`")]);
+fn the_library_replaces_an_unknown_value_with_a_placeholder_and_reports_it() {
+    let status = client_of_node_with_unknown("state").status().unwrap();
 
-    // The summary is flattened into this response.
-    let dataset = client.dataset(ID).unwrap();
+    assert_eq!(status.value.state, NodeState::Impaired);
+    assert_eq!(status.value.agency_name, MISLEADING_VALUE, "the same text in a name is kept");
+    let unknown = status.unknown_values();
+    assert_eq!(unknown.len(), 1);
+    assert_eq!(unknown[0].pointer, "/state");
+    assert_eq!(unknown[0].value, MISLEADING_VALUE);
+}
+
+#[test]
+fn the_library_finds_an_unknown_value_in_a_flattened_field() {
+    let dataset = client_of_node_with_unknown("kind").dataset(ID).unwrap();
+
     assert_eq!(dataset.value.summary.kind, DatasetKind::Dataset);
     assert_eq!(dataset.unknown_values()[0].pointer, "/kind");
 }
 
 #[test]
 fn a_response_of_another_shape_is_still_an_error() {
-    let node = node_with(|body| {
+    let node = node_with_edited_json(|body| {
         body["state"] = json!("later");
         body["datasets"] = json!("many");
     });
-    let ended = run(&node, "status");
-    assert_eq!((ended.code, ended.stdout.as_str()), (1, ""), "{ended:?}");
-    assert!(ended.stderr.contains("invalid type"), "{ended:?}");
+
+    let result = node.dela(&["status"]);
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("invalid type");
+    assert_eq!(result.stdout, "");
 }
 
 #[test]
-fn unknown_fields_change_nothing_and_reach_json_output() {
-    let usual = FakeNode::start();
-    let later = node_with(add_a_field_everywhere);
-    for line in ["agencies", "show 3fa4b21c", "peers", "search paged --all", "note list"] {
-        assert_eq!(run(&later, line).done(), run(&usual, line).done(), "{line}");
+fn unknown_fields_do_not_change_the_text_output() {
+    let usual_node = FakeNode::start();
+    let later_node = node_with_edited_json(add_a_field_everywhere);
+
+    for command in ["agencies", "show 3fa4b21c", "peers", "search paged --all", "note list"] {
+        let usual = usual_node.dela_line(command).expect_success();
+        let later = later_node.dela_line(command).expect_success();
+        assert_eq!(later, usual, "{command}");
     }
-    let json: Value =
-        serde_json::from_str(&run(&later, "search paged --all --json").done()).unwrap();
-    for pointer in ["/added/state", "/datasets/0/added/state", "/datasets/1/added/state"] {
-        assert_eq!(json.pointer(pointer), Some(&json!("later")), "{pointer}");
-    }
-    let line = "check https://data.example.org/dcat --token TOKEN --json";
-    assert!(run(&later, line).done().contains("\"added\""));
+}
+
+#[test]
+fn unknown_fields_survive_the_joining_of_pages() {
+    // Every object gets `"added": {"state": "later"}`.
+    let node = node_with_edited_json(add_a_field_everywhere);
+
+    let json = node.dela_line("search paged --all --json").expect_json();
+
+    assert_eq!(json["added"]["state"], "later");
+    assert_eq!(json["datasets"][0]["added"]["state"], "later");
+    assert_eq!(json["datasets"][1]["added"]["state"], "later");
+}
+
+#[test]
+fn unknown_fields_reach_the_json_output_of_a_check() {
+    let node = node_with_edited_json(add_a_field_everywhere);
+
+    let result = node.dela_line("check https://data.example.org/dcat --token TOKEN --json");
+
+    assert!(result.expect_success().contains("\"added\""));
 }
 
 #[test]
 fn a_refusal_with_an_unknown_severity_is_still_a_refusal() {
-    let line = "publish --title T --description D --strict --token TOKEN";
-    let ended = run(&later_at("/findings/0/severity"), line);
-    assert_eq!(ended.code, 1, "{ended:?}");
-    assert!(ended.stderr.contains("the dataset has no title"), "{ended:?}");
+    let node = node_sending_later_at("/findings/0/severity");
+
+    let result = node.dela_line("publish --title T --description D --strict --token TOKEN");
+
+    result.assert_exit_code(1);
+    result.assert_stderr_contains("the dataset has no title");
 }
 
 #[test]
@@ -155,61 +198,82 @@ fn doctor_shows_an_unknown_part_and_state() {
             {"part": "disk", "state": "later", "message": "second"},
         ]}))
     });
-    let shown = run(&node, "doctor --token TOKEN").done();
-    let words: Vec<&str> = shown.split_whitespace().collect();
-    assert_eq!(words.join(" "), format!("{SHOWN} ✓ first disk {SHOWN} second"));
+
+    let table = node.dela_with_token(&["doctor"]).expect_success();
+
+    let words = table.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(words, r#""later" (unknown) ✓ first disk "later" (unknown) second"#);
 }
 
-#[test]
-fn watch_shows_an_unknown_kind_of_event_and_the_library_skips_it() {
-    let node = FakeNode::answering(|request| {
+/// Starts a node with two events: 41 has the kind "later" in place of "published", and 42 is a
+/// withdrawal.
+fn node_whose_event_41_is_unknown() -> FakeNode {
+    FakeNode::answering(|request| {
         let mut response = node::answer(request);
         let stream = String::from_utf8_lossy(&response.body).replace("published", "later");
         response.body = stream.into_bytes();
         response
-    });
-    let shown = run(&node, "watch --limit 2").done();
-    assert!(shown.contains(SHOWN) && !shown.contains("published"), "{shown}");
-    assert!(run(&node, "watch --limit 1 --json").done().contains(r#""event":"later""#));
+    })
+}
 
-    // The mock node has two events, and number 41 is the one whose kind was replaced.
-    let events = Client::new(node.url.parse().unwrap()).events(None).unwrap();
-    assert_eq!(events.map(|event| event.unwrap().event.number).collect::<Vec<_>>(), [42]);
+#[test]
+fn watch_shows_an_unknown_kind_of_event() {
+    let node = node_whose_event_41_is_unknown();
+
+    let text = node.dela_line("watch --limit 2").expect_success();
+    let json = node.dela_line("watch --limit 1 --json").expect_success();
+
+    assert!(text.contains(LATER_MARKED_UNKNOWN), "{text}");
+    assert!(!text.contains("published"), "{text}");
+    assert!(json.contains(r#""event":"later""#), "{json}");
+}
+
+#[test]
+fn the_library_skips_an_unknown_kind_of_event() {
+    let client = Client::new(node_whose_event_41_is_unknown().url.parse().unwrap());
+
+    let events = client.events(None).unwrap();
+
+    let numbers: Vec<_> = events.map(|event| event.unwrap().event.number).collect();
+    assert_eq!(numbers, [42]);
 }
 
 #[test]
 fn changing_the_policy_keeps_its_unknown_fields() {
-    let blocked = "01".repeat(32);
-    let other = "02".repeat(32);
-    let policy = json!({"blocked": [blocked], "allowed": [other], "added": {"days": 7}});
-    let current = policy.clone();
-    let node = FakeNode::answering(move |_| CannedResponse::json(&current));
-    for (line, expected) in [
-        (format!("block {other}"), json!({"blocked": [blocked, other], "allowed": [other]})),
-        ("unblock 0101".to_owned(), json!({"blocked": [], "allowed": [other]})),
-        ("allow --all".to_owned(), json!({"blocked": [blocked]})),
+    let first = "01".repeat(32);
+    let second = "02".repeat(32);
+    let unknown = json!({"days": 7});
+    let policy = json!({"blocked": [first], "allowed": [second], "added": unknown});
+    let node = FakeNode::answering(move |_| CannedResponse::json(&policy));
+
+    for (command, expected_policy) in [
+        (
+            &*format!("block {second}"),
+            json!({"blocked": [first, second], "allowed": [second], "added": unknown}),
+        ),
+        ("unblock 0101", json!({"blocked": [], "allowed": [second], "added": unknown})),
+        ("allow --all", json!({"blocked": [first], "added": unknown})),
     ] {
-        run(&node, &format!("federation {line} --token TOKEN")).done();
-        let mut puts = node.received();
-        puts.retain(|request| request.line.starts_with("PUT"));
-        let mut sent: Value = serde_json::from_slice(&puts.last().unwrap().body).unwrap();
-        let kept = sent.as_object_mut().unwrap().remove("added");
-        assert_eq!((sent, kept.as_ref()), (expected, policy.get("added")), "{line}");
+        node.dela_line(&format!("federation {command} --token TOKEN")).expect_success();
+
+        let sent_policy: Value = serde_json::from_str(&node.last_body()).unwrap();
+        assert_eq!(sent_policy, expected_policy, "{command}");
     }
 }
 
 #[test]
 fn the_hidden_list_may_have_unknown_fields() {
-    let node = FakeNode::answering(|_| {
-        CannedResponse::json(&json!({"hidden": [], "next": 1, "total": 0}))
-    });
-    assert!(run(&node, "hide").stderr.contains("no datasets are hidden"));
-    assert!(run(&node, "hide --json").done().contains("\"total\""));
+    let list = json!({"hidden": [], "next": 1, "total": 0});
+    let node = FakeNode::answering(move |_| CannedResponse::json(&list));
+
+    node.dela(&["hide"]).assert_stderr_contains("no datasets are hidden");
+    assert!(node.dela(&["hide", "--json"]).expect_success().contains("\"total\""));
 }
 
-#[test]
-fn the_council_is_shown_with_unknown_standings_and_motions() {
-    let node = FakeNode::answering(|_| {
+/// Starts a node that sends "later" as a member's standing, as the kind of a passed motion about
+/// Sjövik, and as the progress of a motion to admit Fjällboda.
+fn node_with_unknown_council_values() -> FakeNode {
+    FakeNode::answering(|_| {
         let id = "01".repeat(32);
         let at = "2026-03-01T08:30:00Z";
         let motion = |name: &str, kind: &str, progress: &str| {
@@ -229,14 +293,23 @@ fn the_council_is_shown_with_unknown_standings_and_motions() {
             "motions": [motion("Sjövik", "later", "passed"), motion("Fjällboda", "admit", "later")],
             "applications": [],
         }))
-    });
+    })
+}
 
-    let overview = run(&node, "federation");
-    assert!(!overview.stderr.contains("for votes"), "{overview:?}");
-    let shown = overview.done();
-    assert!(shown.matches(SHOWN).count() == 2 && !shown.contains("suspended"), "{shown}");
+#[test]
+fn the_overview_does_not_take_unknown_values_for_a_suspension_or_an_open_vote() {
+    let result = node_with_unknown_council_values().dela(&["federation"]);
 
-    let shown = run(&node, "federation audit").done();
-    assert!(shown.contains(&format!("{SHOWN} Sjövik: passed")), "{shown}");
-    assert!(shown.contains(&format!("admit Fjällboda: {SHOWN}")), "{shown}");
+    assert!(!result.stderr.contains("for votes"), "{result:?}");
+    let overview = result.expect_success();
+    assert_eq!(overview.matches(LATER_MARKED_UNKNOWN).count(), 2, "{overview}");
+    assert!(!overview.contains("suspended"), "{overview}");
+}
+
+#[test]
+fn the_audit_shows_the_unknown_kind_and_progress_of_motions() {
+    let audit = node_with_unknown_council_values().dela(&["federation", "audit"]).expect_success();
+
+    assert!(audit.contains(&format!("{LATER_MARKED_UNKNOWN} Sjövik: passed")), "{audit}");
+    assert!(audit.contains(&format!("admit Fjällboda: {LATER_MARKED_UNKNOWN}")), "{audit}");
 }

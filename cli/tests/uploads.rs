@@ -9,12 +9,12 @@ use dela_protocol::id::{EntityId, FileId, Sha256};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
 
-use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, TOKEN};
+use crate::node::{CannedResponse, FakeNode, ID, ReceivedRequest, TOKEN, temporary_file};
 
-const FILE: &str = "Badplats;Halt\nÅviken;12\n";
+const CONTENT: &str = "Badplats;Halt\nÅviken;12\n";
 
 /// The number of bytes that arrive before the connection breaks.
-const ARRIVED: usize = 9;
+const ARRIVED_BYTES: usize = 9;
 
 /// Returns the report on a new edition of `prover.csv`.
 pub(crate) fn report() -> EditionReport {
@@ -34,62 +34,68 @@ pub(crate) fn report() -> EditionReport {
     }
 }
 
-#[test]
-fn an_interrupted_upload_resumes_and_a_dry_run_shares_nothing() {
-    let tries = AtomicUsize::new(0);
-    let node = FakeNode::answering(move |request: &ReceivedRequest| {
+/// Starts a node that keeps only [`ARRIVED_BYTES`] of the first attempt, and then fails it.
+fn node_that_interrupts_the_first_upload() -> FakeNode {
+    let attempts = AtomicUsize::new(0);
+    FakeNode::answering(move |request: &ReceivedRequest| {
         let (path, _) = request.line.split_once('?').unwrap_or((&request.line, ""));
         match path {
             "POST /api/v1/uploads" => {
-                // The node has no bytes at first, and `ARRIVED` bytes after the failed attempt.
-                let arrived = ARRIVED * tries.load(Ordering::Relaxed);
+                let arrived = ARRIVED_BYTES * attempts.load(Ordering::Relaxed);
                 CannedResponse::new(201, "text/plain", "")
                     .with("Location", "/api/v1/uploads/abc-25")
                     .with("Upload-Offset", &arrived.to_string())
             }
-            "PATCH /api/v1/uploads/abc-25" if tries.fetch_add(1, Ordering::Relaxed) == 0 => {
+            "PATCH /api/v1/uploads/abc-25" if attempts.fetch_add(1, Ordering::Relaxed) == 0 => {
                 CannedResponse::problem(503, "unavailable", "the node is stopping", "ask again")
             }
             "PATCH /api/v1/uploads/abc-25" => CannedResponse::new(204, "text/plain", ""),
             _ => CannedResponse::json(&report()),
         }
-    });
+    })
+}
 
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("prover.csv");
-    fs::write(&path, FILE).unwrap();
-    let path = path.to_str().unwrap();
-    let told = node.dela(&["put", path, "--dataset", ID, "--dry-run", "--token", TOKEN]).done();
-    assert!(told.starts_with("Public preview of prover.csv"), "{told}");
+#[test]
+fn an_interrupted_upload_for_a_dry_run_resumes_at_the_nodes_offset() {
+    let node = node_that_interrupts_the_first_upload();
+    let (_folder, file) = temporary_file("prover.csv", CONTENT);
+    let hash = blake3::hash(CONTENT.as_bytes()).to_hex();
 
-    let received = node.received();
-    // The last requests are the failed upload, the query for the offset, the rest of the file, and
-    // the dry run.
-    let [.., first, again, rest, share] = received.as_slice() else { panic!("{received:?}") };
-    assert_eq!(first.body, FILE.as_bytes());
-    let hash = blake3::hash(FILE.as_bytes()).to_hex();
-    assert_eq!(again.line, format!("POST /api/v1/uploads?blake3={hash}"));
-    assert_eq!(again.headers["upload-length"], FILE.len().to_string());
-    assert_eq!(rest.headers["upload-offset"], ARRIVED.to_string());
-    assert_eq!(rest.body, &FILE.as_bytes()[ARRIVED..]);
-    assert!(share.line.contains("upload=abc-25") && share.line.contains("dry_run=true"));
+    let stdout =
+        node.dela_with_token(&["put", &file, "--dataset", ID, "--dry-run"]).expect_success();
+
+    let requests = node.received();
+    let [failed_upload, offset_query, resumed_upload, dry_run] = requests.last_chunk().unwrap();
+    assert_eq!(failed_upload.body, CONTENT.as_bytes());
+
+    assert_eq!(offset_query.line, format!("POST /api/v1/uploads?blake3={hash}"));
+    assert_eq!(offset_query.headers["upload-length"], CONTENT.len().to_string());
+
+    assert_eq!(resumed_upload.headers["upload-offset"], ARRIVED_BYTES.to_string());
+    assert_eq!(resumed_upload.body, &CONTENT.as_bytes()[ARRIVED_BYTES..]);
+
+    assert!(dry_run.line.contains("upload=abc-25"), "{}", dry_run.line);
+    assert!(dry_run.line.contains("dry_run=true"), "{}", dry_run.line);
+    assert!(stdout.starts_with("Public preview of prover.csv"), "{stdout}");
 }
 
 #[test]
 fn a_file_beyond_the_limit_is_refused_before_any_request() {
     let node = FakeNode::start();
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("reskontra.csv");
-    fs::File::create(&path).unwrap().set_len(SHARED_FILE_BYTES_MAX + 1).unwrap();
-    let path = path.to_str().unwrap();
+    let (_folder, file) = temporary_file("reskontra.csv", "");
+    fs::File::create(&file).unwrap().set_len(SHARED_FILE_BYTES_MAX + 1).unwrap();
+
     for command in [
-        &["put", path, "--dataset", ID, "--token", TOKEN][..],
-        &["put", path, "--new", "--description", "Fakturor", "--token", TOKEN],
-        &["check", path],
+        &["put", &file, "--dataset", ID, "--token", TOKEN][..],
+        &["put", &file, "--new", "--description", "Fakturor", "--token", TOKEN],
+        &["check", &file],
     ] {
-        let ended = node.dela(command);
-        assert_eq!(ended.code, 1, "{ended:?}");
-        assert!(ended.stderr.contains("limit of 1 GiB") && ended.stderr.contains("hint: split"));
+        let result = node.dela(command);
+
+        result.assert_exit_code(1);
+        result.assert_stderr_contains("limit of 1 GiB");
+        result.assert_stderr_contains("hint: split");
     }
+
     assert!(node.received().is_empty());
 }

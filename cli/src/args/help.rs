@@ -222,12 +222,17 @@ mod tests {
     use crate::args::{definition, try_parse};
 
     #[test]
-    fn the_overview_has_every_command_and_global_option() {
+    fn the_overview_has_every_visible_command() {
         let root = definition();
         let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
-        let grouped = GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
-        assert_eq!(visible.map(Command::get_name).collect::<BTreeSet<_>>(), grouped.collect());
-        for option in root.get_arguments() {
+        let in_overview = GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
+
+        assert_eq!(visible.map(Command::get_name).collect::<BTreeSet<_>>(), in_overview.collect());
+    }
+
+    #[test]
+    fn the_overview_has_every_global_option() {
+        for option in definition().get_arguments() {
             assert!(OPTIONS.contains(option.get_long().unwrap()), "{option}");
         }
     }
@@ -267,21 +272,30 @@ mod tests {
     #[test]
     fn the_short_help_of_put_fits_one_screen() {
         let help = try_parse(&["dela", "put", "-h"].map(Into::into)).unwrap_err().to_string();
-        assert!(help.contains("--guard") && help.lines().count() <= 24, "{help}");
+
+        assert!(help.contains("--guard"), "{help}");
+        assert!(help.lines().count() <= 24, "{help}");
+    }
+
+    /// Returns the `dela` commands in the help's examples, without pipes and redirections.
+    fn example_commands() -> Vec<String> {
+        let all =
+            format!("{EXAMPLES}{FIRST_STEPS}").replace("\\\n", "").replace("HASH", &"a".repeat(64));
+        let lines = all.lines().filter_map(|line| line.rsplit(" | ").next()?.split(" > ").next());
+        lines.filter(|line| line.trim().starts_with("dela ")).map(str::to_owned).collect()
     }
 
     #[test]
     fn every_example_parses() {
-        let all =
-            format!("{EXAMPLES}{FIRST_STEPS}").replace("\\\n", "").replace("HASH", &"a".repeat(64));
-        let lines = all.lines().filter_map(|line| line.rsplit(" | ").next()?.split(" > ").next());
-        let commands: Vec<&str> = lines.filter(|line| line.trim().starts_with("dela ")).collect();
+        let commands = example_commands();
         assert!(commands.len() > 100);
-        let failures = commands.into_iter().filter_map(|line| {
+
+        for command in commands {
             let words: Vec<OsString> =
-                shlex::split(line).unwrap().into_iter().map(Into::into).collect();
-            try_parse(&words).err().map(|error| format!("{line}\n{error}"))
-        });
-        assert_eq!(failures.collect::<Vec<_>>(), [""; 0]);
+                shlex::split(&command).unwrap().into_iter().map(Into::into).collect();
+            if let Err(error) = try_parse(&words) {
+                panic!("{command}\n{error}");
+            }
+        }
     }
 }

@@ -207,16 +207,16 @@ fn check_host(host: &str) -> Result<(), AddressError> {
 mod tests {
     use super::*;
 
-    fn base(text: &str) -> String {
+    fn normalised(text: &str) -> String {
         text.parse::<NodeAddress>().unwrap().to_string()
     }
 
     #[test]
     fn common_url_forms_are_normalised() {
-        assert_eq!(base("http://127.0.0.1:4800///"), "http://127.0.0.1:4800");
-        assert_eq!(base("localhost:4800"), "http://localhost:4800");
-        assert_eq!(base("HTTPS://data.example.org/dela/"), "https://data.example.org/dela");
-        assert_eq!(base("http://[::1]:4800"), "http://[::1]:4800");
+        assert_eq!(normalised("http://127.0.0.1:4800///"), "http://127.0.0.1:4800");
+        assert_eq!(normalised("localhost:4800"), "http://localhost:4800");
+        assert_eq!(normalised("HTTPS://data.example.org/dela/"), "https://data.example.org/dela");
+        assert_eq!(normalised("http://[::1]:4800"), "http://[::1]:4800");
     }
 
     #[test]
@@ -260,10 +260,13 @@ mod tests {
     fn only_unreserved_characters_are_left_unencoded() {
         let node: NodeAddress = "localhost".parse().unwrap();
         for byte in 0..=0x7f_u8 {
-            let text = char::from(byte).to_string();
+            let segment = char::from(byte).to_string();
+
+            let url = node.url(&[&segment], &[]);
+
             let is_unreserved = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-            let expected = if is_unreserved { text.clone() } else { format!("%{byte:02X}") };
-            assert_eq!(node.url(&[&text], &[]), format!("http://localhost/{expected}"));
+            let expected = if is_unreserved { segment } else { format!("%{byte:02X}") };
+            assert_eq!(url, format!("http://localhost/{expected}"));
         }
     }
 

@@ -132,17 +132,33 @@ impl Client {
 mod tests {
     use super::*;
 
-    const EVENT: &str = r#"{"number":7,"at":"2026-03-01T12:00:00Z","event":"published","agency":"0101010101010101010101010101010101010101010101010101010101010101","agency_name":"A","id":"02020202020202020202020202020202","iri":"urn:x","title":"T"}"#;
+    const EVENT_7: &str = r#"{"number":7,"at":"2026-03-01T12:00:00Z","event":"published","agency":"0101010101010101010101010101010101010101010101010101010101010101","agency_name":"A","id":"02020202020202020202020202020202","iri":"urn:x","title":"T"}"#;
 
     #[test]
-    fn events_are_read_among_comments_and_unknown_kinds() {
+    fn comments_and_unknown_kinds_of_event_are_skipped() {
         let stream = format!(
-            ": hello\n\nid: 3\n\nevent: weather\ndata: rain\n\nid: 7\r\ndata: {EVENT}\r\n\r\ndata: {EVENT}\n"
+            ": hello\n\n\
+             id: 3\n\n\
+             event: weather\ndata: rain\n\n\
+             id: 7\r\ndata: {EVENT_7}\r\n\r\n"
         );
-        let mut events = Events::new(std::io::Cursor::new(stream));
-        let first = events.next().unwrap().unwrap();
-        assert_eq!((first.event.number, first.json.as_str()), (7, EVENT));
-        assert!(events.next().is_none(), "a truncated event is not returned");
+
+        let first = Events::new(std::io::Cursor::new(stream)).next().unwrap().unwrap();
+
+        assert_eq!(first.event.number, 7);
+        assert_eq!(first.json, EVENT_7);
+    }
+
+    #[test]
+    fn a_stream_that_is_cut_resumes_after_its_last_whole_event() {
+        let whole = format!("id: 7\r\ndata: {EVENT_7}\r\n\r\n");
+        let without_final_blank_line = format!("data: {EVENT_7}\n");
+        let mut events = Events::new(std::io::Cursor::new(whole + &without_final_blank_line));
+
+        events.next().unwrap().unwrap();
+        let second = events.next();
+
+        assert!(second.is_none());
         assert_eq!(events.resume_after(), Some(7));
     }
 

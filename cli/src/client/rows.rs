@@ -190,15 +190,21 @@ mod tests {
         ClientError::Refused { problem: serde_json::from_value(problem).unwrap(), token_from: None }
     }
 
+    /// Queries a node that refuses the short form with this message. Returns the number of parameters
+    /// in the request that succeeds.
+    fn query_node_that_refuses_with(message: &str) -> Result<usize, ClientError> {
+        in_short_form(&[("_limit", "1")], |query| match query {
+            [_, (SHORT, "true")] => Err(refusal(message)),
+            _ => Ok(query.len()),
+        })
+    }
+
     #[test]
     fn only_a_node_that_refuses_the_short_form_is_asked_again() {
-        let ask = |detail: &str| {
-            in_short_form(&[("_limit", "1")], |query| match query {
-                [_, (SHORT, "true")] => Err(refusal(detail)),
-                _ => Ok(query.len()),
-            })
-        };
-        assert_eq!(ask("the table has no column “_short”").unwrap(), 1);
-        assert!(ask("the table has no column “belop”").is_err());
+        let about_short_form = query_node_that_refuses_with("the table has no column “_short”");
+        let about_other_column = query_node_that_refuses_with("the table has no column “belop”");
+
+        assert_eq!(about_short_form.unwrap(), 1, "the retry has only `_limit`");
+        assert!(about_other_column.is_err());
     }
 }

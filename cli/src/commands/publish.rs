@@ -307,34 +307,41 @@ pub(super) fn parse_email(text: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    fn text(argument: &str) -> (String, Option<String>) {
-        let Text { text, language } = parse_text(argument).unwrap();
-        (text, language)
+    #[test]
+    fn a_language_suffix_is_split_from_the_text() {
+        for (argument, text, language) in [
+            ("Badvatten@sv", "Badvatten", Some("sv")),
+            ("Bathing water @en-GB", "Bathing water", Some("en-GB")),
+            ("Badvatten", "Badvatten", None),
+            ("ask me@home", "ask me@home", None),
+            ("ask me@se@", "ask me@se", None),
+            ("a@b@sv", "a@b", Some("sv")),
+        ] {
+            let parsed = parse_text(argument).unwrap();
+
+            assert_eq!(parsed.text, text);
+            assert_eq!(parsed.language.as_deref(), language, "{argument}");
+        }
     }
 
     #[test]
-    fn a_language_suffix_is_split_from_the_text() {
-        let read = |words: &str, tag: Option<&str>| (words.to_owned(), tag.map(str::to_owned));
-        assert_eq!(text("Badvatten@sv"), read("Badvatten", Some("sv")));
-        assert_eq!(text("Bathing water @en-GB"), read("Bathing water", Some("en-GB")));
-        assert_eq!(text("Badvatten"), read("Badvatten", None));
-        assert_eq!(text("ask me@home"), read("ask me@home", None));
-        assert_eq!(text("ask me@se@"), read("ask me@se", None));
-        assert_eq!(text("a@b@sv"), read("a@b", Some("sv")));
+    fn an_empty_text_is_refused() {
         for empty in ["", "  ", "@sv", "@"] {
             assert!(parse_text(empty).is_err(), "{empty:?}");
         }
     }
 
+    fn finding(rule: &str, subject: &str) -> Finding {
+        let fields = serde_json::json!({
+            "severity": "error", "rule": rule, "subject": subject, "message": "", "remedy": "",
+        });
+        serde_json::from_value(fields).unwrap()
+    }
+
     #[test]
     fn only_the_agencys_own_missing_type_leads_to_the_setup_page() {
-        let finding = |rule: &str, subject: &str| -> Finding {
-            let fields = serde_json::json!({
-                "severity": "error", "rule": rule, "subject": subject, "message": "", "remedy": "",
-            });
-            serde_json::from_value(fields).unwrap()
-        };
         let agency = format!("urn:dela:agency:{}", "ab".repeat(32));
+
         assert!(is_about_agency_type(&finding("publisher-type", &agency)));
         assert!(!is_about_agency_type(&finding("publisher-type", "https://provby.example")));
         assert!(!is_about_agency_type(&finding("dataset-title", &agency)));

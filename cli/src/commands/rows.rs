@@ -592,13 +592,15 @@ mod tests {
             ("namn!=", "namn__isnotnull", ""),
             ("\"Andel <18 år\" < 5", "Andel <18 år__strictly_less", "5"),
         ] {
-            let read = text.parse::<Condition>().unwrap();
-            assert_eq!(
-                (read.parameter.as_str(), read.value.as_str()),
-                (parameter, value),
-                "{text}"
-            );
+            let condition = text.parse::<Condition>().unwrap();
+
+            assert_eq!(condition.parameter, parameter);
+            assert_eq!(condition.value, value, "{text}");
         }
+    }
+
+    #[test]
+    fn an_incomplete_condition_is_refused() {
         for text in ["", "kommun", "=Umeå", "\"kommun\"", "\"kommun"] {
             assert!(text.parse::<Condition>().is_err(), "{text}");
         }

@@ -532,6 +532,10 @@ mod tests {
         assert_eq!(parse_minutes("6h"), Ok(360));
         assert_eq!(parse_hours("14d"), Ok(336));
         assert_eq!(parse_hours("0h"), Ok(0));
+    }
+
+    #[test]
+    fn invalid_or_too_precise_times_are_refused() {
         for bad in ["", "6", "h", "-1h", "6 h", "6w", "9999999999h", "6å"] {
             assert!(parse_minutes(bad).is_err(), "{bad}");
         }

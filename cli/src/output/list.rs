@@ -84,16 +84,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_field_is_a_column_and_no_cell_is_a_formula() {
+    fn every_field_of_any_item_is_a_column() {
+        let languages = ["sv"];
         let title = json!([{"text": "Bad", "language": "sv"}, {"text": "Baths", "language": "en"}]);
         let items = [
             json!({"id": "1", "title": title, "formats": ["CSV", "JSON"]}),
-            json!({"id": "2", "title": [{"text": "=1+1"}], "count": 1000}),
+            json!({"id": "2", "title": [{"text": "Skolor"}], "count": 1000}),
         ];
+
         assert_eq!(
-            csv(&items, &["sv"]),
-            "id,title,count,formats\n1,Bad,,CSV; JSON\n2,'=1+1,1000,\n"
+            csv(&items, &languages),
+            "id,title,count,formats\n1,Bad,,CSV; JSON\n2,Skolor,1000,\n"
         );
+    }
+
+    #[test]
+    fn a_formula_is_escaped_with_an_apostrophe() {
+        let items = [json!({"id": "2", "title": [{"text": "=1+1"}]})];
+
+        assert_eq!(csv(&items, &["sv"]), "id,title\n2,'=1+1\n");
+    }
+
+    #[test]
+    fn an_empty_list_has_no_header() {
         assert_eq!(csv(&[], &["sv"]), "");
     }
 }

@@ -127,29 +127,47 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_aligned_and_only_words_are_cut() {
+    fn columns_are_aligned() {
         let mut table = Table::new([Column::Left("ID"), Column::Cut("TITLE"), Column::Right("N")]);
         table.row(["1".to_owned(), "Badvatten vid havsbad\n".to_owned(), "1,159".to_owned()]);
         table.row(["22".to_owned(), "Öar".to_owned(), "7".to_owned()]);
-        assert_eq!(
-            table.lines(None, Style::new()),
-            [
-                "ID  TITLE                      N",
-                "1   Badvatten vid havsbad  1,159",
-                "22  Öar                        7"
-            ]
-        );
+        let unlimited_width = None;
+
+        let lines = table.lines(unlimited_width, Style::new());
+
+        let expected = [
+            "ID  TITLE                      N",
+            "1   Badvatten vid havsbad  1,159",
+            "22  Öar                        7",
+        ];
+        assert_eq!(lines, expected);
+    }
+
+    #[test]
+    fn only_text_columns_are_cut_to_fit() {
+        let mut table = Table::new([Column::Left("ID"), Column::Cut("TITLE"), Column::Right("N")]);
+        table.row(["1".to_owned(), "Badvatten vid havsbad\n".to_owned(), "1,159".to_owned()]);
+
         assert_eq!(table.lines(Some(24), Style::new())[1], "1   Badvatten vi…  1,159");
     }
 
     #[test]
-    fn columns_without_room_are_left_out_and_counted() {
+    fn columns_without_room_are_left_out() {
         let mut table = Table::new([Column::Cut("ORT"), Column::Right("ANTAL"), Column::Cut("X")]);
         table.row(["o".repeat(40), "1".to_owned(), "x".repeat(40)]);
-        assert_eq!(table.narrow(33), 0);
-        assert_eq!(table.narrow(32), 1);
-        assert_eq!(table.lines(Some(32), Style::new())[0].trim_end().len(), 32);
-        assert_eq!(table.narrow(0), 1, "something is shown anyway");
+        let width_for_all_three = 33;
+
+        let left_out = table.narrow(width_for_all_three);
+        assert_eq!(left_out, 0);
+
+        let too_narrow = width_for_all_three - 1;
+        let left_out_when_narrow = table.narrow(too_narrow);
+        assert_eq!(left_out_when_narrow, 1);
+        let header = &table.lines(Some(too_narrow), Style::new())[0];
+        assert_eq!(header.trim_end().len(), too_narrow);
+
+        let left_out_without_room = table.narrow(0);
+        assert_eq!(left_out_without_room, 1, "one of the remaining two is shown anyway");
     }
 
     #[test]

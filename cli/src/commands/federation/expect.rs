@@ -100,12 +100,16 @@ mod tests {
 
     #[test]
     fn a_list_from_a_swedish_spreadsheet_equals_a_clean_one() {
-        let clean =
-            parse("domain,name,organisation number\naby.example,Åby,412000-1070\n".as_bytes());
-        let saved =
+        let clean = "domain,name,organisation number\naby.example,Åby,412000-1070\n".as_bytes();
+        let in_windows_1252 =
             b"Medlemmar;;\r\n\r\nNamn;Org.nr;Dom\xe4n\r\n\xc5by ;412000-1070;aby.example\r\n;;\r\n";
-        assert_eq!(parse(saved), clean);
-        assert_eq!(clean.unwrap().members[0].name, "Åby");
+
+        assert_eq!(parse(in_windows_1252), parse(clean));
+        assert_eq!(parse(clean).unwrap().members[0].name, "Åby");
+    }
+
+    #[test]
+    fn a_list_without_organisation_numbers_is_refused() {
         assert!(parse(b"domain,name\naby.example,Aby\n").unwrap_err().contains("headings"));
     }
 }

@@ -109,32 +109,49 @@ fn is_name(text: &str) -> bool {
 mod tests {
     use super::*;
 
+    const HOST: &str = "https://x.example/";
+
     #[test]
-    fn a_format_is_distinguished_from_a_comma_in_the_url() {
-        for (end, url, format, warns) in [
-            ("a", "a", None, false),
-            ("a.csv,CSV", "a.csv", Some("CSV"), false),
-            ("a,csv", "a", Some("csv"), false),
-            ("a,odata", "a", Some("odata"), false),
-            ("a,application/geo+json", "a", Some("application/geo+json"), false),
-            ("a.zip,ESRI Shapefile", "a.zip", Some("ESRI Shapefile"), false),
-            ("a.dat,egen", "a.dat", Some("egen"), true),
-            ("1,csv,", "1,csv", None, false),
-            ("bad,skolor", "bad,skolor", None, true),
-            ("bad,Skolor.csv", "bad,Skolor.csv", None, false),
-            ("bad,skolor/data", "bad,skolor/data", None, false),
-            ("?b=1,2", "?b=1,2", None, false),
-            ("wms?layers=bad,skolor", "wms?layers=bad,skolor", None, true),
-            ("wms?layers=bad,skolor,WMS", "wms?layers=bad,skolor", Some("WMS"), false),
-            ("?fields=id,text", "?fields=id,text", None, true),
-            ("?id=1,json", "?id=1", Some("json"), true),
-            ("?id=1, Egen", "?id=1", Some("Egen"), false),
-            ("bad, sjöar.csv", "bad,%20sjöar.csv", None, false),
+    fn a_format_is_split_from_the_url_at_the_last_comma() {
+        for (typed_path, path, format, warns) in [
+            ("a.csv,CSV", "a.csv", "CSV", false),
+            ("a,csv", "a", "csv", false),
+            ("a,odata", "a", "odata", false),
+            ("a,application/geo+json", "a", "application/geo+json", false),
+            ("a.zip,ESRI Shapefile", "a.zip", "ESRI Shapefile", false),
+            ("wms?layers=bad,skolor,WMS", "wms?layers=bad,skolor", "WMS", false),
+            ("?id=1, Egen", "?id=1", "Egen", false),
+            // These could also be parts of the URL.
+            ("a.dat,egen", "a.dat", "egen", true),
+            ("?id=1,json", "?id=1", "json", true),
         ] {
-            let parsed = parse_distribution(&format!("https://x.example/{end}")).unwrap();
-            assert_eq!(parsed.distribution.access_url, format!("https://x.example/{url}"), "{end}");
-            assert_eq!(parsed.distribution.format.as_deref(), format, "{end}");
-            assert_eq!(parsed.warning.is_some(), warns, "{end}");
+            let parsed = parse_distribution(&format!("{HOST}{typed_path}")).unwrap();
+
+            assert_eq!(parsed.distribution.access_url, format!("{HOST}{path}"));
+            assert_eq!(parsed.distribution.format.as_deref(), Some(format), "{typed_path}");
+            assert_eq!(parsed.warning.is_some(), warns, "{typed_path}");
+        }
+    }
+
+    #[test]
+    fn a_comma_that_is_not_followed_by_a_format_stays_in_the_url() {
+        for (typed_path, path, warns) in [
+            ("a", "a", false),
+            ("1,csv,", "1,csv", false),
+            ("bad,Skolor.csv", "bad,Skolor.csv", false),
+            ("bad,skolor/data", "bad,skolor/data", false),
+            ("?b=1,2", "?b=1,2", false),
+            ("bad, sjöar.csv", "bad,%20sjöar.csv", false),
+            // The last word of these could also be a format.
+            ("bad,skolor", "bad,skolor", true),
+            ("wms?layers=bad,skolor", "wms?layers=bad,skolor", true),
+            ("?fields=id,text", "?fields=id,text", true),
+        ] {
+            let parsed = parse_distribution(&format!("{HOST}{typed_path}")).unwrap();
+
+            assert_eq!(parsed.distribution.access_url, format!("{HOST}{path}"));
+            assert_eq!(parsed.distribution.format, None, "{typed_path}");
+            assert_eq!(parsed.warning.is_some(), warns, "{typed_path}");
         }
     }
 
