@@ -2,360 +2,415 @@
 //! shared for a restricted dataset.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::Path;
 
 use axum::http::StatusCode;
 use dela_core::files::cache::FileCache;
 use dela_files::Files;
+use dela_node::command::Command;
 use dela_node::http::router;
 use dela_node::reader::Readers;
 use dela_protocol::api::{
-    DatasetFiles, DatasetView, EditionReport, Extended, HealthCheck, HealthChecks, HealthState,
-    ImportFiles, ImportReport, Problem, PublishReport, Source, SourceFiles, SourceReport,
-    TrashList, TrashedFile, UploadNotices,
+    DatasetFiles, EditionReport, Extended, HealthState, ImportFiles, ImportReport, Problem,
+    PublishReport, Source, SourceFiles, SourceReport, TrashList, UploadNotices,
 };
+use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
+use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
+use serde_json::json;
 use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
 
-use super::fixture::{Node, empty_node};
-use super::requests::{dataset_id, file_id, request_as_operator, try_put_csv};
-use super::share::{Browser, bicycle_dataset_form, hidden_field};
+use super::fixture::{Node, empty_node, node_with_catalogues};
+use super::requests::{
+    NON_PUBLIC, PUBLIC, assert_contains, assert_contains_all, assert_lacks, assert_status,
+    dataset_id, dataset_view, download_edition, download_file, expect_json, file_id, get_page,
+    health_check, post_turtle, problem_hint, put_csv, put_editions, remove_file,
+    request_as_operator, restore_from_trash, send_json, stored_path, trashed_files, try_put_csv,
+    try_remove_file, turtle_of, turtle_with,
+};
+use super::share::{Browser, bicycle_form_with, hidden_field};
 use super::site::Site;
-use super::{Answer, get, send_as_operator};
+use super::specifications::sign_as_other_agency;
+use super::{Answer, find_dataset_id, get};
 
-const FIRST: &str = "Plats;Halt\nÅviken;1\nAlsjön;2\n";
-const SECOND: &str = "Plats;Halt\nÅviken;3\nAlsjön;4\n";
-const PERSONAL: &str = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
-const NON_PUBLIC: &str = "; <http://purl.org/dc/terms/accessRights> \
-    <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
-const PUBLIC: &str = "; <http://purl.org/dc/terms/accessRights> \
-    <http://publications.europa.eu/resource/authority/access-right/PUBLIC>";
+const BEACHES: &str = "bad";
+const SCHOOLS: &str = "skolor";
+
+const OLD_EDITION: &str = "Plats;Halt\nÅviken;1\nAlsjön;2\n";
+const NEW_EDITION: &str = "Plats;Halt\nÅviken;3\nAlsjön;4\n";
+const IDENTITY_NUMBERS: &str = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
 
 type Imported = Extended<ImportReport, ImportFiles>;
 type Uploaded = Extended<EditionReport, UploadNotices>;
 
-/// Describes a dataset in Turtle, with further properties.
-fn turtle(name: &str, more: &str) -> String {
-    format!(
-        "<https://data.example.org/{name}> a <http://www.w3.org/ns/dcat#Dataset> ; \
-         <http://purl.org/dc/terms/title> \"{name}\"@sv {more} .\n"
-    )
+/// Imports a catalogue in the place of the agency's own.
+async fn import_catalogue(node: &Node, catalogue: &str) -> Imported {
+    import_with_options(node, "", catalogue).await
 }
 
-async fn import(node: &Node, query: &str, catalogue: &str) -> Imported {
-    let path = format!("/api/v1/imports?{query}");
-    let answer = send_as_operator(node, "POST", &path, "text/turtle", catalogue).await;
-    assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
+async fn import_with_options(node: &Node, options: &str, catalogue: &str) -> Imported {
+    let answer = post_turtle(node, &format!("/api/v1/imports?{options}"), catalogue).await;
+    assert_status(&answer, StatusCode::OK);
     answer.json()
 }
 
-async fn put(node: &Node, dataset: &str, query: &str, file: &str) -> Answer {
-    try_put_csv(node, &dataset_id(node, dataset), query, file).await
-}
-
-/// A node with the datasets `bad` and `skolor`, where `bad` has two editions of `prover.csv`.
-async fn with_file() -> Node {
+/// Starts a node with the datasets [`BEACHES`] and [`SCHOOLS`], and uploads these editions of
+/// a file to the former, whose id it returns.
+async fn beaches_with_file(name: &str, editions: &[&str]) -> (Node, EntityId) {
     let node = empty_node();
-    import(&node, "", &(turtle("bad", "") + &turtle("skolor", ""))).await;
-    for edition in [FIRST, SECOND] {
-        assert_eq!(put(&node, "bad", "name=prover.csv", edition).await.status, StatusCode::OK);
-    }
-    node
+    import_catalogue(&node, &(turtle_of(BEACHES) + &turtle_of(SCHOOLS))).await;
+    let beaches = dataset_id(&node, BEACHES);
+    put_editions(&node, &beaches, name, editions).await;
+    (node, beaches)
 }
 
-async fn download(node: &Node, query: &str) -> Answer {
-    get(node, &format!("/dataset/{}/file/prover.csv{query}", dataset_id(node, "bad"))).await
+/// Returns how a report names a dataset with one file.
+fn dataset_and_file(node: &Node, dataset: &str, file: &str) -> DatasetFiles {
+    DatasetFiles::new(dataset_id(node, dataset), dataset.to_owned(), vec![file.to_owned()])
 }
 
-async fn view(node: &Node, dataset: &str) -> DatasetView {
-    get(node, &format!("/api/v1/datasets/{}", dataset_id(node, dataset))).await.json()
+async fn try_withdraw(node: &Node, dataset: &EntityId) -> Answer {
+    request_as_operator(node, "DELETE", &format!("/api/v1/datasets/{dataset}")).await
 }
 
-async fn trash(node: &Node) -> Vec<TrashedFile> {
-    request_as_operator(node, "GET", "/api/v1/trash").await.json::<TrashList>().files
+async fn withdraw_all_datasets(node: &Node) {
+    request_as_operator(node, "POST", "/api/v1/withdrawals").await;
 }
 
-async fn check(node: &Node, name: &str) -> HealthCheck {
-    let checks =
-        request_as_operator(node, "GET", "/api/v1/health").await.json::<HealthChecks>().checks;
-    checks.into_iter().find(|check| check.part == name).unwrap()
+async fn get_rows(node: &Node, dataset: &EntityId) -> Answer {
+    get(node, &format!("/api/v1/datasets/{dataset}/rows")).await
 }
 
-/// Returns the path at which the node stores a file with this content.
-fn stored(node: &Node, bytes: &str) -> PathBuf {
-    node.dir.path().join("files").join(file_id(bytes).to_string())
-}
-
-/// Returns how a report names the dataset `bad` with its file.
-fn named(node: &Node) -> Vec<DatasetFiles> {
-    vec![DatasetFiles::new(
-        dataset_id(node, "bad"),
-        "bad".to_owned(),
-        vec!["prover.csv".to_owned()],
-    )]
+/// Returns a file cache, and the receiver of its requests to peers.
+fn cache_with_silent_peers(node: &Node) -> (FileCache, mpsc::Receiver<Command>) {
+    let (commands, requests) = mpsc::channel(8);
+    let copies = Files::copies(node.dir.path()).unwrap();
+    (FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands), requests)
 }
 
 #[tokio::test]
-async fn an_import_keeps_and_names_a_dataset_with_uploaded_files() {
-    let node = with_file().await;
-    let report = import(&node, "", &turtle("skolor", "")).await;
-    assert_eq!((report.withdrawn, &report.more.kept_for_files), (0, &named(&node)));
-    assert!(report.warnings[0].message.contains("prover.csv"), "older clients show warnings");
-    assert_eq!(download(&node, "").await.text(), SECOND);
+async fn an_import_withdraws_a_dataset_with_uploaded_files_only_on_request() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let without_beaches = turtle_of(SCHOOLS);
+    let affected = [dataset_and_file(&node, BEACHES, "prover.csv")];
 
-    let dry = import(&node, "withdraw_files&dry_run", &turtle("skolor", "")).await;
-    assert_eq!((dry.withdrawn, &dry.more.trashed_files), (1, &named(&node)));
-    assert_eq!(download(&node, "").await.text(), SECOND);
+    let ordinary = import_catalogue(&node, &without_beaches).await;
+    assert_eq!(ordinary.withdrawn, 0);
+    assert_eq!(ordinary.more.kept_for_files, affected);
+    assert!(ordinary.warnings[0].message.contains("prover.csv"), "older clients show warnings");
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
 
-    let report = import(&node, "withdraw_files", &turtle("skolor", "")).await;
-    assert_eq!((report.withdrawn, &report.more.trashed_files), (1, &named(&node)));
-    assert_eq!(download(&node, "").await.status, StatusCode::GONE);
-    assert_eq!(trash(&node).await[0].editions, [file_id(SECOND), file_id(FIRST)]);
+    let dry_run = import_with_options(&node, "withdraw_files&dry_run", &without_beaches).await;
+    assert_eq!(dry_run.withdrawn, 1);
+    assert_eq!(dry_run.more.trashed_files, affected);
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
+
+    let requested = import_with_options(&node, "withdraw_files", &without_beaches).await;
+    assert_eq!(requested.withdrawn, 1);
+    assert_eq!(requested.more.trashed_files, affected);
+    assert_status(&download_file(&node, &beaches, "prover.csv").await, StatusCode::GONE);
+    let trash = trashed_files(&node).await;
+    assert_eq!(trash[0].editions, [file_id(NEW_EDITION), file_id(OLD_EDITION)]);
 }
 
 #[tokio::test]
 async fn an_add_only_import_withdraws_nothing() {
-    let node = with_file().await;
-    let report = import(&node, "add_only", &turtle("parker", "")).await;
-    assert_eq!((report.created, report.withdrawn), (1, 0));
+    let (node, _) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
 
-    // The input is only the first page of a catalogue, which needs `add_only`.
-    let page = turtle("leder", "")
+    let added = import_with_options(&node, "add_only", &turtle_of("parker")).await;
+    assert_eq!(added.created, 1);
+    assert_eq!(added.withdrawn, 0);
+
+    // One page of a longer catalogue can only be imported in this way.
+    let first_page = turtle_of("leder")
         + "<https://data.example.org/?page=1> a <http://www.w3.org/ns/hydra/core#PagedCollection> ; \
            <http://www.w3.org/ns/hydra/core#nextPage> \"https://data.example.org/?page=2\" .";
-    let refused = send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", &page).await;
-    assert!(refused.json::<Problem>().hint.unwrap().contains("--add-only"));
-    let report = import(&node, "add_only", &page).await;
-    assert_eq!((report.created, report.withdrawn, &*report.warnings[0].rule), (1, 0, "one-page"));
-    assert_eq!(view(&node, "skolor").await.summary.id, dataset_id(&node, "skolor"));
+    let refused = post_turtle(&node, "/api/v1/imports", &first_page).await;
+    assert_contains(&problem_hint(&refused), "--add-only");
+
+    let paged = import_with_options(&node, "add_only", &first_page).await;
+    assert_eq!(paged.created, 1);
+    assert_eq!(paged.withdrawn, 0);
+    assert_eq!(paged.warnings[0].rule, "one-page");
+
+    // The fixture's dataset of schools was in neither import.
+    let schools = dataset_id(&node, SCHOOLS);
+    assert_eq!(dataset_view(&node, &schools).await.summary.id, schools);
+}
+
+/// Adds a source without a grace period, and returns its path in the API.
+async fn add_source(node: &Node, address: &str) -> String {
+    let new = json!({ "address": address, "grace_hours": 0 });
+    let source: Source = send_json(node, "POST", "/api/v1/sources", &new).await.json();
+    format!("/api/v1/sources/{}", source.id)
+}
+
+async fn harvest(node: &Node, source: &str) -> Extended<SourceReport, ImportFiles> {
+    request_as_operator(node, "POST", &format!("{source}/run")).await.json()
+}
+
+async fn harvest_withdrawing_files(
+    node: &Node,
+    source: &str,
+) -> Extended<SourceReport, ImportFiles> {
+    request_as_operator(node, "POST", &format!("{source}/run?withdraw_files")).await.json()
+}
+
+async fn datasets_kept_for_files(node: &Node, source: &str) -> Vec<DatasetFiles> {
+    request_as_operator(node, "GET", source).await.json::<SourceFiles>().kept_for_files
 }
 
 #[tokio::test]
 async fn a_source_keeps_a_dataset_with_uploaded_files_until_its_withdrawal_is_confirmed() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/dcat", "text/turtle", turtle("bad", "") + &turtle("skolor", ""));
-    let body = format!(r#"{{"address": "{}", "grace_hours": 0}}"#, site.address("/dcat"));
-    let source: Source =
-        send_as_operator(&node, "POST", "/api/v1/sources", "application/json", &body).await.json();
-    let source = format!("/api/v1/sources/{}", source.id);
-    request_as_operator(&node, "POST", &format!("{source}/run")).await;
-    put(&node, "bad", "name=prover.csv", FIRST).await;
+    site.serve("/dcat", "text/turtle", turtle_of(BEACHES) + &turtle_of(SCHOOLS));
+    let source = add_source(&node, &site.address("/dcat")).await;
+    harvest(&node, &source).await;
+    let beaches = dataset_id(&node, BEACHES);
+    put_csv(&node, &beaches, "prover.csv", OLD_EDITION).await;
+    let affected = [dataset_and_file(&node, BEACHES, "prover.csv")];
 
-    site.serve("/dcat", "text/turtle", turtle("skolor", ""));
+    // The source drops the dataset, and repeated harvests still keep it.
+    site.serve("/dcat", "text/turtle", turtle_of(SCHOOLS));
     for _ in 0..2 {
-        let run: Extended<SourceReport, ImportFiles> =
-            request_as_operator(&node, "POST", &format!("{source}/run")).await.json();
-        assert_eq!((run.run.withdrawn, &run.more.kept_for_files), (0, &named(&node)));
-        assert_eq!(run.source.waiting, None);
+        let report = harvest(&node, &source).await;
+        assert_eq!(report.run.withdrawn, 0);
+        assert_eq!(report.more.kept_for_files, affected);
+        assert_eq!(report.source.waiting, None);
     }
-    let files: SourceFiles = request_as_operator(&node, "GET", &source).await.json();
-    assert_eq!(files.kept_for_files, named(&node));
-    assert_eq!(download(&node, "").await.text(), FIRST);
+    assert_eq!(datasets_kept_for_files(&node, &source).await, affected);
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), OLD_EDITION);
 
-    let run: Extended<SourceReport, ImportFiles> =
-        request_as_operator(&node, "POST", &format!("{source}/run?withdraw_files")).await.json();
-    assert_eq!((run.run.withdrawn, &run.more.trashed_files), (1, &named(&node)));
-    assert_eq!(
-        request_as_operator(&node, "GET", &source).await.json::<SourceFiles>().kept_for_files,
-        []
-    );
-    assert_eq!(trash(&node).await.len(), 1);
+    let confirmed = harvest_withdrawing_files(&node, &source).await;
+    assert_eq!(confirmed.run.withdrawn, 1);
+    assert_eq!(confirmed.more.trashed_files, affected);
+    assert_eq!(datasets_kept_for_files(&node, &source).await, []);
+    assert_eq!(trashed_files(&node).await.len(), 1);
+}
+
+async fn assert_only_staff_can_read_the_trash(node: &Node, name: &str, content: &str) {
+    let file = format!("/api/v1/trash/{name}");
+    assert_status(&get(node, "/api/v1/trash").await, StatusCode::UNAUTHORIZED);
+    assert_status(&get(node, &file).await, StatusCode::UNAUTHORIZED);
+    assert_eq!(request_as_operator(node, "GET", &file).await.text(), content);
 }
 
 #[tokio::test]
 async fn the_files_of_a_withdrawn_dataset_wait_in_the_trash_and_are_restored_with_it() {
-    let node = with_file().await;
-    let before = view(&node, "bad").await;
-    let path = format!("/api/v1/datasets/{}", dataset_id(&node, "bad"));
-    let report: PublishReport = request_as_operator(&node, "DELETE", &path).await.json();
-    assert_eq!(report.warnings[0].rule, "files-trashed");
-    assert_eq!(node.files_in("files"), 0, "nothing in the trash is served to peers");
-    let trashed = trash(&node).await.remove(0);
-    assert_eq!((trashed.name.as_deref(), &*trashed.reason), (Some("prover.csv"), "withdrawn"));
-    assert_eq!(check(&node, "trash").await.state, HealthState::Warning);
-    for path in ["/api/v1/trash", "/api/v1/trash/prover.csv"] {
-        assert_eq!(get(&node, path).await.status, StatusCode::UNAUTHORIZED);
-    }
-    assert_eq!(request_as_operator(&node, "GET", "/api/v1/trash/prover.csv").await.text(), SECOND);
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let before = dataset_view(&node, &beaches).await;
 
-    let restored = request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
-    assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
-    let after = view(&node, "bad").await;
-    assert_eq!((after.resource, after.files), (before.resource, before.files));
-    assert_eq!(download(&node, &format!("?edition={}", file_id(FIRST))).await.text(), FIRST);
-    assert_eq!(trash(&node).await, []);
-    assert_eq!(check(&node, "trash").await.state, HealthState::Good);
+    let withdrawal: PublishReport = try_withdraw(&node, &beaches).await.json();
+    assert_eq!(withdrawal.warnings[0].rule, "files-trashed");
+    assert_eq!(node.files_in("files"), 0, "nothing in the trash is served to peers");
+    let trash = trashed_files(&node).await;
+    assert_eq!(trash[0].name.as_deref(), Some("prover.csv"));
+    assert_eq!(trash[0].reason, "withdrawn");
+    assert_eq!(health_check(&node, "trash").await.state, HealthState::Warning);
+    assert_only_staff_can_read_the_trash(&node, "prover.csv", NEW_EDITION).await;
+
+    let restored = restore_from_trash(&node, "prover.csv").await;
+    assert_status(&restored, StatusCode::OK);
+    let after = dataset_view(&node, &beaches).await;
+    assert_eq!(after.resource, before.resource);
+    assert_eq!(after.files, before.files);
+    let earlier = download_edition(&node, &beaches, "prover.csv", file_id(OLD_EDITION)).await;
+    assert_eq!(earlier.text(), OLD_EDITION);
+    assert_eq!(trashed_files(&node).await, []);
+    assert_eq!(health_check(&node, "trash").await.state, HealthState::Good);
 }
 
 #[tokio::test]
 async fn a_restored_file_does_not_replace_a_newer_one() {
-    let node = with_file().await;
-    // This withdraws every dataset, and moves the files to the trash.
-    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
-    import(&node, "", &turtle("bad", "")).await;
-    put(&node, "bad", "name=prover.csv", "Plats;Halt\nÅviken;9\n").await;
-    let refused = request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore").await;
-    assert_eq!(refused.status, StatusCode::CONFLICT);
-    request_as_operator(&node, "POST", "/api/v1/trash/prover.csv/restore?name=gamla.csv").await;
-    assert_eq!(view(&node, "bad").await.files.len(), 2);
+    // The file goes to the trash, and the dataset returns with another file of that name.
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    withdraw_all_datasets(&node).await;
+    import_catalogue(&node, &turtle_of(BEACHES)).await;
+    put_csv(&node, &beaches, "prover.csv", "Plats;Halt\nÅviken;9\n").await;
+
+    let refused = restore_from_trash(&node, "prover.csv").await;
+    assert_status(&refused, StatusCode::CONFLICT);
+
+    let under_another_name = "/api/v1/trash/prover.csv/restore?name=gamla.csv";
+    request_as_operator(&node, "POST", under_another_name).await;
+    assert_eq!(dataset_view(&node, &beaches).await.files.len(), 2);
 }
 
 #[tokio::test]
-async fn only_a_take_back_or_emptying_the_trash_deletes() {
-    let node = with_file().await;
-    // The same bytes in another dataset are a file of their own.
-    put(&node, "skolor", "name=kopia.csv", SECOND).await;
-    request_as_operator(
-        &node,
-        "DELETE",
-        &format!("/api/v1/datasets/{}", dataset_id(&node, "skolor")),
-    )
-    .await;
-    assert_eq!(download(&node, "").await.text(), SECOND);
-    let files = format!("/api/v1/datasets/{}/files?name=prover.csv", dataset_id(&node, "bad"));
-    assert_eq!(request_as_operator(&node, "DELETE", &files).await.status, StatusCode::NO_CONTENT);
-    assert_eq!(node.files_in("files"), 0);
-    let names: Vec<_> = trash(&node).await.into_iter().map(|file| file.name.unwrap()).collect();
-    assert_eq!(names, ["kopia.csv"]);
-    assert_eq!(request_as_operator(&node, "GET", "/api/v1/trash/kopia.csv").await.text(), SECOND);
+async fn a_file_and_its_copy_in_the_trash_are_each_deleted_only_on_request() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let schools = dataset_id(&node, SCHOOLS);
+    put_csv(&node, &schools, "kopia.csv", NEW_EDITION).await;
 
-    assert_eq!(
-        request_as_operator(&node, "DELETE", "/api/v1/trash").await.json::<TrashList>().files.len(),
-        1
-    );
+    // The copy goes to the trash, and the original stays.
+    try_withdraw(&node, &schools).await;
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
+
+    // The original is deleted, and the copy stays.
+    remove_file(&node, &beaches, "prover.csv").await;
+    assert_eq!(node.files_in("files"), 0);
+    let trash = trashed_files(&node).await;
+    assert_eq!(trash.len(), 1);
+    assert_eq!(trash[0].name.as_deref(), Some("kopia.csv"));
+    let copy = request_as_operator(&node, "GET", "/api/v1/trash/kopia.csv").await;
+    assert_eq!(copy.text(), NEW_EDITION);
+
+    let emptied: TrashList = request_as_operator(&node, "DELETE", "/api/v1/trash").await.json();
+    assert_eq!(emptied.files.len(), 1);
     assert_eq!(node.files_in("trash"), 0);
 }
 
 #[tokio::test]
 async fn editions_past_the_limit_expire_without_filling_the_trash() {
-    let node = with_file().await;
-    // A file has at most 12 editions, so these push out the first two.
-    for number in 0..12 {
-        put(&node, "bad", "name=prover.csv", &format!("Plats;Halt\nA;{number}\n")).await;
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+
+    let editions_max = 12;
+    for number in 0..editions_max {
+        put_csv(&node, &beaches, "prover.csv", &format!("Plats;Halt\nA;{number}\n")).await;
     }
-    assert!(!stored(&node, FIRST).exists());
-    assert_eq!(trash(&node).await, []);
+
+    assert!(!stored_path(&node, OLD_EDITION).exists());
+    assert_eq!(trashed_files(&node).await, []);
+}
+
+async fn assert_neither_file_nor_rows_are_served(node: &Node, dataset: &EntityId, name: &str) {
+    for answer in [download_file(node, dataset, name).await, get_rows(node, dataset).await] {
+        assert_status(&answer, StatusCode::SERVICE_UNAVAILABLE);
+        assert_contains(&answer.json::<Problem>().detail, "missing or damaged");
+    }
+}
+
+async fn assert_health_and_metrics_report_damage(node: &Node, name: &str) {
+    let check = health_check(node, "files").await;
+    assert_eq!(check.state, HealthState::Bad);
+    assert_contains(&check.message, name);
+    assert_contains(&get_page(node, "/metrics").await, "dela_health{part=\"files\"} 3");
 }
 
 #[tokio::test]
-async fn a_damaged_or_lost_file_is_reported_not_served_and_repaired_by_an_upload() {
-    let damages: [fn(&PathBuf); 3] = [
-        |path| fs::write(path, SECOND.replace('3', "7")).unwrap(),
-        |path| fs::write(path, "").unwrap(),
-        |path| fs::remove_file(path).unwrap(),
-    ];
-    let node = with_file().await;
-    let rows = format!("/api/v1/datasets/{}/rows", dataset_id(&node, "bad"));
-    for damage in damages {
-        assert_eq!(check(&node, "files").await.state, HealthState::Good);
-        assert_eq!(download(&node, "").await.text(), SECOND);
-        damage(&stored(&node, SECOND));
-        for answer in [download(&node, "").await, get(&node, &rows).await] {
-            assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE);
-            assert!(answer.json::<Problem>().detail.contains("missing or damaged"));
-        }
-        let found = check(&node, "files").await;
-        assert_eq!(found.state, HealthState::Bad);
-        assert!(found.message.contains("prover.csv"), "{}", found.message);
-        let metrics = get(&node, "/metrics").await.text();
-        assert!(metrics.contains("dela_health{part=\"files\"} 3"), "{metrics}");
+async fn a_damaged_or_lost_file_is_unavailable_until_an_upload_repairs_it() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let change_a_digit = |path: &Path| fs::write(path, NEW_EDITION.replace('3', "7")).unwrap();
+    let truncate = |path: &Path| fs::write(path, "").unwrap();
+    let delete = |path: &Path| fs::remove_file(path).unwrap();
 
-        let report: Uploaded = put(&node, "bad", "name=prover.csv", SECOND).await.json();
-        assert!(report.more.repaired && !report.is_new);
-        assert_eq!(download(&node, "").await.text(), SECOND);
+    for damage in [change_a_digit, truncate, delete] {
+        assert_eq!(health_check(&node, "files").await.state, HealthState::Good);
+        assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
+
+        damage(&stored_path(&node, NEW_EDITION));
+        assert_neither_file_nor_rows_are_served(&node, &beaches, "prover.csv").await;
+        assert_health_and_metrics_report_damage(&node, "prover.csv").await;
+
+        let upload: Uploaded = put_csv(&node, &beaches, "prover.csv", NEW_EDITION).await.json();
+        assert!(upload.more.repaired);
+        assert!(!upload.is_new);
+        assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
     }
 }
 
 #[tokio::test]
 async fn a_file_that_is_repaired_while_a_visitor_waits_for_peers_is_served() {
-    let mut node = with_file().await;
-    let (commands, mut sent) = mpsc::channel(8);
-    let copies = Files::copies(node.dir.path()).unwrap();
-    let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
+    let (mut node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let (cache, mut peer_requests) = cache_with_silent_peers(&node);
     node.router = router(node.app.clone().with_file_cache(cache));
-    fs::remove_file(stored(&node, SECOND)).unwrap();
+    fs::remove_file(stored_path(&node, NEW_EDITION)).unwrap();
 
-    let peers = async {
-        let request = sent.recv().await;
-        assert_eq!(put(&node, "bad", "name=prover.csv", SECOND).await.status, StatusCode::OK);
-        drop(request);
-        // No request is answered, so the visitor's download from peers fails.
-        while sent.recv().await.is_some() {}
+    let repair_during_first_request = async {
+        let first_request = peer_requests.recv().await;
+        put_csv(&node, &beaches, "prover.csv", NEW_EDITION).await;
+        // Every request is dropped unanswered, so the download from peers fails.
+        drop(first_request);
+        while peer_requests.recv().await.is_some() {}
     };
-    let answer = tokio::select! {
-        answer = download(&node, "") => answer,
-        () = peers => unreachable!("the cache holds the sender"),
+    let download = tokio::select! {
+        download = download_file(&node, &beaches, "prover.csv") => download,
+        () = repair_during_first_request => unreachable!("the cache holds the sender"),
     };
-    assert_eq!((answer.status, answer.text().as_str()), (StatusCode::OK, SECOND));
+
+    assert_status(&download, StatusCode::OK);
+    assert_eq!(download.text(), NEW_EDITION);
+}
+
+/// Starts the task that fetches lost files back, and returns the receiver of its requests to peers.
+fn start_fetching_lost_files(node: &Node) -> mpsc::Receiver<Command> {
+    let (cache, peer_requests) = cache_with_silent_peers(node);
+    tokio::spawn(node.publisher.clone().tidy_with(cache, CancellationToken::new()));
+    peer_requests
 }
 
 #[tokio::test]
 async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back() {
-    let node = super::fixture::node_with_catalogues();
-    import(&node, "add_only", &turtle("bad", "")).await;
-    assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
-    fs::remove_file(stored(&node, FIRST)).unwrap();
-    let (commands, mut sent) = mpsc::channel(8);
-    let copies = Files::copies(node.dir.path()).unwrap();
-    let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
-    let stop = tokio_util::sync::CancellationToken::new();
-    tokio::spawn(node.publisher.clone().tidy_with(cache, stop));
-    // The node has asked a peer for the lost file, and the request stays unanswered.
-    let _unanswered = sent.recv().await;
+    let node = node_with_catalogues();
+    import_with_options(&node, "add_only", &turtle_of(BEACHES)).await;
+    let beaches = dataset_id(&node, BEACHES);
+    put_csv(&node, &beaches, "prover.csv", OLD_EDITION).await;
+    fs::remove_file(stored_path(&node, OLD_EDITION)).unwrap();
+    let mut peer_requests = start_fetching_lost_files(&node);
+    let _unanswered_request = peer_requests.recv().await;
 
-    let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
-    let restricted = turtle("bad", NON_PUBLIC);
-    for answer in [
-        request_as_operator(&node, "DELETE", &withdrawal).await,
-        send_as_operator(&node, "POST", "/api/v1/imports?add_only", "text/turtle", &restricted)
-            .await,
-    ] {
-        assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
-        assert!(answer.text().contains("only copy"), "{}", answer.text());
+    let path = format!("/api/v1/datasets/{beaches}?reason=Fel");
+    let withdrawal = request_as_operator(&node, "DELETE", &path).await;
+    let restricted = turtle_with(BEACHES, &[NON_PUBLIC]);
+    let restriction = post_turtle(&node, "/api/v1/imports?add_only", &restricted).await;
+    for refused in [withdrawal, restriction] {
+        assert_status(&refused, StatusCode::SERVICE_UNAVAILABLE);
+        assert_contains(&refused.text(), "only copy");
     }
 
     // An upload repairs the file, and the withdrawal then works.
-    assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
-    assert_eq!(request_as_operator(&node, "DELETE", &withdrawal).await.status, StatusCode::OK);
-    assert_eq!(
-        request_as_operator(&node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len(),
-        1
-    );
+    put_csv(&node, &beaches, "prover.csv", OLD_EDITION).await;
+    let retried = request_as_operator(&node, "DELETE", &path).await;
+    assert_status(&retried, StatusCode::OK);
+    assert_eq!(trashed_files(&node).await.len(), 1);
 }
 
 #[tokio::test]
-async fn a_withdrawal_names_the_files_whose_editions_cannot_reach_the_trash() {
-    let node = with_file().await;
-    fs::remove_file(stored(&node, FIRST)).unwrap();
-    let planned = import(&node, "add_only&dry_run", &turtle("bad", NON_PUBLIC)).await;
-    assert!(format!("{:?}", planned.warnings).contains("editions-missing"));
-    let path = format!("/api/v1/datasets/{}?reason=Fel", dataset_id(&node, "bad"));
-    assert!(request_as_operator(&node, "DELETE", &path).await.text().contains("editions-missing"));
+async fn a_restriction_or_withdrawal_warns_of_lost_editions_that_cannot_reach_the_trash() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    fs::remove_file(stored_path(&node, OLD_EDITION)).unwrap();
+
+    let restricted = turtle_with(BEACHES, &[NON_PUBLIC]);
+    let restriction = import_with_options(&node, "add_only&dry_run", &restricted).await;
+    assert_contains(&format!("{:?}", restriction.warnings), "editions-missing");
+
+    let path = format!("/api/v1/datasets/{beaches}?reason=Fel");
+    let withdrawal = request_as_operator(&node, "DELETE", &path).await;
+    assert_contains(&withdrawal.text(), "editions-missing");
 }
 
 #[tokio::test]
 async fn lost_tables_are_rebuilt_from_the_file() {
-    let node = with_file().await;
-    fs::write(stored(&node, SECOND).with_extension("tables"), "").unwrap();
-    let rows = get(&node, &format!("/api/v1/datasets/{}/rows", dataset_id(&node, "bad"))).await;
-    assert_eq!(rows.json::<serde_json::Value>()["total"], 2, "{}", rows.text());
+    let two_rows = NEW_EDITION;
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, two_rows]).await;
+
+    let parsed_tables = stored_path(&node, two_rows).with_extension("tables");
+    fs::write(parsed_tables, "").unwrap();
+
+    let rows = expect_json(&get_rows(&node, &beaches).await);
+    assert_eq!(rows["total"], 2, "{rows}");
 }
 
 #[tokio::test]
 async fn a_restricted_dataset_takes_no_file() {
     let node = empty_node();
-    import(&node, "", &turtle("bad", NON_PUBLIC)).await;
+    import_catalogue(&node, &turtle_with(BEACHES, &[NON_PUBLIC])).await;
+    let beaches = dataset_id(&node, BEACHES).to_string();
+
     for query in ["name=a.csv", "name=a.csv&anyway", "name=a.csv&dry_run"] {
-        let refused = put(&node, "bad", query, FIRST).await;
-        assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{query}");
-        assert!(refused.json::<Problem>().detail.contains("non-public"));
+        let by_api = try_put_csv(&node, &beaches, query, OLD_EDITION).await;
+        assert_eq!(by_api.status, StatusCode::UNPROCESSABLE_ENTITY, "{query}");
+        assert_contains(&by_api.json::<Problem>().detail, "non-public");
     }
+
     let browser = Browser::sign_in(&node).await;
-    let refused = browser.send_file(&dataset_id(&node, "bad").to_string(), "a.csv", FIRST).await;
-    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
-    assert!(refused.text().contains("access to this dataset is restricted"), "{}", refused.text());
+    let on_page = browser.send_file(&beaches, "a.csv", OLD_EDITION).await;
+    assert_status(&on_page, StatusCode::UNPROCESSABLE_ENTITY);
+    assert_contains(&on_page.text(), "access to this dataset is restricted");
+
     assert_eq!(node.files_in("files"), 0);
 }
 
@@ -363,187 +418,240 @@ async fn a_restricted_dataset_takes_no_file() {
 async fn the_form_publishes_a_restricted_dataset_only_without_its_file() {
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
-    let sent = browser.begin_with_file("", "prover.csv", FIRST).await;
-    let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
-    let mut fields = bicycle_dataset_form();
-    fields.retain(|(name, _)| *name != "access_rights");
-    fields.extend([("draft", draft.as_str()), ("access_rights", "NON_PUBLIC")]);
-    let sent = browser.post("/share/dataset?lang=en", &fields).await;
-    let preview = browser.follow(&sent).await.text();
-    assert!(
-        preview.contains("The file cannot be published") && !preview.contains("id=\"publish\""),
-        "{preview}"
-    );
+    let form = browser.upload_new_file("prover.csv", OLD_EDITION).await;
+    let draft = hidden_field(&form, "draft");
+    let fields = bicycle_form_with(&[("draft", &draft), ("access_rights", "NON_PUBLIC")]);
 
-    let publish = [("draft", draft.as_str()), ("without_file", "yes")];
-    let refused = browser.post("/share/dataset/publish?lang=en", &publish[..1]).await;
-    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
-    browser.post("/share/dataset/publish?lang=en", &publish).await;
-    let id = super::find_dataset_id(&node, "cyklar").await;
-    assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().files, []);
+    let preview = browser.submit("/share/dataset?lang=en", &fields).await;
+    assert_contains(&preview, "The file cannot be published");
+    assert_lacks(&preview, "id=\"publish\"");
+
+    let publish = "/share/dataset/publish?lang=en";
+    let with_file = browser.post(publish, &[("draft", &draft)]).await;
+    assert_status(&with_file, StatusCode::UNPROCESSABLE_ENTITY);
+
+    browser.post(publish, &[("draft", &draft), ("without_file", "yes")]).await;
+    let bicycles = find_dataset_id(&node, "cyklar").await;
+    assert_eq!(dataset_view(&node, &bicycles).await.files, []);
+}
+
+/// Returns the kind of the newest record that lists a dataset's editions.
+fn kind_of_editions_record(node: &Node, dataset: &EntityId) -> RecordKind {
+    let entity = EntityId::of(&node.own, &Editions::iri(dataset));
+    node.index.reader().newest(&entity).unwrap().unwrap().kind()
 }
 
 #[tokio::test]
-async fn restricting_a_dataset_withdraws_its_editions_and_keeps_the_bytes() {
-    let node = with_file().await;
-    let report = import(&node, "add_only", &turtle("bad", NON_PUBLIC)).await;
-    assert_eq!(report.more.trashed_files, named(&node));
-    let editions = dela_protocol::edition::Editions::iri(&dataset_id(&node, "bad"));
-    let record = node.index.reader().newest(&EntityId::of(&node.own, &editions)).unwrap().unwrap();
-    assert_eq!(record.kind(), dela_protocol::record::RecordKind::Withdrawal, "for older nodes");
-    assert_eq!(download(&node, "").await.status, StatusCode::NOT_FOUND);
-    assert_eq!(node.files_in("files"), 0);
-    assert_eq!(trash(&node).await[0].reason, "restricted");
-    let restore = "/api/v1/trash/prover.csv/restore";
-    assert_eq!(
-        request_as_operator(&node, "POST", restore).await.status,
-        StatusCode::UNPROCESSABLE_ENTITY
-    );
+async fn the_files_of_a_restricted_dataset_wait_in_the_trash_until_it_is_public_again() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
 
-    import(&node, "add_only", &turtle("bad", PUBLIC)).await;
-    assert_eq!(view(&node, "bad").await.files, [], "only a person shares it again");
-    assert_eq!(request_as_operator(&node, "POST", restore).await.status, StatusCode::OK);
-    assert_eq!(download(&node, "").await.text(), SECOND);
+    let report = import_with_options(&node, "add_only", &turtle_with(BEACHES, &[NON_PUBLIC])).await;
+    assert_eq!(report.more.trashed_files, [dataset_and_file(&node, BEACHES, "prover.csv")]);
+    assert_eq!(kind_of_editions_record(&node, &beaches), RecordKind::Withdrawal, "for older nodes");
+    assert_status(&download_file(&node, &beaches, "prover.csv").await, StatusCode::NOT_FOUND);
+    assert_eq!(node.files_in("files"), 0);
+    assert_eq!(trashed_files(&node).await[0].reason, "restricted");
+
+    let while_restricted = restore_from_trash(&node, "prover.csv").await;
+    assert_status(&while_restricted, StatusCode::UNPROCESSABLE_ENTITY);
+
+    import_with_options(&node, "add_only", &turtle_with(BEACHES, &[PUBLIC])).await;
+    assert_eq!(dataset_view(&node, &beaches).await.files, [], "only a person shares it again");
+
+    let once_public = restore_from_trash(&node, "prover.csv").await;
+    assert_status(&once_public, StatusCode::OK);
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
 }
 
 #[tokio::test]
 async fn files_that_an_older_node_signed_for_a_restricted_dataset_are_not_shown() {
-    let node = with_file().await;
-    let files = view(&node, "bad").await.files;
-    let dataset = EntityId::of(&node.other, "https://data.example.org/hemligt");
-    let editions = dela_protocol::edition::Editions { dataset, files };
-    node.world().other_publishes(&turtle("hemligt", NON_PUBLIC));
-    node.world().publish(false, &[editions.statement()]);
-    for path in [format!("/api/v1/datasets/{dataset}"), format!("/dataset/{dataset}")] {
-        let text = get(&node, &path).await.text();
-        assert!(text.contains("hemligt") && !text.contains("Åviken"), "{text}");
+    // Another agency lists the same file, with its preview of rows, for a restricted dataset.
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    let cell_in_file = "Åviken";
+    let files = dataset_view(&node, &beaches).await.files;
+    let restricted = EntityId::of(&node.other, "https://data.example.org/hemligt");
+    let file_list = Editions { dataset: restricted, files }.statement();
+    let file_list_id = file_list.entity(&node.other);
+    node.world().other_publishes(&turtle_with("hemligt", &[NON_PUBLIC]));
+    sign_as_other_agency(&node, &[file_list]);
+
+    for path in [format!("/api/v1/datasets/{restricted}"), format!("/dataset/{restricted}")] {
+        let description = get_page(&node, &path).await;
+        assert_contains(&description, "hemligt");
+        assert_lacks(&description, cell_in_file);
     }
+
     for path in [
-        format!("/dataset/{dataset}/file/prover.csv"),
-        format!("/api/v1/datasets/{dataset}/rows"),
-        format!("/api/v1/datasets/{}/record", editions.statement().entity(&node.other)),
+        format!("/dataset/{restricted}/file/prover.csv"),
+        format!("/api/v1/datasets/{restricted}/rows"),
+        format!("/api/v1/datasets/{file_list_id}/record"),
     ] {
         assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND, "{path}");
     }
+}
+
+/// Returns the Turtle property of a distribution with this access URL.
+fn distribution_at(url: &str) -> String {
+    format!(
+        "<http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#accessURL> <{url}> ]"
+    )
+}
+
+/// Returns the time of every check of links in these tests.
+fn link_check_time() -> Timestamp {
+    Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap()
+}
+
+/// Turns link checking on again, which makes every link due at once.
+fn make_links_due(node: &Node) {
+    node.link_reader.links().turn(true, link_check_time()).unwrap();
+}
+
+/// Imports [`SCHOOLS`], and [`BEACHES`] with these properties, and reads the links that are due.
+async fn import_beaches_and_read_links(node: &Node, properties: &[&str]) {
+    import_catalogue(node, &(turtle_with(BEACHES, properties) + &turtle_of(SCHOOLS))).await;
+    while node.link_reader.step(link_check_time()).await.is_none() {}
 }
 
 #[tokio::test]
 async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/prover.csv", "text/csv", FIRST);
-    let link = format!(
-        "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#accessURL> <{}> ]",
-        site.address("/prover.csv")
-    );
-    send_as_operator(&node, "PUT", "/api/v1/links", "application/json", r#"{"is_on": true}"#).await;
-    let now = Timestamp::parse_rfc3339("2026-01-05T08:00:00Z").unwrap();
-    let files_after = async |more: &str| {
-        import(&node, "", &(turtle("bad", more) + &turtle("skolor", ""))).await;
-        while node.link_reader.step(now).await.is_none() {}
-        view(&node, "bad").await.files.len()
-    };
-    assert_eq!(files_after(&link).await, 1);
-    assert_eq!(files_after("").await, 0, "the clock has not moved");
+    site.serve("/prover.csv", "text/csv", OLD_EDITION);
+    let link = distribution_at(&site.address("/prover.csv"));
+    send_json(&node, "PUT", "/api/v1/links", &json!({ "is_on": true })).await;
+    let beaches = dataset_id(&node, BEACHES);
+    let file_count = async || dataset_view(&node, &beaches).await.files.len();
 
-    // Turning link checking on again makes the link due at once.
-    node.link_reader.links().turn(true, now).unwrap();
-    assert_eq!(files_after(&format!("{link} {NON_PUBLIC}")).await, 0);
+    import_beaches_and_read_links(&node, &[&link]).await;
+    assert_eq!(file_count().await, 1);
+
+    import_beaches_and_read_links(&node, &[]).await;
+    assert_eq!(file_count().await, 0, "the file goes with its link, before the next check is due");
+
+    make_links_due(&node);
+    import_beaches_and_read_links(&node, &[&link, NON_PUBLIC]).await;
+    assert_eq!(file_count().await, 0);
     assert_eq!(site.asked("/prover.csv"), 1, "a restricted dataset's links are not read");
-    node.link_reader.links().turn(true, now).unwrap();
-    assert_eq!(files_after(&link).await, 0, "nobody has said that it is public");
-    node.link_reader.links().turn(true, now).unwrap();
-    assert_eq!(files_after(&format!("{link} {PUBLIC}")).await, 1);
 
-    let report = import(&node, "", &turtle("skolor", "")).await;
-    assert_eq!((report.withdrawn, report.more), (1, ImportFiles::default()));
-    assert_eq!((node.files_in("files"), trash(&node).await.len()), (0, 0));
+    make_links_due(&node);
+    import_beaches_and_read_links(&node, &[&link]).await;
+    assert_eq!(file_count().await, 0, "nobody has said that it is public");
+
+    make_links_due(&node);
+    import_beaches_and_read_links(&node, &[&link, PUBLIC]).await;
+    assert_eq!(file_count().await, 1);
+
+    let without_beaches = import_catalogue(&node, &turtle_of(SCHOOLS)).await;
+    assert_eq!(without_beaches.withdrawn, 1);
+    assert_eq!(without_beaches.more, ImportFiles::default());
+    assert_eq!(node.files_in("files"), 0);
+    assert_eq!(trashed_files(&node).await, []);
+}
+
+/// Submits the form on the page of a dataset's files that offers to delete an earlier edition.
+async fn accept_offer_to_delete_edition(node: &Node, dataset: &EntityId, name: &str) -> String {
+    let browser = Browser::sign_in(node).await;
+    let page = browser.page(&format!("/share/files?lang=en&dataset={dataset}")).await;
+    let fields = [
+        ("dataset", &*dataset.to_string()),
+        ("name", name),
+        ("edition", &hidden_field(&page, "edition")),
+        ("erase", &hidden_field(&page, "erase")),
+    ];
+    browser.submit("/share/files/take-back?lang=en", &fields).await
 }
 
 #[tokio::test]
 async fn replacing_a_file_with_findings_offers_to_delete_the_old_edition() {
-    let node = with_file().await;
-    put(&node, "bad", "name=prover.csv&anyway", PERSONAL).await;
-    let report: Uploaded = put(&node, "bad", "name=prover.csv", FIRST).await.json();
-    assert_eq!(report.more.editions_with_findings, [file_id(PERSONAL)]);
-    assert_eq!(report.more.warnings[0].rule, "earlier-edition-has-findings");
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    put_csv(&node, &beaches, "prover.csv&anyway", IDENTITY_NUMBERS).await;
 
-    let browser = Browser::sign_in(&node).await;
-    let dataset = dataset_id(&node, "bad").to_string();
-    let page = browser.get(&format!("/share/files?lang=en&dataset={dataset}")).await.text();
-    let edition = hidden_field(&page, "edition");
-    let fields = [
-        ("dataset", dataset.as_str()),
-        ("name", "prover.csv"),
-        ("edition", &edition),
-        ("erase", &hidden_field(&page, "erase")),
-    ];
-    let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The edition has been deleted."));
-    let gone = download(&node, &format!("?edition={}", file_id(PERSONAL))).await;
-    assert_eq!(gone.status, StatusCode::GONE);
-    assert!(!stored(&node, PERSONAL).exists());
-    assert_eq!((download(&node, "").await.text(), trash(&node).await), (FIRST.to_owned(), vec![]));
+    let replacement: Uploaded = put_csv(&node, &beaches, "prover.csv", OLD_EDITION).await.json();
+    assert_eq!(replacement.more.editions_with_findings, [file_id(IDENTITY_NUMBERS)]);
+    assert_eq!(replacement.more.warnings[0].rule, "earlier-edition-has-findings");
+
+    let confirmation = accept_offer_to_delete_edition(&node, &beaches, "prover.csv").await;
+    assert_contains(&confirmation, "The edition has been deleted.");
+
+    let deleted = download_edition(&node, &beaches, "prover.csv", file_id(IDENTITY_NUMBERS)).await;
+    assert_status(&deleted, StatusCode::GONE);
+    assert!(!stored_path(&node, IDENTITY_NUMBERS).exists());
+    assert_eq!(trashed_files(&node).await, []);
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), OLD_EDITION);
 }
 
 #[tokio::test]
 async fn taking_back_the_newest_edition_shows_the_one_before() {
-    let node = with_file().await;
-    let dataset = dataset_id(&node, "bad");
-    let edition = file_id(SECOND);
-    let path = format!("/api/v1/datasets/{dataset}/files?name=prover.csv&edition={edition}");
-    assert_eq!(request_as_operator(&node, "DELETE", &path).await.status, StatusCode::NO_CONTENT);
-    let file = view(&node, "bad").await.files.remove(0);
-    assert_eq!(file.editions[0].tables[0].first_rows[0], ["Åviken", "1"]);
-    assert_eq!(request_as_operator(&node, "DELETE", &path).await.status, StatusCode::NOT_FOUND);
+    let older = "Plats;Halt\nÅviken;1\nAlsjön;2\n";
+    let (node, beaches) = beaches_with_file("prover.csv", &[older, NEW_EDITION]).await;
+    let newest = format!("name=prover.csv&edition={}", file_id(NEW_EDITION));
+
+    let removal = try_remove_file(&node, &beaches, &newest).await;
+    assert_status(&removal, StatusCode::NO_CONTENT);
+    let view = dataset_view(&node, &beaches).await;
+    let current = &view.files[0].editions[0];
+    assert_eq!(current.tables[0].first_rows[0], ["Åviken", "1"]);
+
+    let repeated = try_remove_file(&node, &beaches, &newest).await;
+    assert_status(&repeated, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
 async fn a_file_that_cannot_be_checked_is_shared_with_a_warning() {
-    let node = with_file().await;
-    let report: Uploaded = put(&node, "bad", "name=karta.pdf", "%PDF-1.7 \0\u{1}").await.json();
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+
+    let report: Uploaded = put_csv(&node, &beaches, "karta.pdf", "%PDF-1.7 \0\u{1}").await.json();
+
     assert!(report.is_new);
     assert_eq!(report.more.warnings[0].rule, "file-unchecked");
 }
 
 #[tokio::test]
 async fn a_dataset_is_published_again_with_one_button() {
-    let node = with_file().await;
-    put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;
-    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
-    let dataset = trash(&node).await[0].dataset.unwrap().to_string();
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    put_csv(&node, &beaches, "personer.csv&anyway", IDENTITY_NUMBERS).await;
+    withdraw_all_datasets(&node).await;
+    let id = trashed_files(&node).await[0].dataset.unwrap().to_string();
     let browser = Browser::sign_in(&node).await;
-    let page = browser.get("/share/trash?lang=en").await.text();
-    assert!(page.contains("Publish again with all its files") && page.contains(&dataset), "{page}");
 
-    let restore = async |anyway| {
-        let fields = [("id", dataset.as_str()), ("anyway", anyway)];
-        browser.follow(&browser.post("/share/trash/restore?lang=en", &fields).await).await.text()
-    };
-    assert!(restore("").await.contains("may contain personal identity numbers"));
-    assert!(restore("yes").await.contains("published again, with all its files"));
-    assert!(trash(&node).await.is_empty());
+    let trash_page = browser.page("/share/trash?lang=en").await;
+    assert_contains_all(&trash_page, &["Publish again with all its files", &id]);
+
+    let restore = "/share/trash/restore?lang=en";
+    let unconfirmed = browser.submit(restore, &[("id", &id), ("anyway", "")]).await;
+    assert_contains(&unconfirmed, "may contain personal identity numbers");
+
+    let confirmed = browser.submit(restore, &[("id", &id), ("anyway", "yes")]).await;
+    assert_contains(&confirmed, "published again, with all its files");
+    assert_eq!(trashed_files(&node).await, []);
+}
+
+async fn id_in_trash(node: &Node, name: &str) -> String {
+    let trash = trashed_files(node).await;
+    trash.into_iter().find(|file| file.name.as_deref() == Some(name)).unwrap().id
 }
 
 #[tokio::test]
-async fn the_trash_is_managed_on_the_page() {
-    let node = with_file().await;
-    put(&node, "bad", "name=personer.csv&anyway", PERSONAL).await;
-    request_as_operator(&node, "POST", "/api/v1/withdrawals").await;
+async fn the_trash_page_restores_a_harmless_file_and_deletes_one_with_identity_numbers() {
+    let (node, beaches) = beaches_with_file("prover.csv", &[OLD_EDITION, NEW_EDITION]).await;
+    put_csv(&node, &beaches, "personer.csv&anyway", IDENTITY_NUMBERS).await;
+    withdraw_all_datasets(&node).await;
+    let harmless = id_in_trash(&node, "prover.csv").await;
+    let personal = id_in_trash(&node, "personer.csv").await;
     let browser = Browser::sign_in(&node).await;
-    let page = browser.get("/share/trash?lang=en").await.text();
-    assert!(page.contains("prover.csv") && page.contains("Its dataset was withdrawn"), "{page}");
-    assert_eq!(browser.get("/share/trash/file?id=prover.csv").await.text(), SECOND);
 
-    let files = trash(&node).await;
-    let id_of = |name| &*files.iter().find(|it| it.name.as_deref() == Some(name)).unwrap().id;
-    let restore = async |name| {
-        let sent = browser.post("/share/trash/restore?lang=en", &[("id", id_of(name))]).await;
-        browser.follow(&sent).await.text()
-    };
-    assert!(restore("personer.csv").await.contains("may contain personal identity numbers"));
-    assert!(restore("prover.csv").await.contains("The file is published again."));
-    assert_eq!(download(&node, "").await.text(), SECOND);
-    let sent = browser.post("/share/trash/delete?lang=en", &[("id", id_of("personer.csv"))]).await;
-    assert!(browser.follow(&sent).await.text().contains("The trash is empty."));
+    let trash_page = browser.page("/share/trash?lang=en").await;
+    assert_contains_all(&trash_page, &["prover.csv", "Its dataset was withdrawn"]);
+    assert_eq!(browser.page("/share/trash/file?id=prover.csv").await, NEW_EDITION);
+
+    let refused = browser.submit("/share/trash/restore?lang=en", &[("id", &personal)]).await;
+    assert_contains(&refused, "may contain personal identity numbers");
+
+    let restored = browser.submit("/share/trash/restore?lang=en", &[("id", &harmless)]).await;
+    assert_contains(&restored, "The file is published again.");
+    assert_eq!(download_file(&node, &beaches, "prover.csv").await.text(), NEW_EDITION);
+
+    let deleted = browser.submit("/share/trash/delete?lang=en", &[("id", &personal)]).await;
+    assert_contains(&deleted, "The trash is empty.");
 }

@@ -5,18 +5,27 @@ use axum::http::{Request, StatusCode};
 use dela_protocol::api::Problem;
 
 use super::fixture::{Node, node_with_catalogues, node_without_search};
+use super::requests::{
+    assert_contains, assert_contains_all, assert_lacks, assert_status, download_file, put_csv,
+    request_as_operator,
+};
 use super::share::Browser;
-use super::{Answer, find_dataset_id, get, send, send_as_operator};
+use super::{Answer, find_dataset_id, get, send};
 
 const BROWSER: &str = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-async fn visit(node: &Node, method: &str, address: &str, body: String) -> Answer {
+async fn send_as_browser(node: &Node, method: &str, address: &str, body: String) -> Answer {
     let request = Request::builder().method(method).uri(address).header("accept", BROWSER);
     send(&node.router, request.body(Body::from(body)).unwrap()).await
 }
 
+async fn open_in_browser(node: &Node, address: &str) -> Answer {
+    send_as_browser(node, "GET", address, String::new()).await
+}
+
 /// Checks what every error page must have, and returns the text that is not folded away.
-fn visible_text(answer: &Answer, status: u16) -> String {
+#[track_caller]
+fn expect_error_page(answer: &Answer, status: u16) -> String {
     let page = answer.text();
     assert_eq!(answer.status, status, "{page}");
     assert_eq!(answer.header("content-type"), "text/html; charset=utf-8", "{page}");
@@ -32,12 +41,9 @@ fn visible_text(answer: &Answer, status: u16) -> String {
     text
 }
 
-#[tokio::test]
-async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
-    let node = node_with_catalogues();
-    let dataset = format!("/dataset/{}", find_dataset_id(&node, "realtid").await);
-    let table = format!("{dataset}/table?");
-    let file = format!("{dataset}/file/saknas.csv?");
+async fn assert_each_error_is_explained_in_both_languages(node: &Node, dataset: &str) {
+    let table = format!("/dataset/{dataset}/table?");
+    let file = format!("/dataset/{dataset}/file/saknas.csv?");
     let bad_table = format!("{table}_table=x&");
     let cases = [
         ("GET", "/finns-inte?", 404, "Sidan finns inte", "Page not found"),
@@ -55,67 +61,87 @@ async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
         ("GET", "/share/undo?", 405, "Till Att göra", "Go to To do"),
         ("GET", "http://other.example/?", 421, "inte inställd", "not set up"),
     ];
+
     for (method, address, status, swedish, english) in cases {
         for (language, expected) in [("sv", swedish), ("en", english)] {
             let address = format!("{address}lang={language}");
-            let answer = visit(&node, method, &address, String::new()).await;
-            let text = visible_text(&answer, status);
-            assert!(text.contains(expected), "{address}: {text}");
-            assert!(answer.text().contains(&format!("<html lang=\"{language}\">")));
+            let answer = send_as_browser(node, method, &address, String::new()).await;
+
+            assert_contains(&expect_error_page(&answer, status), expected);
+            assert_contains(&answer.text(), &format!("<html lang=\"{language}\">"));
             // 421 is the response to a host name that is not the node's.
             assert_eq!(answer.text().contains("Sjöviks kommun"), status != 421, "{address}");
             assert_eq!(answer.header("allow").is_empty(), status != 405, "{address}");
         }
     }
+}
 
-    let long = visit(&node, "POST", "/ask", "a".repeat(600 * 1024)).await;
-    assert!(visible_text(&long, 413).contains("Gränsen är 512 kB."));
-    let sorted = get(&node, "/search?q=luft&sort=best").await.text();
-    assert!(sorted.contains("href=\"/search?q=luft&amp;lang=sv\">Visa sidan utan"), "{sorted}");
-    assert!(sorted.contains("<p lang=\"en\">Unknown value in sort=best.</p>"), "{sorted}");
+#[tokio::test]
+async fn a_browser_gets_error_pages_and_a_program_gets_problem_documents() {
+    let node = node_with_catalogues();
+    let dataset = find_dataset_id(&node, "realtid").await;
 
-    // Programs still get problem documents, and so does a browser that calls the API.
-    assert_eq!(get(&node, &file).await.json::<Problem>().status, 404);
+    assert_each_error_is_explained_in_both_languages(&node, &dataset).await;
+
+    // The pages, which are Swedish by default, name the limit or the option at fault.
+    let too_large = send_as_browser(&node, "POST", "/ask", "a".repeat(600 * 1024)).await;
+    assert_contains(&expect_error_page(&too_large, 413), "Gränsen är 512 kB.");
+    let bad_sort = get(&node, "/search?q=luft&sort=best").await.text();
+    assert_contains(&bad_sort, "href=\"/search?q=luft&amp;lang=sv\">Visa sidan utan");
+    assert_contains(&bad_sort, "<p lang=\"en\">Unknown value in sort=best.</p>");
+
+    let missing_file = download_file(&node, &dataset, "saknas.csv").await;
+    assert_eq!(missing_file.json::<Problem>().status, 404);
+
+    // The API gives a browser the same response as a program.
     let api = "/api/v1/datasets?sort=best";
-    assert_eq!(visit(&node, "GET", api, String::new()).await.body, get(&node, api).await.body);
+    assert_eq!(open_in_browser(&node, api).await.body, get(&node, api).await.body);
 }
 
 #[tokio::test]
 async fn a_node_that_is_not_ready_says_why_and_offers_a_retry() {
-    // None of the three datasets is indexed yet.
-    let node = node_without_search(3);
+    let unindexed_datasets = 3;
+    let node = node_without_search(unindexed_datasets);
+
     let answer = get(&node, "/search?q=luft").await;
-    let text = visible_text(&answer, 503);
-    assert!(text.contains("Sökningen byggs upp") && text.contains("Försök igen"), "{text}");
+
+    let text = expect_error_page(&answer, 503);
+    assert_contains_all(&text, &["Sökningen byggs upp", "Försök igen"]);
     assert_eq!(answer.header("retry-after"), "5");
+}
+
+async fn withdraw_with_reason(node: &Node, dataset: &str, reason: &str) {
+    let path = format!("/api/v1/datasets/{dataset}?reason={reason}");
+    assert_status(&request_as_operator(node, "DELETE", &path).await, StatusCode::OK);
 }
 
 #[tokio::test]
 async fn a_withdrawn_dataset_names_its_agency_and_date_and_only_to_staff_its_title() {
+    // The fixture's agency is Sjöviks kommun, which signs everything on 1 January 2026.
     let node = node_with_catalogues();
-    let id = find_dataset_id(&node, "realtid").await;
-    let without_files = find_dataset_id(&node, "badplatser").await;
-    let upload = format!("/api/v1/datasets/{id}/files?name=halt.csv");
-    send_as_operator(&node, "POST", &upload, "text/csv", "Plats;Halt\nTorget;4\nHamnen;7\n").await;
-    for id in [&id, &without_files] {
-        let path = format!("/api/v1/datasets/{id}?reason=Ersatt");
-        assert_eq!(send_as_operator(&node, "DELETE", &path, "", "").await.status, StatusCode::OK);
-    }
-    for page in ["", "/table", "/file/halt.csv"] {
-        let answer = visit(&node, "GET", &format!("/dataset/{id}{page}"), String::new()).await;
-        let text = visible_text(&answer, 410);
-        // The fixture signs everything on this date.
-        let expected = "Sjöviks kommun avpublicerade datamängden den 1 januari 2026.";
-        assert!(text.contains(expected) && text.contains("Orsak: Ersatt"), "{text}");
-        let page = answer.text();
-        assert!(!page.contains("Luftkvalitet"), "{page}");
-        assert!(page.contains(&format!("href=\"/agency/{}?lang=sv\"", node.own)), "{page}");
+    let air_quality = find_dataset_id(&node, "realtid").await;
+    let beaches = find_dataset_id(&node, "badplatser").await;
+    put_csv(&node, &air_quality, "halt.csv", "Plats;Halt\nTorget;4\nHamnen;7\n").await;
+    withdraw_with_reason(&node, &air_quality, "Ersatt").await;
+    withdraw_with_reason(&node, &beaches, "Ersatt").await;
+
+    for subpage in ["", "/table", "/file/halt.csv"] {
+        let public = open_in_browser(&node, &format!("/dataset/{air_quality}{subpage}")).await;
+        let text = expect_error_page(&public, 410);
+        assert_contains(&text, "Sjöviks kommun avpublicerade datamängden den 1 januari 2026.");
+        assert_contains(&text, "Orsak: Ersatt");
+        assert_contains(&public.text(), &format!("href=\"/agency/{}?lang=sv\"", node.own));
+        assert_lacks(&public.text(), "Luftkvalitet");
     }
 
-    let for_staff = Browser::sign_in(&node).await.get(&format!("/dataset/{id}")).await;
-    assert!(visible_text(&for_staff, 410).contains("avpublicerade Luftkvalitet i realtid den"));
-    assert!(for_staff.text().contains("name=\"q\" value=\"Luftkvalitet i realtid\""));
+    let staff = Browser::sign_in(&node).await;
+    let for_staff = staff.get(&format!("/dataset/{air_quality}")).await;
+    let text = expect_error_page(&for_staff, 410);
+    assert_contains(&text, "avpublicerade Luftkvalitet i realtid den");
+    assert_contains(&for_staff.text(), "name=\"q\" value=\"Luftkvalitet i realtid\"");
     assert_eq!(for_staff.header("cache-control"), "no-store");
-    let text = visible_text(&get(&node, &format!("/dataset/{without_files}?lang=en")).await, 410);
-    assert!(text.contains("Sjöviks kommun withdrew this dataset on 1 January 2026."), "{text}");
+
+    let without_files = get(&node, &format!("/dataset/{beaches}?lang=en")).await;
+    let text = expect_error_page(&without_files, 410);
+    assert_contains(&text, "Sjöviks kommun withdrew this dataset on 1 January 2026.");
 }

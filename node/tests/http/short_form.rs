@@ -2,9 +2,10 @@
 
 use dela_node::site::Site;
 
-use super::fixture::{empty_node, node_with_branding};
+use super::find_dataset_id;
+use super::fixture::{Node, empty_node, node_with_branding};
+use super::requests::{assert_contains, assert_contains_all, assert_lacks, get_page};
 use super::share::{Browser, hidden_field, unmodified_fields};
-use super::{Answer, find_dataset_id, get};
 
 const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
 
@@ -44,7 +45,11 @@ fn visible_fields(page: &str) -> Vec<String> {
 }
 
 /// Submits the form of a page as a browser would, with some fields changed.
-pub(super) async fn submit(browser: &Browser<'_>, page: &str, changes: &[(&str, &str)]) -> String {
+pub(super) async fn submit_dataset_form(
+    browser: &Browser<'_>,
+    page: &str,
+    changes: &[(&str, &str)],
+) -> String {
     let all = unmodified_fields(page);
     let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let kept = all.filter(|(name, _)| changes.iter().all(|(changed, _)| changed != name));
@@ -52,83 +57,102 @@ pub(super) async fn submit(browser: &Browser<'_>, page: &str, changes: &[(&str, 
     browser.follow(&browser.post_bare("/share/dataset?lang=sv", &fields, &[]).await).await.text()
 }
 
-async fn publish(browser: &Browser<'_>, preview: &str) -> Answer {
+async fn assert_published_with_confirmed_table_and_chart(node: &Node, id: &str) {
+    let page = get_page(node, &format!("/dataset/{id}?lang=en")).await;
+    assert_contains_all(&page, &["has confirmed", "<figure class=\"chart\""]);
+}
+
+async fn assert_link_can_open_a_folded_field(browser: &Browser<'_>, preview: &str, field: &str) {
     let draft = hidden_field(preview, "draft");
-    browser.post("/share/dataset/publish?lang=sv", &[("draft", &draft)]).await
+    let form = browser.page(&format!("/share/dataset?draft={draft}&open={field}")).await;
+    assert!(visible_fields(&form).contains(&field.to_owned()));
+}
+
+/// Adds the publisher's type and number to a dataset that was published without them.
+async fn assert_publisher_can_be_completed_later(node: &Node, browser: &Browser<'_>, id: &str) {
+    let advice = browser.page(&format!("/share/files?dataset={id}&lang=sv")).await;
+    assert_contains_all(
+        &advice,
+        &["Utgivaren saknar typ", "open=publisher_number#publisher_number"],
+    );
+
+    let form = browser.page(&format!("/share/dataset?of={id}&lang=sv")).await;
+    assert_contains(&unfolded(&form), "besök.csv");
+    let typed = [("publisher_number", "999999-9999"), ("publisher_type", "LocalAuthority")];
+    let preview = submit_dataset_form(browser, &form, &typed).await;
+    assert_lacks(&preview, "#publisher_");
+    browser.publish_preview(&preview).await;
+
+    let turtle = get_page(node, &format!("/dataset/{id}.ttl")).await;
+    assert_contains_all(&turtle, &["organisation/SE9999999999", "LocalAuthority"]);
+    assert_contains_all(&turtle, &["\"bad\"@sv", "mailto:data@sjovik"]);
+    let next_form = browser.page("/share/dataset?lang=sv").await;
+    assert_contains(&unfolded(&next_form), "Sjöviks kommun, Kommun, 9999999999");
+}
+
+async fn assert_withdrawal_page_names_the_file(browser: &Browser<'_>, id: &str, name: &str) {
+    let page = browser.page(&format!("/share/withdraw?id={id}&lang=sv")).await;
+    assert_contains_all(&page, &["flyttas till papperskorgen", &format!("<li>{name}</li>")]);
 }
 
 #[tokio::test]
 async fn a_file_needs_three_fields_and_the_publisher_can_be_completed_later() {
-    let mut site = Site::default();
-    site.email = Some("data@sjovik.example".to_owned());
-    let node = node_with_branding(site);
+    let mut branding = Site::default();
+    branding.email = Some("data@sjovik.example".to_owned());
+    let node = node_with_branding(branding);
     let browser = Browser::sign_in(&node).await;
-    let form = browser.follow(&browser.begin_with_file("", "besök.csv", VISITS).await).await.text();
+
     // The style sheet shows `licence_other` only when another licence is chosen.
-    assert_eq!(visible_fields(&form), ["title_sv", "description_sv", "licence", "licence_other"]);
-    for text in ["Alla kan ladda ner filen", "data@sjovik.example", "Sjöviks kommun"] {
-        assert!(unfolded(&form).contains(text), "{text}: {form}");
-    }
+    let short_fields = ["title_sv", "description_sv", "licence", "licence_other"];
+    let form = browser.upload_new_file("besök.csv", VISITS).await;
+    assert_eq!(visible_fields(&form), short_fields);
+    let defaults = ["Alla kan ladda ner filen", "data@sjovik.example", "Sjöviks kommun"];
+    assert_contains_all(&unfolded(&form), &defaults);
 
-    // A fault opens its section and no other, and folded values survive.
+    // The invalid number unfolds the publisher's section, and no other.
     let typed = [("licence", "CC-BY-4.0"), ("keywords_sv", "bad"), ("publisher_number", "12")];
-    let form = submit(&browser, &form, &typed).await;
-    assert_eq!(
-        visible_fields(&form)[4..],
-        ["publisher_name", "publisher_type", "publisher_number"]
-    );
-    let preview = submit(&browser, &form, &[("publisher_number", "")]).await;
-    let shown = unfolded(&preview);
-    assert!(shown.contains("value=\"CC-BY-4.0\" checked"), "{preview}");
-    let draft = hidden_field(&preview, "draft");
-    let linked = browser.get(&format!("/share/dataset?draft={draft}&open=period_start")).await;
-    assert!(visible_fields(&linked.text()).contains(&"period_start".to_owned()));
-    assert!(publish(&browser, &preview).await.header("location").contains("done=published"));
+    let with_error = submit_dataset_form(&browser, &form, &typed).await;
+    let further_fields = &visible_fields(&with_error)[short_fields.len()..];
+    assert_eq!(further_fields, ["publisher_name", "publisher_type", "publisher_number"]);
+
+    let preview = submit_dataset_form(&browser, &with_error, &[("publisher_number", "")]).await;
+    assert_contains(&unfolded(&preview), "value=\"CC-BY-4.0\" checked");
+    assert_link_can_open_a_folded_field(&browser, &preview, "period_start").await;
+
+    let published = browser.publish_preview(&preview).await;
+    assert_contains(published.header("location"), "done=published");
     let id = find_dataset_id(&node, "besök").await;
-    let page = get(&node, &format!("/dataset/{id}?lang=en")).await.text();
-    assert!(page.contains("has confirmed") && page.contains("<figure class=\"chart\""), "{page}");
-
-    let page = browser.get(&format!("/share/files?dataset={id}&lang=sv")).await.text();
-    assert!(page.contains("Utgivaren saknar typ"), "{page}");
-    assert!(page.contains("open=publisher_number#publisher_number"), "{page}");
-
-    // The number and the type that were skipped are still there when the dataset is edited.
-    let form = browser.get(&format!("/share/dataset?of={id}&lang=sv")).await.text();
-    assert!(unfolded(&form).contains("besök.csv"), "{form}");
-    let typed = [("publisher_number", "999999-9999"), ("publisher_type", "LocalAuthority")];
-    let preview = submit(&browser, &form, &typed).await;
-    assert!(!preview.contains("#publisher_"), "{preview}");
-    publish(&browser, &preview).await;
-    let turtle = get(&node, &format!("/dataset/{id}.ttl")).await.text();
-    for text in ["organisation/SE9999999999", "LocalAuthority", "\"bad\"@sv", "mailto:data@sjovik"]
-    {
-        assert!(turtle.contains(text), "{text}: {turtle}");
-    }
-    let next = browser.get("/share/dataset?lang=sv").await.text();
-    assert!(unfolded(&next).contains("Sjöviks kommun, Kommun, 9999999999"), "{next}");
-    let page = browser.get(&format!("/share/withdraw?id={id}&lang=sv")).await.text();
-    assert!(page.contains("flyttas till papperskorgen") && page.contains("<li>besök.csv</li>"));
+    assert_published_with_confirmed_table_and_chart(&node, &id).await;
+    assert_publisher_can_be_completed_later(&node, &browser, &id).await;
+    assert_withdrawal_page_names_the_file(&browser, &id, "besök.csv").await;
 }
 
 #[tokio::test]
-async fn privacy_findings_the_access_rule_and_missing_answers_are_never_folded() {
+async fn warnings_and_missing_answers_are_never_folded() {
+    // The node's agency has no name, and the file has a personal identity number.
     let node = empty_node();
     let browser = Browser::sign_in(&node).await;
     let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
-    let form = browser.follow(&browser.begin_with_file("", "elever.csv", file).await).await.text();
-    assert!(unfolded(&form).contains("har personnummer"), "{form}");
+    let identity_number_warning = "har personnummer";
+
+    let form = browser.upload_new_file("elever.csv", file).await;
+    assert_contains(&unfolded(&form), identity_number_warning);
     assert!(visible_fields(&form).contains(&"licence".to_owned()));
-    // An agency without a name is prompted for one.
     assert!(visible_fields(&form).contains(&"publisher_name".to_owned()));
-    let form = submit(&browser, &form, &[("access_rights", "NON_PUBLIC")]).await;
-    assert!(unfolded(&form).contains("Skriv organisationens namn"), "{form}");
-    let form = submit(&browser, &form, &[("publisher_name", "Ekby")]).await;
-    for text in ["En publicerad fil är öppen för alla", "\"access_rights\""] {
-        assert!(unfolded(&form).contains(text), "{text}: {form}");
-    }
+
+    let unnamed = submit_dataset_form(&browser, &form, &[("access_rights", "NON_PUBLIC")]).await;
+    let name_prompt = "Skriv organisationens namn";
+    assert_contains(&unfolded(&unnamed), name_prompt);
+
+    let restricted = submit_dataset_form(&browser, &unnamed, &[("publisher_name", "Ekby")]).await;
+    let files_are_public_warning = "En publicerad fil är öppen för alla";
+    assert_contains_all(&unfolded(&restricted), &[files_are_public_warning, "\"access_rights\""]);
+
     let typed = [("publisher_name", "Ekby"), ("access_rights", "PUBLIC"), ("licence", "")];
-    let preview = unfolded(&submit(&browser, &form, &typed).await);
-    for text in ["Du har inte valt någon licens", "har personnummer", "name=\"anyway\""] {
-        assert!(preview.contains(text), "{text}: {preview}");
-    }
+    let preview = unfolded(&submit_dataset_form(&browser, &restricted, &typed).await);
+    let no_licence_warning = "Du har inte valt någon licens";
+    assert_contains_all(
+        &preview,
+        &[no_licence_warning, identity_number_warning, "name=\"anyway\""],
+    );
 }

@@ -65,6 +65,23 @@ impl Site {
         self.set(path, Answer { bytes: bytes.into(), etag: None, stalls });
     }
 
+    /// Responds with a head that announces a body, which never comes.
+    pub(crate) fn stall_before_body(&self, path: &str) {
+        self.raw(path, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
+    }
+
+    /// Serves these raw bytes, and then closes the connection.
+    pub(crate) fn send_and_close(&self, path: &str, bytes: impl Into<Vec<u8>>) {
+        self.raw(path, bytes, false);
+    }
+
+    /// Waits until a path has been requested this many times in all.
+    pub(crate) async fn wait_for_requests(&self, path: &str, count: usize) {
+        while self.asked(path) < count {
+            tokio::task::yield_now().await;
+        }
+    }
+
     fn set(&self, path: &str, answer: Answer) {
         self.state.lock().unwrap().answers.insert(path.to_owned(), answer);
     }

@@ -1,24 +1,30 @@
 //! Harvesting of sources, from the URL to the published records: successive versions of catalogues,
 //! every kind of server failure, and several sources at once.
 
+use axum::http::StatusCode;
 use dela_protocol::api::{
-    ImportReport, Outcome, Problem, SearchPage, Source, SourceList, SourceReport, SourceState,
-    Status, Suspicion,
+    ImportReport, Outcome, Problem, Source, SourceList, SourceReport, SourceState, Status,
+    Suspicion,
 };
+use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node, impatient_node, node_with_catalogues};
+use super::requests::{
+    assert_contains, assert_contains_all, assert_lacks, assert_status, count_datasets, get_page,
+    post_turtle, request_as_operator, rules_of, send_json, url_encode,
+};
 use super::share::Browser;
 use super::site::Site;
-use super::{find_dataset_id, get, send_as_operator};
+use super::{Answer, find_dataset_id, get};
 
 #[path = "../../catalogue/tests/corpus.rs"]
 pub(super) mod corpus;
 
-const JSON: &str = "application/json";
 const TURTLE: &str = "text/turtle";
+const SERVER_ERROR: &str = "HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n";
 
-/// Makes a catalogue of numbered datasets.
-fn catalogue(numbers: impl IntoIterator<Item = u32>) -> String {
+/// Makes a catalogue of datasets that have nothing but a title, "Räkning 1" and so on.
+fn numbered_datasets(numbers: impl IntoIterator<Item = u32>) -> String {
     let each = |n| {
         format!(
             "<https://data.example.org/{n}> a <http://www.w3.org/ns/dcat#Dataset> ; \
@@ -29,220 +35,265 @@ fn catalogue(numbers: impl IntoIterator<Item = u32>) -> String {
 }
 
 /// Adds a source without a grace period, and returns its id.
-async fn add(node: &Node, address: &str) -> String {
-    let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0}}");
-    let answer = send_as_operator(node, "POST", "/api/v1/sources", JSON, &body).await;
-    assert_eq!(answer.status, 201, "{}", answer.text());
+async fn add_source(node: &Node, address: &str) -> String {
+    let new = json!({ "address": address, "grace_hours": 0 });
+    let answer = send_json(node, "POST", "/api/v1/sources", &new).await;
+    assert_status(&answer, StatusCode::CREATED);
     answer.json::<Source>().id
 }
 
+/// Starts a site that serves a catalogue at `/dcat`, and adds it as a source, whose id it returns.
+async fn add_source_serving(node: &Node, catalogue: &str) -> (Site, String) {
+    let site = Site::start();
+    site.serve("/dcat", TURTLE, catalogue);
+    let id = add_source(node, &site.address("/dcat")).await;
+    (site, id)
+}
+
 /// Posts an action on a source, such as `run` or `accept`.
-async fn post(node: &Node, id: &str, what: &str) -> SourceReport {
-    let path = format!("/api/v1/sources/{id}/{what}");
-    let answer = send_as_operator(node, "POST", &path, JSON, "").await;
-    assert_eq!(answer.status, 200, "{}", answer.text());
+async fn post_source_action(node: &Node, id: &str, action: &str) -> Answer {
+    request_as_operator(node, "POST", &format!("/api/v1/sources/{id}/{action}")).await
+}
+
+async fn report_of_action(node: &Node, id: &str, action: &str) -> SourceReport {
+    let answer = post_source_action(node, id, action).await;
+    assert_status(&answer, StatusCode::OK);
     answer.json()
 }
 
-async fn run(node: &Node, id: &str) -> SourceReport {
-    post(node, id, "run").await
+async fn harvest(node: &Node, id: &str) -> SourceReport {
+    report_of_action(node, id, "run").await
 }
 
-/// Returns the numbers of records that a run created, changed, withdrew and left unchanged.
-fn counts(report: &SourceReport) -> (u64, u64, u64, u64) {
+/// Confirms the changes that a source holds back, which harvests it again.
+async fn confirm_changes(node: &Node, id: &str) -> SourceReport {
+    report_of_action(node, id, "accept").await
+}
+
+async fn change_source(node: &Node, id: &str, settings: Value) -> Source {
+    let answer = send_json(node, "PATCH", &format!("/api/v1/sources/{id}"), &settings).await;
+    assert_status(&answer, StatusCode::OK);
+    answer.json()
+}
+
+async fn remove_source(node: &Node, id: &str) {
+    let answer = request_as_operator(node, "DELETE", &format!("/api/v1/sources/{id}")).await;
+    assert_status(&answer, StatusCode::OK);
+}
+
+/// Returns the sources as they are stored on disk.
+fn stored_sources(node: &Node) -> Vec<Source> {
+    node.sources_again().list()
+}
+
+fn publication_count(node: &Node) -> u64 {
+    node.world().commands
+}
+
+/// Describes the numbers of records that a run created, changed, withdrew and left unchanged.
+/// It omits those that are zero.
+fn counts(report: &SourceReport) -> String {
     let run = &report.run;
-    (run.created, run.changed, run.withdrawn, run.unchanged)
-}
-
-async fn datasets(node: &Node) -> u64 {
-    get(node, "/api/v1/datasets").await.json::<SearchPage>().total
+    let all = [
+        (run.created, "created"),
+        (run.changed, "changed"),
+        (run.withdrawn, "withdrawn"),
+        (run.unchanged, "unchanged"),
+    ];
+    let nonzero = all.iter().filter(|(count, _)| *count > 0);
+    let parts: Vec<_> = nonzero.map(|(count, label)| format!("{count} {label}")).collect();
+    if parts.is_empty() { "nothing".to_owned() } else { parts.join(", ") }
 }
 
 #[tokio::test]
 async fn a_source_keeps_the_catalogue_in_step() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..10));
-    let id = add(&node, &site.address("/dcat")).await;
-    let report = run(&node, &id).await;
-    assert_eq!(counts(&report), (10, 0, 0, 0));
-    assert_eq!((report.source.state, report.source.records), (SourceState::InStep, 10));
-    assert_eq!(datasets(&node).await, 10);
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..10)).await;
+
+    let first = harvest(&node, &source).await;
+    assert_eq!(counts(&first), "10 created");
+    assert_eq!(first.source.state, SourceState::InStep);
+    assert_eq!(first.source.records, 10);
+    assert_eq!(count_datasets(&node).await, 10);
 
     // Dataset 0 disappears, 10 and 11 are new, and 5 gets another title.
-    site.serve("/dcat", TURTLE, catalogue(1..12).replace("Räkning 5", "Mätning 5"));
-    let dry: SourceReport = post(&node, &id, "run?dry_run=true").await;
-    assert_eq!(counts(&dry), (2, 1, 1, 8));
-    assert_eq!(datasets(&node).await, 10, "a dry run changes nothing");
-    assert_eq!(counts(&run(&node, &id).await), (2, 1, 1, 8));
-    assert_eq!(datasets(&node).await, 11);
-    assert_eq!(find_dataset_id(&node, "Mätning").await.len(), 32);
+    site.serve("/dcat", TURTLE, numbered_datasets(1..12).replace("Räkning 5", "Mätning 5"));
+    let dry_run = report_of_action(&node, &source, "run?dry_run=true").await;
+    assert_eq!(counts(&dry_run), "2 created, 1 changed, 1 withdrawn, 8 unchanged");
+    assert_eq!(count_datasets(&node).await, 10);
 
-    let report = run(&node, &id).await;
-    assert_eq!(counts(&report), (0, 0, 0, 11));
-    assert_eq!(report.source.runs.len(), 3);
-    assert_eq!(node.sources_again().list(), [report.source], "what is told is written down");
+    let second = harvest(&node, &source).await;
+    assert_eq!(counts(&second), counts(&dry_run));
+    assert_eq!(count_datasets(&node).await, 11);
+    assert_eq!(find_dataset_id(&node, "Mätning").await.len(), 32, "the new title finds an id");
+
+    let third = harvest(&node, &source).await;
+    assert_eq!(counts(&third), "11 unchanged");
+    assert_eq!(third.source.runs.len(), 3);
+    assert_eq!(stored_sources(&node), [third.source]);
+}
+
+async fn assert_status_and_metrics_report_missing_datasets(node: &Node, id: &str, missing: u32) {
+    let status: Status = get(node, "/api/v1/status").await.json();
+    assert_eq!(status.sources.total, 1);
+    assert_eq!(status.sources.suspicious, 1);
+
+    let metrics = get_page(node, "/metrics").await;
+    assert_contains(&metrics, &format!("dela_source_missing{{source=\"{id}\"}} {missing}"));
+    // An alert rule uses this metric.
+    assert_contains(&metrics, &format!("dela_source_age_seconds{{source=\"{id}\"}}"));
+}
+
+fn start_scheduler(node: &Node) {
+    node.keeper.start();
 }
 
 #[tokio::test]
 async fn a_halved_catalogue_withdraws_nothing_until_that_is_confirmed() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..100));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..100)).await;
+    harvest(&node, &source).await;
 
     // The first 50 datasets disappear, and 5 are new.
-    site.serve("/dcat", TURTLE, catalogue(50..105));
+    site.serve("/dcat", TURTLE, numbered_datasets(50..105));
     for _ in 0..5 {
-        let report = run(&node, &id).await;
+        let report = harvest(&node, &source).await;
         assert_eq!(report.run.withdrawn, 0);
         assert_eq!(report.source.state, SourceState::Suspicious);
         let waiting = report.source.waiting.unwrap();
-        assert_eq!((waiting.datasets, waiting.suspicion), (50, Some(Suspicion::Shrunk)));
+        assert_eq!(waiting.datasets, 50);
+        assert_eq!(waiting.suspicion, Some(Suspicion::Shrunk));
     }
-    assert_eq!(datasets(&node).await, 105, "what is new went through");
-    // The same holds with the scheduler running, which must not withdraw them any sooner.
-    node.keeper.start();
-    let status: Status = get(&node, "/api/v1/status").await.json();
-    assert_eq!((status.sources.total, status.sources.suspicious), (1, 1));
-    let metrics = get(&node, "/metrics").await.text();
-    assert!(metrics.contains(&format!("dela_source_missing{{source=\"{id}\"}} 50")), "{metrics}");
-    // An alert rule uses this metric.
-    assert!(metrics.contains(&format!("dela_source_age_seconds{{source=\"{id}\"}}")));
+    assert_eq!(count_datasets(&node).await, 105);
 
-    let report = post(&node, &id, "accept").await;
-    assert_eq!(counts(&report), (0, 0, 50, 55));
-    assert_eq!((report.source.state, report.source.waiting), (SourceState::InStep, None));
-    assert_eq!(datasets(&node).await, 55);
-    let again =
-        send_as_operator(&node, "POST", &format!("/api/v1/sources/{id}/accept"), JSON, "").await;
-    assert_eq!(again.status, 422, "there is nothing to agree to");
+    // The scheduler must not withdraw them either.
+    start_scheduler(&node);
+    assert_status_and_metrics_report_missing_datasets(&node, &source, 50).await;
+
+    let confirmed = confirm_changes(&node, &source).await;
+    assert_eq!(counts(&confirmed), "50 withdrawn, 55 unchanged");
+    assert_eq!(confirmed.source.state, SourceState::InStep);
+    assert_eq!(confirmed.source.waiting, None);
+    assert_eq!(count_datasets(&node).await, 55);
+
+    let second_confirmation = post_source_action(&node, &source, "accept").await;
+    assert_status(&second_confirmation, StatusCode::UNPROCESSABLE_ENTITY);
 }
 
 #[tokio::test]
 async fn a_confirmation_stays_valid_until_the_source_responds() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..40));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    site.serve("/dcat", TURTLE, catalogue(0..10));
-    run(&node, &id).await;
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..40)).await;
+    harvest(&node, &source).await;
+    site.serve("/dcat", TURTLE, numbered_datasets(0..10));
+    harvest(&node, &source).await;
 
-    // The confirmation comes while the server closes its connections without a response.
-    site.raw("/dcat", Vec::new(), false);
-    assert_eq!(post(&node, &id, "accept").await.run.outcome, Outcome::Failed);
-    assert_eq!(datasets(&node).await, 40);
-    // The datasets that have returned are not withdrawn.
-    site.serve("/dcat", TURTLE, catalogue(0..15));
-    let report = run(&node, &id).await;
-    assert_eq!((report.run.withdrawn, report.source.state), (25, SourceState::InStep));
-    assert_eq!(datasets(&node).await, 15);
+    // The loss of 30 datasets is confirmed while the server does not respond.
+    site.send_and_close("/dcat", "");
+    let failed = confirm_changes(&node, &source).await;
+    assert_eq!(failed.run.outcome, Outcome::Failed);
+    assert_eq!(count_datasets(&node).await, 40);
+
+    // Five of them return, and the next harvest withdraws the others.
+    site.serve("/dcat", TURTLE, numbered_datasets(0..15));
+    let report = harvest(&node, &source).await;
+    assert_eq!(report.run.withdrawn, 25);
+    assert_eq!(report.source.state, SourceState::InStep);
+    assert_eq!(count_datasets(&node).await, 15);
 }
 
 #[tokio::test]
-async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
+async fn no_source_is_fetched_while_the_node_recovers_its_own_catalogue() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..3));
     node.world().recover();
-    let id = add(&node, &site.address("/dcat")).await;
-    node.keeper.start();
-    let report = run(&node, &id).await;
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..3)).await;
+    start_scheduler(&node);
+
+    let report = harvest(&node, &source).await;
+
     assert_eq!(report.run.outcome, Outcome::Failed);
-    assert!(report.run.error.unwrap().reason.contains("recovered its own catalogue"));
+    assert_contains(&report.run.error.unwrap().reason, "recovered its own catalogue");
     assert_eq!(site.asked("/dcat"), 0);
 }
 
 #[tokio::test]
-async fn a_stalled_run_can_be_cancelled() {
+async fn a_stalled_harvest_counts_as_a_failure_if_cancelled_but_not_at_a_shutdown() {
     let node = empty_node();
     let site = Site::start();
-    site.raw("/dcat", b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n".to_vec(), true);
-    let id = add(&node, &site.address("/dcat")).await;
-    let running = run(&node, &id);
-    let cancelled = async {
-        while site.asked("/dcat") == 0 {
-            tokio::task::yield_now().await;
-        }
-        let path = format!("/api/v1/sources/{id}/run");
-        let again = send_as_operator(&node, "POST", &path, JSON, "").await;
-        assert_eq!(again.json::<Problem>().problem_type, "/problems/busy");
-        assert_eq!(send_as_operator(&node, "DELETE", &path, JSON, "").await.status, 200);
-    };
-    let (report, ()) = tokio::join!(running, cancelled);
-    let reason = report.run.error.unwrap().reason;
-    assert_eq!(reason, "the run was cancelled");
+    site.stall_before_body("/dcat");
+    let source = add_source(&node, &site.address("/dcat")).await;
+    let run_path = format!("/api/v1/sources/{source}/run");
 
-    // A node shutdown does not count as a failure of the source.
-    let running = run_until_stopped(&node, &id);
-    let stopped = async {
-        while site.asked("/dcat") == 1 {
-            tokio::task::yield_now().await;
-        }
+    let cancel_once_stalled = async {
+        site.wait_for_requests("/dcat", 1).await;
+        let second_run = request_as_operator(&node, "POST", &run_path).await;
+        assert_eq!(second_run.json::<Problem>().problem_type, "/problems/busy");
+        let cancellation = request_as_operator(&node, "DELETE", &run_path).await;
+        assert_status(&cancellation, StatusCode::OK);
+    };
+    let (cancelled, ()) = tokio::join!(harvest(&node, &source), cancel_once_stalled);
+    assert_eq!(cancelled.run.error.unwrap().reason, "the run was cancelled");
+    assert_eq!(cancelled.source.running_since, None);
+
+    let shut_down_once_stalled = async {
+        site.wait_for_requests("/dcat", 2).await;
         node.stop.cancel();
     };
-    assert_eq!(tokio::join!(running, stopped).0, 503);
-    assert_eq!(node.sources_again().list()[0].failures, 1);
-    assert_eq!(report.source.running_since, None);
-}
+    let next_run = request_as_operator(&node, "POST", &run_path);
+    let (interrupted, ()) = tokio::join!(next_run, shut_down_once_stalled);
+    assert_status(&interrupted, StatusCode::SERVICE_UNAVAILABLE);
 
-/// Harvests a source, and returns the status of the response.
-async fn run_until_stopped(node: &Node, id: &str) -> u16 {
-    let path = format!("/api/v1/sources/{id}/run");
-    send_as_operator(node, "POST", &path, JSON, "").await.status.as_u16()
+    assert_eq!(stored_sources(&node)[0].failures, 1);
 }
 
 #[tokio::test]
 async fn a_missing_dataset_that_returns_is_not_withdrawn() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..20));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    let commands = node.world().commands;
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..20)).await;
+    harvest(&node, &source).await;
+    let publications_before = publication_count(&node);
+
     for _ in 0..4 {
-        site.serve("/dcat", TURTLE, catalogue(0..3));
-        assert_eq!(run(&node, &id).await.source.state, SourceState::Suspicious);
-        site.serve("/dcat", TURTLE, catalogue(0..20));
-        assert_eq!(run(&node, &id).await.source.state, SourceState::InStep);
+        site.serve("/dcat", TURTLE, numbered_datasets(0..3));
+        let shrunk = harvest(&node, &source).await;
+        assert_eq!(shrunk.source.state, SourceState::Suspicious);
+
+        site.serve("/dcat", TURTLE, numbered_datasets(0..20));
+        let whole_again = harvest(&node, &source).await;
+        assert_eq!(whole_again.source.state, SourceState::InStep);
     }
-    assert_eq!(node.world().commands, commands, "nothing was signed");
+
+    assert_eq!(publication_count(&node), publications_before);
 }
 
 #[tokio::test]
 async fn a_different_catalogue_of_the_same_size_is_held_entirely() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..30));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    site.serve("/dcat", TURTLE, catalogue(1000..1030));
-    let report = run(&node, &id).await;
-    assert_eq!(counts(&report), (0, 0, 0, 0));
-    let waiting = report.source.waiting.unwrap();
-    assert_eq!((waiting.suspicion, waiting.held_back), (Some(Suspicion::Replaced), 30));
-    assert_eq!(datasets(&node).await, 30);
-    assert_eq!(counts(&post(&node, &id, "accept").await), (30, 0, 30, 0));
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..30)).await;
+    harvest(&node, &source).await;
+
+    site.serve("/dcat", TURTLE, numbered_datasets(1000..1030));
+    let held = harvest(&node, &source).await;
+    assert_eq!(counts(&held), "nothing");
+    let waiting = held.source.waiting.unwrap();
+    assert_eq!(waiting.suspicion, Some(Suspicion::Replaced));
+    assert_eq!(waiting.held_back, 30);
+    assert_eq!(count_datasets(&node).await, 30);
+
+    let confirmed = confirm_changes(&node, &source).await;
+    assert_eq!(counts(&confirmed), "30 created, 30 withdrawn");
 }
 
-#[tokio::test]
-async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
-    let node = impatient_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..20));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    let commands = node.world().commands;
-
-    let half = catalogue(0..20).into_bytes();
+/// Returns every kind of faulty response, as its name, its raw bytes, and whether the connection
+/// then stalls.
+fn faulty_responses() -> Vec<(&'static str, Vec<u8>, bool)> {
+    let half = numbered_datasets(0..20).into_bytes();
     let head = |status: &str, length: usize| {
         format!("HTTP/1.1 {status}\r\nContent-Length: {length}\r\n").into_bytes()
     };
     let page = b"<!DOCTYPE html><html><body>Underh\xc3\xa5ll</body></html>".to_vec();
-    // Each fault has a name, the raw response, and whether the connection then stalls.
-    let faults: Vec<(&str, Vec<u8>, bool)> = vec![
+
+    vec![
         ("nothing at all", Vec::new(), false),
         ("stalls before the head", b"HTTP/1.1 2".to_vec(), true),
         ("stalls in the body", [head("200 OK", 999), b"\r\n<a:".to_vec()].concat(), true),
@@ -275,167 +326,181 @@ async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
                 .concat(),
             false,
         ),
-    ];
+    ]
+}
 
-    for (count, (what, bytes, stalls)) in (1..).zip(faults) {
+#[tokio::test]
+async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
+    let node = impatient_node();
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..20)).await;
+    harvest(&node, &source).await;
+    let publications_before = publication_count(&node);
+
+    for (failures_so_far, (fault, bytes, stalls)) in (1..).zip(faulty_responses()) {
         site.raw("/dcat", bytes, stalls);
-        let report = run(&node, &id).await;
-        assert_eq!(report.run.outcome, Outcome::Failed, "{what}");
-        let source = report.source;
-        let error = source.error.unwrap();
-        assert!(error.hint.is_some_and(|hint| !hint.is_empty()), "{what}: {}", error.reason);
-        assert_eq!((source.state, source.failures), (SourceState::Failing, count));
-        assert!(source.next_run_at > source.attempted_at, "{what}");
-        assert_eq!(source.running_since, None, "{what}");
-    }
-    assert_eq!(node.world().commands, commands, "nothing was signed");
+        let report = harvest(&node, &source).await;
 
-    site.serve("/dcat", TURTLE, catalogue(0..20));
-    let source = run(&node, &id).await.source;
-    assert_eq!((source.state, source.failures, source.error), (SourceState::InStep, 0, None));
+        assert_eq!(report.run.outcome, Outcome::Failed, "{fault}");
+        assert_eq!(report.source.state, SourceState::Failing, "{fault}");
+        assert_eq!(report.source.failures, failures_so_far, "{fault}");
+        assert!(report.source.next_run_at > report.source.attempted_at, "{fault}");
+        assert_eq!(report.source.running_since, None, "{fault}");
+        let error = report.source.error.unwrap();
+        assert!(error.hint.is_some_and(|hint| !hint.is_empty()), "{fault}: {}", error.reason);
+    }
+    assert_eq!(publication_count(&node), publications_before);
+
+    site.serve("/dcat", TURTLE, numbered_datasets(0..20));
+    let recovered = harvest(&node, &source).await.source;
+    assert_eq!(recovered.state, SourceState::InStep);
+    assert_eq!(recovered.failures, 0);
+    assert_eq!(recovered.error, None);
+}
+
+async fn source_ids(node: &Node) -> Vec<String> {
+    let list: SourceList = request_as_operator(node, "GET", "/api/v1/sources").await.json();
+    list.sources.into_iter().map(|source| source.id).collect()
 }
 
 #[tokio::test]
 async fn a_source_leaves_other_sources_and_manual_publications_alone() {
     let node = node_with_catalogues();
+    let manual_datasets = count_datasets(&node).await;
     let site = Site::start();
-    let by_hand = datasets(&node).await;
-    site.serve("/a", TURTLE, catalogue(0..10));
-    site.serve("/b", TURTLE, catalogue(5..15).replace("Räkning", "Mätning"));
-    let a = add(&node, &site.address("/a")).await;
-    let b = add(&node, &site.address("/b")).await;
-    assert_eq!(counts(&run(&node, &a).await), (10, 0, 0, 0));
-    let report = run(&node, &b).await;
-    // Datasets 5 to 9 already belong to A, so B leaves them.
-    assert_eq!((counts(&report), report.run.left), ((5, 0, 0, 0), 5));
-    assert_eq!(datasets(&node).await, by_hand + 15);
+    site.serve("/a", TURTLE, numbered_datasets(0..10));
+    site.serve("/b", TURTLE, numbered_datasets(5..15).replace("Räkning", "Mätning"));
+    let source_a = add_source(&node, &site.address("/a")).await;
+    let source_b = add_source(&node, &site.address("/b")).await;
 
-    // A drops a dataset that B also has. It passes to B, and is not withdrawn.
-    site.serve("/a", TURTLE, catalogue(0..9));
-    assert_eq!(counts(&run(&node, &a).await), (0, 0, 0, 9));
-    assert_eq!(counts(&run(&node, &b).await), (0, 1, 0, 5));
+    // Both have the datasets 5 to 9, under different titles. A is first, so B leaves them.
+    let first_of_a = harvest(&node, &source_a).await;
+    let first_of_b = harvest(&node, &source_b).await;
+    assert_eq!(counts(&first_of_a), "10 created");
+    assert_eq!(counts(&first_of_b), "5 created");
+    assert_eq!(first_of_b.run.left, 5);
+    assert_eq!(count_datasets(&node).await, manual_datasets + 15);
 
-    // An imported file replaces only the manually published datasets.
-    let answer =
-        send_as_operator(&node, "POST", "/api/v1/imports?dry_run=true", TURTLE, &catalogue(3..4))
-            .await;
-    let report: ImportReport = answer.json();
-    assert_eq!((report.created, report.changed), (0, 0));
-    assert!(report.warnings.iter().any(|warning| warning.rule == "kept-by-source"));
+    // A drops dataset 9, which passes to B and is not withdrawn.
+    site.serve("/a", TURTLE, numbered_datasets(0..9));
+    let second_of_a = harvest(&node, &source_a).await;
+    let second_of_b = harvest(&node, &source_b).await;
+    assert_eq!(counts(&second_of_a), "9 unchanged");
+    assert_eq!(counts(&second_of_b), "1 changed, 5 unchanged");
 
-    // The datasets of a removed source stay published, and count as manually published.
-    let answer = send_as_operator(&node, "DELETE", &format!("/api/v1/sources/{a}"), JSON, "").await;
-    assert_eq!(answer.status, 200);
-    assert_eq!(datasets(&node).await, by_hand + 15);
-    let list: SourceList = authorised(&node, "/api/v1/sources").await.json();
-    assert_eq!(list.sources.iter().map(|source| &source.id).collect::<Vec<_>>(), [&b]);
-}
+    // An imported file cannot take over dataset 3 from A.
+    let import = post_turtle(&node, "/api/v1/imports?dry_run=true", &numbered_datasets([3])).await;
+    let import: ImportReport = import.json();
+    assert_eq!(import.created, 0);
+    assert_eq!(import.changed, 0);
+    assert!(import.warnings.iter().any(|warning| warning.rule == "kept-by-source"));
 
-/// Sends a GET request with the operator's token.
-async fn authorised(node: &Node, path: &str) -> super::Answer {
-    send_as_operator(node, "GET", path, JSON, "").await
+    // The datasets of a removed source stay published.
+    remove_source(&node, &source_a).await;
+    assert_eq!(count_datasets(&node).await, manual_datasets + 15);
+    assert_eq!(source_ids(&node).await, [source_b]);
 }
 
 #[tokio::test]
 async fn source_urls_are_shown_only_with_a_token() {
     let node = empty_node();
-    let id = add(&node, "http://ckan.internal.example/dcat").await;
+    let id = add_source(&node, "http://ckan.internal.example/dcat").await;
+
     for path in ["/api/v1/sources".to_owned(), format!("/api/v1/sources/{id}")] {
         assert_eq!(get(&node, &path).await.status, 401, "{path}");
-        assert_eq!(authorised(&node, &path).await.status, 200, "{path}");
+        assert_eq!(request_as_operator(&node, "GET", &path).await.status, 200, "{path}");
     }
-    for path in ["/metrics", "/sources", "/sources?lang=en", "/api/v1/status"] {
-        let shown = get(&node, path).await;
-        assert_eq!(shown.status, 200, "{path}");
-        assert!(!shown.text().contains("internal"), "{path}");
-    }
-}
 
-#[tokio::test]
-async fn the_page_shows_the_state_of_sources_in_two_languages() {
-    let node = empty_node();
-    let site = Site::start();
-    assert!(get(&node, "/sources").await.text().contains("Webbplatsen har inga källor."));
-    site.serve("/dcat", TURTLE, catalogue(0..1_200));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    let page = get(&node, "/sources?lang=en").await.text();
-    assert!(page.contains("✓ Up to date") && page.contains("1,200"), "{page}");
-
-    site.serve("/dcat", TURTLE, catalogue(0..100));
-    run(&node, &id).await;
-    let page = get(&node, "/sources").await.text();
-    assert!(page.contains("⚠ Misstänkt") && page.contains("försvann på en gång"), "{page}");
-    assert!(page.contains("kan personalen godkänna") && page.contains("/share/sources"), "{page}");
-
-    site.raw("/dcat", b"HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n".to_vec(), false);
-    run(&node, &id).await;
-    let page = get(&node, "/?lang=en").await.text();
-    assert!(page.contains("1 source cannot be read"), "{page}");
-    let page = get(&node, "/sources?lang=en").await.text();
-    assert!(page.contains("⚠ Cannot be read"), "{page}");
-    assert!(!page.contains(&site.url), "{page}");
-}
-
-#[tokio::test]
-async fn the_node_imports_and_checks_a_url() {
-    let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..3));
-    let address: String =
-        form_urlencoded::byte_serialize(site.address("/dcat").as_bytes()).collect();
-    let path = format!("/api/v1/imports?address={address}");
-    let report: ImportReport = send_as_operator(&node, "POST", &path, JSON, "").await.json();
-    assert_eq!((report.created, report.datasets), (3, 3));
-    let check = format!("/api/v1/check?address={address}");
-    assert_eq!(send_as_operator(&node, "POST", &check, JSON, "").await.status, 200);
-
-    site.raw("/dcat", b"HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n".to_vec(), false);
-    let answer = send_as_operator(&node, "POST", &path, JSON, "").await;
-    let problem: Problem = answer.json();
-    assert_eq!((problem.status, &*problem.problem_type), (502, "/problems/bad-source"));
-
-    // The fixture's node refuses each of these addresses.
-    for inside in ["http://169.254.169.254/", "http://localhost:1/", "file:///etc/passwd"] {
-        let address: String = form_urlencoded::byte_serialize(inside.as_bytes()).collect();
-        let path = format!("/api/v1/imports?address={address}");
-        let problem: Problem = send_as_operator(&node, "POST", &path, JSON, "").await.json();
-        assert_eq!(problem.status, 422, "{inside}: {}", problem.detail);
+    for public_path in ["/metrics", "/sources", "/sources?lang=en", "/api/v1/status"] {
+        assert_lacks(&get_page(&node, public_path).await, "internal");
     }
 }
 
 #[tokio::test]
-async fn a_scheduled_run_skips_an_unchanged_source() {
+async fn the_public_pages_show_each_state_of_a_source() {
+    // The pages are in Swedish unless English is requested.
+    let node = empty_node();
+    assert_contains(&get_page(&node, "/sources").await, "Webbplatsen har inga källor.");
+
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..1_200)).await;
+    harvest(&node, &source).await;
+    let in_step = get_page(&node, "/sources?lang=en").await;
+    assert_contains_all(&in_step, &["✓ Up to date", "1,200"]);
+
+    site.serve("/dcat", TURTLE, numbered_datasets(0..100));
+    harvest(&node, &source).await;
+    let suspicious = get_page(&node, "/sources").await;
+    assert_contains_all(&suspicious, &["⚠ Misstänkt", "försvann på en gång"]);
+    assert_contains_all(&suspicious, &["kan personalen godkänna", "/share/sources"]);
+
+    site.send_and_close("/dcat", SERVER_ERROR);
+    harvest(&node, &source).await;
+    assert_contains(&get_page(&node, "/?lang=en").await, "1 source cannot be read");
+    let failing = get_page(&node, "/sources?lang=en").await;
+    assert_contains(&failing, "⚠ Cannot be read");
+    assert_lacks(&failing, &site.url);
+}
+
+/// Posts to an endpoint of the API that fetches a catalogue from this URL.
+async fn post_url_to(node: &Node, endpoint: &str, url: &str) -> Answer {
+    request_as_operator(node, "POST", &format!("{endpoint}?address={}", url_encode(url))).await
+}
+
+#[tokio::test]
+async fn a_url_is_imported_only_if_it_responds_and_is_allowed() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/dcat", TURTLE, catalogue(0..3));
-    let id = add(&node, &site.address("/dcat")).await;
-    run(&node, &id).await;
-    // A manual run reads the whole source, while a scheduled run sends a conditional request.
-    assert_eq!(run(&node, &id).await.run.outcome, Outcome::TakenIn);
-    node.keeper.start();
-    let soon = "{\"every_minutes\": 5}";
-    let path = format!("/api/v1/sources/{id}");
-    assert_eq!(send_as_operator(&node, "PATCH", &path, JSON, soon).await.status, 200);
-    assert_eq!(site.asked("/dcat"), 2, "it is not due for minutes");
-    // Only a confirmation would make the source due early, and there is nothing to confirm, so it
-    // is added again.
-    send_as_operator(&node, "DELETE", &path, JSON, "").await;
-    add(&node, &site.address("/dcat")).await;
-    let read = async {
-        while node.keeper.sources().source(&id).unwrap().runs.is_empty() {
+    site.serve("/dcat", TURTLE, numbered_datasets(0..3));
+    let url = site.address("/dcat");
+
+    let import: ImportReport = post_url_to(&node, "/api/v1/imports", &url).await.json();
+    assert_eq!(import.created, 3);
+    assert_eq!(import.datasets, 3);
+    assert_status(&post_url_to(&node, "/api/v1/check", &url).await, StatusCode::OK);
+
+    site.send_and_close("/dcat", SERVER_ERROR);
+    let failure: Problem = post_url_to(&node, "/api/v1/imports", &url).await.json();
+    assert_eq!(failure.status, 502);
+    assert_eq!(failure.problem_type, "/problems/bad-source");
+
+    for forbidden in ["http://169.254.169.254/", "http://localhost:1/", "file:///etc/passwd"] {
+        let refusal: Problem = post_url_to(&node, "/api/v1/imports", forbidden).await.json();
+        assert_eq!(refusal.status, 422, "{forbidden}: {}", refusal.detail);
+    }
+}
+
+async fn wait_for_first_harvest(node: &Node, id: &str) {
+    let harvested = async {
+        while node.keeper.sources().source(id).unwrap().runs.is_empty() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(std::time::Duration::from_secs(60), read).await.unwrap();
+    tokio::time::timeout(std::time::Duration::from_secs(60), harvested).await.unwrap();
+}
+
+#[tokio::test]
+async fn the_scheduler_harvests_a_new_source_at_once_but_not_one_that_was_just_harvested() {
+    let node = empty_node();
+    let (site, source) = add_source_serving(&node, &numbered_datasets(0..3)).await;
+    harvest(&node, &source).await;
+    let repeated = harvest(&node, &source).await;
+    assert_eq!(repeated.run.outcome, Outcome::TakenIn, "a manual run reads an unchanged source");
+
+    start_scheduler(&node);
+    change_source(&node, &source, json!({ "every_minutes": 5 })).await;
+    assert_eq!(site.asked("/dcat"), 2, "only the two manual runs have fetched it");
+
+    remove_source(&node, &source).await;
+    add_source(&node, &site.address("/dcat")).await;
+    wait_for_first_harvest(&node, &source).await;
     assert_eq!(site.asked("/dcat"), 3);
+
     node.stop.cancel();
 }
 
 // Replays of catalogue versions: small fixtures, and real catalogues if the corpus is present.
 
 /// Returns the versions of a catalogue, with their names, the oldest first.
-fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
+fn versions(prefix: &str) -> Vec<(String, Vec<u8>)> {
     let mut found = Vec::new();
     for folder in corpus::folders() {
         let folder = folder.join("versions");
@@ -444,7 +509,7 @@ fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
         for entry in entries {
             let entry = entry.expect("a folder can be read to its end");
             let name = entry.file_name().into_string().expect("catalogues have plain names");
-            if name.starts_with(of) {
+            if name.starts_with(prefix) {
                 found.push((name, std::fs::read(entry.path()).expect("a catalogue can be read")));
             }
         }
@@ -454,18 +519,18 @@ fn versions(of: &str) -> Vec<(String, Vec<u8>)> {
 }
 
 /// Replays a series of versions through one source, and returns a summary of each run.
-async fn replay(of: &str, media_type: &str) -> String {
+async fn harvest_each_version(prefix: &str) -> String {
     use std::fmt::Write as _;
     let node = empty_node();
     let site = Site::start();
     let mut shown = String::new();
     let mut id = String::new();
-    for (name, bytes) in versions(of) {
-        site.serve("/dcat", media_type, &bytes);
+    for (name, bytes) in versions(prefix) {
+        site.serve("/dcat", "application/rdf+xml", &bytes);
         if id.is_empty() {
-            id = add(&node, &site.address("/dcat")).await;
+            id = add_source(&node, &site.address("/dcat")).await;
         }
-        let report = run(&node, &id).await;
+        let report = harvest(&node, &id).await;
         let waiting = report.source.waiting.as_ref();
         let error =
             report.run.error.as_ref().map(|error| error.reason.replace(&site.url, "[SITE]"));
@@ -473,7 +538,7 @@ async fn replay(of: &str, media_type: &str) -> String {
             shown,
             "{name}: {:?} {:?} waiting {:?} {}",
             report.run.outcome,
-            counts(&report),
+            (report.run.created, report.run.changed, report.run.withdrawn, report.run.unchanged),
             waiting.map(|waiting| (waiting.records, waiting.suspicion, waiting.held_back)),
             error.unwrap_or_default()
         )
@@ -483,46 +548,59 @@ async fn replay(of: &str, media_type: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_catalogue_that_grows_and_shrinks_is_replayed() {
-    let shown = replay("raknebyran-", "application/rdf+xml").await;
+async fn a_recorded_catalogue_that_grows_and_then_shrinks_has_its_withdrawals_held() {
+    // The counts are (created, changed, withdrawn, unchanged), and what waits for a confirmation
+    // is (missing records, suspicion, records held back).
+    let runs = harvest_each_version("raknebyran-").await;
+
     assert_eq!(
-        shown,
+        runs,
         "raknebyran-v01.rdf: TakenIn (2, 0, 0, 0) waiting None \n\
          raknebyran-v02.rdf: TakenIn (9, 0, 0, 2) waiting None \n\
          raknebyran-v03.rdf: TakenIn (0, 1, 0, 3) waiting Some((7, Some(Shrunk), 0)) \n"
     );
+}
 
-    // The real catalogue is replayed only if the corpus is present.
-    let shown = replay("SCB-", "application/rdf+xml").await;
-    if !shown.is_empty() {
+#[tokio::test]
+async fn the_real_versions_of_scbs_catalogue_are_harvested_as_recorded() {
+    let shown = harvest_each_version("SCB-").await;
+
+    let is_corpus_present = !shown.is_empty();
+    if is_corpus_present {
         insta::assert_snapshot!("replay_scb", shown);
     }
 }
 
 #[tokio::test]
-async fn a_catalogue_without_names_is_replayed() {
-    let shown = replay("foremalsbanken-", "application/rdf+xml").await;
+async fn a_recorded_catalogue_without_iris_is_harvested_without_suspicion() {
+    // The counts are (created, changed, withdrawn, unchanged).
+    let runs = harvest_each_version("foremalsbanken-").await;
+
     assert_eq!(
-        shown,
+        runs,
         "foremalsbanken-v01.rdf: TakenIn (12, 0, 0, 0) waiting None \n\
          foremalsbanken-v02.rdf: TakenIn (1, 1, 1, 10) waiting None \n\
          foremalsbanken-v03.rdf: TakenIn (3, 8, 3, 1) waiting None \n"
     );
+}
 
-    // The real catalogue is replayed only if the corpus is present.
-    let shown = replay("RAA-", "application/rdf+xml").await;
-    if !shown.is_empty() {
+#[tokio::test]
+async fn the_real_versions_of_raas_catalogue_are_harvested_as_recorded() {
+    let shown = harvest_each_version("RAA-").await;
+
+    let is_corpus_present = !shown.is_empty();
+    if is_corpus_present {
         insta::assert_snapshot!("replay_raa", shown);
     }
 }
 
-/// Returns a dataset without a description, which DCAT-AP-SE requires.
-fn faulty(number: u32) -> String {
-    catalogue([number])
+/// Returns a dataset without a description or a publisher, which DCAT-AP-SE requires.
+fn dataset_with_only_a_title(number: u32) -> String {
+    numbered_datasets([number])
 }
 
 /// Returns a dataset with everything that DCAT-AP-SE requires.
-fn faultless(number: u32) -> String {
+fn valid_dataset(number: u32) -> String {
     format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
          @prefix dcterms: <http://purl.org/dc/terms/> .\n\
@@ -535,96 +613,108 @@ fn faultless(number: u32) -> String {
     )
 }
 
+async fn assert_status_and_page_report_a_refused_source(node: &Node) {
+    let status: Status = get(node, "/api/v1/status").await.json();
+    assert_eq!(status.sources.failing, 0);
+    assert_eq!(status.sources.refused, 1);
+    assert_contains(&get_page(node, "/sources?lang=sv").await, "Avvisad");
+}
+
 #[tokio::test]
-async fn a_strict_source_is_refused_for_its_errors_and_withdraws_nothing() {
+async fn a_strict_source_with_errors_changes_nothing_until_it_is_made_lenient() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/dcat", TURTLE, faultless(1));
-    let address = site.address("/dcat");
-    let body = format!("{{\"address\": \"{address}\", \"grace_hours\": 0, \"strict\": true}}");
-    let answer = send_as_operator(&node, "POST", "/api/v1/sources", JSON, &body).await;
-    let source = answer.json::<Source>();
+    site.serve("/dcat", TURTLE, valid_dataset(1));
+    let settings = json!({ "address": site.address("/dcat"), "grace_hours": 0, "strict": true });
+    let source: Source = send_json(&node, "POST", "/api/v1/sources", &settings).await.json();
     assert!(source.strict);
-    let id = source.id;
-    let report = run(&node, &id).await;
-    assert_eq!((counts(&report), report.run.error), ((1, 0, 0, 0), None));
+    let accepted = harvest(&node, &source.id).await;
+    assert_eq!(counts(&accepted), "1 created");
+    assert_eq!(accepted.run.error, None);
 
-    site.serve("/dcat", TURTLE, faulty(2));
-    let report = run(&node, &id).await;
-    assert_eq!(report.run.outcome, Outcome::Failed);
-    assert_eq!((report.source.state, report.source.failures), (SourceState::Refused, 1));
-    let error = report.source.error.clone().unwrap();
-    assert!(error.reason.contains("validation found"), "{}", error.reason);
-    let found: Vec<&str> = error.findings.iter().map(|finding| &*finding.rule).collect();
-    assert_eq!(found, ["dataset-description", "dataset-publisher"]);
+    site.serve("/dcat", TURTLE, dataset_with_only_a_title(2));
+    let refused = harvest(&node, &source.id).await;
+    assert_eq!(refused.run.outcome, Outcome::Failed);
+    assert_eq!(refused.source.state, SourceState::Refused);
+    assert_eq!(refused.source.failures, 1);
+    assert_eq!(count_datasets(&node).await, 1, "nothing new, and nothing withdrawn");
+
+    let error = refused.source.error.as_ref().unwrap();
+    assert_contains(&error.reason, "validation found");
+    assert_eq!(rules_of(&error.findings), ["dataset-description", "dataset-publisher"]);
     assert_eq!(error.findings[0].line, Some(1));
-    assert_eq!(datasets(&node).await, 1, "nothing new, and nothing withdrawn");
-    let status = get(&node, "/api/v1/status").await.json::<Status>();
-    assert_eq!((status.sources.failing, status.sources.refused), (0, 1));
-    let page = get(&node, "/sources?lang=sv").await;
-    assert!(page.text().contains("Avvisad"), "{}", page.text());
-    assert_eq!(node.sources_again().list(), [report.source], "what is told is written down");
+    assert_status_and_page_report_a_refused_source(&node).await;
+    assert_eq!(stored_sources(&node), [refused.source]);
 
-    // The unchanged response is validated again as soon as errors are allowed.
-    let path = format!("/api/v1/sources/{id}");
-    let lenient: Source =
-        send_as_operator(&node, "PATCH", &path, JSON, "{\"strict\": false}").await.json();
+    let lenient = change_source(&node, &source.id, json!({ "strict": false })).await;
     assert!(!lenient.strict);
-    let report = run(&node, &id).await;
-    assert_eq!((report.run.created, report.source.error), (1, None));
+    let retried = harvest(&node, &source.id).await;
+    assert_eq!(retried.run.created, 1);
+    assert_eq!(retried.source.error, None);
 }
 
 #[tokio::test]
 async fn an_unchanged_response_is_validated_when_its_source_becomes_strict() {
     let node = empty_node();
-    let site = Site::start();
-    site.serve("/dcat", TURTLE, faulty(1));
-    let id = add(&node, &site.address("/dcat")).await;
-    assert_eq!(run(&node, &id).await.run.created, 1);
-    let path = format!("/api/v1/sources/{id}");
-    send_as_operator(&node, "PATCH", &path, JSON, "{\"strict\": true}").await;
-    let report = run(&node, &id).await;
-    assert_eq!(report.source.state, SourceState::Refused);
-    assert_eq!(datasets(&node).await, 1);
+    let (_site, source) = add_source_serving(&node, &dataset_with_only_a_title(1)).await;
+    let while_lenient = harvest(&node, &source).await;
+    assert_eq!(while_lenient.run.created, 1);
+
+    change_source(&node, &source, json!({ "strict": true })).await;
+    let while_strict = harvest(&node, &source).await;
+
+    assert_eq!(while_strict.source.state, SourceState::Refused);
+    assert_eq!(count_datasets(&node).await, 1);
 }
 
 #[tokio::test]
 async fn a_next_page_in_the_link_header_is_read() {
     let node = empty_node();
     let site = Site::start();
-    let body = catalogue(0..2);
-    let first = format!(
+    let body = numbered_datasets(0..2);
+    let first_page = format!(
         "HTTP/1.1 200 OK\r\nLink: </about>; rel=help\r\nLink: </andra sidan>; rel=\"next\"\r\n\
          Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
         body.len()
     );
-    site.raw("/dcat", first.into_bytes(), false);
-    site.serve("/andra%20sidan", TURTLE, catalogue(2..5));
-    let id = add(&node, &site.address("/dcat")).await;
-    assert_eq!(counts(&run(&node, &id).await), (5, 0, 0, 0));
+    site.send_and_close("/dcat", first_page);
+    site.serve("/andra%20sidan", TURTLE, numbered_datasets(2..5));
+    let source = add_source(&node, &site.address("/dcat")).await;
+
+    let report = harvest(&node, &source).await;
+
+    assert_eq!(counts(&report), "5 created");
+}
+
+/// Returns a CSW response that announces two records, and has those whose ids end in these digits.
+fn csw_response_announcing_two(ids: [&str; 2]) -> String {
+    let (_, record) =
+        include_str!("../../../testnet/fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
+    format!(
+        "<GetRecordsResponse xmlns='http://www.opengis.net/cat/csw/2.0.2'>\
+         <SearchResults numberOfRecordsMatched='2'>{}</SearchResults>\
+         </GetRecordsResponse>",
+        ids.map(|id| record.replace("000000000001", id)).concat()
+    )
 }
 
 #[tokio::test]
 async fn an_incomplete_harvest_is_shown_until_the_source_is_repaired() {
     let node = empty_node();
     let site = Site::start();
-    let (_, record) =
-        include_str!("../../../testnet/fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
-    let id = add(&node, &site.address("/csw?service=CSW")).await;
+    let source = add_source(&node, &site.address("/csw?service=CSW")).await;
     let browser = Browser::sign_in(&node).await;
-    // A server that cannot sort sends one record in place of another.
-    for (second, is_incomplete) in [("000000000001", true), ("000000000002", false)] {
-        let response = format!(
-            "<GetRecordsResponse xmlns='http://www.opengis.net/cat/csw/2.0.2'>\
-             <SearchResults numberOfRecordsMatched='2'>{record}{}</SearchResults>\
-             </GetRecordsResponse>",
-            record.replace("000000000001", second)
-        );
-        site.serve("/csw?*", "application/xml", response);
-        assert_eq!(run(&node, &id).await.run.created, 1);
-        let list = send_as_operator(&node, "GET", "/api/v1/sources", JSON, "").await.text();
+    let same_record_twice = ["000000000001", "000000000001"];
+    let both_records = ["000000000001", "000000000002"];
+
+    for (record_ids, is_incomplete) in [(same_record_twice, true), (both_records, false)] {
+        site.serve("/csw?*", "application/xml", csw_response_announcing_two(record_ids));
+        let report = harvest(&node, &source).await;
+        assert_eq!(report.run.created, 1);
+
+        let list = request_as_operator(&node, "GET", "/api/v1/sources").await.text();
         assert_eq!(list.contains("\"incomplete\":true"), is_incomplete, "{list}");
-        let page = browser.get("/share/sources?lang=en").await.text();
+        let page = browser.page("/share/sources?lang=en").await;
         assert_eq!(page.contains("did not deliver all its records"), is_incomplete);
     }
 }

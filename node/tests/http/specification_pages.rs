@@ -1,29 +1,33 @@
 //! The public pages of specifications: the combined table, the comparison and the coverage.
 
+use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use super::file_distributions::{publish_dataset, publish_empty_dataset, upload_file};
 use super::fixture::{Node, empty_node};
-use super::requests::{assert_contains_all, get_page, text_between};
-use super::{get, send_as_operator};
+use super::get;
+use super::requests::{
+    assert_contains, assert_contains_all, assert_contains_none, assert_in_order, assert_lacks,
+    assert_status, expect_json, get_json, get_page, send_json, text_between,
+};
 
-const IRI: &str = "https://specs.example/ledger";
+const LEDGER_IRI: &str = "https://specs.example/ledger";
 
-const ABY: &str = "Id;Datum;Mottagare;Belopp;Kommentar\n\
+const ABY_INVOICES: &str = "Id;Datum;Mottagare;Belopp;Kommentar\n\
     1;2025-01-10;Skolmat AB;100,50;\n\
     2;2025-02-11;Bygg AB;2000;\n\
     2;2025-03-12;Skolmat AB;200;\n\
     4;2025-03-13;Skolmat AB;cirka fem;\n";
 
-const BEBY: &str = "id,datum,mottagare,belopp,Handläggare\n\
+const BEBY_INVOICES: &str = "id,datum,mottagare,belopp,Handläggare\n\
     1,2025-01-20,Skolmat AB,5000,Kim\n\
     2,2025-02-21,Skolmat AB,-1000.25,Kim\n";
 
-const CEBY: &str = "id,datum,mottagare,belopp\n\
+const CEBY_INVOICES: &str = "id,datum,mottagare,belopp\n\
     1,2025-01-05,Bygg AB,7\n\
     2,2025-02-05,Bygg AB,8\n";
 
-fn schema() -> Value {
+fn invoice_schema() -> Value {
     json!({ "primaryKey": "id", "fields": [
         { "name": "id", "type": "string" },
         { "name": "datum", "title": "Datum", "type": "date", "dela:role": "time" },
@@ -36,47 +40,66 @@ fn schema() -> Value {
 }
 
 /// Publishes a specification, and returns the path of its page.
-async fn specify(node: &Node, title: &str, iris: &[&str], schema: Value) -> String {
+async fn publish_specification(node: &Node, title: &str, iris: &[&str], schema: Value) -> String {
     let body = json!({ "title": title, "description": title, "iris": iris, "schema": schema });
-    let answer = send_as_operator(
-        node,
-        "POST",
-        "/api/v1/specifications",
-        "application/json",
-        &body.to_string(),
-    )
-    .await;
-    assert!(answer.status.is_success(), "{}", answer.text());
-    format!("/specification/{}", answer.json::<Value>()["id"].as_str().unwrap())
+    let report = expect_json(&send_json(node, "POST", "/api/v1/specifications", &body).await);
+    format!("/specification/{}", report["id"].as_str().unwrap())
 }
 
-/// Publishes a dataset that follows [`IRI`], with a file unless `rows` is empty. Returns its id.
-async fn join(node: &Node, name: &str, publisher: &str, rows: &str) -> String {
+/// Publishes a dataset without files that follows [`LEDGER_IRI`], and returns its id.
+async fn join_without_file(node: &Node, name: &str, publisher: &str) -> String {
     let properties = format!(
-        "dct:conformsTo <{IRI}> ; dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ;
+        "dct:conformsTo <{LEDGER_IRI}> ;
+         dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ;
          dct:publisher [ <http://xmlns.com/foaf/0.1/name> {} ]",
         json!(publisher)
     );
-    let id = publish_dataset(node, name, &properties).await;
-    if !rows.is_empty() {
-        upload_file(node, &id, &format!("{name}.csv"), "text/csv", rows).await;
-    }
+    publish_dataset(node, name, &properties).await
+}
+
+/// Publishes a dataset that follows [`LEDGER_IRI`] with the file `{name}.csv`, and returns its id.
+async fn join_with_file(node: &Node, name: &str, publisher: &str, rows: &str) -> String {
+    let id = join_without_file(node, name, publisher).await;
+    upload_file(node, &id, &format!("{name}.csv"), "text/csv", rows).await;
     id
 }
 
-/// Starts a node with a ledger from three municipalities. Returns the path of its page, and the id
-/// of the first one's dataset.
-async fn ledger() -> (Node, String, String) {
-    let node = empty_node();
-    let path = specify(&node, "Fakturor", &[IRI], schema()).await;
-    let first = join(&node, "aby", "Aby kommun", ABY).await;
-    join(&node, "beby", "Beby kommun", BEBY).await;
-    join(&node, "ceby", "Ceby kommun", CEBY).await;
-    (node, path, first)
+/// A node with a specification of invoices, which Aby, Beby and Ceby follow with 4, 2 and 2 rows.
+struct Ledger {
+    node: Node,
+    /// The path of the specification's page.
+    path: String,
+    aby_dataset: String,
+}
+
+impl Ledger {
+    async fn of_aby_beby_and_ceby() -> Self {
+        let node = empty_node();
+        let path = publish_specification(&node, "Fakturor", &[LEDGER_IRI], invoice_schema()).await;
+        let aby_dataset = join_with_file(&node, "aby", "Aby kommun", ABY_INVOICES).await;
+        join_with_file(&node, "beby", "Beby kommun", BEBY_INVOICES).await;
+        join_with_file(&node, "ceby", "Ceby kommun", CEBY_INVOICES).await;
+        Self { node, path, aby_dataset }
+    }
+
+    /// Returns the specification's page of rows, with this query.
+    async fn rows_page(&self, query: &str) -> String {
+        get_page(&self.node, &format!("{}?{query}", self.path)).await
+    }
+
+    /// Returns a page below the specification's own.
+    async fn subpage(&self, path: &str) -> String {
+        get_page(&self.node, &format!("{}/{path}", self.path)).await
+    }
+
+    /// Follows the first link whose text begins with `text`.
+    async fn follow_link(&self, page: &str, text: &str) -> String {
+        get_page(&self.node, &link_target(page, text)).await
+    }
 }
 
 /// Returns the URL of the first link whose text begins with `text`.
-fn link(page: &str, text: &str) -> String {
+fn link_target(page: &str, text: &str) -> String {
     let mut links = page.split("<a ").skip(1).filter_map(|tag| tag.split_once('>'));
     let (tag, _) = links
         .find(|(_, rest)| rest.starts_with(text) && !rest.starts_with("Compare municipalities"))
@@ -86,184 +109,198 @@ fn link(page: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn rows_have_their_source_and_their_deviations_in_words() {
-    let (node, path, _) = ledger().await;
-    let rows = get_page(&node, &format!("{path}?lang=en")).await;
-    assert_contains_all(
-        &rows,
-        &[
-            "8 rows from 3 municipalities: Aby kommun, Beby kommun and Ceby kommun.",
-            "<mark class=\"odd\">cirka fem</mark>",
-            "not a number</small>",
-            "Duplicate</small>",
-            "Columns that nobody has filled in are not shown: Avtal.",
-        ],
-    );
-    assert!(!rows.contains("id=\"partial\""), "{rows}");
-    let head = text_between(text_between(&rows, "id=\"rows\"", "</table>"), "<thead>", "</thead>");
-    // The five are the publisher and the four columns that have values.
-    assert_eq!(head.matches("Sort by").count(), 5, "{head}");
-    assert_eq!(rows.matches("class=\"origin\"").count(), 8);
-    assert_contains_all(
-        &get_page(&node, &format!("{path}?lang=sv")).await,
-        &[">−1\u{a0}000,25<", ">100,5"],
-    );
+async fn the_combined_rows_show_their_source_and_their_deviations() {
+    // Aby has 4 of the 8 rows, among them a repeated id and the amount "cirka fem".
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
 
-    let found = get_page(&node, &format!("{path}?lang=en&_search=bygg+2000")).await;
-    let source = get_page(&node, &link(&found, "Source")).await;
+    let page = ledger.rows_page("lang=en").await;
+    assert_contains(
+        &page,
+        "8 rows from 3 municipalities: Aby kommun, Beby kommun and Ceby kommun.",
+    );
+    assert_lacks(&page, "id=\"partial\"");
+    assert_eq!(page.matches("class=\"origin\"").count(), 8);
+    assert_contains_all(&page, &["<mark class=\"odd\">cirka fem</mark>", "not a number</small>"]);
+    assert_contains(&page, "Duplicate</small>");
+
+    // The columns are the publisher, and the four of the specification's five that have values.
+    let table = text_between(&page, "id=\"rows\"", "</table>");
+    let header = text_between(table, "<thead>", "</thead>");
+    assert_eq!(header.matches("Sort by").count(), 5, "{header}");
+    assert_contains(&page, "Columns that nobody has filled in are not shown: Avtal.");
+
+    // Beby wrote -1000.25 and Aby 100,50, but the page has one notation.
+    let swedish = ledger.rows_page("lang=sv").await;
+    assert_contains_all(&swedish, &[">−1\u{a0}000,25<", ">100,5"]);
+
+    let abys_second_row = ledger.rows_page("lang=en&_search=bygg+2000").await;
+    let source = ledger.follow_link(&abys_second_row, "Source").await;
     assert_contains_all(&source, &["aby.csv", "2–4 of 4"]);
 }
 
 #[tokio::test]
-async fn a_search_does_not_match_the_names_and_hashes_of_sources() {
-    let (node, path, dataset) = ledger().await;
-    for word in ["csv", dataset.as_str(), "false"] {
-        let found = get_page(&node, &format!("{path}?lang=en&_search={word}")).await;
-        assert_contains_all(&found, &["No rows match."]);
+async fn a_search_matches_a_rows_publisher_but_not_the_technical_details_of_its_source() {
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+
+    for technical in ["csv", ledger.aby_dataset.as_str(), "false"] {
+        let found = ledger.rows_page(&format!("lang=en&_search={technical}")).await;
+        assert_contains(&found, "No rows match.");
     }
-    assert_contains_all(
-        &get_page(&node, &format!("{path}?lang=en&_search=beby")).await,
-        &[">2 rows</h2>"],
-    );
+
+    // Beby has two rows.
+    let by_publisher = ledger.rows_page("lang=en&_search=beby").await;
+    assert_contains(&by_publisher, ">2 rows</h2>");
 }
 
 #[tokio::test]
-async fn the_downloads_are_above_the_table_and_keep_the_filters() {
-    let (node, path, _) = ledger().await;
-    let rows = get_page(&node, &format!("{path}?lang=en&mottagare=Bygg+AB&_after=1")).await;
-    let top = text_between(&rows, "<summary>Download<", "id=\"rows\"");
-    assert!(!top.contains("GeoJSON"), "{top}");
+async fn the_downloads_above_the_table_keep_the_filter_but_not_the_offset() {
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+    let invoices_from_bygg_ab = "3";
+
+    let page = ledger.rows_page("lang=en&mottagare=Bygg+AB&_after=1").await;
+    assert_contains(&page, "Mottagare = Bygg AB");
+
+    let download_menu = text_between(&page, "<summary>Download<", "id=\"rows\"");
+    assert_lacks(download_menu, "GeoJSON");
     for format in ["Excel (xlsx)", "CSV for Excel", "CSV<", "Parquet"] {
-        assert_eq!(get(&node, &link(top, format)).await.header("x-total-count"), "3", "{format}");
+        let download = get(&ledger.node, &link_target(download_menu, format)).await;
+        assert_eq!(download.header("x-total-count"), invoices_from_bygg_ab, "{format}");
     }
-    assert_contains_all(&rows, &["Mottagare = Bygg AB"]);
+}
+
+async fn assert_other_measures_can_be_compared(ledger: &Ledger) {
+    let by_count = ledger.subpage("compare?lang=en&_measure=__count").await;
+    assert_contains(&by_count, "Number of rows by municipality");
+
+    // Ceby's amounts are 7 and 8.
+    let by_average = ledger.subpage("compare?lang=en&_measure=belopp__avg").await;
+    assert_contains_all(&by_average, &["Average of Belopp", "7.50"]);
+
+    let by_sum_of_text = ledger.subpage("compare?lang=en&_measure=mottagare__sum").await;
+    assert_contains(&by_sum_of_text, "cannot be compared");
 }
 
 #[tokio::test]
 async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
-    let (node, path, _) = ledger().await;
-    let rows = get_page(&node, &format!("{path}?lang=en&mottagare=Skolmat+AB&_sort=datum")).await;
-    let compared = get_page(&node, &link(&rows, "Compare")).await;
-    assert_contains_all(
-        &compared,
-        &["<h2>Sum of Belopp (kr) by municipality</h2>", "Based on 5 rows."],
-    );
-    // Skolmat AB gets 5000 − 1000.25 from Beby, and 100.50 + 200 from Aby.
-    let bars = text_between(&compared, "class=\"comparison\"", "</table>");
-    assert!(bars.find("3,999.75").unwrap() < bars.find("300.50").unwrap(), "{bars}");
-    assert!(!bars.contains("Ceby"), "{bars}");
-    assert_contains_all(
-        text_between(&compared, "id=\"unmatched\"", "</details>"),
-        &["Ceby kommun"],
-    );
-    let own = get_page(&node, &link(bars, "Aby kommun")).await;
-    assert_contains_all(
-        &own,
-        &[">3 rows</h2>", "Municipality = Aby kommun", "Mottagare = Skolmat AB"],
-    );
-    let csv = get(&node, &link(&compared, "CSV<")).await.text();
+    // Skolmat AB gets 5000 and −1000.25 from Beby, and nothing from Ceby. From Aby it gets 100.50,
+    // 200 in a row that repeats an id, and an amount that is not a number.
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+    let filtered = ledger.rows_page("lang=en&mottagare=Skolmat+AB&_sort=datum").await;
+
+    let comparison = ledger.follow_link(&filtered, "Compare").await;
+    assert_contains(&comparison, "<h2>Sum of Belopp (kr) by municipality</h2>");
+    assert_contains_all(&comparison, &["Based on 5 rows.", "the same key as an earlier row"]);
+    let bars = text_between(&comparison, "class=\"comparison\"", "</table>");
+    assert_in_order(bars, ["3,999.75", "300.50"]);
+    assert_lacks(bars, "Ceby");
+    let without_matches = text_between(&comparison, "id=\"unmatched\"", "</details>");
+    assert_contains(without_matches, "Ceby kommun");
+
+    let abys_rows = ledger.follow_link(bars, "Aby kommun").await;
+    assert_contains(&abys_rows, ">3 rows</h2>");
+    assert_contains_all(&abys_rows, &["Municipality = Aby kommun", "Mottagare = Skolmat AB"]);
+
+    let csv = ledger.follow_link(&comparison, "CSV<").await;
     assert_contains_all(&csv, &["Beby kommun,3999.75,2", "Aby kommun,300.50,3"]);
 
-    // Aby's row with 200 repeats the id 2.
-    assert_contains_all(&compared, &["the same key as an earlier row"]);
-    let once = get_page(&node, &link(&compared, "Leave out the duplicates")).await;
-    assert_contains_all(&once, &["Without duplicates", ">100.50<"]);
-    assert!(!once.contains("the same key as an earlier row"), "{once}");
+    let deduplicated = ledger.follow_link(&comparison, "Leave out the duplicates").await;
+    assert_contains_all(&deduplicated, &["Without duplicates", ">100.50<"]);
+    assert_lacks(&deduplicated, "the same key as an earlier row");
 
-    let other = |measure: &str| format!("{path}/compare?lang=en&_measure={measure}");
-    assert_contains_all(
-        &get_page(&node, &other("__count")).await,
-        &["Number of rows by municipality"],
-    );
-    assert_contains_all(
-        &get_page(&node, &other("belopp__avg")).await,
-        &["Average of Belopp", "7.50"],
-    );
-    assert_contains_all(&get_page(&node, &other("mottagare__sum")).await, &["cannot be compared"]);
+    assert_other_measures_can_be_compared(&ledger).await;
 }
 
 #[tokio::test]
-async fn the_comparison_states_periods_that_differ_and_offers_the_common_one() {
-    let (node, path, _) = ledger().await;
-    let compared = get_page(&node, &format!("{path}/compare?lang=en")).await;
-    // Only Aby has rows in March.
-    assert_contains_all(&compared, &["cover different periods", "4 rows · 2025-01 – 2025-03"]);
-    let common = get_page(&node, &link(&compared, "Compare only the common period")).await;
+async fn a_comparison_of_different_periods_offers_the_common_one() {
+    // Only Aby has rows in March. Before that, its amounts are 100.50 and 2000.
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+
+    let comparison = ledger.subpage("compare?lang=en").await;
+    assert_contains_all(&comparison, &["cover different periods", "4 rows · 2025-01 – 2025-03"]);
+
+    let common = ledger.follow_link(&comparison, "Compare only the common period").await;
     assert_contains_all(&common, &["Period: 2025-01 – 2025-02.", "2,100.50"]);
-    assert!(!common.contains("cover different periods"), "{common}");
+    assert_lacks(&common, "cover different periods");
 }
 
 #[tokio::test]
 async fn the_coverage_names_deviating_and_missing_publishers() {
-    let (node, path, dataset) = ledger().await;
-    join(&node, "deby", "Deby kommun", "").await;
-    let coverage = get_page(&node, &format!("{path}/coverage?lang=en")).await;
-    assert_contains_all(
-        &coverage,
-        &["1 row deviates, 1 duplicate", "No deviations", "CC0 1.0", "Retrieved"],
-    );
-    assert_contains_all(
-        text_between(&coverage, "id=\"missing\"", "</section>"),
-        &["shares no file", "Deby kommun"],
-    );
-    assert!(!coverage.contains("id=\"partial\""), "{coverage}");
-    let deviating = get_page(&node, &link(&coverage, "Show the rows")).await;
-    assert_contains_all(&deviating, &[">1 row</h2>", "Rows with deviations"]);
+    // Aby has a repeated id and the amount "cirka fem". Beby has the extra column Handläggare.
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+    join_without_file(&ledger.node, "deby", "Deby kommun").await;
 
-    let own = get_page(&node, &format!("{path}/coverage/{dataset}?lang=en")).await;
-    assert_contains_all(&own, &["<q>cirka fem</q>", "Missing optional columns</dt><dd>Avtal"]);
-    assert_contains_all(
-        &get_page(&node, &link(&own, "Duplicates")).await,
-        &[">1 row</h2>", "Dataset = aby"],
-    );
-    assert_contains_all(&get_page(&node, &link(&coverage, "Beby kommun")).await, &["Handläggare"]);
-    assert_eq!(get(&node, &format!("{path}/coverage/{}", "0".repeat(32))).await.status, 404);
+    let coverage = ledger.subpage("coverage?lang=en").await;
+    assert_contains_all(&coverage, &["1 row deviates, 1 duplicate", "No deviations"]);
+    assert_contains_all(&coverage, &["CC0 1.0", "Retrieved"]);
+    let missing = text_between(&coverage, "id=\"missing\"", "</section>");
+    assert_contains_all(missing, &["shares no file", "Deby kommun"]);
+    assert_lacks(&coverage, "id=\"partial\"");
+
+    let deviating_rows = ledger.follow_link(&coverage, "Show the rows").await;
+    assert_contains_all(&deviating_rows, &[">1 row</h2>", "Rows with deviations"]);
+
+    let aby = ledger.subpage(&format!("coverage/{}?lang=en", ledger.aby_dataset)).await;
+    assert_contains_all(&aby, &["<q>cirka fem</q>", "Missing optional columns</dt><dd>Avtal"]);
+    let duplicates = ledger.follow_link(&aby, "Duplicates").await;
+    assert_contains_all(&duplicates, &[">1 row</h2>", "Dataset = aby"]);
+
+    let beby = ledger.follow_link(&coverage, "Beby kommun").await;
+    assert_contains(&beby, "Handläggare");
+
+    let unknown_dataset = format!("{}/coverage/{}", ledger.path, "0".repeat(32));
+    assert_status(&get(&ledger.node, &unknown_dataset).await, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]
-async fn every_page_of_a_partial_table_says_so() {
-    let (node, path, _) = ledger().await;
-    // Deby's file has none of the specification's columns.
-    join(&node, "deby", "Deby kommun", "Art;Antal\nGädda;3\nAbborre;5\n").await;
+async fn every_page_says_that_the_table_is_incomplete_if_a_publishers_file_does_not_fit() {
+    let ledger = Ledger::of_aby_beby_and_ceby().await;
+    let unrelated_columns = "Art;Antal\nGädda;3\nAbborre;5\n";
+    join_with_file(&ledger.node, "deby", "Deby kommun", unrelated_columns).await;
+
     for tab in ["", "/compare", "/coverage"] {
-        let shown = get_page(&node, &format!("{path}{tab}?lang=en")).await;
-        assert_contains_all(
-            &shown,
-            &["This table is incomplete.", "Rows are missing from Deby kommun."],
-        );
+        let page = get_page(&ledger.node, &format!("{}{tab}?lang=en", ledger.path)).await;
+        assert_contains(&page, "This table is incomplete.");
+        assert_contains(&page, "Rows are missing from Deby kommun.");
     }
 }
 
 #[tokio::test]
-async fn real_municipalities_have_the_others_listed_by_county() {
+async fn once_a_real_municipality_has_joined_the_absent_ones_are_listed_by_county() {
     let node = empty_node();
-    let path = specify(&node, "Fakturor", &[IRI], schema()).await;
-    join(&node, "aby", "Umeå kommun", CEBY).await;
+    let path = publish_specification(&node, "Fakturor", &[LEDGER_IRI], invoice_schema()).await;
+    join_with_file(&node, "aby", "Umeå kommun", CEBY_INVOICES).await;
+
     let coverage = get_page(&node, &format!("{path}/coverage?lang=en")).await;
+
     let absent = text_between(&coverage, "id=\"municipalities\"", "</details>");
     assert_contains_all(absent, &["(289 of 290)", "Västerbottens län", "Skellefteå"]);
-    assert!(!absent.contains("Umeå"), "{absent}");
+    assert_lacks(absent, "Umeå");
 }
 
 #[tokio::test]
-async fn the_start_page_the_list_and_datasets_link_to_the_table() {
-    let (node, path, dataset) = ledger().await;
-    let start = get_page(&node, "/?lang=en").await;
-    assert_eq!(link(&start, "Compare"), format!("{path}/compare?lang=en"));
-    for end in ["", "/table"] {
-        let own = get_page(&node, &format!("/dataset/{dataset}{end}?lang=en")).await;
-        assert_eq!(link(&own, "The same data from 2 other publishers"), format!("{path}?lang=en"));
-    }
-    assert_contains_all(&get_page(&node, "/sitemap/0.xml").await, &[&format!("{path}</loc>")]);
+async fn other_pages_of_the_site_point_to_the_combined_table() {
+    let Ledger { node, path, aby_dataset } = Ledger::of_aby_beby_and_ceby().await;
 
+    let start_page = get_page(&node, "/?lang=en").await;
+    assert_eq!(link_target(&start_page, "Compare"), format!("{path}/compare?lang=en"));
+    assert_contains(&get_page(&node, "/sitemap/0.xml").await, &format!("{path}</loc>"));
+
+    for subpage in ["", "/table"] {
+        let page = get_page(&node, &format!("/dataset/{aby_dataset}{subpage}?lang=en")).await;
+        let target = link_target(&page, "The same data from 2 other publishers");
+        assert_eq!(target, format!("{path}?lang=en"));
+    }
+
+    // A dataset with the same columns mentions the table, but does not add to its 8 rows.
     let unjoined = publish_empty_dataset(&node, "eby").await;
-    upload_file(&node, &unjoined, "eby.csv", "text/csv", CEBY).await;
+    upload_file(&node, &unjoined, "eby.csv", "text/csv", CEBY_INVOICES).await;
     let similar = get_page(&node, &format!("/dataset/{unjoined}?lang=en")).await;
     assert_contains_all(&similar, &["Similar tables:", "This dataset is not included there."]);
-    assert_contains_all(&get_page(&node, &format!("{path}?lang=en")).await, &["8 rows from"]);
+    assert_contains(&get_page(&node, &format!("{path}?lang=en")).await, "8 rows from");
 
     // A second specification claims the same IRI, so the list has each text twice.
-    specify(&node, "Inköp", &["https://specs.example/other", IRI], schema()).await;
+    let iris = ["https://specs.example/other", LEDGER_IRI];
+    publish_specification(&node, "Inköp", &iris, invoice_schema()).await;
     let list = get_page(&node, "/specifications?lang=en").await;
     for text in ["3 datasets", "Specification by", "uses the same address"] {
         assert_eq!(list.matches(text).count(), 2, "{text}: {list}");
@@ -271,91 +308,98 @@ async fn the_start_page_the_list_and_datasets_link_to_the_table() {
 }
 
 #[tokio::test]
-async fn a_specification_without_rows_explains_how_to_join() {
+async fn the_pages_explain_how_to_join_while_there_is_nothing_to_show() {
     let node = empty_node();
-    assert_contains_all(
-        &get_page(&node, "/specifications?lang=en").await,
-        &["Nobody has published"],
-    );
-    let path = specify(&node, "Fakturor", &[IRI], schema()).await;
+    assert_contains(&get_page(&node, "/specifications?lang=en").await, "Nobody has published");
+
+    // The schema has the required column Mottagare, and an amount in kr.
+    let path = publish_specification(&node, "Fakturor", &[LEDGER_IRI], invoice_schema()).await;
     for tab in ["/coverage", "/compare"] {
-        assert_contains_all(
-            &get_page(&node, &format!("{path}{tab}?lang=en")).await,
-            &["no rows yet"],
-        );
+        assert_contains(&get_page(&node, &format!("{path}{tab}?lang=en")).await, "no rows yet");
     }
-    let rows = get_page(&node, &format!("{path}?lang=en")).await;
-    let columns = get_page(&node, &link(&rows, "How to join")).await;
-    assert_contains_all(&columns, &[IRI, "<strong>Mottagare</strong>", "required", "number, kr"]);
+
+    let rows_page = get_page(&node, &format!("{path}?lang=en")).await;
+    let guide = get_page(&node, &link_target(&rows_page, "How to join")).await;
+    assert_contains(&guide, LEDGER_IRI);
+    assert_contains_all(&guide, &["<strong>Mottagare</strong>", "required", "number, kr"]);
     for download in ["Empty template", "The columns as JSON"] {
-        assert_eq!(get(&node, &link(&columns, download)).await.status, 200, "{download}");
+        assert_eq!(get(&node, &link_target(&guide, download)).await.status, 200, "{download}");
     }
+
     let unknown = get(&node, "/specification/0badc0de").await;
-    assert_eq!(
-        (unknown.status.as_u16(), unknown.header("content-type")),
-        (404, "text/html; charset=utf-8")
-    );
+    assert_status(&unknown, StatusCode::NOT_FOUND);
+    assert_eq!(unknown.header("content-type"), "text/html; charset=utf-8");
 }
 
 #[tokio::test]
-async fn places_have_a_map_and_download_as_geojson() {
+async fn latitudes_and_longitudes_are_treated_as_places() {
     let node = empty_node();
-    let fields = [("namn", "string"), ("latitude", "number"), ("longitude", "number")];
-    let fields = fields.map(|(name, kind)| json!({ "name": name, "type": kind }));
-    let path = specify(&node, "Bad", &[IRI], json!({ "fields": fields })).await;
-    join(&node, "aby", "Aby kommun", "namn,latitude,longitude\nViken,63.8,20.2\nUdden,63.9,20.3\n")
-        .await;
-    join(
-        &node,
-        "beby",
-        "Beby kommun",
-        "namn,latitude,longitude\nHällan,20.1,63.7\nNäset,20.0,63.6\n",
-    )
-    .await;
-    let rows = get_page(&node, &format!("{path}?lang=en")).await;
-    // Beby's coordinates are swapped, and the download has them corrected.
-    assert_contains_all(&rows, &["id=\"picture\"", "swapped coordinates"]);
-    let places: Value = get(&node, &link(&rows, "GeoJSON")).await.json();
-    assert_eq!(places["features"][2]["geometry"]["coordinates"], json!([20.1, 63.7]));
-    let compared = get_page(&node, &format!("{path}/compare?lang=en")).await;
-    assert!(!compared.contains("latitude__sum"), "{compared}");
+    let schema = json!({ "fields": [
+        { "name": "namn", "type": "string" },
+        { "name": "latitude", "type": "number" },
+        { "name": "longitude", "type": "number" },
+    ] });
+    let path = publish_specification(&node, "Bad", &[LEDGER_IRI], schema).await;
+    let correct = "namn,latitude,longitude\nViken,63.8,20.2\nUdden,63.9,20.3\n";
+    let swapped = "namn,latitude,longitude\nHällan,20.1,63.7\nNäset,20.0,63.6\n";
+    join_with_file(&node, "aby", "Aby kommun", correct).await;
+    join_with_file(&node, "beby", "Beby kommun", swapped).await;
+
+    let page = get_page(&node, &format!("{path}?lang=en")).await;
+    assert_contains_all(&page, &["id=\"picture\"", "swapped coordinates"]);
+
+    // GeoJSON has the longitude first, so Hällan's coordinates have been corrected.
+    let geojson = get_json(&node, &link_target(&page, "GeoJSON")).await;
+    assert_eq!(geojson["features"][2]["geometry"]["coordinates"], json!([20.1, 63.7]));
+
+    let comparison = get_page(&node, &format!("{path}/compare?lang=en")).await;
+    assert_lacks(&comparison, "latitude__sum");
 }
 
 #[tokio::test]
 async fn hostile_text_stays_text_on_every_page() {
-    const ATTACK: &str = "<script>alert('x')</script><img src=x onerror=alert(1)>";
+    // The attack is in the specification, the publisher's name, a column name and two cells.
+    let attack = "<script>alert('x')</script><img src=x onerror=alert(1)>";
+    let attribute_attack = format!("\">{attack}");
     let node = empty_node();
-    let mut schema = schema();
-    schema["fields"][3]["title"] = ATTACK.into();
-    schema["fields"][3]["description"] = ATTACK.into();
-    let path = specify(&node, &format!("\">{ATTACK}"), &[IRI], schema).await;
+    let mut schema = invoice_schema();
+    schema["fields"][3]["title"] = attack.into();
+    schema["fields"][3]["description"] = attack.into();
+    let specification =
+        publish_specification(&node, &attribute_attack, &[LEDGER_IRI], schema).await;
     let rows = format!(
-        "id;datum;mottagare;belopp;{ATTACK}\n1;2025-01-10;{ATTACK};5;x\n2;2025-01-11;B;{ATTACK};y\n\
+        "id;datum;mottagare;belopp;{attack}\n\
+         1;2025-01-10;{attack};5;x\n\
+         2;2025-01-11;B;{attack};y\n\
          3;2025-01-12;C;7;z\n"
     );
-    let dataset = join(&node, "aby", &format!("\">{ATTACK}"), &rows).await;
-    let own = ["", "/compare", "/coverage", &format!("/coverage/{dataset}"), "/columns"];
-    let own = own.map(|tab| format!("{path}{tab}"));
-    let others = ["/".to_owned(), "/specifications".to_owned(), format!("/dataset/{dataset}")];
-    for path in own.iter().chain(&others) {
-        let shown = get_page(&node, &format!("{path}?lang=en&_search=%3Cscript%3E")).await;
-        assert!(shown.contains("&lt;script&gt;alert"), "{path}: {shown}");
-        assert!(
-            !shown.contains("<script>alert") && !shown.contains("<img src=x"),
-            "{path}: {shown}"
-        );
+    let dataset = join_with_file(&node, "aby", &attribute_attack, &rows).await;
+
+    for path in [
+        &specification,
+        &format!("{specification}/compare"),
+        &format!("{specification}/coverage"),
+        &format!("{specification}/coverage/{dataset}"),
+        &format!("{specification}/columns"),
+        &format!("/dataset/{dataset}"),
+        "/",
+        "/specifications",
+    ] {
+        let page = get_page(&node, &format!("{path}?lang=en&_search=%3Cscript%3E")).await;
+        assert_contains(&page, "&lt;script&gt;alert");
+        assert_contains_none(&page, &["<script>alert", "<img src=x"]);
     }
 }
 
 #[tokio::test]
 async fn yes_and_no_are_in_the_language_of_the_page() {
     let node = empty_node();
-    let fields = json!([{ "name": "namn" }, { "name": "brygga", "type": "boolean" }]);
-    let path = specify(&node, "Bad", &[IRI], json!({ "fields": fields })).await;
-    join(&node, "aby", "Aby kommun", "namn;brygga\nViken;Ja\nUdden;Nej\n").await;
-    let rows = get_page(&node, &format!("{path}?lang=sv&brygga=true")).await;
-    assert_contains_all(
-        &rows,
-        &[">1 rad</h2>", "brygga = ja", ">ja</td>", "value=\"false\">nej</option>"],
-    );
+    let schema = json!({ "fields": [{ "name": "namn" }, { "name": "brygga", "type": "boolean" }] });
+    let path = publish_specification(&node, "Bad", &[LEDGER_IRI], schema).await;
+    join_with_file(&node, "aby", "Aby kommun", "namn;brygga\nViken;Ja\nUdden;Nej\n").await;
+
+    let swedish = get_page(&node, &format!("{path}?lang=sv&brygga=true")).await;
+
+    assert_contains_all(&swedish, &[">1 rad</h2>", "brygga = ja", ">ja</td>"]);
+    assert_contains(&swedish, "value=\"false\">nej</option>");
 }

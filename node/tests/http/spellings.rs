@@ -1,11 +1,16 @@
 //! Filter values, identifiers and published values in the spellings that people type.
 
+use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use super::fixture::{Node, empty_node, node_with_catalogues};
-use super::{get, send_as_operator};
+use super::requests::{
+    assert_contains, assert_contains_all, assert_status, expect_json, get_json, get_page,
+    post_turtle, send_json, url_encode,
+};
+use super::{Answer, find_dataset_id, get};
 
-const CATALOGUE: &str = r#"
+const ALFA_BETA_GAMMA: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
 @prefix dct: <http://purl.org/dc/terms/> .
 @prefix foaf: <http://xmlns.com/foaf/0.1/> .
@@ -30,26 +35,27 @@ const CATALOGUE: &str = r#"
     dct:license <http://creativecommons.org/licenses/by-sa/4.0/> ] .
 "#;
 
-async fn filled() -> Node {
+async fn node_with_alfa_beta_and_gamma() -> Node {
     let node = empty_node();
-    let imported =
-        send_as_operator(&node, "POST", "/api/v1/imports", "text/turtle", CATALOGUE).await;
-    assert!(imported.status.is_success(), "{}", imported.text());
+    expect_json(&post_turtle(&node, "/api/v1/imports", ALFA_BETA_GAMMA).await);
     node
 }
 
-/// Returns the body of a successful response to a path with one query parameter.
-async fn text(node: &Node, path: &str, name: &str, value: &str) -> String {
-    let query = form_urlencoded::Serializer::new(String::new()).append_pair(name, value).finish();
-    let answer = get(node, &format!("{path}?{query}")).await;
-    assert!(answer.status.is_success(), "{path}?{query}: {}", answer.text());
-    answer.text()
+/// Returns the titles of the fixture's datasets that a search with one parameter finds.
+async fn titles_found(node: &Node, path: &str, parameter: &str, value: &str) -> String {
+    let results = get_page(node, &format!("{path}?{parameter}={}", url_encode(value))).await;
+    let titles = ["Alfa", "Beta", "Gamma"].into_iter().filter(|title| results.contains(title));
+    titles.collect::<Vec<_>>().join(" ")
 }
 
 #[tokio::test]
 async fn filters_and_identifiers_are_accepted_in_any_spelling() {
-    let node = filled().await;
-    for (name, value, expected) in [
+    // Alfa is CSV under CC BY 4.0. It is Swedish, monthly, public, and about the environment, has
+    // two identifiers, and is published by Åby kommun. Beta is CSV under CC BY 3.0. Gamma is XLSX
+    // and "Egen Databas" under CC BY-SA. The agency's organisation number is 9999999999.
+    let node = node_with_alfa_beta_and_gamma().await;
+
+    for (parameter, value, expected_titles) in [
         ("format", "csv", "Alfa Beta"),
         ("format", "text/CSV", "Alfa Beta"),
         ("format", "Excel", "Gamma"),
@@ -76,88 +82,96 @@ async fn filters_and_identifiers_are_accepted_in_any_spelling() {
         ("q", "Arial", ""),
     ] {
         for path in ["/api/v1/datasets", "/api/v1/datasets.csv", "/search", "/feeds/search.atom"] {
-            let text = text(&node, path, name, value).await;
-            let found: Vec<_> =
-                ["Alfa", "Beta", "Gamma"].into_iter().filter(|it| text.contains(it)).collect();
-            assert_eq!(found.join(" "), expected, "{path} {name}={value}");
+            let titles = titles_found(&node, path, parameter, value).await;
+            assert_eq!(titles, expected_titles, "{path} {parameter}={value}");
         }
     }
 }
 
 #[tokio::test]
-async fn a_value_that_matches_nothing_gets_a_suggestion() {
-    let node = filled().await;
-    let expected = json!([{ "filter": "format", "value": "cvs", "suggestions": ["CSV"] }]);
+async fn a_filter_value_that_matches_nothing_gets_a_suggestion() {
+    // The fixture has the formats CSV and XLSX, and the publisher Åby kommun.
+    let node = node_with_alfa_beta_and_gamma().await;
+
+    let suggestion = json!([{ "filter": "format", "value": "cvs", "suggestions": ["CSV"] }]);
     for query in ["format=cvs", "format=cvs&format=xlsx"] {
-        let page: Value = get(&node, &format!("/api/v1/datasets?{query}")).await.json();
-        assert_eq!(page["unmatched_filters"], expected, "{query}");
+        let results = get_json(&node, &format!("/api/v1/datasets?{query}")).await;
+        assert_eq!(results["unmatched_filters"], suggestion, "{query}");
     }
 
-    // Each value matches some dataset, although none matches both.
-    let page: Value = get(&node, "/api/v1/datasets?format=xlsx&theme=ENVI").await.json();
-    assert_eq!((&page["total"], page.get("unmatched_filters")), (&json!(0), None));
-    let page = get(&node, "/search?lang=en&publisher=Aby+komun").await.text();
-    assert!(page.contains("Did you mean") && page.contains("publisher=%C3%85by"), "{page}");
+    // Each of these values matches some dataset, although none matches both.
+    let disjoint = get_json(&node, "/api/v1/datasets?format=xlsx&theme=ENVI").await;
+    assert_eq!(disjoint["total"], 0);
+    assert_eq!(disjoint.get("unmatched_filters"), None);
+
+    let page = get_page(&node, "/search?lang=en&publisher=Aby+komun").await;
+    assert_contains_all(&page, &["Did you mean", "publisher=%C3%85by"]);
+}
+
+async fn search_by_agency(node: &Node, agency: &str) -> Answer {
+    get(node, &format!("/api/v1/datasets?agency={}", url_encode(agency))).await
 }
 
 #[tokio::test]
-async fn an_agency_is_found_by_its_name() {
+async fn an_agency_is_found_by_its_name_and_suggested_for_a_misspelling() {
     let node = node_with_catalogues();
-    let own: Value = get(&node, &format!("/api/v1/agencies/{}", node.own)).await.json();
-    let name = own["name"].as_str().unwrap();
-    let total = |text: &str| serde_json::from_str::<Value>(text).unwrap()["total"].clone();
-    let by_id = text(&node, "/api/v1/datasets", "agency", &node.own.to_string()).await;
-    let by_name = text(&node, "/api/v1/datasets", "agency", &name.to_uppercase()).await;
-    assert_eq!(total(&by_name), total(&by_id));
-    let misspelt: String = form_urlencoded::byte_serialize(format!("{name}x").as_bytes()).collect();
-    let refused = get(&node, &format!("/api/v1/datasets?agency={misspelt}")).await;
-    assert_eq!(refused.status, 404);
-    assert!(refused.text().contains(&format!("did you mean {name}?")), "{}", refused.text());
+    let agency = get_json(&node, &format!("/api/v1/agencies/{}", node.own)).await;
+    let name = agency["name"].as_str().unwrap();
+
+    let by_id = expect_json(&search_by_agency(&node, &node.own.to_string()).await);
+    let by_name = expect_json(&search_by_agency(&node, &name.to_uppercase()).await);
+    assert_eq!(by_name["total"], by_id["total"]);
+
+    let misspelt = search_by_agency(&node, &format!("{name}x")).await;
+    assert_status(&misspelt, StatusCode::NOT_FOUND);
+    assert_contains(&misspelt.text(), &format!("did you mean {name}?"));
 }
 
 #[tokio::test]
 async fn meta_tags_contain_no_html() {
-    let node = filled().await;
-    let found: Value = get(&node, "/api/v1/datasets?q=Alfa").await.json();
-    let id = found["datasets"][0]["id"].as_str().unwrap();
-    let page = get(&node, &format!("/dataset/{id}")).await.text();
-    assert!(page.contains(r#"<meta name="description" content="Prover i sjöar">"#), "{page}");
+    // Alfa's description is "<p style='font-family:Arial'>Prover i sj&ouml;ar</p>".
+    let node = node_with_alfa_beta_and_gamma().await;
+    let id = find_dataset_id(&node, "Alfa").await;
+
+    let page = get_page(&node, &format!("/dataset/{id}")).await;
+
+    assert_contains(&page, r#"<meta name="description" content="Prover i sjöar">"#);
 }
 
 #[tokio::test]
-async fn a_dataset_is_published_with_names_and_a_space_in_its_url() {
+async fn typed_names_and_urls_are_published_as_iris_unless_they_are_ambiguous() {
     let node = empty_node();
-    let body = |licence: &str| {
-        let texts = json!([{ "text": "Karta", "language": "sv" }]);
-        let distribution = json!([{ "access_url": "https://aby.example/bad vatten.csv" }]);
-        json!({ "title": texts, "description": texts, "licence": licence, "theme": ["Miljö"],
-            "distribution": distribution })
-        .to_string()
-    };
-    let vague = body("CC BY");
-    let exact = body("CC BY 4.0");
-    let refused =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &vague).await;
-    assert!(refused.text().contains("add its version"), "{}", refused.text());
-    let published =
-        send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &exact).await;
-    assert!(published.status.is_success(), "{}", published.text());
-    let catalogue = get(&node, "/catalog.ttl").await.text();
-    for part in ["licenses/by/4.0/", "ENVI", "bad%20vatten.csv"] {
-        assert!(catalogue.contains(part), "{part}: {catalogue}");
-    }
+    let mut dataset = json!({
+        "title": [{ "text": "Karta", "language": "sv" }],
+        "description": [{ "text": "Karta", "language": "sv" }],
+        "theme": ["Miljö"],
+        "distribution": [{ "access_url": "https://aby.example/bad vatten.csv" }],
+    });
+
+    dataset["licence"] = "CC BY".into();
+    let refused = send_json(&node, "POST", "/api/v1/datasets", &dataset).await;
+    assert_contains(&refused.text(), "add its version");
+
+    dataset["licence"] = "CC BY 4.0".into();
+    let published = send_json(&node, "POST", "/api/v1/datasets", &dataset).await;
+    assert_status(&published, StatusCode::OK);
+    let catalogue = get_page(&node, "/catalog.ttl").await;
+    assert_contains_all(&catalogue, &["licenses/by/4.0/", "ENVI", "bad%20vatten.csv"]);
 }
 
 #[tokio::test]
-async fn a_distant_word_is_offered_in_the_api_and_on_the_page() {
+async fn a_word_that_is_too_different_to_be_corrected_is_only_suggested() {
     let node = empty_node();
-    let dataset = json!({"title": "Flyktingar", "description": "Mottagna per kommun"}).to_string();
-    send_as_operator(&node, "POST", "/api/v1/datasets", "application/json", &dataset).await;
+    let dataset = json!({"title": "Flyktingar", "description": "Mottagna per kommun"});
+    send_json(&node, "POST", "/api/v1/datasets", &dataset).await;
+    let similar_word = url_encode("släktingar");
 
-    let page: Value = get(&node, "/api/v1/datasets?q=mottagna+sl%C3%A4ktingar").await.json();
-    assert_eq!((&page["total"], &page["corrected"]), (&json!(1), &Value::Null));
-    assert_eq!(page["unmatched_words"], json!(["släktingar"]));
-    assert_eq!(page["did_you_mean"], "mottagna flyktingar");
-    let html = get(&node, "/search?lang=en&q=sl%C3%A4ktingar").await.text();
-    assert!(html.contains("Did you mean") && html.contains("q=flyktingar"), "{html}");
+    let results = get_json(&node, &format!("/api/v1/datasets?q=mottagna+{similar_word}")).await;
+    assert_eq!(results["total"], 1);
+    assert_eq!(results["corrected"], Value::Null);
+    assert_eq!(results["unmatched_words"], json!(["släktingar"]));
+    assert_eq!(results["did_you_mean"], "mottagna flyktingar");
+
+    let page = get_page(&node, &format!("/search?lang=en&q={similar_word}")).await;
+    assert_contains_all(&page, &["Did you mean", "q=flyktingar"]);
 }

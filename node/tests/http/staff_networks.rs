@@ -2,116 +2,152 @@
 
 use axum::body::Body;
 use axum::http::request::Builder;
-use axum::http::{Request, header};
+use axum::http::{Request, StatusCode, header};
 use dela_core::identity::sign_in_links::SignInLinks;
 use dela_node::clock::now;
 use dela_node::http::{ClientAddress, api_description};
-use dela_protocol::api::Problem;
 
 use super::fixture::{Node, TOKEN, empty_node, node_with_config};
+use super::requests::{assert_contains, assert_status, cookie_of, problem_hint};
 use super::share::{encode_form, post};
 use super::{Answer, send};
 
-const INSIDE: &str = "192.0.2.7";
-const OUTSIDE: &str = "198.51.100.7";
+const INSIDE_ADDRESS: &str = "192.0.2.7";
+const OUTSIDE_ADDRESS: &str = "198.51.100.7";
 
-fn confined_node() -> Node {
+fn node_with_staff_networks() -> Node {
     node_with_config(|config| config.staff_networks = Some(vec!["192.0.2.0/24".to_owned()]))
 }
 
 /// Sends a request as a reverse proxy on the node's machine does for `client`.
-async fn from(client: &str, node: &Node, request: Builder, body: &str) -> Answer {
+async fn send_with_body_from(client: &str, node: &Node, request: Builder, body: Body) -> Answer {
     let request = request
         .extension(ClientAddress("127.0.0.1:50000".parse().unwrap()))
         .header("x-forwarded-for", client);
-    send(&node.router, request.body(Body::from(body.to_owned())).unwrap()).await
+    send(&node.router, request.body(body).unwrap()).await
 }
 
-fn with_token(method: &str, path: &str, token: &str) -> Builder {
+async fn send_from(client: &str, node: &Node, request: Builder) -> Answer {
+    send_with_body_from(client, node, request, Body::empty()).await
+}
+
+async fn get_from(client: &str, node: &Node, path: &str) -> Answer {
+    send_from(client, node, Request::get(path)).await
+}
+
+async fn post_form_from(client: &str, node: &Node, path: &str, field: (&str, &str)) -> Answer {
+    send_with_body_from(client, node, post(path), encode_form(&[field]).into()).await
+}
+
+fn request_with_token(method: &str, path: &str, token: &str) -> Builder {
     let request = Request::builder().method(method).uri(path);
     request.header(header::AUTHORIZATION, format!("Bearer {token}"))
 }
 
-#[tokio::test]
-async fn no_protected_operation_accepts_a_token_from_outside() {
-    let node = confined_node();
+/// Returns the method and a path of each operation in the API's description that needs a token.
+fn operations_that_need_a_token() -> Vec<(String, String)> {
     let description = serde_json::to_value(api_description()).unwrap();
-    let mut refused = 0;
+    let mut protected = Vec::new();
     for (route, operations) in description["paths"].as_object().unwrap() {
         for (method, operation) in operations.as_object().unwrap() {
-            if operation["security"][0]["token"].is_null() {
-                continue;
+            if !operation["security"][0]["token"].is_null() {
+                protected.push((method.to_uppercase(), route.replace(['{', '}'], "")));
             }
-            let path = route.replace(['{', '}'], "");
-            let request = with_token(&method.to_uppercase(), &path, TOKEN);
-            let answer = from(OUTSIDE, &node, request, "").await;
-            assert_eq!(answer.status, 403, "{method} {route}");
-            assert!(method == "head" || answer.text().contains(OUTSIDE), "{method} {route}");
-            refused += 1;
         }
     }
-    assert!(refused > 100, "{refused}");
+    protected
+}
+
+#[tokio::test]
+async fn no_protected_operation_accepts_a_token_from_outside() {
+    let node = node_with_staff_networks();
+    let operations = operations_that_need_a_token();
+    assert!(operations.len() > 100, "only {} operations", operations.len());
+
+    for (method, path) in operations {
+        let request = request_with_token(&method, &path, TOKEN);
+        let refusal = send_from(OUTSIDE_ADDRESS, &node, request).await;
+
+        assert_eq!(refusal.status, 403, "{method} {path}");
+        if method != "HEAD" {
+            assert!(refusal.text().contains(OUTSIDE_ADDRESS), "{method} {path}");
+        }
+    }
 }
 
 #[tokio::test]
 async fn a_refusal_says_why_but_not_whether_the_token_is_valid() {
-    let node = confined_node();
-    let ask =
-        async |client, path, token| from(client, &node, with_token("GET", path, token), "").await;
-    assert_eq!(ask(INSIDE, "/api/v1/token", TOKEN).await.status, 200);
+    let node = node_with_staff_networks();
+    let check_token = |token| request_with_token("GET", "/api/v1/token", token);
 
-    let refusal = ask(OUTSIDE, "/api/v1/token", TOKEN).await;
-    assert!(refusal.json::<Problem>().hint.unwrap().contains("`staff_networks`"));
-    assert_eq!(ask(OUTSIDE, "/api/v1/token", "wrong").await.text(), refusal.text());
+    let inside = send_from(INSIDE_ADDRESS, &node, check_token(TOKEN)).await;
+    assert_status(&inside, StatusCode::OK);
 
-    for public in ["/", "/api/v1/datasets", "/healthz", "/readyz"] {
-        assert_eq!(ask(OUTSIDE, public, TOKEN).await.status, 200, "{public}");
+    let with_valid_token = send_from(OUTSIDE_ADDRESS, &node, check_token(TOKEN)).await;
+    let with_wrong_token = send_from(OUTSIDE_ADDRESS, &node, check_token("wrong")).await;
+    assert_contains(&problem_hint(&with_valid_token), "`staff_networks`");
+    assert_eq!(with_wrong_token.text(), with_valid_token.text());
+
+    // Public paths are not refused, even with a token.
+    for path in ["/", "/api/v1/datasets", "/healthz", "/readyz"] {
+        let answer =
+            send_from(OUTSIDE_ADDRESS, &node, request_with_token("GET", path, TOKEN)).await;
+        assert_eq!(answer.status, 200, "{path}");
     }
 }
 
 #[tokio::test]
-async fn nobody_signs_in_from_outside_and_a_session_does_not_travel() {
-    let node = confined_node();
+async fn a_session_can_be_neither_started_nor_used_from_outside() {
+    let node = node_with_staff_networks();
     let code = SignInLinks::new(node.dir.path()).create(now()).unwrap();
-    for (path, field) in
-        [("/share/sign-in", ("token", TOKEN)), ("/share/sign-in/link", ("code", code.as_str()))]
-    {
-        let refused = from(OUTSIDE, &node, post(path), &encode_form(&[field])).await;
-        assert_eq!((refused.status.as_u16(), refused.header("set-cookie")), (403, ""));
+    let by_token = ("/share/sign-in", ("token", TOKEN));
+    let by_one_time_link = ("/share/sign-in/link", ("code", code.as_str()));
 
-        // The refusal has not used up the link.
-        let accepted = from(INSIDE, &node, post(path), &encode_form(&[field])).await;
-        let cookie = accepted.header("set-cookie").split(';').next().unwrap();
-        let page = || Request::get("/share/datasets?lang=en").header(header::COOKIE, cookie);
-        assert_eq!(from(INSIDE, &node, page(), "").await.status, 200);
+    for (path, credential) in [by_token, by_one_time_link] {
+        let refused = post_form_from(OUTSIDE_ADDRESS, &node, path, credential).await;
+        assert_status(&refused, StatusCode::FORBIDDEN);
+        assert_eq!(refused.header("set-cookie"), "");
 
-        let away = from(OUTSIDE, &node, page(), "").await;
-        assert_eq!(away.status, 403);
-        assert!(away.text().contains("Only from your organisation"), "{}", away.text());
+        let signed_in = post_form_from(INSIDE_ADDRESS, &node, path, credential).await;
+        let cookie = cookie_of(&signed_in);
+        let staff_page = || Request::get("/share/datasets?lang=en").header(header::COOKIE, &cookie);
+        assert_status(&send_from(INSIDE_ADDRESS, &node, staff_page()).await, StatusCode::OK);
+
+        let from_outside = send_from(OUTSIDE_ADDRESS, &node, staff_page()).await;
+        assert_status(&from_outside, StatusCode::FORBIDDEN);
+        assert_contains(&from_outside.text(), "Only from your organisation");
     }
 
     for path in ["/share", "/share/sign-in/oidc", "/share/sign-in/callback?code=a&state=b"] {
-        assert_eq!(from(OUTSIDE, &node, Request::get(path), "").await.status, 403, "{path}");
+        assert_eq!(get_from(OUTSIDE_ADDRESS, &node, path).await.status, 403, "{path}");
     }
 }
 
 #[tokio::test]
-async fn the_operators_paths_are_not_for_outsiders_or_the_public_site() {
-    let confined = confined_node();
-    let open = empty_node();
-    for path in ["/metrics", "/api/v1/peers", "/api/v1/nodes"] {
-        assert_eq!(from(INSIDE, &confined, Request::get(path), "").await.status, 200);
-        assert_eq!(from(OUTSIDE, &confined, Request::get(path), "").await.status, 403);
+async fn the_operators_paths_are_only_for_the_staff_networks() {
+    let node = node_with_staff_networks();
 
-        assert_eq!(from(OUTSIDE, &open, Request::get(path), "").await.status, 200);
+    for path in ["/metrics", "/api/v1/peers", "/api/v1/nodes"] {
+        assert_status(&get_from(INSIDE_ADDRESS, &node, path).await, StatusCode::OK);
+        assert_status(&get_from(OUTSIDE_ADDRESS, &node, path).await, StatusCode::FORBIDDEN);
+    }
+}
+
+#[tokio::test]
+async fn without_staff_networks_the_operators_paths_are_hidden_only_from_the_public_site() {
+    let node = empty_node();
+
+    for path in ["/metrics", "/api/v1/peers", "/api/v1/nodes"] {
+        assert_status(&get_from(OUTSIDE_ADDRESS, &node, path).await, StatusCode::OK);
+
         // A reverse proxy marks the requests to the public site with this header.
         let marked = Request::get(path).header("x-dela-public", "1");
-        assert_eq!(from(OUTSIDE, &open, marked, "").await.status, 404);
+        assert_status(&send_from(OUTSIDE_ADDRESS, &node, marked).await, StatusCode::NOT_FOUND);
     }
 }
 
 #[tokio::test]
-async fn without_the_setting_a_token_works_from_anywhere() {
-    let request = with_token("GET", "/api/v1/token", TOKEN).header("x-dela-public", "1");
-    assert_eq!(from(OUTSIDE, &empty_node(), request, "").await.status, 200);
+async fn without_staff_networks_a_token_works_from_anywhere() {
+    let request = request_with_token("GET", "/api/v1/token", TOKEN).header("x-dela-public", "1");
+    assert_status(&send_from(OUTSIDE_ADDRESS, &empty_node(), request).await, StatusCode::OK);
 }

@@ -3,26 +3,25 @@
 
 use axum::http::StatusCode;
 use dela_protocol::api::{CheckReport, ImportReport, Problem, PublishReport, Severity};
+use serde_json::json;
 
+use super::Answer;
 use super::fixture::{Node, OWN, empty_node};
+use super::requests::{
+    assert_contains, assert_status, post_turtle, request_as_operator, rules_of, send_json,
+};
 use super::site::Site;
-use super::{Answer, send_as_operator};
-
-const TURTLE: &str = "text/turtle";
 
 /// The statements that `OWN` lacks to be valid, apart from a usable URL.
-const MENDED: &str = "
+const MISSING_STATEMENTS: &str = "
 <https://data.sjovik.example/> dcterms:publisher <https://sjovik.example/> ;
   dcterms:license <http://creativecommons.org/publicdomain/zero/1.0/> .
 <https://sjovik.example/> dcterms:type <http://purl.org/adms/publishertype/LocalAuthority> .
 ";
 
-async fn post(node: &Node, path: &str, media_type: &str, body: &str) -> Answer {
-    send_as_operator(node, "POST", path, media_type, body).await
-}
-
 /// Asserts that nothing was published, and returns the problem.
-fn refused(node: &Node, answer: &Answer) -> Problem {
+#[track_caller]
+fn expect_refusal(node: &Node, answer: &Answer) -> Problem {
     assert_eq!(answer.status, StatusCode::UNPROCESSABLE_ENTITY, "{}", answer.text());
     assert_eq!(node.world().commands, 0, "nothing was sent to be signed");
     let problem: Problem = answer.json();
@@ -32,77 +31,92 @@ fn refused(node: &Node, answer: &Answer) -> Problem {
 }
 
 #[tokio::test]
-async fn a_strict_import_refuses_validation_errors() {
+async fn a_strict_import_refuses_a_catalogue_until_its_errors_are_mended() {
+    // The fixture's catalogue has a record for itself and two datasets, and several errors.
+    let faulty = OWN;
     let node = empty_node();
-    let checked: CheckReport = post(&node, "/api/v1/check", TURTLE, OWN).await.json();
-    assert!(checked.errors > 0);
-    let answer = post(&node, "/api/v1/imports?strict=true", TURTLE, OWN).await;
-    let problem = refused(&node, &answer);
-    let errors = usize::try_from(checked.errors).unwrap();
-    // A refusal lists at most ten errors.
-    assert_eq!(problem.findings, checked.findings[..errors.min(10)]);
-    assert!(problem.detail.contains(&format!("{errors} errors")), "{}", problem.detail);
+    let validation: CheckReport = post_turtle(&node, "/api/v1/check", faulty).await.json();
+    let error_count = usize::try_from(validation.errors).unwrap();
+    assert!(error_count > 0);
+
+    let strict = post_turtle(&node, "/api/v1/imports?strict=true", faulty).await;
+    let problem = expect_refusal(&node, &strict);
+    let listed_max = 10;
+    assert_eq!(problem.findings, validation.findings[..error_count.min(listed_max)]);
+    assert_contains(&problem.detail, &format!("{error_count} errors"));
     assert!(problem.findings.iter().any(|finding| finding.line.is_some()));
-    refused(&node, &post(&node, "/api/v1/imports?strict=true&dry_run=true", TURTLE, OWN).await);
 
-    let mended = OWN.replace("javascript:alert(1)", "https://sjovik.example/luft.json") + MENDED;
-    let done = post(&node, "/api/v1/imports?strict=true", TURTLE, &mended).await;
-    // `OWN` has a catalogue and two datasets.
-    assert_eq!(done.json::<ImportReport>().created, 3, "{}", done.text());
-    let lenient = post(&node, "/api/v1/imports", TURTLE, OWN).await;
-    assert_eq!(lenient.status, StatusCode::OK);
+    let dry_run = post_turtle(&node, "/api/v1/imports?strict=true&dry_run=true", faulty).await;
+    expect_refusal(&node, &dry_run);
+
+    let mended = faulty.replace("javascript:alert(1)", "https://sjovik.example/luft.json")
+        + MISSING_STATEMENTS;
+    let accepted = post_turtle(&node, "/api/v1/imports?strict=true", &mended).await;
+    assert_eq!(accepted.json::<ImportReport>().created, 3, "{}", accepted.text());
+
+    let lenient = post_turtle(&node, "/api/v1/imports", faulty).await;
+    assert_status(&lenient, StatusCode::OK);
 }
 
 #[tokio::test]
-async fn a_refusal_lists_the_first_errors_in_the_requested_language() {
+async fn a_refusal_lists_the_first_ten_errors_for_the_requested_language_and_profile() {
     let node = empty_node();
-    let each =
+    let bare_dataset =
         |n| format!("<https://data.example.org/{n}> a <http://www.w3.org/ns/dcat#Dataset> .");
-    let many: String = (0..20).map(each).collect();
-    let path = "/api/v1/imports?strict=true&language=sv";
-    let problem = refused(&node, &post(&node, path, TURTLE, &many).await);
+    let twenty_datasets: String = (0..20).map(bare_dataset).collect();
+
+    // The Swedish profile, which is the default, requires a title, a description and a publisher.
+    let swedish =
+        post_turtle(&node, "/api/v1/imports?strict=true&language=sv", &twenty_datasets).await;
+    let problem = expect_refusal(&node, &swedish);
     assert_eq!(problem.findings.len(), 10);
-    // Each of the 20 datasets lacks a title, a description and a publisher.
-    assert!(problem.detail.contains("60 errors"), "{}", problem.detail);
+    assert_contains(&problem.detail, "60 errors");
     assert_eq!(problem.findings[0].message, "datamängden saknar beskrivning");
-    // DCAT-AP requires less than the Swedish profile.
-    let path = "/api/v1/imports?strict=true&profile=dcat-ap";
-    let problem = refused(&node, &post(&node, path, TURTLE, &many).await);
-    assert!(problem.detail.contains("40 errors against dcat-ap"), "{}", problem.detail);
+
+    // DCAT-AP requires only two of them.
+    let european =
+        post_turtle(&node, "/api/v1/imports?strict=true&profile=dcat-ap", &twenty_datasets).await;
+    assert_contains(&expect_refusal(&node, &european).detail, "40 errors against dcat-ap");
 }
 
 #[tokio::test]
-async fn a_strict_import_of_a_url_is_refused_too() {
+async fn a_strict_import_of_a_url_refuses_validation_errors() {
     let node = empty_node();
     let site = Site::start();
-    site.serve("/dcat", TURTLE, OWN);
-    let address = site.address("/dcat");
-    let path = format!("/api/v1/imports?strict=true&address={address}");
-    let problem = refused(&node, &post(&node, &path, TURTLE, "").await);
+    let faulty = OWN;
+    site.serve("/dcat", "text/turtle", faulty);
+    let import = format!("/api/v1/imports?address={}", site.address("/dcat"));
+
+    let strict = request_as_operator(&node, "POST", &format!("{import}&strict=true")).await;
+    let problem = expect_refusal(&node, &strict);
     assert!(problem.findings.iter().any(|finding| finding.line.is_some()));
-    let path = format!("/api/v1/imports?address={address}");
-    assert_eq!(post(&node, &path, TURTLE, "").await.status, StatusCode::OK);
+
+    let lenient = request_as_operator(&node, "POST", &import).await;
+    assert_status(&lenient, StatusCode::OK);
 }
 
 #[tokio::test]
 async fn a_strict_publication_refuses_validation_errors() {
     let node = empty_node();
-    let turtle = "<https://data.example.org/1> a <http://www.w3.org/ns/dcat#Dataset> ;\n\
-                  <http://purl.org/dc/terms/title> \"Räkning\"@sv .\n";
-    let path = "/api/v1/datasets?strict=true";
-    let problem = refused(&node, &post(&node, path, TURTLE, turtle).await);
-    let rules: Vec<&str> = problem.findings.iter().map(|finding| &*finding.rule).collect();
-    assert_eq!(rules, ["dataset-description", "dataset-publisher"]);
-    assert_eq!(problem.findings[0].line, Some(1));
+    let only_a_title = "<https://data.example.org/1> a <http://www.w3.org/ns/dcat#Dataset> ;\n\
+                        <http://purl.org/dc/terms/title> \"Räkning\"@sv .\n";
+    // The node's agency has no name, so no publisher can be filled in.
+    let without_publisher = json!({
+        "title": [{ "text": "Räkning", "language": "sv" }],
+        "description": [{ "text": "Bilar", "language": "sv" }],
+    });
 
-    // A form without a name for the agency lacks a publisher.
-    let form = "{\"title\": [{\"text\": \"Räkning\", \"language\": \"sv\"}], \
-                \"description\": [{\"text\": \"Bilar\", \"language\": \"sv\"}]}";
-    let problem = refused(&node, &post(&node, path, "application/json", form).await);
-    let rules: Vec<&str> = problem.findings.iter().map(|finding| &*finding.rule).collect();
-    assert_eq!(rules, ["dataset-publisher"]);
-    let done = post(&node, "/api/v1/datasets", "application/json", form).await;
-    assert_eq!(done.status, StatusCode::OK);
-    let report: PublishReport = done.json();
-    assert!(report.warnings.iter().any(|found| found.rule == "dataset-publisher"));
+    let as_turtle = post_turtle(&node, "/api/v1/datasets?strict=true", only_a_title).await;
+    let findings = expect_refusal(&node, &as_turtle).findings;
+    assert_eq!(rules_of(&findings), ["dataset-description", "dataset-publisher"]);
+    assert_eq!(findings[0].line, Some(1));
+
+    let as_json =
+        send_json(&node, "POST", "/api/v1/datasets?strict=true", &without_publisher).await;
+    assert_eq!(rules_of(&expect_refusal(&node, &as_json).findings), ["dataset-publisher"]);
+
+    let lenient = send_json(&node, "POST", "/api/v1/datasets", &without_publisher).await;
+    assert_status(&lenient, StatusCode::OK);
+    let warnings = lenient.json::<PublishReport>().warnings;
+    assert!(rules_of(&warnings).contains(&"dataset-publisher"));
 }

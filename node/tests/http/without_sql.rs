@@ -1,10 +1,12 @@
 //! A node that runs no SQL, because of its build or its settings.
 
+use axum::http::StatusCode;
 use dela_core::tables::sql::SqlSettings;
 use dela_protocol::api::{Problem, PublishReport};
 
 use super::fixture::{Node, empty_node};
 use super::held::sample_table;
+use super::requests::{assert_contains, assert_contains_none, assert_lacks, assert_status};
 use super::{get, send_as_operator};
 
 /// Returns a node with changed SQL settings, and the English page of one of its tables.
@@ -26,20 +28,29 @@ async fn node_and_table_page(change: fn(&mut SqlSettings)) -> (Node, String) {
 
 #[tokio::test]
 async fn a_build_without_the_engine_says_so_where_sql_would_be_offered() {
-    let (node, page) = node_and_table_page(|settings| settings.has_engine = false).await;
-    assert!(page.contains("built without SQL") && !page.contains("Edit as SQL"));
+    let (node, table_page) = node_and_table_page(|settings| settings.has_engine = false).await;
+
+    assert_contains(&table_page, "built without SQL");
+    assert_lacks(&table_page, "Edit as SQL");
+
     let editor = get(&node, "/sql?lang=en").await;
-    assert!(editor.text().contains("<p>This site was built without SQL."), "{}", editor.text());
-    let response = get(&node, "/api/v1/sql?sql=SELECT+1").await;
-    assert_eq!(response.status, 501);
-    assert_eq!(response.json::<Problem>().problem_type, "/problems/sql-unavailable");
+    assert_contains(&editor.text(), "<p>This site was built without SQL.");
+
+    let query = get(&node, "/api/v1/sql?sql=SELECT+1").await;
+    assert_status(&query, StatusCode::NOT_IMPLEMENTED);
+    assert_eq!(query.json::<Problem>().problem_type, "/problems/sql-unavailable");
 }
 
 #[tokio::test]
-async fn sql_is_offered_unless_the_operator_has_turned_it_off() {
-    let (_, page) = node_and_table_page(|_| ()).await;
-    assert!(page.contains("Edit as SQL"));
-    let (node, page) = node_and_table_page(|settings| settings.enabled = false).await;
-    assert!(!page.contains("Edit as SQL") && !page.contains("built without SQL"));
-    assert_eq!(get(&node, "/api/v1/sql?sql=SELECT+1").await.status, 404);
+async fn sql_is_offered_by_default() {
+    let (_, table_page) = node_and_table_page(|_| ()).await;
+    assert_contains(&table_page, "Edit as SQL");
+}
+
+#[tokio::test]
+async fn sql_is_not_mentioned_if_the_operator_has_turned_it_off() {
+    let (node, table_page) = node_and_table_page(|settings| settings.enabled = false).await;
+
+    assert_contains_none(&table_page, &["Edit as SQL", "built without SQL"]);
+    assert_status(&get(&node, "/api/v1/sql?sql=SELECT+1").await, StatusCode::NOT_FOUND);
 }

@@ -4,9 +4,12 @@
 use dela_catalogue::check::plain::{Medium, PlainFinding};
 use dela_catalogue::language::Language;
 use dela_protocol::api::Finding;
+use serde_json::json;
 
+use super::imports::harvest_now;
 use super::{Browser, bicycle_dataset_form, hidden_field};
 use crate::http::fixture::{Node, OTHER};
+use crate::http::replicas::node_with_replica_service;
 use crate::http::short_form::unfolded;
 use crate::http::site::Site;
 use crate::http::{Answer, find_dataset_id};
@@ -38,7 +41,7 @@ const STATUS_CODES: [&str; 8] = ["303", "400", "401", "403", "404", "410", "422"
 const ENGLISH: [&str; 8] = ["the", "not", "and", "of", "with", "cannot", "has", "returned"];
 
 /// Fails if the visible text of a page is technical, or lacks one of the expected texts.
-fn assert_plain(language: &str, page: &Answer, expected: &[[&str; 2]]) {
+fn assert_visible_text_is_plain(language: &str, page: &Answer, expected: &[[&str; 2]]) {
     let shown = unfolded(&page.text());
     let (_, main) = shown.split_once("<main").expect("the page has a main part");
     let parts = main.split("</main>").next().unwrap().split('<');
@@ -61,14 +64,14 @@ fn assert_plain(language: &str, page: &Answer, expected: &[[&str; 2]]) {
 }
 
 /// Checks a page with every fold open except the technical details.
-fn check(language: &str, mut page: Answer, expected: &[[&str; 2]]) {
+fn assert_plain_page(language: &str, mut page: Answer, expected: &[[&str; 2]]) {
     let opened = page.text().replace("<details", "<details open");
     page.body = opened.replace(" open class=\"technical\"", " class=\"technical\"").into();
-    assert_plain(language, &page, expected);
+    assert_visible_text_is_plain(language, &page, expected);
 }
 
 /// Checks the error pages of imports. `missing` is a URL that responds with 404.
-async fn failing_imports(browser: &Browser<'_>, language: &str, missing: &str) {
+async fn assert_import_errors_are_plain(browser: &Browser<'_>, language: &str, missing: &str) {
     let cells = "Titel;Beskrivning;Licens\nSkolor;Alla skolor;fri\n;Namnlös;CC0\n";
     let row = ["Rad 2, kolumn C (Licens)", "Row 2, column C (Licens)"];
     for (name, content, expected) in [
@@ -82,30 +85,34 @@ async fn failing_imports(browser: &Browser<'_>, language: &str, missing: &str) {
     ] {
         let page = browser.follow(&browser.import(language, name, content).await).await;
         assert!(page.text().contains("<div lang=\"en\">"), "the parser's message is kept");
-        check(language, page, expected);
+        assert_plain_page(language, page, expected);
     }
     let path = format!("/share/import/address?lang={language}");
     let page = browser.follow(&browser.post(&path, &[("address", missing)]).await).await;
-    check(language, page, &[["ingenting på adressen", "nothing at this address"]]);
+    assert_plain_page(language, page, &[["ingenting på adressen", "nothing at this address"]]);
 }
 
 /// Checks the forms for datasets, files and notes, with and without mistakes.
-async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
+async fn assert_forms_are_plain(node: &Node, browser: &Browser<'_>, language: &str) {
     let post = async |path: &str, fields: &[(&str, &str)]| {
         browser.post(&format!("{path}?lang={language}"), fields).await
     };
-    check(language, browser.follow(&post("/share/dataset", &[]).await).await, &[]);
+    assert_plain_page(language, browser.follow(&post("/share/dataset", &[]).await).await, &[]);
 
     let sent = browser.begin_with_file("", "bad.csv", "Bad;Besök\nÅviken;120\n").await;
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
     let mut fields = bicycle_dataset_form();
     fields.retain(|(name, _)| !name.starts_with("publisher_"));
     fields.extend([("draft", draft.as_str()), ("high_value", "c_ac64a52d")]);
-    check(language, browser.follow(&post("/share/dataset", &fields).await).await, &[]);
+    assert_plain_page(language, browser.follow(&post("/share/dataset", &fields).await).await, &[]);
 
     fields.retain(|(name, _)| *name != "draft");
     let preview = browser.follow(&post("/share/dataset", &fields).await).await;
-    check(language, preview, &[["saknar organisationsnummer", "has no organisation number"]]);
+    assert_plain_page(
+        language,
+        preview,
+        &[["saknar organisationsnummer", "has no organisation number"]],
+    );
 
     let id = find_dataset_id(node, "realtid").await;
     let edited = format!("/share/dataset?draft={draft}");
@@ -117,7 +124,7 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
         format!("/share/files?dataset={id}"),
         format!("/share/withdraw?id={id}"),
     ] {
-        check(language, browser.get(&format!("{path}&lang={language}")).await, &[]);
+        assert_plain_page(language, browser.get(&format!("{path}&lang={language}")).await, &[]);
     }
 
     for (fields, expected) in [
@@ -125,87 +132,120 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
         ([("title", "Isar"), ("page", "ingen")], ["Skriv en webbadress", "Enter a web address"]),
         ([("title", "Isar"), ("about", "okänt")], ["Kontrollera datamängden", "Check the dataset"]),
     ] {
-        check(language, post("/share/note", &fields).await, &[expected]);
+        assert_plain_page(language, post("/share/note", &fields).await, &[expected]);
     }
+}
+
+/// Checks the staff pages that need no parameters.
+async fn assert_staff_pages_are_plain(browser: &Browser<'_>, language: &str) {
+    let ask_it = ["IT-avdelningen", "IT department"];
+    for (path, expected) in [
+        ("sources", &[["ingenting på adressen", "nothing at this address"]][..]),
+        ("health", &[ask_it, ["aldrig säkerhetskopierats", "never been backed up"]]),
+        ("datasets", &[]),
+        ("dataset", &[]),
+        ("import", &[]),
+        ("links", &[]),
+        ("trash", &[]),
+        ("replicas", &[]),
+        ("replicas/copies", &[]),
+        ("notes", &[]),
+        ("note", &[]),
+        ("specifications", &[]),
+        ("specifications/draft", &[]),
+    ] {
+        let page = browser.get(&format!("/share/{path}?lang={language}")).await;
+        assert_eq!(page.status, 200, "{path}");
+        assert_plain_page(language, page, expected);
+    }
+}
+
+/// Imports further datasets, and checks the preview and the report.
+async fn assert_successful_import_is_plain(browser: &Browser<'_>, language: &str) {
+    let catalogue = OTHER.replace(".example", &format!(".{language}.example"));
+    let preview = browser.follow(&browser.import(language, "a.ttl", &catalogue).await).await;
+    assert!(preview.text().contains("dcterms:"), "a data steward still gets the terms");
+    assert_plain_page(language, preview, &[]);
+
+    let done = browser.post(&format!("/share/import/do?lang={language}"), &[("keep", "yes")]).await;
+    assert_plain_page(language, browser.follow(&done).await, &[["Klart", "Done"]]);
+}
+
+async fn add_and_harvest_source(node: &Node, browser: &Browser<'_>, address: &str) {
+    browser
+        .post("/share/sources", &[("address", address), ("every", "360"), ("grace", "72")])
+        .await;
+    harvest_now(node, address).await;
 }
 
 #[tokio::test]
 async fn technical_text_is_folded_on_every_page_in_both_languages() {
-    let (node, _confirms) = crate::http::replicas::start();
-    let site = Site::start();
+    // A failing source, a shared file and link checking give the pages something to report.
+    let node = node_with_replica_service();
     let browser = Browser::sign_in(&node).await;
-
-    let missing = site.address("/missing");
-    let source = [("address", missing.as_str()), ("every", "360"), ("grace", "72")];
-    browser.post("/share/sources", &source).await;
-    let id = node.keeper.sources().list()[0].id.clone();
-    node.keeper.run(&id, false).await.unwrap();
-
+    let site = Site::start();
+    let missing_url = site.address("/missing");
+    add_and_harvest_source(&node, &browser, &missing_url).await;
     let dataset = find_dataset_id(&node, "badplatser").await;
     browser.send_file(&dataset, "djup.csv", "Namn;Djup\nAlsjön;12\n").await;
     browser.post("/share/files/share", &[("dataset", &dataset)]).await;
     browser.post("/share/links", &[("is_on", "yes")]).await;
 
     for language in ["sv", "en"] {
-        let ask_it = ["IT-avdelningen", "IT department"];
-        for (path, expected) in [
-            ("sources", &[["ingenting på adressen", "nothing at this address"]][..]),
-            ("health", &[ask_it, ["aldrig säkerhetskopierats", "never been backed up"]]),
-            ("datasets", &[]),
-            ("dataset", &[]),
-            ("import", &[]),
-            ("links", &[]),
-            ("trash", &[]),
-            ("replicas", &[]),
-            ("replicas/copies", &[]),
-            ("notes", &[]),
-            ("note", &[]),
-            ("specifications", &[]),
-            ("specifications/draft", &[]),
-        ] {
-            let page = browser.get(&format!("/share/{path}?lang={language}")).await;
-            assert_eq!(page.status, 200, "{path}");
-            check(language, page, expected);
-        }
-        forms(&node, &browser, language).await;
-        failing_imports(&browser, language, &missing).await;
+        assert_staff_pages_are_plain(&browser, language).await;
+        assert_forms_are_plain(&node, &browser, language).await;
+        assert_import_errors_are_plain(&browser, language, &missing_url).await;
     }
 
-    for language in ["sv", "en"] {
-        let catalogue = OTHER.replace(".example", &format!(".{language}.example"));
-        let difference = browser.follow(&browser.import(language, "a.ttl", &catalogue).await).await;
-        assert!(difference.text().contains("dcterms:"), "a data steward still gets the terms");
-        check(language, difference, &[]);
-        let path = format!("/share/import/do?lang={language}");
-        let done = browser.post(&path, &[("keep", "yes")]).await;
-        check(language, browser.follow(&done).await, &[["Klart", "Done"]]);
+    // These come last, since they change the catalogue.
+    assert_successful_import_is_plain(&browser, "sv").await;
+    assert_successful_import_is_plain(&browser, "en").await;
+}
+
+const GENERAL_MESSAGE: &str = "a technical detail of the description needs attention";
+
+/// Returns the message, the reason and the remedy that are shown of a finding with `text` in each.
+fn message_why_and_remedy(text: &str, medium: Medium) -> [String; 3] {
+    let finding: Finding = serde_json::from_value(json!({
+        "severity": "error", "rule": "", "subject": "", "path": "dcterms:license",
+        "message": text, "why": text, "remedy": text,
+    }))
+    .unwrap();
+    let plain = PlainFinding::new(&finding, Language::English, medium);
+    [plain.message, plain.why, plain.remedy].map(str::to_owned)
+}
+
+#[test]
+fn a_finding_in_plain_words_is_shown_unchanged_despite_its_colons() {
+    for text in ["delar in efter typ: stat, region", "klockan 12:30, börja med https://"] {
+        assert_eq!(message_why_and_remedy(text, Medium::Page), [text, text, text]);
+        assert_eq!(message_why_and_remedy(text, Medium::Terminal), [text, text, text]);
     }
 }
 
 #[test]
-fn a_finding_keeps_its_plain_parts() {
-    let general = "a technical detail of the description needs attention";
-    for (text, on_page, at_terminal) in [
-        ("delar in efter typ: stat, region", None, None),
-        ("klockan 12:30, börja med https://", None, None),
-        ("run `delad backup FILE`", Some(general), None),
-        ("lägg till dcterms:identifier", Some(general), Some(general)),
-        ("the contact has no IRI", Some(general), Some(general)),
-        ("an odd publisher: urn:dela:agency:7", Some("an odd publisher"), Some("an odd publisher")),
-        ("an odd licence: https://a.example/", Some("an odd licence"), Some("an odd licence")),
+fn a_finding_with_a_command_is_shown_only_at_a_terminal() {
+    let text = "run `delad backup FILE`";
+
+    assert_eq!(message_why_and_remedy(text, Medium::Page), [GENERAL_MESSAGE, "", ""]);
+    assert_eq!(message_why_and_remedy(text, Medium::Terminal), [text, text, text]);
+}
+
+#[test]
+fn a_finding_with_an_rdf_term_gets_a_general_message() {
+    for text in ["lägg till dcterms:identifier", "the contact has no IRI"] {
+        assert_eq!(message_why_and_remedy(text, Medium::Page), [GENERAL_MESSAGE, "", ""]);
+        assert_eq!(message_why_and_remedy(text, Medium::Terminal), [GENERAL_MESSAGE, "", ""]);
+    }
+}
+
+#[test]
+fn a_finding_that_ends_in_an_iri_keeps_the_words_before_it() {
+    for (text, message) in [
+        ("an odd publisher: urn:dela:agency:7", "an odd publisher"),
+        ("an odd licence: https://a.example/", "an odd licence"),
     ] {
-        let finding: Finding = serde_json::from_value(serde_json::json!({
-            "severity": "error", "rule": "", "subject": "", "path": "dcterms:license",
-            "message": text, "why": text, "remedy": text,
-        }))
-        .unwrap();
-        for (medium, reworded) in [(Medium::Page, on_page), (Medium::Terminal, at_terminal)] {
-            let plain = PlainFinding::new(&finding, Language::English, medium);
-            let rest = if reworded.is_some() { "" } else { text };
-            assert_eq!(
-                [plain.message, plain.why, plain.remedy],
-                [reworded.unwrap_or(text), rest, rest]
-            );
-        }
+        assert_eq!(message_why_and_remedy(text, Medium::Page), [message, "", ""]);
+        assert_eq!(message_why_and_remedy(text, Medium::Terminal), [message, "", ""]);
     }
 }

@@ -16,7 +16,8 @@ use dela_os::clock::now;
 use libp2p::identity::ed25519::{Keypair, SecretKey};
 use serde_json::{Value, json};
 
-use crate::http::fixture::Node;
+use crate::http::fixture::{Node, node_with_catalogues};
+use crate::http::requests::cookie_of;
 use crate::http::share::{encode_form, hidden_field, post};
 use crate::http::{Answer, get, send};
 
@@ -28,9 +29,9 @@ pub(super) struct Script {
     pub(super) token_status: StatusCode,
     pub(super) userinfo: Value,
     /// Whether the signing key is listed only for a discovery URL with `?appid=dela`.
-    pub(super) has_own_key: bool,
+    pub(super) lists_key_only_for_app_id: bool,
     /// Whether the secret must be in the request's body, although the metadata lists both methods.
-    pub(super) needs_post: bool,
+    pub(super) needs_secret_in_body: bool,
     /// For each request to the token endpoint, whether the secret was in its body.
     pub(super) sent_in_body: Vec<bool>,
     nonce: String,
@@ -57,8 +58,13 @@ impl MockProvider {
         self.script.lock().unwrap()
     }
 
+    /// Makes this the node's provider, as at a start.
+    pub(super) fn connect(&self, node: &mut Node) -> ClientRejection {
+        self.connect_with(node, &Value::Null)
+    }
+
     /// Makes this the node's provider, as at a start with these further settings.
-    pub(super) fn connect(&self, node: &mut Node, more: &Value) -> ClientRejection {
+    pub(super) fn connect_with(&self, node: &mut Node, more: &Value) -> ClientRejection {
         let settings = json!({
             "issuer": self.url, "client_id": "dela", "client_secret_file": "secret",
             "govern_groups": ["it"],
@@ -74,30 +80,38 @@ impl MockProvider {
     }
 
     /// Begins a sign-in, and returns to the node with these parameters.
-    pub(super) async fn return_with(&self, node: &Node, parameters: &str) -> Answer {
+    pub(super) async fn return_from_provider(&self, node: &Node, parameters: &str) -> Answer {
         let begun = get(node, "/share/sign-in/oidc?lang=en").await;
         let (_, query) = begun.header("location").split_once('?').expect("a redirect");
         let asked: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
         self.script().nonce = asked["nonce"].to_string();
         let path = format!("/share/sign-in/callback?{parameters}&state={}", asked["state"]);
-        Session::of(&begun).get(node, &path).await
+        Session::from_response(&begun).get(node, &path).await
     }
 
     /// Signs in as the person with this name and subject.
     pub(super) async fn sign_in(&self, node: &Node, name: &str, subject: &str) -> Session {
         self.script().claims = json!({"name": name, "sub": subject});
-        let answer = self.return_with(node, "code=1").await;
+        let answer = self.return_from_provider(node, "code=1").await;
         assert_eq!(answer.status, StatusCode::OK, "{}", answer.text());
-        Session::of(&answer)
+        Session::from_response(&answer)
     }
+}
+
+/// Starts a mock provider, and a node that signs in at it.
+pub(super) async fn node_with_provider() -> (Node, MockProvider) {
+    let provider = MockProvider::start().await;
+    let mut node = node_with_catalogues();
+    provider.connect(&mut node);
+    (node, provider)
 }
 
 /// A browser's cookie.
 pub(super) struct Session(String);
 
 impl Session {
-    fn of(answer: &Answer) -> Self {
-        Self(answer.header("set-cookie").split(';').next().unwrap().to_owned())
+    pub(super) fn from_response(answer: &Answer) -> Self {
+        Self(cookie_of(answer))
     }
 
     pub(super) async fn get(&self, node: &Node, path: &str) -> Answer {
@@ -109,12 +123,17 @@ impl Session {
         self.get(node, "/share/sources").await.status == StatusCode::OK
     }
 
-    /// Submits a form, and returns the page that follows.
-    pub(super) async fn submit(&self, node: &Node, path: &str, fields: &[(&str, &str)]) -> String {
+    /// Submits a form with the session's CSRF token.
+    pub(super) async fn post(&self, node: &Node, path: &str, fields: &[(&str, &str)]) -> Answer {
         let secret = hidden_field(&self.get(node, "/share").await.text(), "secret");
         let body = encode_form(&[&[("secret", secret.as_str())], fields].concat());
         let request = post(&format!("{path}?lang=en")).header(header::COOKIE, &self.0);
-        let answer = send(&node.router, request.body(body.into()).unwrap()).await;
+        send(&node.router, request.body(body.into()).unwrap()).await
+    }
+
+    /// Submits a form, and returns the page that follows.
+    pub(super) async fn submit(&self, node: &Node, path: &str, fields: &[(&str, &str)]) -> String {
+        let answer = self.post(node, path, fields).await;
         if answer.status != StatusCode::SEE_OTHER {
             return answer.text();
         }
@@ -157,12 +176,12 @@ async fn respond(
             "id_token_signing_alg_values_supported": ["EdDSA"],
             "token_endpoint_auth_methods_supported": ["client_secret_basic", "client_secret_post"],
         }),
-        "/keys" if script.has_own_key && query != "appid=dela" => json!({"keys": []}),
+        "/keys" if script.lists_key_only_for_app_id && query != "appid=dela" => json!({"keys": []}),
         "/keys" => {
             let x = BASE64URL_NOPAD.encode(&key.public().to_bytes());
             json!({"keys": [{"kty": "OKP", "crv": "Ed25519", "use": "sig", "x": x}]})
         }
-        "/token" if script.needs_post != is_post => {
+        "/token" if script.needs_secret_in_body != is_post => {
             return (StatusCode::UNAUTHORIZED, Json(json!({"error": "invalid_client"})));
         }
         "/token" => {
