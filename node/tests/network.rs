@@ -1,15 +1,17 @@
 //! Tests of the peer-to-peer network layer in one process, over the in-memory transport and TCP.
 
+mod events;
 mod hostile;
 mod nodes;
 mod raw_codec;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use dela_node::network::{
     Bytes, Dropped, Limits, Network, NetworkConfig, NetworkEvent, TransportKind,
 };
-use dela_protocol::id::{AgencyId, Digest, FederationId};
+use dela_protocol::id::{AgencyId, Digest, FederationId, NodeId};
 use dela_protocol::limits::ANNOUNCEMENT_BYTES_MAX;
 use dela_protocol::record::Position;
 use dela_protocol::replica::Verdict;
@@ -17,11 +19,13 @@ use dela_protocol::wire::{Page, Request, Response};
 use futures::future::select_all;
 use tokio::time::timeout;
 
+use events::{ReceivedRequest, record_events_until};
+
 /// The timeout of every wait. Only a failing test reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Returns the settings of a node on the in-memory transport, whose key is made from `number`.
-fn config(number: u8) -> NetworkConfig {
+fn memory_config(number: u8) -> NetworkConfig {
     NetworkConfig {
         transport: TransportKind::Memory,
         listen: vec!["/memory/0".to_owned()],
@@ -30,9 +34,9 @@ fn config(number: u8) -> NetworkConfig {
 }
 
 /// Starts a network and returns it with the address it listens on.
-async fn start(config: NetworkConfig) -> (Network, String) {
+async fn start_listening(config: NetworkConfig) -> (Network, String) {
     let mut network = Network::start(config).unwrap();
-    let address = run(&mut [&mut network], |_, event| match event {
+    let address = poll_until(&mut [&mut network], |_, event| match event {
         NetworkEvent::Listening { address } => Some(address),
         _ => None,
     })
@@ -42,7 +46,7 @@ async fn start(config: NetworkConfig) -> (Network, String) {
 
 /// Polls the networks until `found` returns a value for an event. Each iteration cancels the other
 /// networks' `next` futures, so this also tests that `next` is cancellation safe.
-async fn run<T>(
+async fn poll_until<T>(
     networks: &mut [&mut Network],
     mut found: impl FnMut(usize, NetworkEvent) -> Option<T>,
 ) -> T {
@@ -62,7 +66,7 @@ async fn run<T>(
 async fn connect(a: &mut Network, b: &mut Network, address_of_b: &str) {
     a.dial(address_of_b).unwrap();
     let mut missing = vec![(0, b.node_id()), (1, a.node_id())];
-    run(&mut [a, b], |index, event| {
+    poll_until(&mut [a, b], |index, event| {
         if let NetworkEvent::Connected { node, .. } = event {
             missing.retain(|expected| *expected != (index, node));
         }
@@ -71,39 +75,59 @@ async fn connect(a: &mut Network, b: &mut Network, address_of_b: &str) {
     .await;
 }
 
-fn status() -> Request {
+/// Starts two nodes, and connects the first to the second.
+async fn connected_pair() -> (Network, Network) {
+    let (mut a, _) = start_listening(memory_config(1)).await;
+    let (mut b, address) = start_listening(memory_config(2)).await;
+    connect(&mut a, &mut b, &address).await;
+    (a, b)
+}
+
+/// Returns the settings of a node that listens on a free TCP port on loopback.
+fn tcp_config(number: u8) -> NetworkConfig {
+    NetworkConfig {
+        transport: TransportKind::Tcp,
+        listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
+        ..memory_config(number)
+    }
+}
+
+fn without_peer_id(address: &str) -> String {
+    address.split_once("/p2p/").unwrap().0.to_owned()
+}
+
+fn is_connected_to(network: &Network, node: NodeId) -> bool {
+    network.connections().iter().any(|peer| peer.node == node)
+}
+
+fn page_request(after: Position) -> Request {
+    Request::Since { agency: AgencyId::from_bytes([5; 32]), after }
+}
+
+fn status_request() -> Request {
     Request::Status { root: Digest::from_bytes([3; 32]) }
 }
 
 /// Returns incompressible bytes.
-fn noise_bytes(length: usize) -> Vec<u8> {
+fn incompressible_bytes(length: usize) -> Vec<u8> {
     let mut random = oorandom::Rand32::new(1);
     (0..length).map(|_| random.rand_u32().to_be_bytes()[0]).collect()
 }
 
 /// Sends a request from `a` to `b`, responds to it, and checks that both arrive unchanged.
-async fn round_trip(
-    a: &mut Network,
-    b: &mut Network,
-    id: u64,
-    request: Request,
-    response: Response,
-) {
-    let from_a = a.node_id();
-    let to_b = b.node_id();
+async fn assert_round_trip(a: &mut Network, b: &mut Network, request: Request, response: Response) {
+    static NEXT_REQUEST_ID: AtomicU64 = AtomicU64::new(1);
+    let id = NEXT_REQUEST_ID.fetch_add(1, Ordering::Relaxed);
 
-    a.request(to_b, id, request.clone());
-    let token = run(&mut [a, b], |index, event| match event {
-        NetworkEvent::Requested { from, token, request: came } => {
-            assert_eq!((index, from, &came), (1, from_a, &request));
-            Some(token)
-        }
-        _ => None,
-    })
-    .await;
+    a.request(b.node_id(), id, request.clone());
+    let [at_a, at_b] = record_events_until([a, b], |[_, at_b]| !at_b.requests.is_empty()).await;
+    assert!(at_a.requests.is_empty());
+    let received = &at_b.requests[0];
+    assert_eq!(received.from, a.node_id());
+    assert_eq!(received.request, request);
 
-    b.respond(token, response.clone());
-    let answer = run(&mut [a, b], |_, event| match event {
+    b.respond(received.token, response.clone());
+    let answer = poll_until(&mut [a, b], |_, event| match event {
         NetworkEvent::Answered { id: answered, response } => {
             assert_eq!(answered, id);
             Some(response)
@@ -117,111 +141,103 @@ async fn round_trip(
 
 #[tokio::test]
 async fn two_nodes_exchange_requests_and_responses_up_to_large_pages() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    connect(&mut a, &mut b, &address).await;
-    round_trip(&mut a, &mut b, 1, status(), Response::Same).await;
-
-    let page = |record: Vec<u8>| {
+    let page_of_three = |record: Vec<u8>| {
         Response::Page(Page { head: vec![9; 300], records: vec![record; 3], more: true })
     };
-    let since = Request::Since {
-        agency: AgencyId::from_bytes([5; 32]),
-        after: Position { epoch: 0, seq: 7 },
-    };
-    // Test both directions, one uncompressed and one compressed.
-    round_trip(&mut a, &mut b, 2, since.clone(), page(noise_bytes(512 * 1024))).await;
-    round_trip(&mut b, &mut a, 3, since, page(vec![b'x'; 512 * 1024])).await;
+    let uncompressed_page = page_of_three(incompressible_bytes(512 * 1024));
+    let compressed_page = page_of_three(vec![b'x'; 512 * 1024]);
+    let request = page_request(Position { epoch: 0, seq: 7 });
+    let (mut a, mut b) = connected_pair().await;
+
+    assert_round_trip(&mut a, &mut b, status_request(), Response::Same).await;
+    assert_round_trip(&mut a, &mut b, request.clone(), uncompressed_page).await;
+    assert_round_trip(&mut b, &mut a, request, compressed_page).await;
 }
 
 #[tokio::test]
 async fn waiting_for_addresses_finds_those_of_all_listeners_and_keeps_their_events() {
-    let listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned(); 2];
-    let mut network =
-        Network::start(NetworkConfig { transport: TransportKind::Tcp, listen, ..config(1) })
-            .unwrap();
+    let two_free_ports = vec!["/ip4/127.0.0.1/tcp/0".to_owned(); 2];
+    let config = NetworkConfig { listen: two_free_ports, ..tcp_config(1) };
+    let mut network = Network::start(config).unwrap();
+
     network.wait_for_addresses().await;
-    let mut addresses = network.addresses();
+
+    let addresses = network.addresses();
     assert_eq!(addresses.len(), 2);
-    run(&mut [&mut network], |_, event| {
-        if let NetworkEvent::Listening { address } = event {
-            addresses.retain(|known| *known != address);
-        }
-        addresses.is_empty().then_some(())
-    })
-    .await;
+    let [events] =
+        record_events_until([&mut network], |[events]| events.listen_addresses.len() == 2).await;
+    for address in &addresses {
+        assert!(events.listen_addresses.contains(address), "{address}");
+    }
 }
 
 #[tokio::test]
 async fn two_nodes_communicate_over_tcp_and_disconnect_gracefully() {
-    let over_tcp = |number| NetworkConfig {
-        transport: TransportKind::Tcp,
-        listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
-        ..config(number)
-    };
-    let (mut a, _) = start(over_tcp(1)).await;
-    let (mut b, address) = start(over_tcp(2)).await;
+    let (mut dialler, _) = start_listening(tcp_config(1)).await;
+    let (mut listener, address) = start_listening(tcp_config(2)).await;
+    let listener_id = listener.node_id();
     assert!(address.starts_with("/ip4/127.0.0.1/tcp/"), "{address}");
-    assert!(address.ends_with(&format!("/p2p/{}", b.peer_id())), "{address}");
-    assert_eq!(b.addresses(), std::slice::from_ref(&address));
-    connect(&mut a, &mut b, &address).await;
-    assert!(a.connections()[0].outbound && !b.connections()[0].outbound);
+    assert!(address.ends_with(&format!("/p2p/{}", listener.peer_id())), "{address}");
+    assert_eq!(listener.addresses(), [address.as_str()]);
 
-    let software = run(&mut [&mut a, &mut b], |_, event| match event {
+    connect(&mut dialler, &mut listener, &address).await;
+    assert!(dialler.connections()[0].outbound);
+    assert!(!listener.connections()[0].outbound);
+
+    let software = wait_for_identified_software(&mut dialler, &mut listener).await;
+    assert!(software.starts_with("dela/"), "{software}");
+    assert_round_trip(&mut dialler, &mut listener, status_request(), Response::NotReady).await;
+
+    let listener_shutdown = tokio::spawn(listener.shutdown());
+    assert_eq!(wait_for_disconnection(&mut dialler).await, listener_id);
+    timeout(PATIENCE, listener_shutdown).await.unwrap().unwrap();
+    timeout(PATIENCE, dialler.shutdown()).await.unwrap();
+}
+
+/// Returns the name of the software that either node reports first.
+async fn wait_for_identified_software(a: &mut Network, b: &mut Network) -> String {
+    poll_until(&mut [a, b], |_, event| match event {
         NetworkEvent::Identified { software, .. } => Some(software),
         _ => None,
     })
-    .await;
-    assert!(software.starts_with("dela/"), "{software}");
-    round_trip(&mut a, &mut b, 1, status(), Response::NotReady).await;
+    .await
+}
 
-    let gone = b.node_id();
-    let shutdown = tokio::spawn(b.shutdown());
-    let node = run(&mut [&mut a], |_, event| match event {
-        NetworkEvent::Disconnected { node } => Some(node),
-        _ => None,
-    })
-    .await;
-    assert_eq!(node, gone);
-    timeout(PATIENCE, shutdown).await.unwrap().unwrap();
-    timeout(PATIENCE, a.shutdown()).await.unwrap();
+/// Returns the next peer that disconnects.
+async fn wait_for_disconnection(network: &mut Network) -> NodeId {
+    let [events] = record_events_until([network], |[events]| !events.disconnected.is_empty()).await;
+    events.disconnected[0]
 }
 
 #[tokio::test]
 async fn nodes_that_dial_each_other_are_connected_once() {
-    let (mut a, at_a) = start(config(1)).await;
-    let (mut b, at_b) = start(config(2)).await;
-    a.dial(&at_b).unwrap();
-    b.dial(&at_a).unwrap();
-    let mut connected = [0, 0];
-    let mut identified = [0, 0];
-    run(&mut [&mut a, &mut b], |index, event| {
-        match event {
-            NetworkEvent::Connected { .. } => connected[index] += 1,
-            NetworkEvent::Identified { .. } => identified[index] += 1,
-            NetworkEvent::Disconnected { .. } => panic!("disconnected"),
-            _ => {}
-        }
-        (identified == [1, 1]).then_some(())
+    let (mut a, address_of_a) = start_listening(memory_config(1)).await;
+    let (mut b, address_of_b) = start_listening(memory_config(2)).await;
+
+    a.dial(&address_of_b).unwrap();
+    b.dial(&address_of_a).unwrap();
+
+    let events_of_both = record_events_until([&mut a, &mut b], |both| {
+        both.iter().all(|events| events.identified.len() == 1)
     })
     .await;
-    round_trip(&mut a, &mut b, 1, status(), Response::Same).await;
-    assert_eq!(connected, [1, 1]);
+    for events in events_of_both {
+        assert_eq!(events.connected.len(), 1);
+        assert_eq!(events.disconnected, []);
+    }
+    assert_round_trip(&mut a, &mut b, status_request(), Response::Same).await;
 
     a.disconnect(b.node_id());
-    let mut disconnected = [0, 0];
-    run(&mut [&mut a, &mut b], |index, event| {
-        if let NetworkEvent::Disconnected { .. } = event {
-            disconnected[index] += 1;
-        }
-        (disconnected == [1, 1]).then_some(())
+
+    record_events_until([&mut a, &mut b], |both| {
+        both.iter().all(|events| events.disconnected.len() == 1)
     })
     .await;
 }
 
 /// Announces from `nodes[from]` until every node in `to` has received something, which shows that
 /// the subscriptions are known. Every message is accepted.
-async fn warm_up(nodes: &mut [Network], from: usize, to: &[usize]) {
+async fn wait_until_gossip_arrives(nodes: &mut [Network], from: usize, to: &[usize]) {
     let mut missing = to.to_vec();
     for round in 0_u32.. {
         nodes[from].announce(format!("hello {from} {round}").into_bytes());
@@ -229,7 +245,7 @@ async fn warm_up(nodes: &mut [Network], from: usize, to: &[usize]) {
         let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
         // An announcement reaches nobody until the subscriptions are known. No event signals that,
         // so retry periodically.
-        let heard = run(&mut all, |index, event| {
+        let heard = poll_until(&mut all, |index, event| {
             if let NetworkEvent::Announced { token, .. } = event {
                 judgements.push((index, token));
                 missing.retain(|expected| *expected != index);
@@ -249,9 +265,9 @@ async fn warm_up(nodes: &mut [Network], from: usize, to: &[usize]) {
 
 /// Runs until `nodes[at]` receives `expected`, and returns its token. Any other announcement, apart
 /// from the warm-up messages, fails the test.
-async fn receive(nodes: &mut [Network], at: usize, expected: &[u8]) -> u64 {
+async fn wait_for_announcement(nodes: &mut [Network], at: usize, expected: &[u8]) -> u64 {
     let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
-    run(&mut all, |index, event| match event {
+    poll_until(&mut all, |index, event| match event {
         NetworkEvent::Announced { token, bytes, .. } if !bytes.starts_with(b"hello") => {
             assert_eq!(String::from_utf8_lossy(&bytes), String::from_utf8_lossy(expected));
             assert_eq!(index, at);
@@ -262,454 +278,419 @@ async fn receive(nodes: &mut [Network], at: usize, expected: &[u8]) -> u64 {
     .await
 }
 
-#[tokio::test]
-async fn an_announcement_is_forwarded_only_once_it_is_accepted() {
-    let alone = |number| NetworkConfig { discover: false, ..config(number) };
+/// Starts three nodes that gossip in a line: the first and the last are not connected.
+async fn three_nodes_in_a_line() -> Vec<Network> {
     let mut nodes = Vec::new();
     let mut addresses = Vec::new();
     for number in 1..=3 {
-        let (network, address) = start(alone(number)).await;
+        let config = NetworkConfig { discover: false, ..memory_config(number) };
+        let (network, address) = start_listening(config).await;
         nodes.push(network);
         addresses.push(address);
     }
-    // A line: 0 - 1 - 2.
+
     for (from, to) in [(0, 1), (1, 2)] {
         let [a, b] = nodes.get_disjoint_mut([from, to]).unwrap();
         connect(a, b, &addresses[to]).await;
     }
-    assert!(!nodes[0].connections().iter().any(|peer| peer.node == nodes[2].node_id()));
-    warm_up(&mut nodes, 1, &[0, 2]).await;
-    warm_up(&mut nodes, 0, &[1]).await;
+    assert!(!is_connected_to(&nodes[0], nodes[2].node_id()));
 
-    assert!(nodes[0].announce(b"ignored".to_vec()));
-    let token = receive(&mut nodes, 1, b"ignored").await;
-    nodes[1].judge(token, Verdict::Ignore);
+    wait_until_gossip_arrives(&mut nodes, 1, &[0, 2]).await;
+    wait_until_gossip_arrives(&mut nodes, 0, &[1]).await;
+    nodes
+}
 
-    assert!(nodes[0].announce(b"judged late".to_vec()));
-    let late = receive(&mut nodes, 1, b"judged late").await;
-    assert!(nodes[0].announce(b"judged soon".to_vec()));
-    let soon = receive(&mut nodes, 1, b"judged soon").await;
-    nodes[1].judge(soon, Verdict::Accept);
-    // A connection preserves order, so any message that had been forwarded earlier would arrive
-    // first.
-    receive(&mut nodes, 2, b"judged soon").await;
-    nodes[1].judge(late, Verdict::Accept);
-    nodes[1].judge(late, Verdict::Reject); // A second verdict has no effect.
-    receive(&mut nodes, 2, b"judged late").await;
+/// Announces from the first node of a line, and returns the token that the middle one receives.
+async fn announce_to_middle(line: &mut [Network], message: &[u8]) -> u64 {
+    assert!(line[0].announce(message.to_vec()));
+    wait_for_announcement(line, 1, message).await
+}
 
-    assert!(nodes[0].announce(b"rejected".to_vec()));
-    let token = receive(&mut nodes, 1, b"rejected").await;
-    nodes[1].judge(token, Verdict::Reject);
-    assert!(nodes[0].announce(b"fine again".to_vec()));
-    let token = receive(&mut nodes, 1, b"fine again").await;
-    nodes[1].judge(token, Verdict::Accept);
-    receive(&mut nodes, 2, b"fine again").await;
-
-    assert!(!nodes[0].announce(b"fine again".to_vec()), "told once is enough");
+/// A connection preserves order, so any message that had been forwarded earlier would arrive first.
+async fn assert_last_receives_next(line: &mut [Network], message: &[u8]) {
+    wait_for_announcement(line, 2, message).await;
 }
 
 #[tokio::test]
-async fn an_announcement_of_the_largest_size_fits_and_a_larger_one_does_not() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    assert!(!a.announce(b"to nobody".to_vec()));
+async fn an_announcement_is_forwarded_only_once_it_is_accepted() {
+    let mut line = three_nodes_in_a_line().await;
+    let (first, middle) = (0, 1);
+
+    let ignored = announce_to_middle(&mut line, b"ignored").await;
+    line[middle].judge(ignored, Verdict::Ignore);
+    let late = announce_to_middle(&mut line, b"judged late").await;
+    let soon = announce_to_middle(&mut line, b"judged soon").await;
+    line[middle].judge(soon, Verdict::Accept);
+    assert_last_receives_next(&mut line, b"judged soon").await;
+
+    line[middle].judge(late, Verdict::Accept);
+    line[middle].judge(late, Verdict::Reject); // A second verdict has no effect.
+    assert_last_receives_next(&mut line, b"judged late").await;
+
+    let rejected = announce_to_middle(&mut line, b"rejected").await;
+    line[middle].judge(rejected, Verdict::Reject);
+    let fine = announce_to_middle(&mut line, b"fine again").await;
+    line[middle].judge(fine, Verdict::Accept);
+    assert_last_receives_next(&mut line, b"fine again").await;
+
+    let is_sent_twice = line[first].announce(b"fine again".to_vec());
+    assert!(!is_sent_twice);
+}
+
+#[tokio::test]
+async fn an_announcement_is_sent_only_to_a_peer_and_within_the_size_limit() {
+    let (mut a, _) = start_listening(memory_config(1)).await;
+    let (mut b, address) = start_listening(memory_config(2)).await;
+    let is_sent_without_peers = a.announce(b"to nobody".to_vec());
+    assert!(!is_sent_without_peers);
+
     connect(&mut a, &mut b, &address).await;
     let mut nodes = [a, b];
-    warm_up(&mut nodes, 0, &[1]).await;
-    let largest = noise_bytes(ANNOUNCEMENT_BYTES_MAX);
-    assert!(nodes[0].announce(largest.clone()));
-    receive(&mut nodes, 1, &largest).await;
-    assert!(!nodes[0].announce(noise_bytes(64 * 1024)));
+    let (sender, receiver) = (0, 1);
+    wait_until_gossip_arrives(&mut nodes, sender, &[receiver]).await;
+
+    let largest = incompressible_bytes(ANNOUNCEMENT_BYTES_MAX);
+    let is_largest_sent = nodes[sender].announce(largest.clone());
+    assert!(is_largest_sent);
+    wait_for_announcement(&mut nodes, receiver, &largest).await;
+
+    let is_oversized_sent = nodes[sender].announce(incompressible_bytes(64 * 1024));
+    assert!(!is_oversized_sent);
 }
 
 #[tokio::test]
 async fn nodes_of_different_federations_disconnect_with_a_reason() {
-    let other = NetworkConfig { federation: FederationId::open("other"), ..config(2) };
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(other).await;
+    let foreign = NetworkConfig { federation: FederationId::open("other"), ..memory_config(2) };
+    let (mut a, _) = start_listening(memory_config(1)).await;
+    let (mut b, address) = start_listening(foreign).await;
     connect(&mut a, &mut b, &address).await;
-    a.request(b.node_id(), 1, status());
-    let mut foreign = false;
-    let mut failed = false;
-    let mut disconnected = false;
-    run(&mut [&mut a, &mut b], |index, event| {
-        match event {
-            NetworkEvent::Foreign { reason, .. } => {
-                assert_eq!(reason, "it belongs to another federation");
-                foreign = true;
-            }
-            NetworkEvent::Failed { malformed, .. } => {
-                assert!(!malformed);
-                failed = true;
-            }
-            NetworkEvent::Disconnected { .. } => disconnected |= index == 0,
-            NetworkEvent::Requested { .. } => panic!("the request came through"),
-            _ => {}
-        }
-        (foreign && failed && disconnected).then_some(())
+
+    let request_id = 1;
+    a.request(b.node_id(), request_id, status_request());
+
+    let [at_a, at_b] = record_events_until([&mut a, &mut b], |[at_a, at_b]| {
+        let has_reason = !at_a.foreign_reasons.is_empty() || !at_b.foreign_reasons.is_empty();
+        has_reason && !at_a.failures.is_empty() && !at_a.disconnected.is_empty()
     })
     .await;
+    for reason in [at_a.foreign_reasons, at_b.foreign_reasons].concat() {
+        assert_eq!(reason, "it belongs to another federation");
+    }
+    assert!(!at_a.failures[0].malformed);
+    assert!(at_b.requests.is_empty(), "the request came through");
 }
 
 #[tokio::test]
 async fn a_request_to_a_node_that_disconnects_fails() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    connect(&mut a, &mut b, &address).await;
-
-    a.request(b.node_id(), 7, status());
-    b.request(a.node_id(), 8, status());
-    let mut tokens = [None, None];
-    run(&mut [&mut a, &mut b], |index, event| {
-        if let NetworkEvent::Requested { token, .. } = event {
-            tokens[index] = Some(token);
-        }
-        tokens.iter().all(Option::is_some).then_some(())
+    let (mut a, mut b) = connected_pair().await;
+    let id_of_b = b.node_id();
+    let (pending_request, request_of_b, later_request) = (7, 8, 9);
+    a.request(id_of_b, pending_request, status_request());
+    b.request(a.node_id(), request_of_b, status_request());
+    let [at_a, _] = record_events_until([&mut a, &mut b], |both| {
+        both.iter().all(|events| !events.requests.is_empty())
     })
     .await;
 
-    let gone = b.node_id();
     drop(b);
-    let mut failed = false;
-    let mut disconnected = false;
-    run(&mut [&mut a], |_, event| {
-        match event {
-            NetworkEvent::Failed { id, malformed, .. } => {
-                assert_eq!((id, malformed), (7, false));
-                failed = true;
-            }
-            NetworkEvent::Disconnected { node } => {
-                assert_eq!(node, gone);
-                disconnected = true;
-            }
-            _ => {}
-        }
-        (failed && disconnected).then_some(())
+    let [after_drop] = record_events_until([&mut a], |[events]| {
+        !events.failures.is_empty() && !events.disconnected.is_empty()
     })
     .await;
+    assert_eq!(after_drop.disconnected, [id_of_b]);
+    assert_eq!(after_drop.failures[0].id, pending_request);
+    assert!(!after_drop.failures[0].malformed);
 
     // The requester has gone, so this response is dropped.
-    a.respond(tokens[0].unwrap(), Response::Same);
-    a.request(gone, 9, status());
-    let reason = run(&mut [&mut a], |_, event| match event {
-        NetworkEvent::Failed { id: 9, malformed: false, reason } => Some(reason),
-        _ => None,
-    })
-    .await;
-    assert_eq!(reason, "the node is not connected");
+    a.respond(at_a.requests[0].token, Response::Same);
+
+    a.request(id_of_b, later_request, status_request());
+    let [later] = record_events_until([&mut a], |[events]| !events.failures.is_empty()).await;
+    assert_eq!(later.failures[0].id, later_request);
+    assert!(!later.failures[0].malformed);
+    assert_eq!(later.failures[0].reason, "the node is not connected");
 }
 
 #[tokio::test]
 async fn a_configured_peer_is_dialled_again_when_it_comes_back() {
-    let (b, address) = start(config(2)).await;
-    let (place, _) = address.split_once("/p2p/").unwrap();
-    let again = NetworkConfig { listen: vec![place.to_owned()], ..config(2) };
-    // The address has no peer id, so the node learns it from the connection.
-    let (mut a, _) = start(NetworkConfig { peers: vec![place.to_owned()], ..config(1) }).await;
-    let mut b = Some(b);
-    let node = b.as_ref().unwrap().node_id();
+    let (mut peer, full_address) = start_listening(memory_config(2)).await;
+    let peer_id = peer.node_id();
+    // The node learns the peer's id from the connection.
+    let address = without_peer_id(&full_address);
+    let dialling = NetworkConfig { peers: vec![address.clone()], ..memory_config(1) };
+    let (mut node, _) = start_listening(dialling).await;
+    let same_peer = NetworkConfig { listen: vec![address], ..memory_config(2) };
+
     for _ in 0..2 {
-        let mut now = b.take().unwrap();
-        run(&mut [&mut a, &mut now], |index, event| match event {
-            NetworkEvent::Connected { node: is, .. } if index == 0 && is == node => Some(()),
-            _ => None,
+        record_events_until([&mut node, &mut peer], |[at_node, _]| {
+            at_node.connected.contains(&peer_id)
         })
         .await;
-        tokio::join!(now.shutdown(), async {
-            run(&mut [&mut a], |_, event| match event {
-                NetworkEvent::Disconnected { node: is } if is == node => Some(()),
-                _ => None,
-            })
-            .await;
-        });
-        b = Some(start(again.clone()).await.0);
+
+        let ((), disconnected) = tokio::join!(peer.shutdown(), wait_for_disconnection(&mut node));
+        assert_eq!(disconnected, peer_id);
+
+        (peer, _) = start_listening(same_peer.clone()).await;
     }
 }
 
 #[tokio::test]
 async fn a_node_does_not_dial_itself_and_reports_that_once() {
-    let (a, address) = start(config(1)).await;
-    let id = a.peer_id();
-    timeout(PATIENCE, a.shutdown()).await.unwrap();
-    let (place, _) = address.split_once("/p2p/").unwrap();
-    // The node is given its own address, and another address with its own peer id.
-    let own = [place.to_owned(), format!("/memory/77/p2p/{id}")];
-    let mut a = Network::start(NetworkConfig {
-        listen: vec![place.to_owned()],
-        peers: own.to_vec(),
-        ..config(1)
+    let (first_run, full_address) = start_listening(memory_config(1)).await;
+    let own_address = without_peer_id(&full_address);
+    let other_address_with_own_id = format!("/memory/77/p2p/{}", first_run.peer_id());
+    timeout(PATIENCE, first_run.shutdown()).await.unwrap();
+
+    let mut node = Network::start(NetworkConfig {
+        listen: vec![own_address.clone()],
+        peers: vec![own_address.clone(), other_address_with_own_id],
+        ..memory_config(1)
     })
     .unwrap();
-    let mut failed = Vec::new();
-    run(&mut [&mut a], |_, event| {
-        if let NetworkEvent::DialFailed { address, reason } = event {
-            assert!(reason.contains("this node's own"), "{reason}");
-            failed.push(address);
-        }
-        (failed.len() == 2).then_some(())
-    })
-    .await;
-    failed.sort();
-    let mut expected = [place, "/memory/77"];
-    expected.sort_unstable();
-    assert_eq!(failed, expected);
+
+    let [events] =
+        record_events_until([&mut node], |[events]| events.failed_dials.len() == 2).await;
+    for address in [own_address.as_str(), "/memory/77"] {
+        let dial = events.failed_dials.iter().find(|dial| dial.address == address).expect(address);
+        assert!(dial.reason.contains("this node's own"), "{dial:?}");
+    }
 }
 
 #[tokio::test]
 async fn nodes_that_only_know_the_first_become_a_mesh_that_outlives_it() {
-    let (first, address) = start(config(1)).await;
-    let mut nodes = vec![first];
-    for number in 2..=5 {
-        let peers = vec![address.clone()];
-        nodes.push(start(NetworkConfig { peers, ..config(number) }).await.0);
-    }
+    let (mut first, address) = start_listening(memory_config(1)).await;
+    let join = async |number| {
+        let config = NetworkConfig { peers: vec![address.clone()], ..memory_config(number) };
+        start_listening(config).await.0
+    };
+    let mut others = [join(2).await, join(3).await, join(4).await, join(5).await];
 
-    // Each of the five nodes connects to the four others.
-    let mut links = [0_usize; 5];
-    {
-        let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
-        run(&mut all, |index, event| {
-            match event {
-                NetworkEvent::Connected { .. } => links[index] += 1,
-                NetworkEvent::Disconnected { .. } => links[index] -= 1,
-                _ => {}
-            }
-            links.iter().all(|count| *count == 4).then_some(())
-        })
-        .await;
-    }
+    let [b, c, d, e] = others.each_mut();
+    record_events_until([&mut first, b, c, d, e], |all| {
+        all.iter().all(|events| events.connected.len() - events.disconnected.len() == 4)
+    })
+    .await;
 
-    // The first node goes, and the other four stay connected to each other.
-    drop(nodes.remove(0));
-    let mut missing = 4;
-    {
-        let mut all: Vec<&mut Network> = nodes.iter_mut().collect();
-        run(&mut all, |_, event| {
-            if let NetworkEvent::Disconnected { .. } = event {
-                missing -= 1;
-            }
-            (missing == 0).then_some(())
-        })
-        .await;
-    }
+    drop(first);
+    record_events_until(others.each_mut(), |all| {
+        all.iter().all(|events| !events.disconnected.is_empty())
+    })
+    .await;
 
-    for node in &nodes {
+    for node in &others {
         assert_eq!(node.connections().len(), 3);
     }
-    warm_up(&mut nodes, 0, &[1, 2, 3]).await;
+    let (sender, receivers) = (0, [1, 2, 3]);
+    wait_until_gossip_arrives(&mut others, sender, &receivers).await;
 }
 
 #[tokio::test]
 async fn a_blocked_node_stays_out() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    connect(&mut a, &mut b, &address).await;
-    b.block(a.node_id());
-    // The blocked node sees its connection close, and the same on every retry.
-    let mut disconnected = 0;
-    run(&mut [&mut a, &mut b], |index, event| {
-        match event {
-            NetworkEvent::Disconnected { .. } => disconnected += 1,
-            NetworkEvent::Connected { .. } => assert_eq!(index, 0, "let in again"),
-            _ => {}
-        }
-        (disconnected >= 3 && index == 0).then_some(())
-    })
-    .await;
-    assert!(b.connections().is_empty());
+    let (mut blocked, mut blocker) = connected_pair().await;
+
+    blocker.block(blocked.node_id());
+
+    // The blocked node sees its connection close, and the same when it retries.
+    let [_, at_blocker] =
+        record_events_until([&mut blocked, &mut blocker], |[at_blocked, at_blocker]| {
+            at_blocked.disconnected.len() + at_blocker.disconnected.len() >= 3
+        })
+        .await;
+    assert_eq!(at_blocker.connected, [], "let in again");
+    assert!(blocker.connections().is_empty());
 }
 
 #[tokio::test]
 async fn a_node_that_is_full_keeps_the_connections_it_has() {
     let limits = Limits { inbound: 1, ..Limits::default() };
-    let (mut full, address) = start(NetworkConfig { limits, discover: false, ..config(1) }).await;
-    let (mut early, _) = start(config(2)).await;
+    let room_for_one = NetworkConfig { limits, discover: false, ..memory_config(1) };
+    let (mut full, address) = start_listening(room_for_one).await;
+    let (mut early, _) = start_listening(memory_config(2)).await;
     connect(&mut early, &mut full, &address).await;
-    let (mut late, _) = start(NetworkConfig { peers: vec![address], ..config(3) }).await;
+
+    let (mut late, _) =
+        start_listening(NetworkConfig { peers: vec![address], ..memory_config(3) }).await;
+
     // The late node is refused, and refused again when it retries.
-    let mut refused = 0;
-    run(&mut [&mut late, &mut full, &mut early], |index, event| {
-        match (index, event) {
-            (0, NetworkEvent::Disconnected { .. } | NetworkEvent::DialFailed { .. }) => {
-                refused += 1;
-            }
-            (1 | 2, NetworkEvent::Connected { .. } | NetworkEvent::Disconnected { .. }) => {
-                panic!("the newcomer made a difference")
-            }
-            _ => {}
-        }
-        (refused == 2).then_some(())
-    })
-    .await;
-    round_trip(&mut early, &mut full, 1, status(), Response::Same).await;
+    let [_, at_full, at_early] =
+        record_events_until([&mut late, &mut full, &mut early], |[at_late, ..]| {
+            at_late.disconnected.len() + at_late.failed_dials.len() == 2
+        })
+        .await;
+    for events in [at_full, at_early] {
+        assert_eq!(events.connected, []);
+        assert_eq!(events.disconnected, []);
+    }
+    assert_round_trip(&mut early, &mut full, status_request(), Response::Same).await;
+}
+
+/// Returns the error of a node that cannot start once `change` is made to the default settings.
+fn start_error(change: impl FnOnce(&mut NetworkConfig)) -> String {
+    let mut config = NetworkConfig::new([1; 32], FederationId::open("test"));
+    change(&mut config);
+    Network::start(config).unwrap_err().to_string()
 }
 
 #[tokio::test]
 async fn the_error_for_an_invalid_address_names_it_and_the_reason() {
-    let error = |change: fn(&mut NetworkConfig)| {
-        let mut config = NetworkConfig::new([1; 32], FederationId::open("test"));
-        change(&mut config);
-        Network::start(config).unwrap_err().to_string()
-    };
     assert_eq!(
-        error(|config| config.listen = vec!["0.0.0.0:4001".to_owned()]),
+        start_error(|config| config.listen = vec!["0.0.0.0:4001".to_owned()]),
         "0.0.0.0:4001 is not a valid listen address: invalid multiaddr; \
          use an address like /ip4/0.0.0.0/tcp/4001"
     );
     assert_eq!(
-        error(|config| config.peers = vec!["vattnet".to_owned()]),
+        start_error(|config| config.peers = vec!["vattnet".to_owned()]),
         "vattnet is not a valid peer address: invalid multiaddr; \
          use an address like /dns/node.example.org/tcp/4001"
     );
     assert_eq!(
-        error(|config| config.external = vec!["/ip4/0.0.0.0/tcp/4001".to_owned()]),
+        start_error(|config| config.external = vec!["/ip4/0.0.0.0/tcp/4001".to_owned()]),
         "/ip4/0.0.0.0/tcp/4001 is not a valid external address: it is not a specific host \
          and port; use an address like /dns/node.example.org/tcp/4001"
     );
+}
+
+#[tokio::test]
+async fn the_error_for_a_port_in_use_names_the_address() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();
-    let mut config = NetworkConfig::new([1; 32], FederationId::open("test"));
-    config.listen = vec![format!("/ip4/127.0.0.1/tcp/{port}")];
-    let error = Network::start(config).unwrap_err().to_string();
+
+    let error = start_error(|config| config.listen = vec![format!("/ip4/127.0.0.1/tcp/{port}")]);
+
     assert!(error.starts_with(&format!("cannot listen on /ip4/127.0.0.1/tcp/{port}: ")), "{error}");
 }
 
 #[tokio::test]
 async fn an_address_that_another_node_listens_at_is_refused() {
-    let over_tcp = |number: u8, listen: String| NetworkConfig {
-        listen: vec![listen],
-        ..NetworkConfig::new([number; 32], FederationId::open("test"))
-    };
-    let (_network, address) = start(over_tcp(1, "/ip4/127.0.0.1/tcp/0".to_owned())).await;
-    let (place, _) = address.split_once("/p2p/").unwrap();
-    let error = Network::start(over_tcp(2, place.to_owned())).unwrap_err().to_string();
-    assert!(error.contains(place), "{error}");
+    let (_first, full_address) = start_listening(tcp_config(1)).await;
+    let taken = without_peer_id(&full_address);
+
+    let second = Network::start(NetworkConfig { listen: vec![taken.clone()], ..tcp_config(2) });
+
+    let error = second.unwrap_err().to_string();
+    assert!(error.contains(&taken), "{error}");
 }
 
 #[tokio::test]
 async fn bytes_are_counted_on_both_sides_and_by_peer() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    connect(&mut a, &mut b, &address).await;
-    let from_a = a.bytes(&b.node_id());
-    let to_b = b.bytes(&a.node_id());
-    let page = |record: Vec<u8>| {
-        Response::Page(Page { head: vec![9; 300], records: vec![record], more: false })
-    };
-    let since = Request::Since { agency: AgencyId::from_bytes([5; 32]), after: Position::START };
-    round_trip(&mut a, &mut b, 1, since, page(noise_bytes(500_000))).await;
-    let received = a.bytes(&b.node_id()).received - from_a.received;
-    let sent = b.bytes(&a.node_id()).sent - to_b.sent;
-    // The page, its envelope, and any pings and gossip in the meantime.
-    assert!((500_000..520_000).contains(&received), "{received}");
-    assert!((500_000..520_000).contains(&sent), "{sent}");
-    assert_eq!(a.bytes(&a.node_id()), Bytes::default());
-    assert!(a.bytes_total().received >= received);
+    let (mut client, mut server) = connected_pair().await;
+    let received_before = client.bytes(&server.node_id()).received;
+    let sent_before = server.bytes(&client.node_id()).sent;
+    let records = vec![incompressible_bytes(500_000)];
+    let page = Response::Page(Page { head: vec![9; 300], records, more: false });
+
+    assert_round_trip(&mut client, &mut server, page_request(Position::START), page).await;
+
+    let received = client.bytes(&server.node_id()).received - received_before;
+    let sent = server.bytes(&client.node_id()).sent - sent_before;
+    let page_with_overhead = 500_000..520_000;
+    assert!(page_with_overhead.contains(&received), "{received}");
+    assert!(page_with_overhead.contains(&sent), "{sent}");
+    assert!(client.bytes_total().received >= received);
+    assert_eq!(client.bytes(&client.node_id()), Bytes::default(), "a node is not its own peer");
 }
 
 #[tokio::test]
-async fn a_peer_that_reads_no_responses_gets_two_pages_and_others_still_get_theirs() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    let (mut c, _) = start(config(3)).await;
-    connect(&mut a, &mut b, &address).await;
-    connect(&mut c, &mut b, &address).await;
+async fn only_two_page_requests_of_one_peer_are_delivered_at_a_time() {
+    let (mut greedy, _) = start_listening(memory_config(1)).await;
+    let (mut server, address) = start_listening(memory_config(2)).await;
+    let (mut other, _) = start_listening(memory_config(3)).await;
+    connect(&mut greedy, &mut server, &address).await;
+    connect(&mut other, &mut server, &address).await;
 
-    let since = Request::Since { agency: AgencyId::from_bytes([5; 32]), after: Position::START };
-    for id in 0..6 {
-        a.request(b.node_id(), id, since.clone());
+    let page_count = 6;
+    for request_id in 0..page_count {
+        greedy.request(server.node_id(), request_id, page_request(Position::START));
     }
-    let mut tokens = Vec::new();
-    // Two requests arrive. The third is delivered only after one of them has been answered.
-    run(&mut [&mut a, &mut b], |_, event| {
-        if let NetworkEvent::Requested { token, .. } = event {
-            tokens.push(token);
-        }
-        (tokens.len() == 2).then_some(())
-    })
-    .await;
+    let first_pages = wait_for_two_requests([&mut server, &mut greedy]).await;
 
     // Other kinds of request are not held back, and neither are other peers' page requests.
-    a.request(b.node_id(), 9, status());
-    c.request(b.node_id(), 1, since.clone());
-    let from_c = c.node_id();
-    let mut others = 0;
-    run(&mut [&mut a, &mut b, &mut c], |_, event| {
-        if let NetworkEvent::Requested { from, request, .. } = event {
-            assert!(from == from_c || request == status(), "a third page at once");
-            others += 1;
-        }
-        (others == 2).then_some(())
-    })
-    .await;
-
-    let mut answered = 0;
-    while answered < 6 {
-        for token in tokens.drain(..) {
-            b.respond(token, Response::NotReady);
-        }
-        run(&mut [&mut a, &mut b], |_, event| match event {
-            NetworkEvent::Requested { token, .. } => {
-                tokens.push(token);
-                Some(())
-            }
-            NetworkEvent::Answered { .. } => {
-                answered += 1;
-                Some(())
-            }
-            NetworkEvent::Failed { reason, .. } => panic!("{reason}"),
-            _ => None,
-        })
-        .await;
+    greedy.request(server.node_id(), page_count, status_request());
+    other.request(server.node_id(), 1, page_request(Position::START));
+    for next in wait_for_two_requests([&mut server, &mut greedy, &mut other]).await {
+        let is_third_page = next.from != other.node_id() && next.request != status_request();
+        assert!(!is_third_page);
     }
 
-    assert_eq!(b.dropped(), Dropped::default());
+    respond_until_answered(&mut greedy, &mut server, &first_pages, page_count).await;
+    assert_eq!(server.dropped(), Dropped::default());
+}
+
+/// Returns the next two requests that the first of the networks receives.
+async fn wait_for_two_requests<const N: usize>(
+    networks: [&mut Network; N],
+) -> Vec<ReceivedRequest> {
+    let mut events = record_events_until(networks, |all| all[0].requests.len() == 2).await;
+    std::mem::take(&mut events[0].requests)
+}
+
+/// Responds to the pending requests and to all that follow, until the client has `count` answers.
+async fn respond_until_answered(
+    client: &mut Network,
+    server: &mut Network,
+    pending: &[ReceivedRequest],
+    count: u64,
+) {
+    for request in pending {
+        server.respond(request.token, Response::NotReady);
+    }
+
+    let mut answered = 0;
+    while answered < count {
+        match poll_until(&mut [client, server], |_, event| Some(event)).await {
+            NetworkEvent::Requested { token, .. } => server.respond(token, Response::NotReady),
+            NetworkEvent::Answered { .. } => answered += 1,
+            NetworkEvent::Failed { reason, .. } => panic!("{reason}"),
+            _ => {}
+        }
+    }
 }
 
 #[tokio::test]
 async fn a_muted_peers_gossip_is_dropped_but_its_requests_are_served() {
-    let (mut a, _) = start(config(1)).await;
-    let (mut b, address) = start(config(2)).await;
-    connect(&mut a, &mut b, &address).await;
+    let (mut talker, mut listener) = connected_pair().await;
     // Gossip takes a moment to learn the subscriptions, so announce until a message arrives.
-    let mut number = 0_u32;
-    let mut heard = 0;
-    while heard == 0 {
+    let mut number = 1;
+    while announce_and_request(&mut talker, &mut listener, number).await.announcements_heard == 0 {
         number += 1;
         assert!(number < 1_000_000, "nothing is ever heard");
-        a.announce(number.to_be_bytes().to_vec());
-        round_trip_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
     }
 
-    b.hush(a.node_id(), PATIENCE * 10);
-    heard = 0;
+    listener.hush(talker.node_id(), PATIENCE * 10);
+
+    let mut heard = 0;
     for _ in 0..50 {
         number += 1;
-        a.announce(number.to_be_bytes().to_vec());
-        round_trip_and_count(&mut a, &mut b, u64::from(number), &mut heard).await;
+        heard += announce_and_request(&mut talker, &mut listener, number).await.announcements_heard;
     }
     assert!(heard <= 1, "{heard} heard: one may have been on its way");
-    assert_eq!(b.dropped().hushed, 1);
+    assert_eq!(listener.dropped().hushed, 1);
 }
 
-/// Completes one request, and counts the announcements that arrived meanwhile.
-async fn round_trip_and_count(a: &mut Network, b: &mut Network, id: u64, heard: &mut u32) {
-    a.request(b.node_id(), id, status());
+struct ServedRequest {
+    announcements_heard: u32,
+}
+
+/// Announces `number` from `a`, completes one request to `b`, and counts the announcements that
+/// arrived meanwhile.
+async fn announce_and_request(a: &mut Network, b: &mut Network, number: u32) -> ServedRequest {
+    a.announce(number.to_be_bytes().to_vec());
+    a.request(b.node_id(), u64::from(number), status_request());
+
+    let mut announcements_heard = 0;
     loop {
-        let token = run(&mut [&mut *a, &mut *b], |_, event| match event {
-            NetworkEvent::Requested { token, .. } => Some(Some(token)),
-            NetworkEvent::Announced { .. } => {
-                *heard += 1;
-                None
+        let event = poll_until(&mut [a, b], |_, event| {
+            announcements_heard += u32::from(matches!(event, NetworkEvent::Announced { .. }));
+            match event {
+                NetworkEvent::Requested { .. } | NetworkEvent::Answered { .. } => Some(event),
+                NetworkEvent::Failed { reason, .. } => panic!("{reason}"),
+                _ => None,
             }
-            NetworkEvent::Answered { .. } => Some(None),
-            NetworkEvent::Failed { reason, .. } => panic!("{reason}"),
-            _ => None,
         })
         .await;
-        match token {
-            Some(token) => b.respond(token, Response::Same),
-            None => return,
+        match event {
+            NetworkEvent::Requested { token, .. } => b.respond(token, Response::Same),
+            _ => return ServedRequest { announcements_heard },
         }
     }
 }

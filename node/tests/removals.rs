@@ -13,13 +13,19 @@ use dela_protocol::limits::{
 use dela_protocol::record::Position;
 use dela_protocol::removal::confirmation::{Confirmation, Inquiry};
 use dela_protocol::removal::retraction::Retraction;
-use dela_protocol::removal::wire::{Kind, Message};
+use dela_protocol::removal::wire::{Bundle, Kind, Message};
 use dela_protocol::removal::{Removal, RemovalError, RemovalSet};
 use dela_protocol::replica::Replica;
 use dela_protocol::store::MemoryStore;
 use dela_protocol::time::Timestamp;
 
 const DATASET: EntityId = EntityId::from_bytes([3; 16]);
+
+/// The number of the key with which `agency(1)` starts.
+const FIRST_KEY: u8 = 1;
+
+/// The last argument of a merge.
+const FROM_PEER: bool = false;
 
 fn key(number: u8) -> SecretKey {
     SecretKey::from_bytes(&[number; 32])
@@ -59,7 +65,7 @@ fn removal(number: usize) -> Removal {
 }
 
 /// Signs a set as the agency, with key `number`.
-fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
+fn sign_with_key(set: &mut RemovalSet, agency: &Agency, number: u8) {
     let own = Some((agency.clone(), Signer::new(agency, key(number)).unwrap()));
     let federation = Federation::open(FederationId::open("x"));
     let now = Timestamp::from_millis(1);
@@ -67,213 +73,369 @@ fn sign(set: &mut RemovalSet, agency: &Agency, number: u8) {
 }
 
 /// Returns a set with the removal of edition 0, signed with key `number`.
-fn signed(agency: &Agency, number: u8) -> RemovalSet {
+fn set_with_one_removal(agency: &Agency, number: u8) -> RemovalSet {
     let mut set = RemovalSet::new(agency.clone());
     set.add_own(removal(0));
-    sign(&mut set, agency, number);
+    sign_with_key(&mut set, agency, number);
     set
 }
 
-#[test]
-fn a_removal_has_a_fixed_encoding_and_covers_no_later_upload() {
-    let own = signed(&agency(1), 1);
-    let id = agency(1).id();
-    let name = blake3::hash(b"a.csv");
-    let file = blake3::hash(b"0");
-    // The payload is a CBOR array of ten items.
-    let payload = [
-        &[0x8a, 1, 0x58, 0x20][..],
-        id.as_bytes(),
-        &[0, 0x50],
-        DATASET.as_bytes(),
-        &[0x58, 0x20],
-        name.as_bytes(),
-        &[0x58, 0x20],
-        file.as_bytes(),
-        &[10, 0x1b],
-        &1_790_000_000_000_u64.to_be_bytes(),
-        &[0, 0],
-    ];
-    let payload = payload.concat();
-    let bundle = own.bundle();
-    assert!(bundle.removals[0].windows(payload.len()).any(|it| it == payload));
-
-    let mut held = RemovalSet::new(agency(1));
-    held.merge(&bundle, false).unwrap();
-    assert_eq!(RemovalSet::decode(&held.encode()), Ok(own));
-    let covers = |name, issued_at| held.covering(DATASET, name, &edition(0, issued_at)).is_some();
-    assert_eq!([covers("a.csv", 9), covers("a.csv", 10)], [true; 2]);
-    assert_eq!([covers("a.csv", 11), covers("b.csv", 10)], [false; 2]);
+/// Returns agency 1 after it has rotated from key 1 to key 2.
+fn agency_rotated_to_key_2() -> Agency {
+    let mut rotated = agency(1);
+    rotated.follow(agency(1).sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
+    rotated
 }
 
-#[test]
-fn only_the_agencys_newest_key_signs_a_removal() {
-    let before = agency(1);
-    let mut after = agency(1);
-    // The agency rotates from key 1 to key 2.
-    after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
-    let mut own = signed(&before, 1);
-    let mut held = RemovalSet::new(after.clone());
-    let mut stale = own.bundle();
-    assert_eq!(held.merge(&stale, false), Err(RemovalError::ReplacedKey));
-    stale.statements = after.statements().to_vec();
-    assert_eq!(held.merge(&stale, false), Err(RemovalError::ReplacedKey));
-    let foreign = signed(&agency(7), 7).bundle();
-    assert_eq!(held.merge(&foreign, false), Err(RemovalError::OtherAgency));
-
-    sign(&mut own, &after, 2);
-    let mut forged = own.bundle();
-    *forged.removals[0].last_mut().unwrap() ^= 1;
-    assert!(matches!(held.merge(&forged, false), Err(RemovalError::Signature(_))));
-    assert_eq!(held.digest(), None);
-    // A peer that does not know the new key learns it from the bundle.
-    let mut behind = signed(&before, 1);
-    behind.merge(&own.bundle(), false).unwrap();
-    assert_eq!(behind, own);
+fn with_damaged_signature(mut bundle: Bundle) -> Bundle {
+    *bundle.removals[0].last_mut().unwrap() ^= 1;
+    bundle
 }
 
-#[test]
-fn ordinary_removals_do_not_push_out_one_of_personal_data_and_a_full_set_fits_a_message() {
+/// Returns a signed set that removes an edition of a file.
+fn set_that_removes(name: &str, edition: &Edition, removed_at: u64) -> RemovalSet {
     let mut set = RemovalSet::new(agency(1));
-    let mut personal = removal(0);
-    personal.is_personal_data = true;
-    set.add_own(personal);
+    set.add_own(Removal::new(DATASET, name, edition, at_millis(removed_at)));
+    sign_with_key(&mut set, &agency(1), FIRST_KEY);
+    set
+}
+
+/// Returns the set of a peer that has received the removals of `own`.
+fn received_by_peer(own: &RemovalSet) -> RemovalSet {
+    let mut held = RemovalSet::new(agency(1));
+    held.merge(&own.bundle(), FROM_PEER).unwrap();
+    held
+}
+
+#[test]
+fn a_removal_has_a_fixed_encoding() {
+    let removed_at = 1_790_000_000_000_u64;
+    let issued_at = 10;
+    let set = set_that_removes("a.csv", &edition(0, issued_at.into()), removed_at);
+
+    let signed_removal = &set.bundle().removals[0];
+
+    let array_of_ten: &[u8] = &[0x8a];
+    let (string_of_32_bytes, string_of_16_bytes, integer_of_8_bytes) = (&[0x58, 0x20], 0x50, 0x1b);
+    let cbor = [
+        array_of_ten,
+        &[1],
+        string_of_32_bytes,
+        agency(1).id().as_bytes(),
+        &[0, string_of_16_bytes],
+        DATASET.as_bytes(),
+        string_of_32_bytes,
+        blake3::hash(b"a.csv").as_bytes(),
+        string_of_32_bytes,
+        blake3::hash(b"0").as_bytes(), // The content of edition 0.
+        &[issued_at, integer_of_8_bytes],
+        &removed_at.to_be_bytes(),
+        &[0, 0],
+    ]
+    .concat();
+    assert!(signed_removal.windows(cbor.len()).any(|window| window == cbor));
+}
+
+#[test]
+fn a_received_removal_is_stored_unchanged() {
+    let own = set_with_one_removal(&agency(1), FIRST_KEY);
+
+    let stored = received_by_peer(&own).encode();
+
+    assert_eq!(RemovalSet::decode(&stored), Ok(own));
+}
+
+#[test]
+fn a_removal_covers_no_later_upload_and_no_other_file() {
+    let uploaded_at = |millis| edition(0, millis);
+    let own = set_that_removes("a.csv", &uploaded_at(10), 1_790_000_000_000);
+
+    let held = received_by_peer(&own);
+
+    assert!(held.covering(DATASET, "a.csv", &uploaded_at(9)).is_some());
+    assert!(held.covering(DATASET, "a.csv", &uploaded_at(10)).is_some());
+    assert!(held.covering(DATASET, "a.csv", &uploaded_at(11)).is_none());
+    assert!(held.covering(DATASET, "b.csv", &uploaded_at(10)).is_none());
+}
+
+#[test]
+fn a_removal_signed_with_a_replaced_key_is_refused() {
+    let old_key = 1;
+    let mut stale = set_with_one_removal(&agency(1), old_key).bundle();
+    let mut held = RemovalSet::new(agency_rotated_to_key_2());
+
+    let with_old_statements = held.merge(&stale, FROM_PEER);
+    stale.statements = agency_rotated_to_key_2().statements().to_vec();
+    let with_new_statements = held.merge(&stale, FROM_PEER);
+
+    assert_eq!(with_old_statements, Err(RemovalError::ReplacedKey));
+    assert_eq!(with_new_statements, Err(RemovalError::ReplacedKey));
+    assert_eq!(held.digest(), None);
+}
+
+#[test]
+fn a_removal_of_another_agency_is_refused() {
+    let foreign = set_with_one_removal(&agency(7), 7).bundle();
+    let mut held = RemovalSet::new(agency_rotated_to_key_2());
+
+    let merged = held.merge(&foreign, FROM_PEER);
+
+    assert_eq!(merged, Err(RemovalError::OtherAgency));
+    assert_eq!(held.digest(), None);
+}
+
+#[test]
+fn a_removal_with_a_damaged_signature_is_refused() {
+    let (old_key, new_key) = (1, 2);
+    let mut own = set_with_one_removal(&agency(1), old_key);
+    sign_with_key(&mut own, &agency_rotated_to_key_2(), new_key);
+    let mut held = RemovalSet::new(agency_rotated_to_key_2());
+
+    let merged = held.merge(&with_damaged_signature(own.bundle()), FROM_PEER);
+
+    assert!(matches!(merged, Err(RemovalError::Signature(_))));
+    assert_eq!(held.digest(), None);
+}
+
+#[test]
+fn a_peer_learns_the_agencys_new_key_from_its_removals() {
+    let (old_key, new_key) = (1, 2);
+    let mut own = set_with_one_removal(&agency(1), old_key);
+    let mut peer = own.clone();
+    sign_with_key(&mut own, &agency_rotated_to_key_2(), new_key);
+
+    peer.merge(&own.bundle(), FROM_PEER).unwrap();
+
+    assert_eq!(peer, own);
+}
+
+#[test]
+fn a_full_set_drops_its_oldest_ordinary_removal_and_still_fits_a_message() {
+    let mut set = RemovalSet::new(agency(1));
+    let mut personal_data = removal(0);
+    personal_data.is_personal_data = true;
+    set.add_own(personal_data);
+
     for number in 1..=REMOVALS_PER_AGENCY_MAX {
         set.add_own(removal(number));
     }
-    let covers = |number| set.covering(DATASET, "a.csv", &edition(number, 10)).is_some();
-    // The set is one over its limit, so the oldest ordinary removal has gone.
-    assert_eq!([0, 1, 2, REMOVALS_PER_AGENCY_MAX].map(covers), [true, false, true, true]);
 
-    sign(&mut set, &agency(1), 1);
-    let mut bundle = set.bundle();
-    let encode = |bundle| Message::new(Vec::new(), Some((agency(1).id(), bundle))).encode();
-    let full = encode(bundle.clone());
-    assert!(full.len() + STATEMENTS_BYTES_MAX < REMOVAL_MESSAGE_BYTES_MAX);
-    assert_eq!(Message::decode(&full).unwrap().encode(), full);
-    bundle.removals.push(Vec::new());
-    assert!(Message::decode(&encode(bundle)).is_err());
+    assert!(has_removal(&set, 0), "the oldest, but of personal data");
+    assert!(!has_removal(&set, 1), "the oldest ordinary one");
+    assert!(has_removal(&set, 2));
+    assert!(has_removal(&set, REMOVALS_PER_AGENCY_MAX));
+
+    sign_with_key(&mut set, &agency(1), FIRST_KEY);
+    let full_message = encode_message(set.bundle());
+    assert!(full_message.len() + STATEMENTS_BYTES_MAX < REMOVAL_MESSAGE_BYTES_MAX);
+    assert_eq!(Message::decode(&full_message).unwrap().encode(), full_message);
+
+    let mut one_too_many = set.bundle();
+    one_too_many.removals.push(Vec::new());
+    assert!(Message::decode(&encode_message(one_too_many)).is_err());
 }
 
-const fn at(millis: u64) -> Timestamp {
+/// Returns whether a set has `removal(number)`.
+fn has_removal(set: &RemovalSet, number: usize) -> bool {
+    set.covering(DATASET, "a.csv", &edition(number, 10)).is_some()
+}
+
+fn encode_message(bundle: Bundle) -> Vec<u8> {
+    Message::new(Vec::new(), Some((agency(1).id(), bundle))).encode()
+}
+
+const fn at_millis(millis: u64) -> Timestamp {
     Timestamp::from_millis(millis)
 }
 
-/// Returns a signed set with one removal, a retracted file, and a dataset retracted at the time 20.
-fn retracted() -> RemovalSet {
-    let mut set = signed(&agency(1), 1);
-    let file = Retraction::of_file(DATASET, "old.csv", at(10), true);
-    set.retract(&[file, Retraction::of_dataset(DATASET, at(20))], at(21));
-    sign(&mut set, &agency(1), 1);
+/// In `set_with_retractions`, the time up to which the editions of `old.csv` are retracted.
+const OLD_CSV_RETRACTED_AT: u64 = 10;
+
+/// In `set_with_retractions`, the time up to which the dataset's lists of editions are retracted.
+const DATASET_RETRACTED_AT: u64 = 20;
+
+/// Returns a signed set with one removal, a retracted file of personal data and a retracted dataset.
+fn set_with_retractions() -> RemovalSet {
+    let mut set = set_with_one_removal(&agency(1), FIRST_KEY);
+    let file = Retraction::of_file(DATASET, "old.csv", at_millis(OLD_CSV_RETRACTED_AT), true);
+    let dataset = Retraction::of_dataset(DATASET, at_millis(DATASET_RETRACTED_AT));
+    set.retract(&[file, dataset], at_millis(21));
+    sign_with_key(&mut set, &agency(1), FIRST_KEY);
     set
 }
 
-/// Returns whether a set leaves an edition in a list that was signed at `signed_at`.
-fn leaves(set: &RemovalSet, name: &str, issued_at: u64, signed_at: u64) -> bool {
+fn receive_retractions(held: &mut RemovalSet, sent: &RemovalSet) {
+    held.merge_kind(Kind::Retractions, &sent.bundle_of(Kind::Retractions), FROM_PEER).unwrap();
+}
+
+/// Returns whether a set strips an unknown edition from a list that was signed at `signed_at`.
+fn strips_edition(set: &RemovalSet, name: &str, issued_at: u64, signed_at: u64) -> bool {
     let file = DataFile { name: name.to_owned(), editions: vec![edition(77, issued_at)] };
     let mut list = Editions { dataset: DATASET, files: vec![file] };
-    set.strip_list(&mut list, at(signed_at)).files.is_empty()
+    !set.strip_list(&mut list, at_millis(signed_at)).files.is_empty()
+}
+
+/// Returns whether a set strips an edition of `old.csv` from a list that is not retracted itself.
+fn retracts_old_csv_issued_at(set: &RemovalSet, issued_at: u64) -> bool {
+    strips_edition(set, "old.csv", issued_at, 30)
+}
+
+/// Returns whether a set strips a file that is not retracted itself from a list.
+fn retracts_list_signed_at(set: &RemovalSet, signed_at: u64) -> bool {
+    strips_edition(set, "other.csv", 5, signed_at)
 }
 
 #[test]
 fn a_retraction_covers_unknown_editions_but_no_later_upload_or_list() {
     let mut held = RemovalSet::new(agency(1));
-    held.merge_kind(Kind::Retractions, &retracted().bundle_of(Kind::Retractions), false).unwrap();
-    // `old.csv` is retracted up to the time 10, and the dataset's lists up to the time 20.
-    assert!(!leaves(&held, "old.csv", 10, 30));
-    assert!(leaves(&held, "old.csv", 11, 30));
-    assert!(!leaves(&held, "other.csv", 5, 20));
-    assert!(leaves(&held, "other.csv", 5, 21), "a restriction can be lifted");
+
+    receive_retractions(&mut held, &set_with_retractions());
+
+    assert!(retracts_old_csv_issued_at(&held, OLD_CSV_RETRACTED_AT));
+    assert!(!retracts_old_csv_issued_at(&held, OLD_CSV_RETRACTED_AT + 1));
+    assert!(retracts_list_signed_at(&held, DATASET_RETRACTED_AT));
+    assert!(!retracts_list_signed_at(&held, DATASET_RETRACTED_AT + 1));
 }
 
 #[test]
 fn retractions_change_nothing_that_release_0_3_0_receives_or_reads() {
-    let with = retracted();
-    let without = signed(&agency(1), 1);
-    assert_eq!(with.bundle(), without.bundle());
-    assert_eq!(with.digest(), without.digest());
-    assert_eq!(with.encode(), without.encode());
+    let with_retractions = set_with_retractions();
+    let same_without_them = set_with_one_removal(&agency(1), FIRST_KEY);
+
+    assert_eq!(with_retractions.bundle(), same_without_them.bundle());
+    assert_eq!(with_retractions.digest(), same_without_them.digest());
+    assert_eq!(with_retractions.encode(), same_without_them.encode());
+}
+
+#[test]
+fn removals_and_retractions_are_not_accepted_as_each_other() {
+    let removals = set_with_retractions().bundle();
+    let retractions = set_with_retractions().bundle_of(Kind::Retractions);
     let mut held = RemovalSet::new(agency(1));
-    assert!(held.merge(&with.bundle_of(Kind::Retractions), false).is_err());
-    assert!(held.merge_kind(Kind::Retractions, &with.bundle(), false).is_err());
+
+    assert!(held.merge(&retractions, FROM_PEER).is_err());
+    assert!(held.merge_kind(Kind::Retractions, &removals, FROM_PEER).is_err());
 }
 
 #[test]
 fn stored_retractions_keep_their_encoding() {
     let stored = include_bytes!("removals/retractions-1.cbor");
-    let mut set = retracted();
-    set.note_delivery(FederationId::open("former"), &retracted());
+    let removals = set_with_one_removal(&agency(1), FIRST_KEY);
+    let mut set = set_with_retractions();
+    set.note_delivery(FederationId::open("former"), &set_with_retractions());
+
     assert_eq!(set.encode_retractions(), stored);
-    assert_eq!(RemovalSet::decode_retractions(stored, Some(&signed(&agency(1), 1))), Ok(set));
+    assert_eq!(RemovalSet::decode_retractions(stored, Some(&removals)), Ok(set));
 }
 
 #[test]
 fn only_the_agencys_newest_key_signs_a_retraction() {
-    let before = agency(1);
-    let mut after = agency(1);
-    after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
-    let mut own = retracted();
-    let mut held = RemovalSet::new(after.clone());
-    let mut merge = |bundle| held.merge_kind(Kind::Retractions, &bundle, false);
-    assert_eq!(merge(own.bundle_of(Kind::Retractions)), Err(RemovalError::ReplacedKey));
-    sign(&mut own, &after, 2);
-    let mut forged = own.bundle_of(Kind::Retractions);
-    *forged.removals[0].last_mut().unwrap() ^= 1;
-    assert!(matches!(merge(forged), Err(RemovalError::Signature(_))));
-    assert_eq!(merge(own.bundle_of(Kind::Retractions)), Ok(()));
+    let mut own = set_with_retractions();
+    let with_old_key = own.bundle_of(Kind::Retractions);
+    sign_with_key(&mut own, &agency_rotated_to_key_2(), 2);
+    let with_new_key = own.bundle_of(Kind::Retractions);
+    let forged = with_damaged_signature(with_new_key.clone());
+    let mut held = RemovalSet::new(agency_rotated_to_key_2());
+
+    let old_outcome = held.merge_kind(Kind::Retractions, &with_old_key, FROM_PEER);
+    let forged_outcome = held.merge_kind(Kind::Retractions, &forged, FROM_PEER);
+    let new_outcome = held.merge_kind(Kind::Retractions, &with_new_key, FROM_PEER);
+
+    assert_eq!(old_outcome, Err(RemovalError::ReplacedKey));
+    assert!(matches!(forged_outcome, Err(RemovalError::Signature(_))));
+    assert_eq!(new_outcome, Ok(()));
     assert_eq!(held.digest_of(Kind::Retractions), own.digest_of(Kind::Retractions));
 }
 
 #[test]
 fn a_list_that_is_signed_after_the_clock_was_set_back_is_exempt_at_every_node() {
-    let mut own = retracted();
-    own.exempt_list(DATASET, at(15), at(15));
-    sign(&mut own, &agency(1), 1);
-    let mut held = retracted();
-    // The narrowed retraction stays, even if the earlier one arrives again.
-    for sent in [&own, &retracted()] {
-        held.merge_kind(Kind::Retractions, &sent.bundle_of(Kind::Retractions), false).unwrap();
-        assert!(leaves(&held, "other.csv", 5, 15) && !leaves(&held, "other.csv", 5, 14));
+    let signed_at = DATASET_RETRACTED_AT - 5;
+    let original = set_with_retractions();
+    let mut narrowed = original.clone();
+    narrowed.exempt_list(DATASET, at_millis(signed_at), at_millis(signed_at));
+    sign_with_key(&mut narrowed, &agency(1), FIRST_KEY);
+    let mut held = original.clone();
+
+    // The narrowed retraction stays, even if the original arrives again.
+    for sent in [&narrowed, &original] {
+        receive_retractions(&mut held, sent);
+
+        assert!(!retracts_list_signed_at(&held, signed_at));
+        assert!(retracts_list_signed_at(&held, signed_at - 1));
     }
-    assert_eq!(held.narrowed_since(&retracted()), [DATASET]);
+    assert_eq!(held.narrowed_since(&original), [DATASET]);
+}
+
+/// Returns retractions of different datasets, one millisecond apart.
+fn dataset_withdrawals(count: usize) -> Vec<Retraction> {
+    let withdrawal = |time: u64| {
+        let dataset = EntityId::from_bytes(u128::from(time).to_be_bytes());
+        Retraction::of_dataset(dataset, at_millis(time))
+    };
+    (100..).take(count).map(withdrawal).collect()
 }
 
 #[test]
-fn withdrawals_do_not_push_out_personal_data_and_evicted_ones_are_not_stated_again() {
-    let withdrawals: Vec<Retraction> = (100..)
-        .take(REMOVALS_PER_AGENCY_MAX + 1)
-        .map(|time| {
-            Retraction::of_dataset(EntityId::from_bytes(u128::from(time).to_be_bytes()), at(time))
-        })
-        .collect();
-    let mut set = retracted();
-    set.retract(&withdrawals, at(5_000));
+fn withdrawals_do_not_push_out_a_retraction_of_personal_data() {
+    // Here `old.csv` is retracted as personal data.
+    let mut set = set_with_retractions();
+
+    set.retract(&dataset_withdrawals(REMOVALS_PER_AGENCY_MAX + 1), at_millis(5_000));
+
     assert_eq!(set.retractions().len(), REMOVALS_PER_AGENCY_MAX);
-    assert!(!leaves(&set, "old.csv", 10, 30));
+    assert!(retracts_old_csv_issued_at(&set, OLD_CSV_RETRACTED_AT));
+}
+
+#[test]
+fn evicted_withdrawals_are_not_stated_again() {
+    let more_than_fit = dataset_withdrawals(REMOVALS_PER_AGENCY_MAX + 1);
+    let mut set = set_with_retractions();
+    set.retract(&more_than_fit, at_millis(5_000));
     let before = set.clone();
-    set.retract(&withdrawals, at(6_000));
+
+    set.retract(&more_than_fit, at_millis(6_000));
+
     assert_eq!(set, before);
+}
+
+/// The number of the key of the node to which `inquiry_at_seq` is addressed.
+const HOLDER_KEY: u8 = 5;
+
+fn inquiry_at_seq(seq: u64) -> Inquiry {
+    let position = Position { epoch: 1, seq };
+    let files = vec![edition(0, 10).file; CHALLENGES_MAX];
+    let question = Question::Removal { agency: agency(1).id(), position, files };
+    Inquiry::new(NodeId::from_bytes(*key(HOLDER_KEY).public().as_bytes()), question)
+}
+
+fn answer_that_all_is_removed() -> Answer {
+    Answer { agency: agency(2).id(), replies: vec![Reply::Removed; CHALLENGES_MAX] }
+}
+
+#[test]
+fn an_inquiry_and_its_confirmation_survive_encoding() {
+    let federation = FederationId::open("x");
+    let inquiry = inquiry_at_seq(7);
+    let answer = answer_that_all_is_removed();
+    let confirmation = inquiry.confirm(&answer, &key(HOLDER_KEY), &federation);
+
+    let decoded = Confirmation::decode(&confirmation.encode()).unwrap();
+
+    assert_eq!(inquiry.answer_in(&decoded, &federation), Some(answer));
+    assert_eq!(Inquiry::decode(&inquiry.encode()), Ok(inquiry));
 }
 
 #[test]
 fn a_hub_can_neither_forge_a_confirmation_nor_reuse_it() {
     let federation = FederationId::open("x");
-    // The inquiry is addressed to the node with key 5.
-    let inquiry = |seq| {
-        let position = Position { epoch: 1, seq };
-        let files = vec![edition(0, 10).file; CHALLENGES_MAX];
-        let question = Question::Removal { agency: agency(1).id(), position, files };
-        Inquiry::new(NodeId::from_bytes(*key(5).public().as_bytes()), question)
-    };
-    assert_eq!(Inquiry::decode(&inquiry(7).encode()), Ok(inquiry(7)));
-    let answer = Answer { agency: agency(2).id(), replies: vec![Reply::Removed; CHALLENGES_MAX] };
-    let signed = inquiry(7).confirm(&answer, &key(5), &federation);
-    let signed = Confirmation::decode(&signed.encode()).unwrap();
-    assert_eq!(inquiry(7).answer_in(&signed, &federation).as_ref(), Some(&answer));
+    let inquiry = inquiry_at_seq(7);
+    let answer = answer_that_all_is_removed();
+    let hub_key = key(HOLDER_KEY + 1);
 
-    // The confirmation fits no other inquiry or federation, and no other key can make it.
-    assert_eq!(inquiry(8).answer_in(&signed, &federation), None);
-    assert_eq!(inquiry(7).answer_in(&signed, &FederationId::open("y")), None);
-    let forged = inquiry(7).confirm(&answer, &key(6), &federation);
-    assert_eq!(inquiry(7).answer_in(&forged, &federation), None);
+    let genuine = inquiry.confirm(&answer, &key(HOLDER_KEY), &federation);
+    let forged = inquiry.confirm(&answer, &hub_key, &federation);
+
+    assert_eq!(inquiry.answer_in(&forged, &federation), None);
+    assert_eq!(inquiry_at_seq(8).answer_in(&genuine, &federation), None, "another inquiry");
+    assert_eq!(inquiry.answer_in(&genuine, &FederationId::open("y")), None, "another federation");
 }

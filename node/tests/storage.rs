@@ -3,8 +3,11 @@
 use std::cell::RefCell;
 use std::fs::{self, OpenOptions};
 use std::io::{BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
 
 use dela_node::hidden::Hidden;
 use dela_node::index::{SearchSource, ShownReader};
@@ -25,36 +28,73 @@ fn federation() -> FederationId {
     Publisher::numbered(0).federation
 }
 
-fn try_open(dir: &Path) -> Result<Opened, StoreError> {
+fn try_open_store(dir: &Path) -> Result<Opened, StoreError> {
     SledStore::open(&dir.join("store"), &dir.join("high-water"), federation())
 }
 
-fn open(dir: &Path) -> SledStore {
-    let opened = try_open(dir).unwrap();
+fn open_store(dir: &Path) -> SledStore {
+    let opened = try_open_store(dir).unwrap();
     assert_eq!(opened.set_aside, None);
     opened.store
 }
 
 #[test]
 fn the_store_passes_the_conformance_suite() {
-    let dirs = RefCell::new(Vec::new());
-    let last = || dirs.borrow().last().map(|dir: &TempDir| dir.path().to_owned()).unwrap();
-    let fresh = || {
-        dirs.borrow_mut().push(tempfile::tempdir().unwrap());
-        open(&last())
+    let folders = RefCell::new(Vec::<TempDir>::new());
+    let open_newest = || open_store(folders.borrow().last().unwrap().path());
+    let create = || {
+        folders.borrow_mut().push(tempfile::tempdir().unwrap());
+        open_newest()
     };
-    conformance::check(fresh, |store| {
+    let restart = |store| {
         drop(store);
-        open(&last())
-    });
+        open_newest()
+    };
+
+    conformance::check(create, restart);
+}
+
+fn new_store() -> (TempDir, SledStore) {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open_store(dir.path());
+    (dir, store)
+}
+
+fn empty_catalogue(publisher: &Publisher) -> Catalogue {
+    Catalogue::new(publisher.agency.clone())
+}
+
+/// Returns a batch of new records whose signatures have not been checked.
+fn unverified_batch(publisher: &Publisher, catalogue: &Catalogue, records: &[Record]) -> Batch {
+    let mut batch = publisher.batch(catalogue, &[], records);
+    for (_, standing) in &mut batch.put {
+        *standing = Standing::Unverified;
+    }
+    batch
+}
+
+fn datasets_at(publisher: &Publisher, seqs: RangeInclusive<u64>) -> Vec<Record> {
+    seqs.map(|seq| publisher.dataset(at(seq), &format!("urn:x:{seq}"), "Luft")).collect()
+}
+
+fn visible_records(reader: &Reader, publisher: &Publisher) -> Vec<Record> {
+    reader.records(&publisher.id()).map(Result::unwrap).collect()
+}
+
+/// Rewrites a catalogue many times, as happens over the years.
+fn fill_with_overwritten_records(store: &mut SledStore, publisher: &Publisher) {
+    for _ in 0..20 {
+        commit_numbered_batches(store, publisher, 60);
+    }
+    store.flush().unwrap();
 }
 
 /// Commits `count` batches of one dataset each, with a withdrawal in every third, and returns the
 /// resulting catalogue.
-fn fill(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
+fn commit_numbered_batches(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
     let mut catalogue = Catalogue::new(publisher.agency.clone());
     for number in 1..=count {
-        let batch = step(publisher, &catalogue, number);
+        let batch = numbered_batch(publisher, &catalogue, number);
         catalogue = batch.catalogue.clone();
         store.commit(batch).unwrap();
     }
@@ -63,7 +103,7 @@ fn fill(store: &mut SledStore, publisher: &Publisher, count: u64) -> Catalogue {
 
 /// Returns the numbered batch. It adds a dataset, and every third one also withdraws the previous
 /// dataset.
-fn step(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
+fn numbered_batch(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
     let description = sample::dataset(number);
     let statement = Statement::describe(RecordKind::Dataset, &description);
     // Dataset `n` is at position `2n`, which leaves the next position for a withdrawal.
@@ -78,333 +118,405 @@ fn step(publisher: &Publisher, catalogue: &Catalogue, number: u64) -> Batch {
     publisher.batch(catalogue, &remove, &put)
 }
 
-fn held(store: &SledStore, publisher: &Publisher) -> Vec<Record> {
+fn stored_records(store: &SledStore, publisher: &Publisher) -> Vec<Record> {
     store.records_after(&publisher.id(), Position::START, usize::MAX).unwrap()
 }
 
 /// Records are stored in shared bundles. Adding or removing one must leave its neighbours intact,
 /// also for a concurrent reader.
 #[test]
-fn records_come_and_go_anywhere_as_in_memory() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
+fn random_changes_leave_the_store_equal_to_a_model_in_memory() {
+    let (dir, mut store) = new_store();
     let mut model = MemoryStore::default();
     let mut dice = sample::Dice::numbered(18);
+
     for round in 0..60 {
         let publisher = Publisher::numbered(round % 2);
-        let agency = publisher.id();
-        let all = |model: &MemoryStore| model.records_after(&agency, Position::START, usize::MAX);
-        let Ok(before) = all(&model);
-        let reader = store.reader();
+        let before = model.records_after(&publisher.id(), Position::START, usize::MAX).unwrap();
+        let change = RandomChange::new(&mut dice, &model, &publisher);
+        let batch = change.batch(&store, &publisher);
 
-        // A random range of positions is thinned out, and its records are replaced or removed.
+        model.commit(batch.clone()).unwrap();
+        let read = commit_halfway_through_a_read(&mut store, batch, before.len());
+        assert!(read.is_sorted_by(|record, next| record.position() < next.position()));
+        for record in before.iter().filter(|record| !change.remove.contains(record)) {
+            assert!(read.contains(record));
+        }
+
+        if round % 15 == 14 {
+            store = compact_and_reopen(store, dir.path());
+        }
+        assert_agrees_with_model(&store, &model, &publisher, &[before, change.put].concat());
+    }
+
+    store.reader().verify().unwrap();
+}
+
+/// A random range of positions that is thinned out, and whose records are replaced or removed.
+struct RandomChange {
+    remove: Vec<Record>,
+    put: Vec<Record>,
+}
+
+impl RandomChange {
+    fn new(dice: &mut sample::Dice, model: &MemoryStore, publisher: &Publisher) -> Self {
         let mut remove = Vec::new();
         let mut put = Vec::new();
         let first = 1 + dice.below(200);
         let sparse = 1 + dice.below(8);
         for seq in first..first + dice.below(100) {
             if dice.below(sparse) == 0 {
-                remove.extend(model.record(&agency, at(seq)).unwrap());
+                remove.extend(model.record(&publisher.id(), at(seq)).unwrap());
                 let title = "Luft".repeat(usize::try_from(dice.below(2_000)).unwrap());
                 let iri = format!("urn:x:{seq}:{}", dice.below(2));
                 put.extend((dice.below(3) > 0).then(|| publisher.dataset(at(seq), &iri, &title)));
             }
         }
-
-        let catalogue = reader.catalogue(&agency);
-        let catalogue = catalogue.unwrap_or(Catalogue::new(publisher.agency.clone()).into());
-        let batch = publisher.batch(&catalogue, &remove, &put);
-
-        // The commit happens while the reader is halfway through the records.
-        let mut reading = reader.records(&agency).map(Result::unwrap);
-        let mut read: Vec<Record> = reading.by_ref().take(before.len() / 2).collect();
-        model.commit(batch.clone()).unwrap();
-        store.commit(batch).unwrap();
-        read.extend(reading);
-        assert!(read.is_sorted_by(|one, next| one.position() < next.position()));
-        assert!(before.iter().all(|record| remove.contains(record) || read.contains(record)));
-        drop(reader);
-
-        if round % 15 == 14 {
-            store.flush().unwrap();
-            drop(store);
-            storage::compact(&dir.path().join("store")).unwrap();
-            store = open(dir.path());
-        }
-
-        assert_eq!(Ok(held(&store, &publisher)), all(&model));
-        for record in before.iter().chain(&put) {
-            let entity = record.entity();
-            let position = record.position();
-            assert_eq!(
-                Ok(store.position(&agency, &entity).unwrap()),
-                model.position(&agency, &entity)
-            );
-            assert_eq!(
-                Ok(store.record(&agency, position).unwrap()),
-                model.record(&agency, position)
-            );
-        }
+        Self { remove, put }
     }
 
-    store.reader().verify().unwrap();
+    fn batch(&self, store: &SledStore, publisher: &Publisher) -> Batch {
+        let catalogue = store.reader().catalogue(&publisher.id());
+        let catalogue = catalogue.unwrap_or(empty_catalogue(publisher).into());
+        publisher.batch(&catalogue, &self.remove, &self.put)
+    }
+}
+
+/// Commits a batch while a reader is halfway through its agency's `count` records, and returns all
+/// that the reader gets.
+fn commit_halfway_through_a_read(store: &mut SledStore, batch: Batch, count: usize) -> Vec<Record> {
+    let reader = store.reader();
+    let agency = batch.catalogue.id();
+    let mut reading = reader.records(&agency).map(Result::unwrap);
+    let mut read: Vec<Record> = reading.by_ref().take(count / 2).collect();
+    store.commit(batch).unwrap();
+    read.extend(reading);
+    read
+}
+
+fn compact_and_reopen(mut store: SledStore, dir: &Path) -> SledStore {
+    store.flush().unwrap();
+    drop(store);
+    storage::compact(&dir.join("store")).unwrap();
+    open_store(dir)
+}
+
+/// Compares all of an agency's records, and the look-ups of each of `looked_up`.
+fn assert_agrees_with_model(
+    store: &SledStore,
+    model: &MemoryStore,
+    publisher: &Publisher,
+    looked_up: &[Record],
+) {
+    let agency = publisher.id();
+    let expected = model.records_after(&agency, Position::START, usize::MAX);
+    assert_eq!(Ok(stored_records(store, publisher)), expected);
+
+    for record in looked_up {
+        let entity = record.entity();
+        let position = record.position();
+        assert_eq!(Ok(store.position(&agency, &entity).unwrap()), model.position(&agency, &entity));
+        assert_eq!(Ok(store.record(&agency, position).unwrap()), model.record(&agency, position));
+    }
 }
 
 #[test]
 fn a_compacted_store_is_smaller_and_has_the_same_content() {
-    let dir = tempfile::tempdir().unwrap();
+    let (dir, mut store) = new_store();
+    let (path, unfinished_copy) = (dir.path().join("store"), dir.path().join("store.new"));
     let publisher = Publisher::numbered(1);
-    let path = dir.path().join("store");
-    let mut store = open(dir.path());
-
-    // Rewrite the catalogue many times, as happens over the years.
-    for _ in 0..20 {
-        fill(&mut store, &publisher, 60);
-    }
-    store.flush().unwrap();
-    let records = held(&store, &publisher);
-    // The origin is the id of the change log.
-    let origin = store.reader().origin();
-    let changes = store.reader().last_change().unwrap();
-
+    fill_with_overwritten_records(&mut store, &publisher);
+    let records = stored_records(&store, &publisher);
+    let log_id = store.reader().origin();
+    let last_change = store.reader().last_change().unwrap();
     assert!(matches!(storage::compact(&path), Err(StoreError::InUse { .. })));
     drop(store);
 
-    // The leftovers of an interrupted compaction.
-    fs::create_dir(dir.path().join("store.new")).unwrap();
+    // An interrupted compaction leaves these behind.
+    fs::create_dir(&unfinished_copy).unwrap();
     fs::write(path.join("opening"), "1\n").unwrap();
-    let compacted = storage::compact(&path).unwrap();
-    assert!(compacted.now < compacted.before, "{compacted:?}");
+    let size = storage::compact(&path).unwrap();
+    assert!(size.now < size.before, "{size:?}");
 
-    // Compact in a subprocess, as a node does when it finds at startup that its store has grown.
+    compact_in_subprocess(&path);
+    assert!(!unfinished_copy.exists());
+
+    fs::create_dir(&unfinished_copy).unwrap();
+    let reopened = open_store(dir.path());
+    assert!(!unfinished_copy.exists(), "a start deletes it too");
+    assert_eq!(stored_records(&reopened, &publisher), records);
+    assert_eq!(reopened.reader().origin(), log_id);
+    assert_eq!(reopened.reader().last_change().unwrap(), last_change);
+    reopened.reader().verify().unwrap();
+}
+
+/// Compacts as a node does when it finds at startup that its store has grown.
+fn compact_in_subprocess(path: &Path) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_delad"));
+    let mut child = command.arg("compact-store").arg(path).stdin(Stdio::piped()).spawn().unwrap();
     // The subprocess runs only while its stdin is open.
-    let mut again = Command::new(env!("CARGO_BIN_EXE_delad"));
-    let mut again = again.arg("compact-store").arg(&path).stdin(Stdio::piped()).spawn().unwrap();
-    let _held = again.stdin.take();
-    assert!(again.wait().unwrap().success());
-    assert!(!dir.path().join("store.new").exists());
-
-    fs::create_dir(dir.path().join("store.new")).unwrap();
-    let store = open(dir.path());
-    assert!(!dir.path().join("store.new").exists(), "what was broken off is gone at a start");
-    assert_eq!(held(&store, &publisher), records);
-    let reader = store.reader();
-    assert_eq!((reader.origin(), reader.last_change().unwrap()), (origin, changes));
-    reader.verify().unwrap();
+    let _stdin = child.stdin.take();
+    assert!(child.wait().unwrap().success());
 }
 
 /// A mount point cannot be renamed, and a network file system cannot exchange two folders.
 #[cfg(unix)]
 #[test]
-fn a_rewrite_leaves_the_folder_in_place() {
+fn a_rewrite_replaces_the_database_but_leaves_its_folder_in_place() {
     use std::os::unix::fs::MetadataExt as _;
 
-    let dir = tempfile::tempdir().unwrap();
+    let (dir, mut store) = new_store();
     let publisher = Publisher::numbered(1);
-    let mut store = open(dir.path());
-    fill(&mut store, &publisher, 60);
+    commit_numbered_batches(&mut store, &publisher, 60);
     store.flush().unwrap();
-    let records = held(&store, &publisher);
+    let records = stored_records(&store, &publisher);
     let inode = |name: &str| fs::metadata(dir.path().join(name)).unwrap().ino();
-    let before = [inode("store"), inode("store/db")];
+    let folder_before = inode("store");
+    let database_before = inode("store/db");
+
     store.rewrite().unwrap().unwrap();
-    assert_eq!(inode("store"), before[0]);
-    assert_ne!(inode("store/db"), before[1]);
-    assert_eq!(held(&store, &publisher), records);
+
+    assert_eq!(inode("store"), folder_before);
+    assert_ne!(inode("store/db"), database_before);
+    assert_eq!(stored_records(&store, &publisher), records);
     drop(store);
-    assert_eq!(held(&open(dir.path()), &publisher), records);
+    assert_eq!(stored_records(&open_store(dir.path()), &publisher), records);
 }
 
 #[cfg(unix)]
 #[test]
 fn a_store_on_another_disk_is_compacted_there() {
     let dir = tempfile::tempdir().unwrap();
-    let disk = tempfile::tempdir().unwrap();
+    let other_disk = tempfile::tempdir().unwrap();
     let link = dir.path().join("store");
-    let place = disk.path().join("moved");
-    fs::create_dir(&place).unwrap();
-    std::os::unix::fs::symlink(&place, &link).unwrap();
+    let target = other_disk.path().join("moved");
+    fs::create_dir(&target).unwrap();
+    std::os::unix::fs::symlink(&target, &link).unwrap();
+
     let publisher = Publisher::numbered(1);
-    let mut store = open(dir.path());
-    for _ in 0..20 {
-        fill(&mut store, &publisher, 60);
-    }
-    store.flush().unwrap();
-    let records = held(&store, &publisher);
+    let mut store = open_store(dir.path());
+    fill_with_overwritten_records(&mut store, &publisher);
+    let records = stored_records(&store, &publisher);
     drop(store);
-    let compacted = storage::compact(&link).unwrap();
-    assert!(compacted.now < compacted.before, "{compacted:?}");
-    assert_eq!(fs::read_link(&link).unwrap(), place);
-    assert_eq!(fs::read_dir(disk.path()).unwrap().count(), 1, "nothing is left beside it");
-    assert_eq!(held(&open(dir.path()), &publisher), records);
+
+    let size = storage::compact(&link).unwrap();
+
+    assert!(size.now < size.before, "{size:?}");
+    assert_eq!(fs::read_link(&link).unwrap(), target);
+    assert_eq!(fs::read_dir(other_disk.path()).unwrap().count(), 1, "nothing is left beside it");
+    assert_eq!(stored_records(&open_store(dir.path()), &publisher), records);
 }
 
 #[test]
 fn readers_see_no_record_before_its_signature_is_verified() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
-    let reader = store.reader();
+    let (_dir, mut store) = new_store();
     let publisher = Publisher::numbered(1);
-    let records: Vec<Record> =
-        (1..=3).map(|seq| publisher.dataset(at(seq), &format!("urn:x:{seq}"), "Luft")).collect();
-    let empty = Catalogue::new(publisher.agency.clone());
-    let mut batch = publisher.batch(&empty, &[], &records);
-    for (_, standing) in &mut batch.put {
-        *standing = Standing::Unverified;
-    }
-    let mut catalogue = batch.catalogue.clone();
-    store.commit(batch).unwrap();
-    let seen = |reader: &Reader| -> Vec<u64> {
-        let agency = publisher.id();
-        reader.records(&agency).map(|record| record.unwrap().position().seq).collect()
-    };
-    assert_eq!(seen(&reader), [0; 0]);
+    let records = datasets_at(&publisher, 1..=3);
+
+    store.commit(unverified_batch(&publisher, &empty_catalogue(&publisher), &records)).unwrap();
+
+    let reader = store.reader();
+    assert_eq!(visible_records(&reader, &publisher), []);
     assert_eq!(reader.newest(&records[0].entity()).unwrap(), None);
-    assert_eq!(reader.last_change().unwrap(), 0, "nothing changed for who follows the index");
-    assert_eq!(held(&store, &publisher), records, "peers are served all the same");
+    assert_eq!(reader.last_change().unwrap(), 0);
+    assert_eq!(stored_records(&store, &publisher), records, "peers are served all the same");
+}
 
-    // Record 1 is found valid and record 2 invalid. Record 3 remains unverified.
-    catalogue.checked = at(2);
+#[test]
+fn readers_see_only_the_records_that_were_found_valid() {
+    let (dir, mut store) = new_store();
+    let publisher = Publisher::numbered(1);
+    let records = datasets_at(&publisher, 1..=3);
+    let [valid, invalid, _unverified] = &records[..] else { unreachable!() };
+    let arrival = unverified_batch(&publisher, &empty_catalogue(&publisher), &records);
+    let mut catalogue = arrival.catalogue.clone();
+    store.commit(arrival).unwrap();
+    let reader = store.reader();
+
+    catalogue.checked = invalid.position();
     let judged =
-        vec![(records[0].clone(), Standing::Verified), (records[1].clone(), Standing::Quarantined)];
+        vec![(valid.clone(), Standing::Verified), (invalid.clone(), Standing::Quarantined)];
     store.commit(Batch { judged, ..Batch::of(catalogue, Timestamp::from_millis(1)) }).unwrap();
-    assert_eq!(seen(&reader), [1]);
-    assert_eq!(reader.newest(&records[0].entity()).unwrap().as_ref(), Some(&records[0]));
-    assert_eq!(reader.newest(&records[1].entity()).unwrap(), None);
-    assert_eq!(reader.last_change().unwrap(), 2);
 
-    drop(reader);
+    assert_eq!(visible_records(&reader, &publisher), records[..1]);
+    assert_eq!(reader.newest(&valid.entity()).unwrap().as_ref(), Some(valid));
+    assert_eq!(reader.newest(&invalid.entity()).unwrap(), None);
+    assert_eq!(reader.last_change().unwrap(), 2, "one change for each verdict");
+
     store.flush().unwrap();
-    drop(store);
-    let store = open(dir.path());
-    assert_eq!(seen(&store.reader()), [1], "and it is the same after a restart");
-    assert_eq!(held(&store, &publisher), records);
+    drop((reader, store));
+    let restarted = open_store(dir.path());
+    assert_eq!(visible_records(&restarted.reader(), &publisher), records[..1]);
+    assert_eq!(stored_records(&restarted, &publisher), records);
+}
+
+#[test]
+fn a_new_store_has_no_records_and_no_changes() {
+    let (_dir, store) = new_store();
+    let agency = Publisher::numbered(1).id();
+
+    let reader = store.reader();
+
+    assert_eq!(reader.first_change().unwrap(), 1);
+    assert_eq!(reader.last_change().unwrap(), 0);
+    assert_eq!(reader.changes_after(0, 10).unwrap(), []);
+    assert_eq!(reader.first_change_since(Timestamp::from_millis(0)).unwrap(), 1);
+    assert_eq!(reader.changed_at().unwrap(), None);
+    assert_eq!(reader.catalogue(&agency), None);
+    assert_eq!(reader.records(&agency).count(), 0);
 }
 
 #[test]
 fn readers_see_committed_records() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
+    let (_dir, mut store) = new_store();
     let reader = store.reader();
     let publisher = Publisher::numbered(1);
-    assert_eq!((reader.first_change().unwrap(), reader.last_change().unwrap()), (1, 0));
-    assert_eq!(reader.changes_after(0, 10).unwrap(), []);
-    assert_eq!(reader.catalogue(&publisher.id()), None);
-    assert_eq!(reader.records(&publisher.id()).count(), 0);
 
-    let catalogue = fill(&mut store, &publisher, 6);
-    let catalogue = std::sync::Arc::new(catalogue);
+    // These add datasets 1 to 6, and withdraw datasets 2 and 5.
+    let catalogue = Arc::new(commit_numbered_batches(&mut store, &publisher, 6));
+
     assert_eq!(reader.catalogues(), std::slice::from_ref(&catalogue));
     assert_eq!(reader.catalogue(&publisher.id()), Some(catalogue));
-    let records: Vec<Record> = reader.records(&publisher.id()).map(Result::unwrap).collect();
-    assert_eq!(records, held(&store, &publisher));
+    let records = visible_records(&reader, &publisher);
+    assert_eq!(records, stored_records(&store, &publisher));
     assert_eq!(records.len(), 6, "four datasets and two withdrawals");
     assert_eq!(reader.entities().count(), 6);
 
     let withdrawn = publisher.entity(sample::dataset(2).iri());
-    assert_eq!(reader.newest(&withdrawn).unwrap().unwrap().kind(), RecordKind::Withdrawal);
     let unknown = publisher.entity("urn:dela:none");
+    assert_eq!(reader.newest(&withdrawn).unwrap().unwrap().kind(), RecordKind::Withdrawal);
     assert_eq!(reader.newest(&unknown).unwrap(), None);
-
-    // Each entity that changed is one change; every third batch changes two.
-    assert_eq!(reader.last_change().unwrap(), 8);
-    let changes = reader.changes_after(0, 100).unwrap();
-    assert_eq!(
-        changes.iter().map(|change| change.number).collect::<Vec<_>>(),
-        [1, 2, 3, 4, 5, 6, 7, 8]
-    );
-    assert!(changes.iter().all(|change| change.agency == publisher.id()));
-    assert_eq!(reader.changes_after(3, 2).unwrap(), changes[3..5], "from the middle of a commit");
-    assert_eq!(reader.changes_after(8, 2).unwrap(), []);
-    assert_eq!(reader.changes_after(u64::MAX, 2).unwrap(), []);
 }
 
 #[test]
-fn the_change_log_continues_after_a_restart_and_has_an_id() {
-    let dir = tempfile::tempdir().unwrap();
+fn the_change_log_has_an_entry_for_each_changed_entity() {
+    let (_dir, mut store) = new_store();
+    let reader = store.reader();
     let publisher = Publisher::numbered(1);
-    let (origin, last) = {
-        let mut store = open(dir.path());
-        fill(&mut store, &publisher, 4);
-        store.flush().unwrap();
-        (store.reader().origin(), store.reader().last_change().unwrap())
-    };
-    let store = open(dir.path());
-    assert_eq!(store.reader().origin(), origin);
-    assert_eq!(store.reader().last_change().unwrap(), last);
-    let other = tempfile::tempdir().unwrap();
-    assert_ne!(open(other.path()).reader().origin(), origin);
+
+    // These add six datasets, and withdraw two of them.
+    commit_numbered_batches(&mut store, &publisher, 6);
+
+    let changes = reader.changes_after(0, 100).unwrap();
+    let numbers: Vec<u64> = changes.iter().map(|change| change.number).collect();
+    assert_eq!(numbers, [1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_eq!(reader.last_change().unwrap(), 8);
+    assert!(changes.iter().all(|change| change.agency == publisher.id()));
+
+    let limit = 2;
+    assert_eq!(
+        reader.changes_after(3, limit).unwrap(),
+        changes[3..5],
+        "from the middle of a commit"
+    );
+    assert_eq!(reader.changes_after(8, limit).unwrap(), []);
+    assert_eq!(reader.changes_after(u64::MAX, limit).unwrap(), []);
+}
+
+#[test]
+fn the_change_log_continues_after_a_restart() {
+    let (dir, mut store) = new_store();
+    commit_numbered_batches(&mut store, &Publisher::numbered(1), 4);
+    store.flush().unwrap();
+    let log_id = store.reader().origin();
+    let last_change = store.reader().last_change().unwrap();
+
+    drop(store);
+    let restarted = open_store(dir.path());
+
+    assert_eq!(restarted.reader().origin(), log_id);
+    assert_eq!(restarted.reader().last_change().unwrap(), last_change);
+}
+
+#[test]
+fn each_store_has_a_change_log_with_its_own_id() {
+    let (_dir, store) = new_store();
+    let (_other_dir, other) = new_store();
+
+    assert_ne!(store.reader().origin(), other.reader().origin());
 }
 
 #[test]
 fn the_change_log_is_bounded_and_reports_its_first_entry() {
     let dir = tempfile::tempdir().unwrap();
+    let (folder, high_water) = (dir.path().join("store"), dir.path().join("high-water"));
     let options = Options { changes_max: 10, ..Options::default() };
-    let folder = dir.path().join("store");
-    let high_water = dir.path().join("high-water");
-    let opened = SledStore::open_with(&folder, &high_water, federation(), options).unwrap();
-    let mut store = opened.store;
-    fill(&mut store, &Publisher::numbered(1), 30);
+    let mut store =
+        SledStore::open_with(&folder, &high_water, federation(), options).unwrap().store;
+
+    // Each of the 30 batches is one change, and every third has a second.
+    commit_numbered_batches(&mut store, &Publisher::numbered(1), 30);
+
     let reader = store.reader();
     let first = reader.first_change().unwrap();
     let last = reader.last_change().unwrap();
-    // Each of the 30 batches is one change, and every third has a second.
     assert_eq!(last, 40);
     assert!(
         (30..=32).contains(&first),
         "whole commits are dropped, and the last ten stay: {first}"
     );
+
     let changes = reader.changes_after(0, 100).unwrap();
     assert_eq!(changes.first().unwrap().number, first);
     assert_eq!(changes.last().unwrap().number, last);
 }
 
-#[test]
-fn changes_since_a_time_are_found_even_if_the_clock_goes_back() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
-    let reader = store.reader();
+/// Commits one numbered batch at each of these times.
+fn commit_at_millis(store: &mut SledStore, times: &[u64]) {
     let publisher = Publisher::numbered(1);
-    let moment = Timestamp::from_millis;
-    assert_eq!(reader.first_change_since(moment(0)).unwrap(), 1);
-    assert_eq!(reader.changed_at().unwrap(), None);
-    let mut catalogue = Catalogue::new(publisher.agency.clone());
-    // Every third commit has two changes; the clock goes back after the fourth.
-    for (number, millis) in (1..).zip([10, 20, 30, 40, 5, 50]) {
-        let batch = Batch { at: moment(millis), ..step(&publisher, &catalogue, number) };
+    let mut catalogue = empty_catalogue(&publisher);
+    for (number, millis) in (1..).zip(times) {
+        let mut batch = numbered_batch(&publisher, &catalogue, number);
+        batch.at = Timestamp::from_millis(*millis);
         catalogue = batch.catalogue.clone();
         store.commit(batch).unwrap();
     }
-    let times: Vec<u64> =
-        reader.changes_after(0, 100).unwrap().iter().map(|change| change.at.as_millis()).collect();
-    assert_eq!(times, [10, 20, 30, 30, 40, 40, 50, 50]);
-    for (since, number) in [(0, 1), (10, 1), (11, 2), (30, 3), (31, 5), (40, 5), (41, 7), (51, 9)] {
-        assert_eq!(reader.first_change_since(moment(since)).unwrap(), number, "{since}");
-    }
-    assert_eq!(reader.changed_at().unwrap(), Some(moment(50)));
 }
 
 #[test]
-fn an_agency_that_takes_the_id_of_a_foreign_entity_hides_nothing() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
-    let owner = Publisher::numbered(1);
-    let thief = Publisher::numbered(2);
+fn changes_since_a_time_are_found_even_if_the_clock_goes_back() {
+    let (_dir, mut store) = new_store();
+    let reader = store.reader();
+
+    // The third and the sixth commit have two changes each.
+    commit_at_millis(&mut store, &[10, 20, 30, 40, 5, 50]);
+
+    let changes = reader.changes_after(0, 100).unwrap();
+    let times: Vec<u64> = changes.iter().map(|change| change.at.as_millis()).collect();
+    assert_eq!(times, [10, 20, 30, 30, 40, 40, 50, 50], "the time 5 is raised to 40");
+    assert_eq!(reader.changed_at().unwrap(), Some(Timestamp::from_millis(50)));
+
+    for (since, first_change) in
+        [(0, 1), (10, 1), (11, 2), (30, 3), (31, 5), (40, 5), (41, 7), (51, 9)]
+    {
+        let found = reader.first_change_since(Timestamp::from_millis(since)).unwrap();
+        assert_eq!(found, first_change, "{since}");
+    }
+}
+
+#[test]
+fn an_earlier_record_of_another_agency_does_not_hide_an_entity() {
+    let (_dir, mut store) = new_store();
+    let (owner, other) = (Publisher::numbered(1), Publisher::numbered(2));
     let iri = "https://data.norrvik.example/luft";
-    let record = owner.dataset(at(1), iri, "Luftkvalitet");
-    let empty = |publisher: &Publisher| Catalogue::new(publisher.agency.clone());
-    // The thief comes first, so that its record is found first.
-    let theirs = thief.dataset(at(1), "urn:dela:x", "Stulet");
-    store.commit(thief.batch(&empty(&thief), &[], &[theirs])).unwrap();
-    store.commit(owner.batch(&empty(&owner), &[], std::slice::from_ref(&record))).unwrap();
-    assert_eq!(store.reader().newest(&owner.entity(iri)).unwrap(), Some(record));
+    let own_record = owner.dataset(at(1), iri, "Luftkvalitet");
+    let other_record = other.dataset(at(1), "urn:dela:x", "Stulet");
+
+    store.commit(first_batch(&other, other_record)).unwrap();
+    store.commit(first_batch(&owner, own_record.clone())).unwrap();
+
+    assert_eq!(store.reader().newest(&owner.entity(iri)).unwrap(), Some(own_record));
+}
+
+fn first_batch(publisher: &Publisher, record: Record) -> Batch {
+    publisher.batch(&empty_catalogue(publisher), &[], &[record])
 }
 
 // -- Crashes ---------------------------------------------------------------
 
 /// Commits batches until the process is killed, and prints each one that is durable.
 fn write_until_killed(dir: &Path) {
-    let mut store = open(dir);
+    let mut store = open_store(dir);
     let publisher = Publisher::numbered(1);
     let mut catalogue = store
         .catalogues()
@@ -414,7 +526,7 @@ fn write_until_killed(dir: &Path) {
     // The child continues after the last stored batch, which has positions from `2n`.
     let begin = catalogue.cursor.seq / 2 + 1;
     for number in begin..=u64::MAX {
-        let batch = step(&publisher, &catalogue, number);
+        let batch = numbered_batch(&publisher, &catalogue, number);
         catalogue = batch.catalogue.clone();
         store.commit(batch).unwrap();
         if number.is_multiple_of(4) {
@@ -450,51 +562,54 @@ fn a_killed_process_loses_nothing_it_acknowledged() {
     }
     let dir = tempfile::tempdir().unwrap();
     let publisher = Publisher::numbered(1);
-    for acknowledgements in [1, 2, 5, 3, 11, 4, 20, 7] {
-        let acknowledged = run_until_killed(dir.path(), acknowledgements);
-        let store = open(dir.path());
-        let reader = store.reader();
-        reader.verify().unwrap();
-        let [catalogue] = &store.catalogues().unwrap()[..] else { panic!("one agency") };
-        assert!(catalogue.cursor.seq / 2 >= acknowledged, "an acknowledged batch was lost");
-        assert!(store.high_water().unwrap().published.seq >= acknowledged * 2);
-        assert_eq!(catalogue.set.digest(), conformance::digest_of(&store, &publisher.id()));
 
-        // Replaying whole batches gives the same state, so no partial batch was stored.
-        let mut expected = Catalogue::new(publisher.agency.clone());
-        let written = (catalogue.cursor.seq - 1) / 2 + u64::from(catalogue.cursor.seq == 2);
-        for number in 1..=written.max(1) {
-            expected = step(&publisher, &expected, number).catalogue;
-        }
-        if expected.cursor != catalogue.cursor {
-            expected = step(&publisher, &expected, written + 1).catalogue;
-        }
-        assert_eq!(*catalogue, expected);
-        let entities = u64::try_from(reader.entities().count()).unwrap();
+    for acknowledgements in [1, 2, 5, 3, 11, 4, 20, 7] {
+        let acknowledged_batch = run_until_killed(dir.path(), acknowledgements);
+
+        let store = open_store(dir.path());
+        store.reader().verify().unwrap();
+        let [catalogue] = &store.catalogues().unwrap()[..] else { panic!("one agency") };
+        // Batch `n` begins at position `2n`.
+        let acknowledged_seq = acknowledged_batch * 2;
+        assert!(catalogue.cursor.seq >= acknowledged_seq, "an acknowledged batch was lost");
+        assert!(store.high_water().unwrap().published.seq >= acknowledged_seq);
+
+        assert_eq!(*catalogue, replay_whole_batches(&publisher, catalogue.cursor));
+        assert_eq!(catalogue.set.digest(), conformance::digest_of(&store, &publisher.id()));
+        let entities = u64::try_from(store.reader().entities().count()).unwrap();
         assert_eq!(entities, catalogue.live_count + catalogue.withdrawal_count);
     }
+}
+
+/// Returns the catalogue after the first numbered batch that reaches `cursor`.
+fn replay_whole_batches(publisher: &Publisher, cursor: Position) -> Catalogue {
+    let mut catalogue = empty_catalogue(publisher);
+    for number in 1..=cursor.seq / 2 {
+        catalogue = numbered_batch(publisher, &catalogue, number).catalogue;
+    }
+    catalogue
 }
 
 // -- Damage ----------------------------------------------------------------
 
 /// Creates a store with over a hundred records in `dir`, and closes it.
-fn prepare(dir: &Path) -> Catalogue {
-    let mut store = open(dir);
-    let catalogue = fill(&mut store, &Publisher::numbered(1), 150);
+fn create_closed_store(dir: &Path) -> Catalogue {
+    let mut store = open_store(dir);
+    let catalogue = commit_numbered_batches(&mut store, &Publisher::numbered(1), 150);
     store.flush().unwrap();
     drop(store);
     // sled writes its first snapshot when it opens an existing database.
-    drop(open(dir));
+    drop(open_store(dir));
     catalogue
 }
 
 /// Opens and uses a store that may be damaged. Every read must return correct data or an error, and
 /// the store must work after at most one restart. Returns the path to which a damaged folder was
 /// moved.
-fn survive(dir: &Path, whole: &Catalogue) -> Option<PathBuf> {
+fn assert_recovers(dir: &Path, whole: &Catalogue) -> Option<PathBuf> {
     let mut moved = None;
     for _ in 0..2 {
-        let opened = try_open(dir).expect("an open that can set a store aside succeeds");
+        let opened = try_open_store(dir).expect("an open that can set a store aside succeeds");
         moved = moved.or(opened.set_aside);
         let mut store = opened.store;
         let answers = store.reader().verify();
@@ -539,13 +654,13 @@ fn truncate(path: &Path, length: u64) {
     OpenOptions::new().write(true).open(path).unwrap().set_len(length).unwrap();
 }
 
-fn copy(from: &Path, to: &Path) {
+fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
         let target = to.join(entry.file_name());
         if entry.file_type().unwrap().is_dir() {
-            copy(&entry.path(), &target);
+            copy_folder(&entry.path(), &target);
         } else {
             fs::copy(entry.path(), target).unwrap();
         }
@@ -555,50 +670,60 @@ fn copy(from: &Path, to: &Path) {
 #[test]
 fn flipped_bytes_are_detected_and_never_returned_as_data() {
     let original = tempfile::tempdir().unwrap();
-    let whole = prepare(original.path());
+    let catalogue = create_closed_store(original.path());
     let length = fs::metadata(database(original.path())).unwrap().len();
-    for place in 0..12 {
-        let dir = tempfile::tempdir().unwrap();
-        copy(original.path(), dir.path());
-        let mut file =
-            OpenOptions::new().read(true).write(true).open(database(dir.path())).unwrap();
-        // Eight bytes are inverted at each of twelve places, spread over the file.
-        let offset = length * place / 12 + 977;
-        let mut bytes = [0; 8];
-        file.seek(SeekFrom::Start(offset.min(length - 8))).unwrap();
-        file.read_exact(&mut bytes).unwrap();
-        file.seek(SeekFrom::Start(offset.min(length - 8))).unwrap();
-        file.write_all(&bytes.map(|byte| !byte)).unwrap();
-        drop(file);
-        if let Some(aside) = survive(dir.path(), &whole) {
-            assert!(aside.join("db").exists(), "the damaged folder was kept");
+    let offsets_across_the_file = (0..12).map(|twelfth| length * twelfth / 12 + 977);
+
+    for offset in offsets_across_the_file {
+        let damaged = tempfile::tempdir().unwrap();
+        copy_folder(original.path(), damaged.path());
+        invert_eight_bytes(&database(damaged.path()), offset.min(length - 8));
+
+        let set_aside = assert_recovers(damaged.path(), &catalogue);
+
+        if let Some(folder) = set_aside {
+            assert!(folder.join("db").exists(), "the damaged folder was kept");
         }
     }
 }
 
+fn invert_eight_bytes(path: &Path, offset: u64) {
+    let mut file = OpenOptions::new().read(true).write(true).open(path).unwrap();
+    let mut bytes = [0; 8];
+    file.seek(SeekFrom::Start(offset)).unwrap();
+    file.read_exact(&mut bytes).unwrap();
+    file.seek(SeekFrom::Start(offset)).unwrap();
+    file.write_all(&bytes.map(|byte| !byte)).unwrap();
+}
+
 #[test]
-fn a_file_that_was_cut_is_survived() {
+fn the_store_recovers_from_a_truncated_database() {
     let original = tempfile::tempdir().unwrap();
-    let whole = prepare(original.path());
+    let catalogue = create_closed_store(original.path());
     let length = fs::metadata(database(original.path())).unwrap().len();
-    for kept in [0, 1, 100, length / 4, length / 2, length * 3 / 4, length - 4_096] {
-        let dir = tempfile::tempdir().unwrap();
-        copy(original.path(), dir.path());
-        truncate(&database(dir.path()), kept);
-        survive(dir.path(), &whole);
+
+    for kept_bytes in [0, 1, 100, length / 4, length / 2, length * 3 / 4, length - 4_096] {
+        let damaged = tempfile::tempdir().unwrap();
+        copy_folder(original.path(), damaged.path());
+        truncate(&database(damaged.path()), kept_bytes);
+
+        assert_recovers(damaged.path(), &catalogue);
     }
 }
 
 #[test]
 fn half_a_snapshot_is_repaired_without_loss() {
     let dir = tempfile::tempdir().unwrap();
-    let whole = prepare(dir.path());
-    let found = snapshots(dir.path());
-    assert!(!found.is_empty(), "the engine writes no snapshots any more");
-    for snapshot in found {
+    let catalogue = create_closed_store(dir.path());
+    let snapshot_files = snapshots(dir.path());
+    assert!(!snapshot_files.is_empty(), "the engine writes no snapshots any more");
+    for snapshot in snapshot_files {
         truncate(&snapshot, fs::metadata(&snapshot).unwrap().len() / 2);
     }
-    assert_eq!(survive(dir.path(), &whole), None, "no reason to move it aside");
+
+    let set_aside = assert_recovers(dir.path(), &catalogue);
+
+    assert_eq!(set_aside, None);
 }
 
 #[test]
@@ -607,74 +732,89 @@ fn a_folder_of_something_else_is_moved_aside_whole() {
     let folder = dir.path().join("store");
     fs::create_dir(&folder).unwrap();
     fs::write(folder.join("semesterbilder.zip"), "inte en databas").unwrap();
-    let aside = try_open(dir.path()).unwrap().set_aside.unwrap();
+
+    let aside = try_open_store(dir.path()).unwrap().set_aside.unwrap();
+
     assert!(aside.file_name().unwrap().to_string_lossy().starts_with("store.damaged-"));
     assert_eq!(fs::read(aside.join("semesterbilder.zip")).unwrap(), b"inte en databas");
+}
 
-    // The same applies if one of the store's own files is overwritten.
+#[test]
+fn the_store_recovers_when_one_of_its_files_is_overwritten() {
     for name in ["db", "conf", "version"] {
         let dir = tempfile::tempdir().unwrap();
-        let whole = prepare(dir.path());
+        let catalogue = create_closed_store(dir.path());
+
         fs::write(dir.path().join("store").join(name), "skräp".repeat(2_000)).unwrap();
-        survive(dir.path(), &whole);
+
+        assert_recovers(dir.path(), &catalogue);
     }
 }
 
 #[test]
-fn opens_that_never_end_set_the_store_aside() {
+fn three_unfinished_attempts_to_open_set_the_store_aside() {
     let dir = tempfile::tempdir().unwrap();
-    let whole = prepare(dir.path());
-    // This file counts the attempts to open the store that have not finished.
-    let opening = dir.path().join("store").join("opening");
+    let catalogue = create_closed_store(dir.path());
+    let attempt_counter = dir.path().join("store").join("opening");
+
     // One or two power cuts while the store is opening do not count as damage.
-    for unfinished in ["1\n", "2\n"] {
-        fs::write(&opening, unfinished).unwrap();
-        assert_eq!(survive(dir.path(), &whole), None);
-        assert!(!opening.exists());
+    for attempts in ["1\n", "2\n"] {
+        fs::write(&attempt_counter, attempts).unwrap();
+        let set_aside = assert_recovers(dir.path(), &catalogue);
+        assert_eq!(set_aside, None);
+        assert!(!attempt_counter.exists());
     }
-    fs::write(&opening, "3\n").unwrap();
-    assert!(survive(dir.path(), &whole).is_some());
+
+    fs::write(&attempt_counter, "3\n").unwrap();
+    let set_aside = assert_recovers(dir.path(), &catalogue);
+    assert!(set_aside.is_some());
 }
 
 #[test]
 fn damage_met_while_running_is_noted_for_the_next_start() {
     let dir = tempfile::tempdir().unwrap();
-    let whole = prepare(dir.path());
+    let whole = create_closed_store(dir.path());
     fs::write(dir.path().join("store").join("damaged"), "page 5").unwrap();
-    let aside = survive(dir.path(), &whole).unwrap();
+    let aside = assert_recovers(dir.path(), &whole).unwrap();
     assert_eq!(fs::read(aside.join("damaged")).unwrap(), b"page 5");
 }
 
 #[test]
-fn a_newer_format_is_left_alone() {
+fn a_newer_format_is_refused_and_an_older_one_is_upgraded() {
     let dir = tempfile::tempdir().unwrap();
-    prepare(dir.path());
-    let version = dir.path().join("store").join("version");
-    // The current format is 2.
-    fs::write(&version, "3\n").unwrap();
-    let error = try_open(dir.path()).unwrap_err();
+    create_closed_store(dir.path());
+    let version_file = dir.path().join("store").join("version");
+
+    fs::write(&version_file, "3\n").unwrap();
+    let error = try_open_store(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::NewerFormat { found: 3, known: 2, .. }));
     assert!(error.to_string().contains("upgrade delad"), "{error}");
 
-    fs::write(&version, "1\n").unwrap();
-    open(dir.path());
-    assert_eq!(fs::read_to_string(&version).unwrap(), "2\n", "an older delad keeps off it now");
+    fs::write(&version_file, "1\n").unwrap();
+    open_store(dir.path());
+    assert_eq!(fs::read_to_string(&version_file).unwrap(), "2\n");
 }
 
 #[test]
-fn a_folder_in_use_and_a_plain_file_are_refused() {
-    let dir = tempfile::tempdir().unwrap();
-    let store = open(dir.path());
-    let error = try_open(dir.path()).unwrap_err().to_string();
+fn a_folder_is_refused_until_its_store_and_readers_are_closed() {
+    let (dir, store) = new_store();
+    let error = try_open_store(dir.path()).unwrap_err().to_string();
     assert!(error.starts_with("another delad is using "), "{error}");
+
     let reader = store.reader();
     drop(store);
-    assert!(try_open(dir.path()).is_err(), "a reader still has the folder open");
-    drop(reader);
-    open(dir.path());
+    assert!(try_open_store(dir.path()).is_err(), "a reader still has the folder open");
 
-    let file = tempfile::NamedTempFile::new().unwrap();
+    drop(reader);
+    open_store(dir.path());
+}
+
+#[test]
+fn a_plain_file_is_refused_as_the_stores_folder() {
+    let dir = tempfile::tempdir().unwrap();
     let high_water = dir.path().join("high-water");
+    let file = tempfile::NamedTempFile::new().unwrap();
+
     for path in [file.path().to_owned(), file.path().join("below")] {
         let error = SledStore::open(&path, &high_water, federation()).unwrap_err();
         assert!(matches!(error, StoreError::NotADirectory { .. }), "{error}");
@@ -685,64 +825,65 @@ fn a_folder_in_use_and_a_plain_file_are_refused() {
 fn a_torn_high_water_mark_is_an_error() {
     let dir = tempfile::tempdir().unwrap();
     let mark = HighWater { reserved: at(64), published: at(5) };
-    open(dir.path()).set_high_water(mark).unwrap();
-    let path = dir.path().join("high-water");
-    truncate(&path, 30);
-    let error = try_open(dir.path()).unwrap_err();
+    open_store(dir.path()).set_high_water(mark).unwrap();
+    let mark_file = dir.path().join("high-water");
+
+    truncate(&mark_file, 30);
+    let error = try_open_store(dir.path()).unwrap_err();
     assert!(matches!(error, StoreError::HighWater { .. }), "{error}");
+
     // The store itself is unaffected.
-    fs::remove_file(path).unwrap();
-    open(dir.path());
+    fs::remove_file(mark_file).unwrap();
+    open_store(dir.path());
 }
 
 /// The indexer follows the store on its own thread, while thousands of records arrive, are verified
 /// in batches of another size, and become visible.
 #[test]
 fn every_incoming_record_becomes_searchable() {
-    const PAGES: u64 = 24;
-    const PAGE: u64 = 250;
-    let dir = tempfile::tempdir().unwrap();
-    let mut store = open(dir.path());
+    let (page_count, page_size) = (24, 250);
+    let (dir, mut store) = new_store();
     let publisher = Publisher::numbered(1);
     let search = Search::open(&dir.path().join("search")).unwrap();
-    let indexer = Indexer::start(
-        SearchSource::new(ShownReader::new(store.reader(), Hidden::default())),
-        &search,
-    )
-    .unwrap();
+    let source = SearchSource::new(ShownReader::new(store.reader(), Hidden::default()));
+    let indexer = Indexer::start(source, &search).unwrap();
+    let mut catalogue = empty_catalogue(&publisher);
+    let mut unverified = Vec::new();
 
-    let mut catalogue = Catalogue::new(publisher.agency.clone());
-    let mut waiting: Vec<Record> = Vec::new();
-    for page in 0..PAGES {
-        let records: Vec<Record> = (1..=PAGE)
-            .map(|n| page * PAGE + n)
-            .map(|seq| publisher.dataset(at(seq), &format!("urn:x:{seq}"), "Luft"))
-            .collect();
-
-        let mut batch = publisher.batch(&catalogue, &[], &records);
-        for (_, standing) in &mut batch.put {
-            *standing = Standing::Unverified;
-        }
-        batch.catalogue.checked = catalogue.checked;
-        catalogue = batch.catalogue.clone();
-        store.commit(batch).unwrap();
+    for page in 1..=page_count {
+        let records = datasets_at(&publisher, (page - 1) * page_size + 1..=page * page_size);
+        commit_unverified(&mut store, &publisher, &mut catalogue, &records);
         indexer.notifier().notify();
+        unverified.extend(records);
 
-        waiting.extend(records);
-        // After every third page, two thirds of the waiting records are verified, and finally all.
-        let judged = waiting.len() * 2 / 3;
-        if page % 3 == 2 || page + 1 == PAGES {
-            let judged = if page + 1 == PAGES { waiting.len() } else { judged };
-            catalogue.checked = waiting[judged - 1].position();
-            let judged = waiting.drain(..judged).map(|record| (record, Standing::Verified));
-            let judged = judged.collect();
-            let batch = Batch::of(catalogue.clone(), Timestamp::from_millis(1));
-            store.commit(Batch { judged, ..batch }).unwrap();
+        if page % 3 == 0 {
+            let count =
+                if page == page_count { unverified.len() } else { unverified.len() * 2 / 3 };
+            commit_as_verified(&mut store, &mut catalogue, unverified.drain(..count).collect());
             indexer.notifier().notify();
         }
     }
 
-    let last = store.reader().last_change().unwrap();
-    assert!(indexer.notifier().wait_for(last, std::time::Duration::from_secs(60)));
-    assert_eq!(search.len(), PAGES * PAGE);
+    let last_change = store.reader().last_change().unwrap();
+    assert!(indexer.notifier().wait_for(last_change, Duration::from_secs(60)));
+    assert_eq!(search.len(), page_count * page_size);
+}
+
+fn commit_unverified(
+    store: &mut SledStore,
+    publisher: &Publisher,
+    catalogue: &mut Catalogue,
+    records: &[Record],
+) {
+    let mut batch = unverified_batch(publisher, catalogue, records);
+    batch.catalogue.checked = catalogue.checked;
+    *catalogue = batch.catalogue.clone();
+    store.commit(batch).unwrap();
+}
+
+fn commit_as_verified(store: &mut SledStore, catalogue: &mut Catalogue, records: Vec<Record>) {
+    catalogue.checked = records.last().unwrap().position();
+    let judged = records.into_iter().map(|record| (record, Standing::Verified)).collect();
+    let batch = Batch::of(catalogue.clone(), Timestamp::from_millis(1));
+    store.commit(Batch { judged, ..batch }).unwrap();
 }

@@ -13,18 +13,27 @@ use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, PeerId, StreamProtocol, Swarm, identity, noise, swarm, yamux};
 use tokio::time::timeout;
 
+use super::events::FailedRequest;
 use super::raw_codec::RawCodec;
-use super::{PATIENCE, config, noise_bytes, start, status};
+use super::{PATIENCE, incompressible_bytes, memory_config, start_listening, status_request};
+
+/// The kinds of frame.
+pub(super) const PLAIN: u8 = 0;
+const COMPRESSED: u8 = 1;
 
 pub(super) type Hostile = Swarm<request_response::Behaviour<RawCodec>>;
 
 /// Starts a hostile peer on the sync protocol, and connects it.
-async fn hostile(network: &mut Network, address: &str) -> Hostile {
-    hostile_in(network, address, PROTOCOL).await
+async fn connect_hostile_peer(network: &mut Network, address: &str) -> Hostile {
+    connect_hostile_peer_on(network, address, PROTOCOL).await
 }
 
 /// Starts a hostile peer on this protocol, and connects it.
-pub(super) async fn hostile_in(network: &mut Network, address: &str, protocol: &str) -> Hostile {
+pub(super) async fn connect_hostile_peer_on(
+    network: &mut Network,
+    address: &str,
+    protocol: &str,
+) -> Hostile {
     let key = identity::Keypair::ed25519_from_bytes([66; 32]).unwrap();
     let transport = MemoryTransport::new()
         .upgrade(Version::V1Lazy)
@@ -86,8 +95,8 @@ async fn run_against<T>(
     timeout(PATIENCE, search).await.expect("the expected event arrives in time")
 }
 
-/// Builds a frame: its kind (0 is plain and 1 is compressed), the length of the body, the claimed
-/// length after decompression, and the body.
+/// Builds a frame: its kind, the length of the body, the claimed length after decompression, and
+/// the body.
 pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
     let mut frame = vec![kind];
     frame.extend(u32::try_from(body.len()).unwrap().to_be_bytes());
@@ -97,82 +106,93 @@ pub(super) fn frame(kind: u8, body: &[u8], payload_bytes: usize) -> Vec<u8> {
 }
 
 /// Returns frames that no honest node sends, each with part of the expected error.
-fn bad_frames() -> Vec<(Vec<u8>, &'static str)> {
+fn bad_frames_with_reasons() -> Vec<(Vec<u8>, &'static str)> {
     // This expands to 64 MiB, while its frame claims 1 KiB.
     let bomb = zstd::bulk::compress(&vec![0; 64 * 1024 * 1024], 1).unwrap();
     vec![
-        (frame(1, &bomb, 1024), "does not decompress"),
-        (frame(1, b"not packed at all", 1024), "does not decompress"),
-        (frame(0, b"", MESSAGE_BYTES_MAX + 1), "exceeds the limit"),
+        (frame(COMPRESSED, &bomb, 1024), "does not decompress"),
+        (frame(COMPRESSED, b"not packed at all", 1024), "does not decompress"),
+        (frame(PLAIN, b"", MESSAGE_BYTES_MAX + 1), "exceeds the limit"),
         (frame(9, b"", 0), "unknown kind"),
-        (frame(0, b"", 0), "cannot be decoded"),
-        (frame(0, &[200, 1, 2, 3], 4), "cannot be decoded"),
-        (noise_bytes(4096), "frame"),
+        (frame(PLAIN, b"", 0), "cannot be decoded"),
+        (frame(PLAIN, &[200, 1, 2, 3], 4), "cannot be decoded"),
+        (incompressible_bytes(4096), "frame"),
     ]
+}
+
+/// Sends a request to the hostile peer, which responds with `reply`, and returns the outcome.
+async fn request_with_reply(
+    network: &mut Network,
+    hostile: &mut Hostile,
+    request_id: u64,
+    reply: &[u8],
+) -> Result<Response, FailedRequest> {
+    network.request(node_of(hostile.local_peer_id()), request_id, status_request());
+    let (id, outcome) = run_against(network, hostile, reply, |event| match event {
+        NetworkEvent::Answered { id, response } => Some((id, Ok(response))),
+        NetworkEvent::Failed { id, malformed, reason } => {
+            Some((id, Err(FailedRequest { id, malformed, reason })))
+        }
+        _ => None,
+    })
+    .await;
+    assert_eq!(id, request_id);
+    outcome
 }
 
 #[tokio::test]
 async fn malformed_responses_are_blamed_on_their_sender() {
-    let (mut network, address) = start(config(1)).await;
-    let mut hostile = hostile(&mut network, &address).await;
-    let node = network.connections()[0].node;
+    let (mut network, address) = start_listening(memory_config(1)).await;
+    let mut hostile = connect_hostile_peer(&mut network, &address).await;
+    let response = Response::Same.encode();
 
-    for (id, (bad, blame)) in (0..).zip(bad_frames()) {
-        network.request(node, id, status());
-        let (failed, malformed, reason) =
-            run_against(&mut network, &mut hostile, &bad, |event| match event {
-                NetworkEvent::Failed { id, malformed, reason } => Some((id, malformed, reason)),
-                NetworkEvent::Answered { .. } => panic!("taken for an answer"),
-                _ => None,
-            })
-            .await;
-        assert_eq!((failed, malformed), (id, true), "{reason}");
-        assert!(reason.contains(blame), "{reason}");
+    for (request_id, (bad_frame, reason)) in (0..).zip(bad_frames_with_reasons()) {
+        let outcome = request_with_reply(&mut network, &mut hostile, request_id, &bad_frame).await;
+        let failure = outcome.unwrap_err();
+        assert!(failure.malformed, "{failure:?}");
+        assert!(failure.reason.contains(reason), "{failure:?}");
     }
 
     // A truncated response is not blamed, because that also happens to honest nodes.
-    network.request(node, 99, status());
-    let cut = frame(0, &Response::Same.encode(), 2);
-    let cut = cut.split_last().unwrap().1.to_vec();
-    let malformed = run_against(&mut network, &mut hostile, &cut, |event| match event {
-        NetworkEvent::Failed { id: 99, malformed, .. } => Some(malformed),
-        _ => None,
-    })
-    .await;
-    assert!(!malformed);
+    let mut truncated = frame(PLAIN, &response, 2);
+    truncated.pop();
+    let outcome = request_with_reply(&mut network, &mut hostile, 99, &truncated).await;
+    assert!(!outcome.unwrap_err().malformed);
 
-    // The connection still works.
-    network.request(node, 100, status());
-    let response = Response::Same.encode();
-    let good = frame(0, &response, response.len());
-    run_against(&mut network, &mut hostile, &good, |event| match event {
-        NetworkEvent::Answered { id: 100, response: Response::Same } => Some(()),
+    let valid = frame(PLAIN, &response, response.len());
+    let outcome = request_with_reply(&mut network, &mut hostile, 100, &valid).await;
+    assert_eq!(outcome.unwrap(), Response::Same, "the connection still works");
+}
+
+/// Sends a request from the hostile peer, and returns whom the network blames for it and why.
+async fn send_invalid_request(
+    network: &mut Network,
+    hostile: &mut Hostile,
+    request: Vec<u8>,
+) -> (NodeId, String) {
+    let peer = *hostile.connected_peers().next().unwrap();
+    hostile.behaviour_mut().send_request(&peer, request);
+    run_against(network, hostile, &[], |event| match event {
+        NetworkEvent::Misbehaved { node, reason } => Some((node, reason)),
+        NetworkEvent::Requested { .. } => panic!("taken for a request"),
         _ => None,
     })
-    .await;
+    .await
 }
 
 #[tokio::test]
 async fn invalid_requests_are_blamed_on_their_sender() {
-    let (mut network, address) = start(config(1)).await;
-    let mut hostile = hostile(&mut network, &address).await;
-    let peer = *hostile.connected_peers().next().unwrap();
-    let sender = node_of(hostile.local_peer_id());
-    let mut bad = bad_frames();
+    let (mut network, address) = start_listening(memory_config(1)).await;
+    let mut hostile = connect_hostile_peer(&mut network, &address).await;
+    let mut cases = bad_frames_with_reasons();
     // A request has a lower size limit than a response.
-    bad.push((frame(0, b"", 1024 * 1024), "exceeds the limit"));
-    for (bytes, blame) in bad {
-        hostile.behaviour_mut().send_request(&peer, bytes);
-        let reason = run_against(&mut network, &mut hostile, &[], |event| match event {
-            NetworkEvent::Misbehaved { node, reason } => {
-                assert_eq!(node, sender);
-                Some(reason)
-            }
-            NetworkEvent::Requested { .. } => panic!("taken for a request"),
-            _ => None,
-        })
-        .await;
-        assert!(reason.contains(blame), "{reason}");
+    cases.push((frame(PLAIN, b"", 1024 * 1024), "exceeds the limit"));
+
+    for (bad_frame, expected_reason) in cases {
+        let (blamed, reason) = send_invalid_request(&mut network, &mut hostile, bad_frame).await;
+
+        assert_eq!(blamed, node_of(hostile.local_peer_id()));
+        assert!(reason.contains(expected_reason), "{reason}");
     }
 }
 

@@ -61,7 +61,7 @@ pub(super) struct Member {
 }
 
 /// Returns the members of an open federation.
-pub(super) fn open<const N: usize>() -> [Member; N] {
+pub(super) fn open_federation<const N: usize>() -> [Member; N] {
     std::array::from_fn(|_| {
         let folder = tempfile::tempdir().unwrap();
         SledStore::begin(&folder.path().join(data_folder::HIGH_WATER), false).unwrap();
@@ -73,8 +73,8 @@ pub(super) fn open<const N: usize>() -> [Member; N] {
 }
 
 /// Returns the founders of a federation with a charter.
-pub(super) fn chartered<const N: usize>() -> [Member; N] {
-    let mut members = open::<N>();
+pub(super) fn chartered_federation<const N: usize>() -> [Member; N] {
+    let mut members = open_federation::<N>();
     let founding = Founding {
         name: "Test".to_owned(),
         purpose: String::new(),
@@ -137,8 +137,13 @@ impl Member {
         replica
     }
 
+    /// Starts the node without any peers.
+    pub(super) fn start_alone(&self) -> Running {
+        self.start_with_peers(&[])
+    }
+
     /// Starts the node, with these nodes as its peers.
-    pub(super) fn start(&self, peers: &[&Running]) -> Running {
+    pub(super) fn start_with_peers(&self, peers: &[&Running]) -> Running {
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.unwrap();
@@ -276,7 +281,7 @@ impl Running {
 
     /// Waits until a condition holds for the replica service.
     #[track_caller]
-    pub(super) fn until(&self, holds: impl Fn(&Replicas) -> bool) {
+    pub(super) fn wait_until(&self, holds: impl Fn(&Replicas) -> bool) {
         let mut changes = self.replicas.changes();
         self.run(async {
             while !holds(&self.replicas) {
@@ -287,13 +292,19 @@ impl Running {
 
     /// Waits until the node holds this many replicas, and has finished that step.
     #[track_caller]
-    pub(super) fn until_holding(&self, count: usize) {
-        self.until(|replicas| replicas.copies().len() == count);
-        self.settle();
+    pub(super) fn wait_for_replica_count(&self, count: usize) {
+        self.wait_until(|replicas| replicas.copies().len() == count);
+        self.wait_until_idle();
+    }
+
+    /// Waits until the node's catalogue lists a file.
+    #[track_caller]
+    pub(super) fn wait_until_listed(&self, key: &FileKey) {
+        self.wait_until(|replicas| replicas.status(key).is_some());
     }
 
     /// Waits until the service has acted on the store as it is now.
-    pub(super) fn settle(&self) {
+    pub(super) fn wait_until_idle(&self) {
         // Clearing a rule that does not exist changes nothing, but waits for the service.
         self.set_rule(Scope::Dataset(EntityId::from_bytes([0; 16])), None);
     }
@@ -310,7 +321,11 @@ impl Running {
     }
 
     /// Publishes a dataset with one file, which is named after it.
-    pub(super) fn share(&self, name: &str, content: &[u8]) -> (EntityId, FileKey) {
+    pub(super) fn publish_dataset_with_file(
+        &self,
+        name: &str,
+        content: &[u8],
+    ) -> (EntityId, FileKey) {
         let title = vec![Text { text: name.to_owned(), language: None }];
         let iri = Some(format!("https://data.example/{name}"));
         let dataset =
@@ -318,11 +333,11 @@ impl Running {
         let published =
             Box::pin(self.publisher.publish(dataset, CheckOptions::default(), false, None));
         let dataset = self.run(published).unwrap().id;
-        (dataset, self.put(dataset, name, content))
+        (dataset, self.upload_edition(dataset, name, content))
     }
 
     /// Shares an edition of a file.
-    pub(super) fn put(&self, dataset: EntityId, name: &str, content: &[u8]) -> FileKey {
+    pub(super) fn upload_edition(&self, dataset: EntityId, name: &str, content: &[u8]) -> FileKey {
         let draft = self.publisher.files().draft();
         fs::write(draft.path(), content).unwrap();
         let received = Files::received(draft).unwrap();
