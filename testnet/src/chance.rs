@@ -54,18 +54,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_gives_the_same_choices_within_their_bounds() {
-        let mut one = Chance::new(7);
-        let mut other = Chance::new(7);
+    fn a_seed_gives_the_same_choices() {
+        let mut first = Chance::new(7);
+        let mut second = Chance::new(7);
+
         for length in 1..100 {
-            assert_eq!(one.index(length), other.index(length));
-            assert!(one.index(length) < length);
-            assert_eq!(one.bytes(length).len(), length);
-            other = one.clone();
+            assert_eq!(first.index(length), second.index(length));
         }
-        let least = Duration::from_millis(50);
-        let most = Duration::from_millis(200);
-        assert!((0..1_000).map(|_| one.time(least, most)).all(|t| t >= least && t <= most));
-        assert_eq!(one.below(0), 0);
+    }
+
+    #[test]
+    fn choices_stay_within_their_bounds() {
+        let mut chance = Chance::new(7);
+        let (shortest, longest) = (Duration::from_millis(50), Duration::from_millis(200));
+
+        for length in 1..100 {
+            assert!(chance.index(length) < length);
+            assert_eq!(chance.bytes(length).len(), length);
+        }
+        for _ in 0..1_000 {
+            assert!((shortest..=longest).contains(&chance.time(shortest, longest)));
+        }
+        assert_eq!(chance.below(0), 0);
     }
 }

@@ -190,36 +190,48 @@ mod tests {
         at
     }
 
-    fn start(cut_one_in: u64) -> Proxy {
-        let delay = (Duration::from_millis(30), Duration::from_millis(40));
-        Proxy::start(echo(), Weather { delay, cut_one_in }, Chance::new(1)).unwrap()
+    fn start_proxy_to_echo_server(weather: Weather) -> Proxy {
+        Proxy::start(echo(), weather, Chance::new(1)).unwrap()
+    }
+
+    /// Sends bytes through the proxy, and returns as many as come back.
+    fn send_and_read_back(proxy: &Proxy, sent: &[u8]) -> Vec<u8> {
+        let mut stream = TcpStream::connect(proxy.at).unwrap();
+        let mut reader = stream.try_clone().unwrap();
+        let mut received = vec![0; sent.len()];
+        thread::scope(|scope| {
+            scope.spawn(|| reader.read_exact(&mut received).unwrap());
+            stream.write_all(sent).unwrap();
+        });
+        received
     }
 
     #[test]
     fn forwarded_bytes_are_delayed_but_unchanged() {
-        let proxy = start(0);
-        let mut stream = TcpStream::connect(proxy.at).unwrap();
-        let sent: Vec<u8> = Chance::new(2).bytes(100_000);
-        let mut reader = stream.try_clone().unwrap();
+        let delay = (Duration::from_millis(30), Duration::from_millis(40));
+        let proxy = start_proxy_to_echo_server(Weather { delay, cut_one_in: 0 });
+        let sent = Chance::new(2).bytes(100_000);
         let begun = Instant::now();
-        let expected = sent.clone();
-        let reading = thread::spawn(move || {
-            let mut received = vec![0; expected.len()];
-            reader.read_exact(&mut received).unwrap();
-            received == expected
-        });
-        stream.write_all(&sent).unwrap();
-        assert!(reading.join().unwrap());
+
+        let received = send_and_read_back(&proxy, &sent);
+
+        assert!(received == sent);
         assert!(begun.elapsed() >= Duration::from_millis(60), "there and back");
-        assert_eq!(proxy.counts().0, 1);
+        let (connections, ..) = proxy.counts();
+        assert_eq!(connections, 1);
     }
 
     #[test]
     fn a_dropped_connection_is_closed_for_the_dialler() {
-        let proxy = start(1);
+        let delay = (Duration::from_millis(30), Duration::from_millis(40));
+        let proxy = start_proxy_to_echo_server(Weather { delay, cut_one_in: 1 });
         let mut stream = TcpStream::connect(proxy.at).unwrap();
+
         stream.write_all(b"lost").unwrap();
-        assert!(!matches!(stream.read(&mut [0; 8]), Ok(1..)));
-        assert_eq!(proxy.counts().1, 1);
+        let bytes_read = stream.read(&mut [0; 8]).unwrap_or(0);
+
+        assert_eq!(bytes_read, 0);
+        let (_, dropped_connections, _) = proxy.counts();
+        assert_eq!(dropped_connections, 1);
     }
 }

@@ -224,42 +224,45 @@ impl Figures {
 
 #[cfg(test)]
 mod tests {
+    use dela_protocol::federation::Federation;
+    use dela_protocol::id::NodeId;
+    use dela_protocol::replica::{Event, Input, Output, Replica, Verdict};
+    use dela_protocol::store::MemoryStore;
+
     use super::*;
 
     #[test]
     fn the_links_connect_every_node() {
-        let links = links(NODES);
         let mut reached = std::collections::BTreeSet::from([0]);
-        for (node, other) in links {
-            assert!(other < node && reached.contains(&other));
+
+        for (node, earlier_node) in links(NODES) {
+            assert!(earlier_node < node);
+            assert!(reached.contains(&earlier_node));
             reached.insert(node);
         }
+
         assert_eq!(reached.len(), NODES);
+    }
+
+    fn replica_without_an_agency(now: Timestamp) -> Replica<MemoryStore> {
+        Replica::open(MemoryStore::default(), Federation::open(federation()), None, 3, now).unwrap()
     }
 
     #[test]
     fn every_announcement_is_new_to_a_replica_that_received_the_earlier_ones() {
-        use dela_protocol::replica::{Event, Input, Output, Replica, Verdict};
-
         let now = START.after(Duration::from_secs(1));
-        let store = dela_protocol::store::MemoryStore::default();
-        let mut listener = Replica::open(
-            store,
-            dela_protocol::federation::Federation::open(federation()),
-            None,
-            3,
-            now,
-        )
-        .unwrap();
-        let mut sequence = Sequence::of(1).unwrap();
+        let from = NodeId::from_bytes([2; 32]);
+        let mut listener = replica_without_an_agency(now);
+        let mut announcements = Sequence::of(1).unwrap();
+        let is_change = |output: &Output| matches!(output, Output::Event(Event::Changed { .. }));
+
         for token in 0..3 * NODES as u64 {
-            let from = dela_protocol::id::NodeId::from_bytes([2; 32]);
-            let bytes = sequence.next().unwrap();
+            let bytes = announcements.next().unwrap();
+
             let outputs = listener.handle(Input::Announced { from, token, bytes }, now).unwrap();
-            let verdict = Verdict::Accept;
-            assert!(outputs.contains(&Output::Judge { token, verdict }), "{token}: {outputs:?}");
-            let is_change =
-                |output: &Output| matches!(output, Output::Event(Event::Changed { .. }));
+
+            let accepted = Output::Judge { token, verdict: Verdict::Accept };
+            assert!(outputs.contains(&accepted), "{token}: {outputs:?}");
             assert!(outputs.iter().any(is_change), "{outputs:?}");
         }
     }

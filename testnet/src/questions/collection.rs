@@ -150,26 +150,45 @@ fn ndcg<'a>(hits: impl Iterator<Item = &'a Resource>, grades: &Grades) -> f64 {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_relevant_hit_in_second_place_is_discounted() {
+    /// Measures a collection with these files in TREC's formats.
+    fn measure_collection(
+        documents: &str,
+        queries: &str,
+        judgments: &str,
+    ) -> anyhow::Result<String> {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             fs::write(folder.path().join(name), text).unwrap();
             Some(folder.path().join(name))
         };
-        let documents = "<DOC><DOCNO>a</DOCNO><TITLE>Radon</TITLE></DOC>\n\
-            <DOC><DOCNO>b</DOCNO><TITLE>Houses</TITLE><TEXT>Damp, noise and radon</TEXT></DOC>";
-        let mut collection = Collection {
+        let collection = Collection {
             catalogue: file("documents", documents),
-            queries: file("queries", "1\tradon\n2\tnoise\n3\tunjudged\n"),
-            judgments: file("qrels", "1 0 a 0\n1 0 b 2\n2 0 b 1\n"),
+            queries: file("queries", queries),
+            judgments: file("qrels", judgments),
             swedish: false,
         };
-        // The mean of 1 / log2(3) and 1.
-        let expected = "NDCG@10 of 2 queries in 2 datasets: Dela 0.815, plain BM25 0.815";
-        assert_eq!(collection.measure().unwrap().unwrap(), expected);
+        Ok(collection.measure()?.unwrap())
+    }
 
-        collection.judgments = file("qrels", "1 0 other 1\n");
-        assert!(collection.measure().unwrap_err().to_string().contains("check that"));
+    #[test]
+    fn a_relevant_hit_in_second_place_is_discounted() {
+        let documents = "<DOC><DOCNO>a</DOCNO><TITLE>Radon</TITLE></DOC>\n\
+        <DOC><DOCNO>b</DOCNO><TITLE>Houses</TITLE><TEXT>Damp, noise and radon</TEXT></DOC>";
+        let queries = "1\tradon\n2\tnoise\n3\tunjudged\n";
+        let only_b_is_relevant = "1 0 a 0\n1 0 b 2\n2 0 b 1\n";
+
+        let result = measure_collection(documents, queries, only_b_is_relevant).unwrap();
+
+        // Document b comes second for "radon" and first for "noise": the mean of 1 / log2(3) and 1.
+        assert_eq!(result, "NDCG@10 of 2 queries in 2 datasets: Dela 0.815, plain BM25 0.815");
+    }
+
+    #[test]
+    fn judgments_of_only_unknown_documents_are_an_error() {
+        let documents = "<DOC><DOCNO>a</DOCNO><TITLE>Radon</TITLE></DOC>";
+
+        let error = measure_collection(documents, "1\tradon\n", "1 0 other 1\n").unwrap_err();
+
+        assert!(error.to_string().contains("check that"), "{error}");
     }
 }

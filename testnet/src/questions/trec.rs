@@ -98,11 +98,16 @@ mod tests {
 
     #[test]
     fn topics_and_lines_give_the_same_queries() {
-        let topics =
+        let topic =
             "<top>\n<num> Number: 301\n<title> Radon in homes\n\n<desc> Description:\nAny.\n</top>";
-        for text in [topics, "301\tRadon in homes\r\n\r\n"] {
-            assert_eq!(queries(text).unwrap(), [("301", "Radon in homes")]);
-        }
+        let line = "301\tRadon in homes\r\n\r\n";
+
+        assert_eq!(queries(topic).unwrap(), [("301", "Radon in homes")]);
+        assert_eq!(queries(line).unwrap(), [("301", "Radon in homes")]);
+    }
+
+    #[test]
+    fn the_error_for_a_malformed_line_has_its_number() {
         assert!(queries("301 Radon").unwrap_err().to_string().contains("line 1"));
         assert!(judgments("301 0 a 1\n301 b 1").unwrap_err().to_string().contains("line 2"));
     }

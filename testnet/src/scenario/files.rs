@@ -278,23 +278,30 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn a_compressed_edition_is_intact_and_a_damaged_one_is_not() {
+    /// Returns an edition as a node stores it once it is compressed.
+    fn compress(content: &[u8], file: &FileId) -> Vec<u8> {
         let folder = tempfile::tempdir().unwrap();
         let plain = folder.path().join("plain");
         let compressed = folder.path().join("compressed");
-        let content = "0180;12\n".repeat(200_000);
-        let file = FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes());
         fs::write(&plain, content).unwrap();
         let out = fs::File::create(&compressed).unwrap();
-        assert!(StoredFile::open(&plain, &file).unwrap().compress_to(&out, &|| true).unwrap());
+        assert!(StoredFile::open(&plain, file).unwrap().compress_to(&out, &|| true).unwrap());
+        fs::read(compressed).unwrap()
+    }
 
-        for path in [plain, compressed] {
-            let mut stored = fs::read(path).unwrap();
-            assert!(is_intact(&stored, &file));
-            assert!(!is_intact(&stored, &FileId::from_bytes([7; 32])));
-            stored.pop();
-            assert!(!is_intact(&stored, &file));
+    #[test]
+    fn a_compressed_edition_is_intact_and_a_damaged_one_is_not() {
+        let plain = "0180;12\n".repeat(200_000).into_bytes();
+        let hash = FileId::from_bytes(*blake3::hash(&plain).as_bytes());
+        let other_hash = FileId::from_bytes([7; 32]);
+        let compressed = compress(&plain, &hash);
+
+        for stored in [plain, compressed] {
+            let truncated = &stored[..stored.len() - 1];
+
+            assert!(is_intact(&stored, &hash));
+            assert!(!is_intact(&stored, &other_hash));
+            assert!(!is_intact(truncated, &hash));
         }
     }
 }

@@ -238,12 +238,17 @@ mod tests {
     #[test]
     fn a_position_used_twice_is_detected() {
         let mut ledger = Ledger::default();
-        let agency = AgencyId::of_inception(b"a");
+        let (agency, other_agency) = (AgencyId::of_inception(b"a"), AgencyId::of_inception(b"b"));
         let position = Position { epoch: 1, seq: 5 };
         ledger.note(agency, position, "record a".to_owned()).unwrap();
-        ledger.note(agency, position, "record a".to_owned()).unwrap();
-        ledger.note(AgencyId::of_inception(b"b"), position, "record b".to_owned()).unwrap();
-        let error = ledger.note(agency, position, "head b".to_owned()).unwrap_err().to_string();
+
+        let same_again = ledger.note(agency, position, "record a".to_owned());
+        let by_other_agency = ledger.note(other_agency, position, "record b".to_owned());
+        let for_something_else = ledger.note(agency, position, "head b".to_owned());
+
+        assert!(same_again.is_ok());
+        assert!(by_other_agency.is_ok());
+        let error = for_something_else.unwrap_err().to_string();
         assert!(error.contains("1:5 twice: for record a and for head b"), "{error}");
         assert_eq!(ledger.last(&agency), Some(position));
     }

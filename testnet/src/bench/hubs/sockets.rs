@@ -106,8 +106,14 @@ mod tests {
     #[test]
     fn a_socket_costs_its_bytes_and_the_headers_of_its_packets() {
         let line = "ESTAB 0 0 127.0.0.1:5 127.0.0.2:6 users:((\"delad\",pid=7,fd=9)) cubic \
-                    bytes_sent:1000 bytes_acked:1001 bytes_received:448 segs_out:2 segs_in:1 data_segs_in:1";
+                bytes_sent:1000 bytes_acked:1001 bytes_received:448 segs_out:2 segs_in:1 data_segs_in:1";
+        let payload = 1_000 + 448;
+        // The line counts 3 packets. The payload fills 1 more, and closing takes 6.
+        let headers = (3 + 1 + 6) * 66;
+
         let ((process, _), bytes) = parse(line).unwrap();
-        assert_eq!((process, bytes.to_string()), (7, (1_448 + 10 * 66).to_string()));
+
+        assert_eq!(process, 7);
+        assert_eq!(bytes.to_string(), (payload + headers).to_string());
     }
 }

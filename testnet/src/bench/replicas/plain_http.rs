@@ -103,10 +103,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let source = folder.path().join("source");
         let target = folder.path().join("target");
+
         for length in [1, BLOCK_BYTES, 2 * BLOCK_BYTES + 7] {
             let content = Chance::new(1).bytes(length);
             fs::write(&source, &content).unwrap();
+
             serve_and_download(&source, &target).unwrap();
+
             assert!(fs::read(&target).unwrap() == content, "{length}");
         }
     }

@@ -116,17 +116,31 @@ mod tests {
 
     use super::*;
 
+    fn count_distinct(ledger: &str, column: &str) -> usize {
+        let index = HEADER.split(';').position(|name| name == column).unwrap();
+        let cells = ledger.lines().skip(1).map(|row| row.split(';').nth(index));
+        cells.collect::<BTreeSet<_>>().len()
+    }
+
     #[test]
     fn a_ledger_has_the_stated_columns_and_cardinalities() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        write(file.path(), 20_000, 1).unwrap();
-        let text = std::fs::read_to_string(file.path()).unwrap();
-        let rows: Vec<Vec<&str>> = text.lines().map(|line| line.split(';').collect()).collect();
-        assert!(rows.iter().all(|row| row.len() == 15));
-        let distinct =
-            |column: usize| rows[1..].iter().map(|row| row[column]).collect::<BTreeSet<_>>().len();
-        assert_eq!([2, 5, 8, 9, 12].map(distinct), [20_000, 300, 336, 12, 800]);
-        assert!((5_000..=6_000).contains(&distinct(3)));
+        let (rows, seed) = (20_000, 1);
+
+        write(file.path(), rows, seed).unwrap();
+
+        let ledger = std::fs::read_to_string(file.path()).unwrap();
+        assert!(ledger.lines().all(|row| row.split(';').count() == 15));
+        assert_eq!(count_distinct(&ledger, "verifikationsnummer"), 20_000);
+        assert_eq!(count_distinct(&ledger, "konto_nr"), 300);
+        assert_eq!(count_distinct(&ledger, "datum"), 336);
+        assert_eq!(count_distinct(&ledger, "forvaltning"), 12);
+        assert_eq!(count_distinct(&ledger, "avtal"), 800);
+        assert!((5_000..=6_000).contains(&count_distinct(&ledger, "leverantor")));
+    }
+
+    #[test]
+    fn an_organisation_number_ends_with_its_check_digit() {
         assert_eq!(organisation_number(123_456_789), 1_234_567_897);
     }
 }
