@@ -22,72 +22,105 @@ fn command(program: &str) -> Command {
 }
 
 /// Runs a command that must succeed, and returns its stdout.
-fn stdout(command: &mut Command) -> String {
+fn stdout_of_success(command: &mut Command) -> String {
     let output = command.output().expect("the program starts");
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+fn two_consecutive_free_ports() -> [u16; 2] {
+    let ports = free_ports(20).expect("ports are free");
+    let pair = ports.windows(2).find(|pair| pair[0] + 1 == pair[1]).expect("two are consecutive");
+    [pair[0], pair[1]]
 }
 
 #[test]
 fn once_exits_after_the_nodes_have_converged_at_the_given_address() {
     // Only Linux has more than one loopback address.
     let address = if cfg!(target_os = "linux") { "127.0.0.2" } else { "127.0.0.1" };
-    let ports = free_ports(20).unwrap();
-    // The two nodes listen on consecutive ports.
-    let ports = ports.windows(2).find(|pair| pair[0] + 1 == pair[1]).unwrap();
-    let place = ["--address", address, "--port", &ports[0].to_string()];
+    let [first_port, second_port] = two_consecutive_free_ports();
+    let mut demo = command(PROGRAM);
+    demo.args(["--once", "--nodes", "2", "--address", address, "--port", &first_port.to_string()]);
 
-    let text = stdout(command(PROGRAM).args(["--once", "--nodes", "2"]).args(place));
-    assert!(text.contains("2 nodes have converged"), "{text}");
-    for port in ports {
-        assert!(text.contains(&format!("http://{address}:{port} ")), "{text}");
-    }
+    let summary = stdout_of_success(&mut demo);
+
+    assert!(summary.contains("2 nodes have converged"), "{summary}");
+    assert!(summary.contains(&format!("http://{address}:{first_port} ")), "{summary}");
+    assert!(summary.contains(&format!("http://{address}:{second_port} ")), "{summary}");
 }
 
 #[test]
 fn a_port_that_cannot_be_used_is_an_error_with_a_hint() {
-    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
-    let taken = taken.local_addr().unwrap().port();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = listener.local_addr().unwrap().port();
+
     // The nodes need consecutive ports, and none follows 65,535.
     for (port, hint) in [(taken, "hint: choose another --port"), (65_535, "hint: choose a lower")] {
-        let output = command(PROGRAM).args(["--once", "--port", &port.to_string()]).output();
-        let output = output.unwrap();
+        let output =
+            command(PROGRAM).args(["--once", "--port", &port.to_string()]).output().unwrap();
+
         let stderr = String::from_utf8_lossy(&output.stderr);
-        assert!(!output.status.success() && stderr.contains(hint), "{stderr}");
+        assert!(!output.status.success(), "{stderr}");
+        assert!(stderr.contains(hint), "{stderr}");
+    }
+}
+
+/// A running demo. Dropping it sends SIGTERM, also after a failed assertion, so that the demo
+/// removes its data.
+#[cfg(unix)]
+struct RunningDemo(std::process::Child);
+
+#[cfg(unix)]
+impl RunningDemo {
+    fn start() -> Self {
+        Self(
+            command(PROGRAM).stdout(std::process::Stdio::piped()).spawn().expect("the demo starts"),
+        )
+    }
+
+    /// Waits until the demo is ready, and returns the commands that it suggests.
+    fn suggestions(&mut self) -> Vec<String> {
+        use std::io::{BufRead as _, BufReader};
+
+        let stdout = self.0.stdout.take().expect("stdout is a pipe");
+        let lines = BufReader::new(stdout).lines().map_while(Result::ok);
+        lines
+            .skip_while(|line| line != "Try:")
+            .skip(1)
+            .take_while(|line| line.starts_with("  "))
+            .collect()
+    }
+}
+
+#[cfg(unix)]
+impl Drop for RunningDemo {
+    fn drop(&mut self) {
+        Command::new("kill").arg(self.0.id().to_string()).status().ok();
+        self.0.wait().ok();
     }
 }
 
 #[cfg(unix)]
 #[test]
 fn the_demo_runs_its_suggested_commands_and_shows_the_main_features() {
-    use std::io::{BufRead as _, BufReader};
-    use std::process::{Child, Stdio};
-
-    /// Stops the demo with SIGTERM, also after a failed assertion, so that it removes its data.
-    struct Running(Child);
-
-    impl Drop for Running {
-        fn drop(&mut self) {
-            Command::new("kill").arg(self.0.id().to_string()).status().ok();
-            self.0.wait().ok();
-        }
-    }
-
-    let mut demo = Running(command(PROGRAM).stdout(Stdio::piped()).spawn().unwrap());
-    let lines = BufReader::new(demo.0.stdout.take().unwrap()).lines().map(Result::unwrap);
-    let suggestions: Vec<String> = lines
-        .skip_while(|line| line != "Try:")
-        .skip(1)
-        .take_while(|line| line.starts_with("  "))
-        .collect();
+    let mut demo = RunningDemo::start();
+    let suggestions = demo.suggestions();
     assert_eq!(suggestions.len(), 3, "{suggestions:?}");
+
     for suggestion in &suggestions {
         let (program, arguments) = suggestion.trim().rsplit_once(" client ").unwrap();
         assert!(Path::new(program).ends_with("dela-demo"), "{suggestion}");
         // A downloaded demo runs outside the repository.
-        stdout(command(PROGRAM).current_dir("/").arg("client").args(arguments.split(' ')));
+        stdout_of_success(
+            command(PROGRAM).current_dir("/").arg("client").args(arguments.split(' ')),
+        );
     }
-    showcase::check(suggestions[0].split(' ').find(|word| word.starts_with("http://")).unwrap());
+
+    let node_url = suggestions[0].split(' ').find(|word| word.starts_with("http://")).unwrap();
+    showcase::check_chart_title(node_url);
+    showcase::check_masked_ledger(node_url);
+    showcase::check_comparison(node_url);
+    showcase::check_compliance(node_url);
 }
 
 #[test]
@@ -95,10 +128,14 @@ fn every_description_passes_the_checks_of_both_profiles() {
     let catalogues = sample::agencies(3).into_iter().filter_map(|agency| agency.catalogue);
     let neighbours = sample::joined::neighbour_datasets().into_iter().map(|dataset| dataset.turtle);
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sample-description.ttl");
+
     for turtle in catalogues.map(str::to_owned).chain(neighbours) {
         fs::write(&file, turtle).unwrap();
+
         for profile in ["dcat-ap-se", "dcat-ap"] {
-            stdout(command(PROGRAM).args(["client", "check", "--profile", profile]).arg(&file));
+            stdout_of_success(
+                command(PROGRAM).args(["client", "check", "--profile", profile]).arg(&file),
+            );
         }
     }
 }
@@ -109,14 +146,6 @@ mod showcase {
     use dela_demo::sample::joined::LEDGER;
     use serde_json::Value;
 
-    /// Checks them at the node with this URL.
-    pub(super) fn check(node: &str) {
-        check_chart_title(node);
-        check_masked_ledger(node);
-        check_comparison(node);
-        check_compliance(node);
-    }
-
     fn fetch(url: &str) -> String {
         let agent = ureq::Agent::config_builder().proxy(None).build().new_agent();
         agent.get(url).call().expect(url).body_mut().read_to_string().expect(url)
@@ -126,7 +155,7 @@ mod showcase {
         serde_json::from_str(&fetch(url)).expect(url)
     }
 
-    fn check_compliance(node: &str) {
+    pub(super) fn check_compliance(node: &str) {
         let listed = fetch_json(&format!("{node}/api/v1/organisations"))["organisations"].take();
         assert_eq!(listed[0]["name"], "Skarvö kommun", "{listed}");
         // The report counts the one listed dataset apart.
@@ -142,13 +171,13 @@ mod showcase {
         format!("{node}/dataset/{}", found["datasets"][0]["id"].as_str().expect(iri))
     }
 
-    fn check_chart_title(node: &str) {
+    pub(super) fn check_chart_title(node: &str) {
         let url = dataset_url(node, "https://data.havsvik.example/dataset/befolkning-omraden");
         let page = fetch(&format!("{url}/table"));
         assert!(page.contains("<figcaption>Invånare i Havsvik"), "{page}");
     }
 
-    fn check_masked_ledger(node: &str) {
+    pub(super) fn check_masked_ledger(node: &str) {
         let url = dataset_url(node, "https://data.salskar.example/dataset/fakturor-2025");
         let file = fetch(&format!("{url}/file/fakturor-2025.csv"));
         assert_eq!(file.lines().filter(|line| line.contains("***")).count(), 6, "{file}");
@@ -157,7 +186,7 @@ mod showcase {
         }
     }
 
-    fn check_comparison(node: &str) {
+    pub(super) fn check_comparison(node: &str) {
         let found = fetch_json(&format!("{node}/api/v1/specifications?q={}", LEDGER.iri));
         let id = found["specifications"][0]["id"].as_str().expect("the ledger is published");
         let comparison = fetch_json(&format!(
