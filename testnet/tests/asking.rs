@@ -3,28 +3,31 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
-use std::path::Path;
+use std::ops::Range;
 
-use dela_protocol::api::{HealthPart, HealthState, NewNote, NoteView};
-use dela_protocol::dcat::Text;
+use dela_protocol::api::{HealthPart, HealthState, NewNote};
 use dela_protocol::note::{NoteKind, RequestState};
-use dela_testnet::cluster::{Cluster, Member};
-use dela_testnet::{sample, up};
 use ureq::Agent;
 use ureq::http::header::{COOKIE, HOST, LOCATION, SET_COOKIE};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use crate::nodes::{Node, start_open_federation, swedish};
+use crate::outcome::assert_contains_all;
+
+const SPAM_TITLE: &str = "Billiga klockor";
+
+/// A dataset in the second agency's sample catalogue.
+const BICYCLES_ON_TRAINS: &str = "https://data.tallmarkstrafiken.example/dataset/cykel-pa-tag";
 
 /// A visitor to a node's web UI, with an IP address and a cookie.
 struct Person<'a> {
-    node: &'a Member,
+    node: &'a Node,
     agent: Agent,
     from: String,
     cookie: String,
 }
 
 impl<'a> Person<'a> {
-    fn at(node: &'a Member, from: &str) -> Self {
+    fn at(node: &'a Node, from: &str) -> Self {
         let config = Agent::config_builder().max_redirects(0).max_redirects_will_error(false);
         let agent = config.http_status_as_error(false).build().into();
         Self { node, agent, from: from.to_owned(), cookie: String::new() }
@@ -32,7 +35,7 @@ impl<'a> Person<'a> {
 
     /// Returns a page.
     fn open(&self, path: &str) -> String {
-        let request = self.agent.get(format!("{}{path}", self.node.http));
+        let request = self.agent.get(format!("{}{path}", self.node.url));
         let request = request.header("x-forwarded-for", &self.from).header(COOKIE, &self.cookie);
         request.call().unwrap().body_mut().read_to_string().unwrap()
     }
@@ -46,9 +49,9 @@ impl<'a> Person<'a> {
             Some((name, rest.split('"').next()?))
         });
         let all: Vec<(&str, &str)> = hidden.chain(fields.iter().copied()).collect();
-        let request = self.agent.post(format!("{}{path}", self.node.http));
+        let request = self.agent.post(format!("{}{path}", self.node.url));
         let request = request.header("x-forwarded-for", &self.from).header(COOKIE, &self.cookie);
-        let host = self.node.http.trim_start_matches("http://");
+        let host = self.node.url.trim_start_matches("http://");
         let answer = request.header(HOST, host).send_form(all).unwrap();
         let header = |name| {
             let value = answer.headers().get(name).and_then(|value| value.to_str().ok());
@@ -64,94 +67,106 @@ impl<'a> Person<'a> {
     }
 
     /// Signs in as the agency's staff.
-    fn signed_in(node: &'a Member) -> Self {
-        let token = std::fs::read_to_string(node.data.join("token")).unwrap();
+    fn signed_in(node: &'a Node) -> Self {
         let person = Self::at(node, "127.0.0.1");
-        let (_, cookie) = person.send("/share", "/share/sign-in", &[("token", token.trim())]);
+        let (_, cookie) =
+            person.send("/share", "/share/sign-in", &[("token", &node.operator_token())]);
         let (cookie, _) = cookie.split_once(';').unwrap();
         Self { cookie: cookie.to_owned(), ..person }
+    }
+
+    /// Publishes the first message of the inbox, and returns the path to which the node redirects.
+    fn publish_first_message(&self) -> String {
+        self.send("/share/notes?lang=sv", "/share/notes", &[("deed", "open")]).0
     }
 }
 
 #[test]
 fn a_citizen_asks_at_one_agency_and_another_one_answers() {
-    let agencies = sample::agencies(2);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
-    let datasets = up::import(&cluster.members[1].client, agencies[1].catalogue.unwrap()).unwrap();
-    cluster.wait_for_agreement(datasets.datasets).unwrap();
+    let [asked, data_owner] = start_open_federation();
+    let datasets = data_owner.import_sample_catalogue().datasets;
+    asked.wait_until_all_agree_on_datasets(datasets);
+    let citizen = Person::at(&asked, "203.0.113.7");
+    let request = "Cykelplatser på tågen";
 
-    // A thousand spammers, each from a different network.
-    let [first, second, ..] = cluster.members.as_slice() else { panic!("two nodes") };
-    let citizen = Person::at(first, "203.0.113.7");
-    let rubbish = |from: core::ops::Range<u32>| {
-        for number in from {
-            let [.., high, low] = number.to_be_bytes();
-            let sender = Person::at(first, &format!("{}.{low}.0.1", 11 + high));
-            sender.ask("question", "Billiga klockor", "Se https://klockor.example/");
-        }
-    };
+    send_spam_from_different_networks(&asked, 0..500);
+    let status_page = citizen.ask("request", request, "Jag pendlar med lastcykel.");
+    send_spam_from_different_networks(&asked, 500..1_000);
+    assert!(status_page.starts_with("/ask/"), "{status_page}");
+    assert!(citizen.open(&status_page).contains("Väntar på att läsas"));
+    assert_inbox_is_bounded_and_lists_first(&asked, request);
+    assert_nothing_is_published_unread([&asked, &data_owner]);
 
-    // The citizen's request arrives in the middle of the spam.
-    rubbish(0..500);
-    let address = citizen.ask("request", "Cykelplatser på tågen", "Jag pendlar med lastcykel.");
-    assert!(address.starts_with("/ask/"), "{address}");
-    rubbish(500..1_000);
-    let letters = std::fs::read_dir(first.data.join("inbox")).unwrap().count();
+    let note_page = Person::signed_in(&asked).publish_first_message();
+    assert!(note_page.starts_with("/note/"), "{note_page}");
+    let statuses = asked.wait_until_all_agree_on_datasets(datasets);
+    assert_eq!(statuses[0].root, statuses[1].root);
+
+    let request_id = answer_the_only_request_with(&data_owner, BICYCLES_ON_TRAINS);
+    report_and_publish_use(&data_owner, BICYCLES_ON_TRAINS, "Artikel om lastcyklar");
+    asked.wait_until_all_agree_on_datasets(datasets);
+
+    let answered = asked.client.note(&request_id).unwrap().value;
+    assert_eq!(answered.summary.state, Some(RequestState::Published));
+    assert_contains_all(&citizen.open(&status_page), &["✓ Publicerat", "/note/"]);
+    let dataset = answered.answers[0].answered_with[0].id.as_ref().unwrap();
+    let dataset_page = citizen.open(&format!("/dataset/{dataset}?lang=sv"));
+    assert_contains_all(&dataset_page, &["Artikel om lastcyklar", request]);
+    assert_health_check_ignores_pending_spam(&asked);
+}
+
+fn send_spam_from_different_networks(node: &Node, senders: Range<u32>) {
+    for number in senders {
+        let [.., high, low] = number.to_be_bytes();
+        let sender = Person::at(node, &format!("{}.{low}.0.1", 11 + high));
+        sender.ask("question", SPAM_TITLE, "Se https://klockor.example/");
+    }
+}
+
+fn assert_inbox_is_bounded_and_lists_first(node: &Node, title: &str) {
+    let letters = std::fs::read_dir(node.data.join("inbox")).unwrap().count();
     assert!(letters <= 201, "the inbox has {letters} files");
-    assert!(citizen.open(&address).contains("Väntar på att läsas"));
-    let heard = |node: &Member| node.client.notes(&[]).unwrap().value.notes.len();
-    assert_eq!((heard(first), heard(second)), (0, 0), "nothing leaves the node unread");
 
-    // The genuine request is listed first.
-    let reader = Person::signed_in(first);
-    let desk = reader.open("/share/notes?lang=sv");
-    let place = |text: &str| desk.find(text).unwrap_or(usize::MAX);
-    assert!(place("Cykelplatser på tågen") < place("Billiga klockor"), "{desk}");
-    let (done, _) = reader.send("/share/notes?lang=sv", "/share/notes", &[("deed", "open")]);
-    assert!(done.starts_with("/note/"), "{done}");
-    let agreed = cluster.wait_for_agreement(datasets.datasets).unwrap();
-    assert_eq!(agreed[0].root, agreed[1].root);
+    let inbox = Person::signed_in(node).open("/share/notes?lang=sv");
+    let place_of = |text: &str| inbox.find(text).unwrap_or(usize::MAX);
+    assert!(place_of(title) < place_of(SPAM_TITLE), "{inbox}");
+}
 
-    // The other agency, which has the data, sees it among the unanswered requests.
-    let second = &cluster.members[1];
-    let asked = second.client.notes(&[("unanswered", "true")]).unwrap().value.notes;
-    assert_eq!(asked.len(), 1, "{asked:?}");
-    let dataset = "https://data.tallmarkstrafiken.example/dataset/cykel-pa-tag";
+fn assert_nothing_is_published_unread(nodes: [&Node; 2]) {
+    for node in nodes {
+        assert_eq!(node.client.notes(&[]).unwrap().value.notes.len(), 0);
+    }
+}
+
+/// Returns the id of the request.
+fn answer_the_only_request_with(node: &Node, dataset: &str) -> String {
+    let unanswered = node.client.notes(&[("unanswered", "true")]).unwrap().value.notes;
+    assert_eq!(unanswered.len(), 1, "{unanswered:?}");
+    let request = unanswered[0].id.to_string();
+
     let answer = NewNote {
-        text: vec![Text { text: "Här är de.".to_owned(), language: Some("sv".to_owned()) }],
-        about: vec![asked[0].id.to_string()],
+        text: swedish("Här är de."),
+        about: vec![request.clone()],
         state: Some(RequestState::Published),
         dataset: vec![dataset.to_owned()],
         ..NewNote::new(NoteKind::Answer)
     };
-    second.client.write_note(&answer, false).unwrap();
+    node.client.write_note(&answer, false).unwrap();
+    request
+}
 
-    // A journalist reports a use of the data on the dataset's page.
-    let journalist = Person::at(second, "198.51.100.4");
-    let used = [("kind", "use"), ("title", "Artikel om lastcyklar"), ("about", dataset)];
-    assert!(journalist.send("/ask", "/ask", &used).0.starts_with("/ask/"));
-    let editor = Person::signed_in(second);
-    editor.send("/share/notes?lang=sv", "/share/notes", &[("deed", "open")]);
-    cluster.wait_for_agreement(datasets.datasets).unwrap();
+/// A journalist reports a use of a dataset, and the staff publish the report.
+fn report_and_publish_use(node: &Node, dataset: &str, title: &str) {
+    let journalist = Person::at(node, "198.51.100.4");
+    let fields = [("kind", "use"), ("title", title), ("about", dataset)];
+    let (status_page, _) = journalist.send("/ask", "/ask", &fields);
+    assert!(status_page.starts_with("/ask/"));
 
-    // Both notes appear on both nodes.
-    let first = &cluster.members[0];
-    let view: NoteView = first.client.note(&asked[0].id.to_string()).unwrap().value;
-    assert_eq!(view.summary.state, Some(RequestState::Published));
-    let citizen = Person::at(first, "203.0.113.7");
-    let status_page = citizen.open(&address);
-    assert!(
-        status_page.contains("✓ Publicerat") && status_page.contains("/note/"),
-        "{status_page}"
-    );
-    let id = view.answers[0].answered_with[0].id.clone().unwrap();
-    let page = citizen.open(&format!("/dataset/{id}?lang=sv"));
-    for text in ["Artikel om lastcyklar", "Cykelplatser på tågen"] {
-        assert!(page.contains(text), "{text}: {page}");
-    }
+    Person::signed_in(node).publish_first_message();
+}
 
-    // The health check warns only about old unanswered requests, and ignores the pending spam.
-    let health = first.client.health("sv").unwrap().value.parts;
+fn assert_health_check_ignores_pending_spam(node: &Node) {
+    let health = node.client.health("sv").unwrap().value.parts;
     let questions = health.iter().find(|part| part.part == HealthPart::Questions).unwrap();
     assert_eq!(questions.state, HealthState::Good, "{}", questions.message);
 }

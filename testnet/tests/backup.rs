@@ -3,447 +3,371 @@
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::fs;
-use std::io::Read as _;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::path::PathBuf;
 
-use dela_cli::{Client, PublishOptions, RestoreOptions, Upload};
-use dela_protocol::api::{HealthChecks, HealthState, NewDataset, NewKey, NewNote, NodeState};
-use dela_protocol::dcat::Text;
-use dela_testnet::cluster::Cluster;
-use dela_testnet::{sample, up};
+use dela_cli::RestoreOptions;
+use dela_protocol::api::{HealthChecks, HealthState, NewKey, NewNote, NodeState};
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{EntityId, FileId};
+use serde_json::Value;
+
+use crate::nodes::{Node, prepare_single_node, start_open_federation};
+use crate::outcome::{Outcome, assert_contains, assert_contains_all, assert_lacks, run};
+use crate::upgrade::{RELEASE_0_1_0, fixture, prepare_node_from_data_folder};
 
 mod answers;
 mod damage;
 mod twin;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-const FIRST: &str = "Plats;Halt\nÅviken;1\n";
-const SECOND: &str = "Plats;Halt\nÅviken;2\n";
+const FIRST_CSV: &str = "Plats;Halt\nÅviken;1\n";
+const SECOND_CSV: &str = "Plats;Halt\nÅviken;2\n";
 
-/// A cluster whose first node is the one that is backed up.
-struct Scene {
-    cluster: Cluster,
-    client: Client,
-    data: PathBuf,
-    tar: PathBuf,
+fn start_ready_node() -> Node {
+    let node = prepare_single_node();
+    node.start_until(NodeState::Ready);
+    node
 }
 
-impl Scene {
-    fn of(cluster: Cluster) -> Self {
-        let client = cluster.members[0].client.clone();
-        let data = cluster.members[0].data.clone();
-        Self { tar: cluster.folder().join("backup.tar"), cluster, client, data }
-    }
-
-    fn unstarted() -> Self {
-        Self::of(Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap())
-    }
-
-    fn alone() -> Self {
-        let mut scene = Self::unstarted();
-        scene.start_ready();
-        scene
-    }
-
-    fn with_a_peer() -> Self {
-        let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-        cluster.wait_for_agreement(0).unwrap();
-        Self::of(cluster)
-    }
-
-    fn start(&mut self, state: NodeState) {
-        self.cluster.launch(0).unwrap();
-        self.cluster.wait_for(0, "the node's state", |status| status.state == state).unwrap();
-    }
-
-    fn start_ready(&mut self) {
-        self.start(NodeState::Ready);
-    }
-
-    /// Starts the first node once with `--reset-catalogue`.
-    fn reset_catalogue(&mut self) {
-        let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
-        self.cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
-        self.start_ready();
-        self.cluster.members[0].wrapper.clear();
-    }
-
-    fn stop(&mut self, index: usize) {
-        self.cluster.members[index].stop().unwrap();
-    }
-
-    /// Runs `delad` with a verb and its argument on the data folder.
-    fn delad(&self, verb: &str, file: &Path) -> Output {
-        let mut command = Command::new(PROGRAM);
-        command.args(["node", "--", "--data"]).arg(&self.data).arg(verb).arg(file);
-        command.output().unwrap()
-    }
-
-    /// Writes a backup to `self.tar`, and returns its warnings.
-    fn back_up(&self) -> String {
-        let output = self.delad("backup", &self.tar);
-        let stderr = String::from_utf8(output.stderr).unwrap();
-        assert!(output.status.success(), "{stderr}");
-        stderr
-    }
-
-    /// Loses the whole data folder, and restores the backup.
-    fn restore(&mut self) {
-        self.cluster.members[0].kill().unwrap();
-        fs::remove_dir_all(&self.data).unwrap();
-        let output = self.delad("restore", &self.tar);
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    }
-
-    fn publish(&self, title: &str) -> String {
-        let dataset = NewDataset {
-            title: text(title),
-            description: text("Ett prov."),
-            ..NewDataset::default()
-        };
-        self.client.publish(&dataset, PublishOptions::default()).unwrap().value.id.to_string()
-    }
-
-    /// Uploads a file, and returns the path at which the node stores it.
-    fn put(&self, dataset: &str, name: &str, content: &str) -> PathBuf {
-        let body = &mut content.as_bytes();
-        let bytes = content.len().try_into().unwrap();
-        let upload = Upload { body, bytes, media_type: "text/csv", format: None, base: None };
-        let report = self.client.put(dataset, name, false, None, upload).unwrap().value;
-        self.data.join("files").join(report.edition.file.to_string())
-    }
-
-    fn file(&self, dataset: &str, name: &str) -> Option<String> {
-        download(&self.client, dataset, name)
-    }
-
-    /// Returns the exit code of `dela doctor` and its output, with single spaces between words.
-    fn doctor(&self) -> (Option<i32>, String) {
-        let mut command = Command::new(PROGRAM);
-        command.args(["client", "--", "--node", &self.cluster.members[0].http, "doctor", "--data"]);
-        let output = command.arg(&self.data).env("LC_ALL", "en_GB.UTF-8").output().unwrap();
-        let printed = String::from_utf8(output.stdout).unwrap();
-        (output.status.code(), printed.split_whitespace().collect::<Vec<_>>().join(" "))
-    }
-
-    /// Checks the exit code of `dela doctor`, and that its output has all these texts.
-    fn assert_doctor(&self, code: i32, texts: &[&str]) {
-        let (found, printed) = self.doctor();
-        assert!(found == Some(code) && texts.iter().all(|it| printed.contains(it)), "{printed}");
-    }
-
-    /// Waits until the trash has this many files.
-    fn wait_for_trash(&mut self, count: usize) {
-        let client = self.client.clone();
-        let is_there = |_: &_| client.trash().is_ok_and(|it| it.value.files.len() == count);
-        self.cluster.wait_for(0, "files in the trash", is_there).unwrap();
-    }
+fn start_node_and_peer() -> [Node; 2] {
+    let [node, peer] = start_open_federation();
+    node.wait_until_all_agree();
+    [node, peer]
 }
 
-fn text(text: &str) -> Vec<Text> {
-    vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }]
+/// Returns the path at which a node stores an edition of its own.
+fn stored_path(node: &Node, edition: FileId) -> PathBuf {
+    node.data.join("files").join(edition.to_string())
 }
 
-fn download(client: &Client, dataset: &str, name: &str) -> Option<String> {
-    let mut content = String::new();
-    client.file(dataset, name).ok()?.read_to_string(&mut content).unwrap();
-    Some(content)
+/// Runs `dela` with the node's data folder instead of a token.
+fn run_dela_locally(node: &Node, arguments: &[&str]) -> Outcome {
+    run(node.dela_command(arguments).arg("--data").arg(&node.data).env("LC_ALL", "en_GB.UTF-8"))
 }
 
-/// Returns the path of a file written by release 0.1.0. The folder's README lists its contents.
-fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/7a183b7").join(name)
+/// Runs `dela doctor`, and puts single spaces between the words of its output.
+fn run_doctor(node: &Node) -> Outcome {
+    let mut outcome = run_dela_locally(node, &["doctor"]);
+    outcome.stdout = outcome.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    outcome
+}
+
+#[track_caller]
+fn assert_doctor_passes_with(node: &Node, text: &str) {
+    assert_contains(&run_doctor(node).expect_success().stdout, text);
+}
+
+#[track_caller]
+fn assert_doctor_fails_with(node: &Node, texts: &[&str]) {
+    assert_contains_all(&run_doctor(node).expect_exit_code(1).stdout, texts);
+}
+
+/// Tries to write a backup to a file in the work folder, and returns the error.
+#[track_caller]
+fn assert_backup_is_refused(node: &Node, file: &str) -> String {
+    node.run_delad(&["backup", &node.work_file(file)]).expect_failure().stderr
 }
 
 #[test]
 fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
-    let mut scene = Scene::alone();
-    up::import(&scene.client, scene.cluster.members[0].sample.catalogue.unwrap()).unwrap();
-    let dataset = scene.publish("Badvatten");
-    scene.put(&dataset, "prover.csv", FIRST);
-    scene.put(&dataset, "prover.csv", SECOND);
+    let node = start_ready_node();
+    node.import_sample_catalogue();
+    let dataset = node.publish("Badvatten");
+    node.upload_csv(&dataset, "prover.csv", FIRST_CSV);
+    node.upload_csv(&dataset, "prover.csv", SECOND_CSV);
+    let note = write_lesson(&node);
+    let before = signed_state(&node, [&dataset, &note]);
+
+    for is_stopped_during_backup in [false, true] {
+        if is_stopped_during_backup {
+            node.stop();
+        }
+        let warnings = node.back_up_to("backup.tar");
+        node.lose_disk_and_restore("backup.tar");
+        node.start_until(NodeState::Ready);
+
+        assert_eq!(warnings, "");
+        assert_eq!(signed_state(&node, [&dataset, &note]), before);
+        assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), SECOND_CSV);
+        assert!(node.status().backed_up_at.is_some());
+        assert_every_health_check_is_good(&node);
+    }
+
+    node.publish("Skolor");
+    let epoch = node.status().position.unwrap().epoch;
+    assert!(epoch > 0, "positions after the backup may have been used");
+}
+
+/// Returns the id of the note.
+fn write_lesson(node: &Node) -> String {
     let note: NewNote = serde_json::from_str(
         r#"{"kind": "lesson", "title": [{"text": "Så valde vi CC0"}], "text": [{"text": "Juristen först."}]}"#,
     )
     .unwrap();
-    let note = scene.client.write_note(&note, false).unwrap().value.id.to_string();
+    node.client.write_note(&note, false).unwrap().value.id.to_string()
+}
 
-    let state = |client: &Client| {
-        let status = client.status().unwrap().value;
-        let records = [&dataset, &note].map(|id| client.record(id).unwrap());
-        // Not `status.root`, which follows a publication with a short delay.
-        let head = client.agency(&status.agency.to_string()).unwrap().value.head.unwrap();
-        (head, status.records, status.agency_name, records)
-    };
-    let before = state(&scene.client);
+/// Returns the agency's head, number of records and name, and the bytes of these records.
+fn signed_state(node: &Node, ids: [&str; 2]) -> impl PartialEq + std::fmt::Debug + use<> {
+    let status = node.status();
+    let records = ids.map(|id| node.client.record(id).unwrap());
+    // Not `status.root`, which follows a publication with a short delay.
+    let head = node.client.agency(&status.agency.to_string()).unwrap().value.head.unwrap();
+    (head, status.records, status.agency_name, records)
+}
 
-    for is_running in [true, false] {
-        if !is_running {
-            scene.stop(0);
-        }
-        assert_eq!(scene.back_up(), "");
-        scene.restore();
-        scene.start_ready();
-
-        assert_eq!(state(&scene.client), before);
-        assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), SECOND);
-        assert!(scene.client.status().unwrap().value.backed_up_at.is_some());
-        let checks = scene.client.health("en").unwrap().extension::<HealthChecks>().checks;
-        assert_eq!(checks.iter().map(|it| it.state).collect::<Vec<_>>(), [HealthState::Good; 6]);
-    }
-
-    scene.publish("Skolor");
-    let epoch = scene.client.status().unwrap().value.position.unwrap().epoch;
-    assert!(epoch > 0, "positions after the backup may have been used");
+fn assert_every_health_check_is_good(node: &Node) {
+    let checks = node.client.health("en").unwrap().extension::<HealthChecks>().checks;
+    let states: Vec<_> = checks.iter().map(|check| check.state).collect();
+    assert_eq!(states, [HealthState::Good; 6]);
 }
 
 #[test]
 fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
-    let mut scene = Scene::with_a_peer();
-    let dataset = scene.publish("Badvatten");
-    scene.back_up();
-    scene.assert_doctor(0, &["backup ✓"]);
+    let [node, _peer] = start_node_and_peer();
+    let dataset = node.publish("Badvatten");
+    node.back_up_to("old-key.tar");
+    assert_doctor_passes_with(&node, "backup ✓");
 
-    // The backup lacks the new key.
-    scene.client.change_key(&NewKey::default()).unwrap();
-    scene
-        .assert_doctor(1, &["backup ✗", "before the key was replaced", "remedy Run `delad backup"]);
-
+    node.client.change_key(&NewKey::default()).unwrap();
+    assert_doctor_fails_with(
+        &node,
+        &["backup ✗", "before the key was replaced", "remedy Run `delad backup"],
+    );
     // Earlier releases left no receipt.
-    fs::remove_file(scene.data.join("backup-receipt")).unwrap();
-    scene.assert_doctor(1, &["backup ✗"]);
+    fs::remove_file(node.data.join("backup-receipt")).unwrap();
+    assert_doctor_fails_with(&node, &["backup ✗"]);
+    assert_failed_backup_is_reported_until_one_succeeds(&node, "new-key.tar");
 
-    // A backup that fails is reported until one succeeds.
-    let newer = scene.tar.with_extension("newer");
-    fs::write(&newer, "a letter").unwrap();
-    assert!(!scene.delad("backup", &newer).status.success());
-    scene.assert_doctor(1, &["backup.newer failed", "is not a Dela backup"]);
-    fs::remove_file(&newer).unwrap();
-    assert!(scene.delad("backup", &newer).status.success());
-    scene.assert_doctor(0, &["backup ✓"]);
+    fs::write(node.data.join("agency-next.key"), "damaged").unwrap();
+    assert_doctor_fails_with(&node, &["keys ✗", "agency-next.key"]);
+    node.publish("Skolor");
+    node.wait_until_all_agree_on_datasets(2);
 
-    fs::write(scene.data.join("agency-next.key"), "damaged").unwrap();
-    scene.assert_doctor(1, &["keys ✗", "agency-next.key"]);
-    scene.publish("Skolor");
-    scene.cluster.wait_for_agreement(2).unwrap();
+    node.lose_disk_and_restore("old-key.tar");
+    node.start_until(NodeState::Impaired);
+    assert_replaced_key_is_reported_and_blocks_changes(&node, &dataset);
 
-    // The first backup has the replaced key.
-    scene.restore();
-    scene.start(NodeState::Impaired);
-    scene.assert_doctor(1, &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"]);
-    assert!(!scene.doctor().1.contains("health ✗"), "only the cause is listed");
-    let refused = scene.client.withdraw(&dataset, "Fel").unwrap_err();
-    assert!(format!("{refused:?}").contains("waiting does not help"), "{refused:?}");
+    node.lose_disk_and_restore("new-key.tar");
+    node.start_until(NodeState::Ready);
+    assert_doctor_fails_with(&node, &["backup ✓", "restore ✗"]);
+    run_dela_locally(&node, &["resume"]).expect_success();
+    assert_doctor_passes_with(&node, "backup ✓");
+    node.publish("Lekplatser");
+}
 
-    // The newer backup has the current key, and needs only `dela resume`.
-    scene.tar = newer;
-    scene.restore();
-    scene.start_ready();
-    scene.assert_doctor(1, &["backup ✓", "restore ✗"]);
-    let mut resume = Command::new(PROGRAM);
-    resume.args(["client", "--", "--node", &scene.cluster.members[0].http, "resume", "--data"]);
-    assert!(resume.arg(&scene.data).output().unwrap().status.success());
-    scene.assert_doctor(0, &["backup ✓"]);
-    scene.publish("Lekplatser");
+fn assert_failed_backup_is_reported_until_one_succeeds(node: &Node, file: &str) {
+    let in_the_way = node.write_work_file(file, "a letter");
+    assert_backup_is_refused(node, file);
+    assert_doctor_fails_with(node, &[&format!("{file} failed"), "is not a Dela backup"]);
+
+    fs::remove_file(in_the_way).unwrap();
+    node.back_up_to(file);
+    assert_doctor_passes_with(node, "backup ✓");
+}
+
+fn assert_replaced_key_is_reported_and_blocks_changes(node: &Node, dataset: &str) {
+    assert_doctor_fails_with(
+        node,
+        &["service ✗", "keys ✗ The agency has replaced its key", "backup ✗"],
+    );
+    // Only the cause is listed.
+    assert_lacks(&run_doctor(node).stdout, "health ✗");
+
+    let refusal = node.client.withdraw(dataset, "Fel").unwrap_err();
+    assert_contains(&format!("{refusal:?}"), "waiting does not help");
 }
 
 #[test]
 fn newer_records_of_peers_win_over_a_backup() {
-    let mut scene = Scene::with_a_peer();
-    let kept = scene.publish("Badvatten");
-    let withdrawn = scene.publish("Skolor");
-    scene.put(&kept, "prover.csv", FIRST);
-    scene.put(&withdrawn, "skolor.csv", "Skola;Elever\nÅskolan;12\n");
-    scene.back_up();
-    scene.client.withdraw(&withdrawn, "Fel").unwrap();
-    let newest = scene.put(&kept, "prover.csv", SECOND);
-    scene.cluster.wait_for_agreement(1).unwrap();
-    assert_eq!(download(&scene.cluster.members[1].client, &kept, "prover.csv").unwrap(), SECOND);
+    let [node, peer] = start_node_and_peer();
+    let kept = node.publish("Badvatten");
+    let withdrawn = node.publish("Skolor");
+    node.upload_csv(&kept, "prover.csv", FIRST_CSV);
+    node.upload_csv(&withdrawn, "skolor.csv", "Skola;Elever\nÅskolan;12\n");
+    node.back_up_to("backup.tar");
 
-    scene.restore();
-    scene.start_ready();
-    scene.cluster.wait_for_agreement(1).unwrap();
-    assert!(scene.client.dataset(&withdrawn).is_err());
-    // The backup has the file of the dataset that was withdrawn later.
-    scene.wait_for_trash(1);
-    assert_eq!(scene.file(&kept, "prover.csv").unwrap(), SECOND, "from the peer's copy");
-    assert_eq!(fs::read_to_string(newest).unwrap(), SECOND, "so that the next backup has it");
+    node.client.withdraw(&withdrawn, "Fel").unwrap();
+    let newest = node.upload_csv(&kept, "prover.csv", SECOND_CSV);
+    node.wait_until_all_agree_on_datasets(1);
+    assert_eq!(peer.download_text(&kept, "prover.csv").unwrap(), SECOND_CSV);
+
+    node.lose_disk_and_restore("backup.tar");
+    node.start_until(NodeState::Ready);
+    node.wait_until_all_agree_on_datasets(1);
+
+    assert!(node.client.dataset(&withdrawn).is_err());
+    node.wait_for_files_in_trash(1);
+    assert_eq!(
+        node.download_text(&kept, "prover.csv").unwrap(),
+        SECOND_CSV,
+        "from the peer's copy"
+    );
+    let stored = fs::read_to_string(stored_path(&node, newest)).unwrap();
+    assert_eq!(stored, SECOND_CSV, "so that the next backup has it");
 }
 
 #[test]
 fn records_that_only_the_backup_has_come_back_beside_those_of_peers() {
-    let mut scene = Scene::with_a_peer();
-    scene.publish("Skolor");
-    scene.cluster.wait_for_agreement(1).unwrap();
-    scene.stop(1);
-    let unseen = scene.publish("Badvatten");
-    scene.put(&unseen, "prover.csv", FIRST);
-    scene.back_up();
+    let [node, peer] = start_node_and_peer();
+    node.publish("Skolor");
+    node.wait_until_all_agree_on_datasets(1);
+    peer.stop();
+    let unseen = node.publish("Badvatten");
+    node.upload_csv(&unseen, "prover.csv", FIRST_CSV);
+    node.back_up_to("backup.tar");
 
-    scene.restore();
-    scene.cluster.launch(1).unwrap();
-    scene.start_ready();
-    scene.cluster.wait_for_agreement(2).unwrap();
-    assert_eq!(download(&scene.cluster.members[1].client, &unseen, "prover.csv").unwrap(), FIRST);
+    node.lose_disk_and_restore("backup.tar");
+    peer.launch();
+    node.start_until(NodeState::Ready);
+
+    node.wait_until_all_agree_on_datasets(2);
+    assert_eq!(peer.download_text(&unseen, "prover.csv").unwrap(), FIRST_CSV);
 }
 
 #[test]
 fn a_node_that_had_peers_uses_its_backup_only_after_a_catalogue_reset() {
-    let mut scene = Scene::with_a_peer();
-    let dataset = scene.publish("Badvatten");
-    scene.put(&dataset, "prover.csv", FIRST);
-    scene.back_up();
-    scene.stop(1);
-    scene.restore();
-    // The backup records that the node had peers, whatever the current settings are.
-    scene.cluster.members[0].peers.clear();
-    fs::remove_file(scene.data.join("address-book")).ok();
+    let [node, peer] = start_node_and_peer();
+    let dataset = node.publish("Badvatten");
+    node.upload_csv(&dataset, "prover.csv", FIRST_CSV);
+    node.back_up_to("backup.tar");
+    peer.stop();
 
-    scene.start(NodeState::Recovering);
-    assert!(scene.client.dataset(&dataset).is_err());
+    // The backup records that the node had peers, whatever the current settings are.
+    node.lose_disk_and_restore("backup.tar");
+    node.member().peers.clear();
+    fs::remove_file(node.data.join("address-book")).ok();
+    node.start_until(NodeState::Recovering);
+    assert!(node.client.dataset(&dataset).is_err());
 
     // The nightly backup runs meanwhile, and loses nothing.
-    scene.back_up();
-    scene.restore();
-    scene.reset_catalogue();
-    assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), FIRST);
+    node.back_up_to("backup.tar");
+    node.lose_disk_and_restore("backup.tar");
+    node.start_with_catalogue_reset();
+    assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
 
 #[test]
 fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
-    let mut scene = Scene::alone();
-    let dataset = scene.publish("Badvatten");
-    scene.put(&dataset, "prover.csv", FIRST);
-    scene.back_up();
-    let good = fs::read(&scene.tar).unwrap();
-    scene.stop(0);
-    fs::remove_dir_all(scene.data.join("store")).unwrap();
-    // Without its store, the node refuses to replace the backup, whether stopped or running.
-    assert!(!scene.delad("backup", &scene.tar).status.success());
-    scene.start(NodeState::Recovering);
-    assert!(!scene.delad("backup", &scene.tar).status.success());
-    assert!(fs::read(&scene.tar).unwrap() == good);
+    let node = start_ready_node();
+    let dataset = node.publish("Badvatten");
+    node.upload_csv(&dataset, "prover.csv", FIRST_CSV);
+    node.back_up_to("backup.tar");
+    let good_backup = fs::read(node.work_file("backup.tar")).unwrap();
 
-    scene.stop(0);
-    scene.reset_catalogue();
-    scene.wait_for_trash(1);
-    assert_eq!(scene.file(&dataset, "prover.csv"), None);
-    assert!(!scene.delad("backup", &scene.tar).status.success(), "it has the lost dataset");
+    node.stop();
+    fs::remove_dir_all(node.data.join("store")).unwrap();
+    assert_backup_is_refused(&node, "backup.tar");
+    node.start_until(NodeState::Recovering);
+    assert_backup_is_refused(&node, "backup.tar");
+    assert!(fs::read(node.work_file("backup.tar")).unwrap() == good_backup);
+
+    node.stop();
+    node.start_with_catalogue_reset();
+    node.wait_for_files_in_trash(1);
+    assert!(node.download(&dataset, "prover.csv").is_err());
+    assert_backup_is_refused(&node, "backup.tar");
 
     // The trash is in a backup too.
-    scene.tar.set_file_name("after-reset.tar");
-    scene.back_up();
-    scene.restore();
-    scene.start_ready();
-    scene.client.restore_trashed("prover.csv", &RestoreOptions::default()).unwrap();
-    assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), FIRST);
+    node.back_up_to("after-reset.tar");
+    node.lose_disk_and_restore("after-reset.tar");
+    node.start_until(NodeState::Ready);
+    node.client.restore_trashed("prover.csv", &RestoreOptions::default()).unwrap();
+    assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
 
 #[test]
 fn a_new_backup_keeps_the_intact_copy_of_a_file_that_was_damaged_since() {
-    let mut scene = Scene::alone();
-    let dataset = scene.publish("Badvatten");
-    let stored = scene.put(&dataset, "prover.csv", FIRST);
-    scene.back_up();
-    fs::write(stored, SECOND).unwrap();
-    let warning = scene.back_up();
-    assert!(warning.contains("prover.csv is missing or damaged"), "{warning}");
-    scene.restore();
-    scene.start_ready();
-    assert_eq!(scene.file(&dataset, "prover.csv").unwrap(), FIRST);
+    let node = start_ready_node();
+    let dataset = node.publish("Badvatten");
+    let edition = node.upload_csv(&dataset, "prover.csv", FIRST_CSV);
+    node.back_up_to("backup.tar");
+
+    fs::write(stored_path(&node, edition), SECOND_CSV).unwrap();
+    let warnings = node.back_up_to("backup.tar");
+    assert_contains(&warnings, "prover.csv is missing or damaged");
+
+    node.lose_disk_and_restore("backup.tar");
+    node.start_until(NodeState::Ready);
+    assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
 
 #[test]
 fn a_backup_of_release_0_1_0_restores_datasets_and_notes_and_keeps_its_files() {
-    const PLAYGROUNDS: &str = "70fa419aa1eb543bb7a7ff6d048babeb";
-    let mut scene = Scene::unstarted();
-    scene.tar = fixture("backup.tar");
-    scene.restore();
-    scene.start_ready();
-    assert_eq!(scene.client.status().unwrap().value.datasets, 3);
-    let note = scene.client.note("36cec4f8cf141a2e7120864ab919e513").unwrap();
-    assert!(note.json.contains("Så räknade vi gungorna"), "{}", note.json);
-    // The backup has four uploaded editions.
-    scene.wait_for_trash(4);
+    // The fixture has three datasets, one note and four uploaded editions.
+    let playgrounds = "70fa419aa1eb543bb7a7ff6d048babeb";
+    let note = "36cec4f8cf141a2e7120864ab919e513";
+    let edition_hash = "3fb220d0cf19a089";
+    let edition = fs::read(fixture(RELEASE_0_1_0, "input/second/lekplatser.csv")).unwrap();
+    let node = prepare_single_node();
 
-    let original = fs::read_to_string(fixture("input/second/lekplatser.csv")).unwrap();
+    node.lose_disk_and_restore(fixture(RELEASE_0_1_0, "backup.tar").to_str().unwrap());
+    node.start_until(NodeState::Ready);
+
+    assert_eq!(node.status().datasets, 3);
+    assert_contains(&node.client.note(note).unwrap().json, "Så räknade vi gungorna");
+    node.wait_for_files_in_trash(4);
+
     let mut options = RestoreOptions::default();
-    // This is the start of the hash of the second edition of `lekplatser.csv`.
-    let hash = "3fb220d0cf19a089";
-    assert!(scene.client.restore_trashed(hash, &options).is_err(), "its name is not known");
-    options.dataset = Some(PLAYGROUNDS.to_owned());
+    assert!(node.client.restore_trashed(edition_hash, &options).is_err(), "its name is not known");
+    options.dataset = Some(playgrounds.to_owned());
     options.name = Some("lek.csv".to_owned());
-    scene.client.restore_trashed(hash, &options).unwrap();
-    assert_eq!(scene.file(PLAYGROUNDS, "lek.csv").unwrap(), original);
+    node.client.restore_trashed(edition_hash, &options).unwrap();
+    assert_eq!(node.download(playgrounds, "lek.csv").unwrap(), edition);
 }
 
 #[test]
 fn an_upgrade_withdraws_the_files_of_a_non_public_dataset_and_keeps_their_bytes() {
-    const PUMPS: &str = "6009e330c170cbee14fbfa935c941e79";
-    let mut scene = Scene::unstarted();
-    let mut tar = Command::new("tar");
-    assert!(
-        tar.arg("-xzf")
-            .arg(fixture("data.tar.gz"))
-            .arg("-C")
-            .arg(&scene.data)
-            .status()
-            .unwrap()
-            .success()
-    );
-    scene.start_ready();
-    assert_eq!(scene.file(PUMPS, "pumpstationer.csv"), None);
-    scene.wait_for_trash(1);
+    let non_public_dataset = "6009e330c170cbee14fbfa935c941e79";
+    let uploaded = fs::read(fixture(RELEASE_0_1_0, "input/pumpstationer.csv")).unwrap();
+    let node = prepare_node_from_data_folder(RELEASE_0_1_0);
 
-    // The record that lists the dataset's editions is withdrawn too.
-    let agency = scene.client.status().unwrap().value.agency;
-    let client = scene.client.clone();
-    let iri = dela_protocol::edition::Editions::iri(&PUMPS.parse().unwrap());
-    let editions = dela_protocol::id::EntityId::of(&agency, &iri).to_string();
-    let is_withdrawn =
-        |_: &_| matches!(client.record(&editions), Err(error) if error.status() == Some(410));
-    scene.cluster.wait_for(0, "the withdrawal of the editions", is_withdrawn).unwrap();
-    let mut kept = Vec::new();
-    scene.client.trashed_file("pumpstationer.csv").unwrap().read_to_end(&mut kept).unwrap();
-    assert_eq!(kept, fs::read(fixture("input/pumpstationer.csv")).unwrap());
+    node.start_until(NodeState::Ready);
+
+    assert!(node.download(non_public_dataset, "pumpstationer.csv").is_err());
+    node.wait_for_files_in_trash(1);
+    wait_until_list_of_editions_is_withdrawn(&node, non_public_dataset);
+    assert_eq!(node.download_from_trash("pumpstationer.csv"), uploaded);
+}
+
+fn wait_until_list_of_editions_is_withdrawn(node: &Node, dataset: &str) {
+    let list = EntityId::of(&node.agency(), &Editions::iri(&dataset.parse().unwrap())).to_string();
+    node.wait_until("the withdrawal of the editions", || {
+        node.client.record(&list).is_err_and(|error| error.status() == Some(410))
+    });
 }
 
 #[test]
 fn a_specification_that_peers_never_saw_is_restored_with_its_datasets() {
-    let mut scene = Scene::with_a_peer();
-    scene.stop(1);
-    let folder = scene.cluster.folder().to_owned();
-    let file = |name: &str, bytes: &[u8]| {
-        fs::write(folder.join(name), bytes).unwrap();
-        folder.join(name).to_str().unwrap().to_owned()
-    };
+    let [node, peer] = start_node_and_peer();
+    peer.stop();
+    let schema = r#"{"fields": [{"name": "place"}, {"name": "level", "type": "number"}]}"#;
+    let aliases_from_excel = b"alias;column\r\nPlats;place\r\nM\xe4tv\xe4rde;level\r\n";
+    let with_one_level_as_text = "Plats;Mätvärde\nÅviken;1,5\nAlsjön;hög\n";
+    node.write_work_file("schema.json", schema);
+    node.write_work_file("aliases.csv", aliases_from_excel);
+    node.write_work_file("prover.csv", with_one_level_as_text);
 
-    let fields = r#"{"fields": [{"name": "place"}, {"name": "level", "type": "number"}]}"#;
-    let schema = file("schema.json", fields.as_bytes());
-    // As Excel saves it: Windows-1252, with semicolons.
-    let aliases = file("aliases.csv", b"alias;column\r\nPlats;place\r\nM\xe4tv\xe4rde;level\r\n");
-    let data = file("prover.csv", "Plats;Mätvärde\nÅviken;1,5\nAlsjön;hög\n".as_bytes());
-
-    let add = ["spec", "add", &schema, "--title", "Prover", "--aliases", &aliases];
-    let added: serde_json::Value = crate::governing::read(&scene.cluster, 0, &add);
+    let added: Value = node.dela_json(&[
+        "spec",
+        "add",
+        "schema.json",
+        "--title",
+        "Prover",
+        "--aliases",
+        "aliases.csv",
+    ]);
     let id = added["id"].as_str().unwrap();
     let iri = added["iri"].as_str().unwrap();
+    let put = ["put", "prover.csv", "--new", "--description", "Prov", "--conforms-to", iri];
+    let printed = node.dela(&[&put[..], &["--publisher", "Ekby kommun"]].concat());
+    assert_contains_all(&printed, &["2, of which 1 deviate", id]);
 
-    let put = ["put", &data, "--new", "--description", "Prov", "--conforms-to", iri];
-    let put = [&put[..], &["--publisher", "Ekby kommun"]].concat();
-    let printed = crate::governing::dela(&scene.cluster, 0, &put);
-    // One of the two rows has a text in the numeric column.
-    assert!(printed.contains("2, of which 1 deviate") && printed.contains(id), "{printed}");
+    node.back_up_to("backup.tar");
+    node.lose_disk_and_restore("backup.tar");
+    peer.launch();
+    node.start_until(NodeState::Ready);
+    node.wait_until_all_agree_on_datasets(1);
 
-    scene.back_up();
-    scene.restore();
-    scene.cluster.launch(1).unwrap();
-    scene.start_ready();
-    scene.cluster.wait_for_agreement(1).unwrap();
-
-    for node in [0, 1] {
-        let shown = crate::governing::dela(&scene.cluster, node, &["spec", "show", iri]);
-        assert!(shown.contains(id) && shown.contains("Ekby kommun"), "{shown}");
-    }
+    assert_contains_all(&node.dela(&["spec", "show", iri]), &[id, "Ekby kommun"]);
+    assert_contains_all(&peer.dela(&["spec", "show", iri]), &[id, "Ekby kommun"]);
 }

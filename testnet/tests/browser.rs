@@ -12,6 +12,7 @@ mod grouping;
 mod hostile;
 mod joining;
 mod journey;
+mod page;
 mod phone_tables;
 mod pictures;
 mod quoting;

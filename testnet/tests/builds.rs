@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::env;
 use std::process::Command;
 
-use crate::tidy::{read, root, rust_files};
+use crate::tidy::{File, read, root, rust_files};
 
 /// Returns each package of a build with its features.
-fn packages(arguments: &[&str]) -> BTreeSet<String> {
+fn packages_with_features(arguments: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         .args(["tree", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
         .args(arguments)
@@ -23,8 +23,8 @@ fn packages(arguments: &[&str]) -> BTreeSet<String> {
 /// Otherwise the tests would compile the package, and everything above it, a second time.
 #[test]
 fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
-    let plain = packages(&["--workspace", "-e", "normal,build"]);
-    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
+    let plain = packages_with_features(&["--workspace", "-e", "normal,build"]);
+    let tests = packages_with_features(&["--workspace", "-e", "normal,build,dev"]);
     assert!(plain.len() > 100, "cargo tree listed only {} packages", plain.len());
     let differing: Vec<_> = plain.difference(&tests).collect();
     assert!(differing.is_empty(), "these get more features in test builds: {differing:#?}");
@@ -33,9 +33,9 @@ fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
 /// Otherwise the README's second command would compile the packages of the first again.
 #[test]
 fn the_demo_builds_every_package_with_the_features_of_the_tests() {
-    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
+    let demo = packages_with_features(&["-p", "dela-demo", "-e", "normal,build"]);
     assert!(demo.len() > 100, "cargo tree listed only {} packages", demo.len());
-    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
+    let tests = packages_with_features(&["--workspace", "-e", "normal,build,dev"]);
     let differing: Vec<_> = demo.difference(&tests).collect();
     assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
 }
@@ -53,7 +53,7 @@ fn the_development_profile_does_not_set_lto() {
 #[test]
 fn only_the_default_feature_builds_the_sql_engine() {
     let has_engine = |arguments: &[&str]| {
-        packages(arguments).iter().any(|package| package.starts_with("datafusion"))
+        packages_with_features(arguments).iter().any(|package| package.starts_with("datafusion"))
     };
     for program in ["dela-node", "dela-demo"] {
         assert!(has_engine(&["-p", program]), "{program}");
@@ -64,7 +64,7 @@ fn only_the_default_feature_builds_the_sql_engine() {
 #[test]
 fn the_install_command_builds_no_package_twice() {
     let [node, client] = ["dela-node", "dela-cli"].map(|program| {
-        packages(&["-p", program, "-e", "normal,build", "--features", "shared-build"])
+        packages_with_features(&["-p", program, "-e", "normal,build", "--features", "shared-build"])
     });
     assert!(node.len() > 100, "cargo tree listed only {} packages", node.len());
     let differing: Vec<_> = node.difference(&client).collect();
@@ -74,8 +74,8 @@ fn the_install_command_builds_no_package_twice() {
 /// Otherwise `scripts/test -p CRATE` would compile dependencies again.
 #[test]
 fn the_features_package_has_the_features_of_the_workspace() {
-    let workspace = packages(&["--workspace", "-e", "normal,build,dev"]);
-    let selected = packages(&["-p", "dela-features", "-e", "normal,build,dev"]);
+    let workspace = packages_with_features(&["--workspace", "-e", "normal,build,dev"]);
+    let selected = packages_with_features(&["-p", "dela-features", "-e", "normal,build,dev"]);
     let lacking: Vec<_> = workspace.difference(&selected).collect();
     assert!(lacking.is_empty(), "add these to testnet/features/Cargo.toml: {lacking:#?}");
 }
@@ -87,14 +87,20 @@ fn the_tests_have_no_profile_of_their_own() {
 
 #[test]
 fn the_released_demo_leaves_out_test_tools() {
-    let released = ["--no-default-features", "--features=sql", "-e", "normal,build"];
-    let demo = packages(&[&["-p", "dela-demo"], &released[..]].concat());
-    assert!(demo.iter().any(|package| package.starts_with("dela-node ")), "{demo:#?}");
+    let test_packages_and_features = ["dela-testnet", "fuzz", "sim", "test-util"];
+    let release_build =
+        ["-p", "dela-demo", "--no-default-features", "--features=sql", "-e", "normal,build"];
 
-    let unwanted = ["dela-testnet", "fuzz", "sim", "test-util"];
-    for package in demo {
-        let mut words = package.split([' ', ',']);
-        assert!(!words.any(|word| unwanted.contains(&word)), "the demo must not build {package}");
+    let packages = packages_with_features(&release_build);
+
+    assert!(packages.iter().any(|package| package.starts_with("dela-node ")), "{packages:#?}");
+    for package in packages {
+        for word in package.split([' ', ',']) {
+            assert!(
+                !test_packages_and_features.contains(&word),
+                "the demo must not build {package}"
+            );
+        }
     }
 }
 
@@ -104,16 +110,25 @@ fn the_examples_of_every_crate_are_run() {
     let script = read("scripts/test").text;
     let listed = script.lines().find(|line| line.starts_with("crates_with_examples=")).unwrap();
 
-    let mut crates = BTreeSet::new();
-    for file in rust_files() {
-        let Some((folder, _)) = file.path.split_once("/src/") else { continue };
-        let lines = file.text.lines().map(str::trim_start);
-        let fences = lines.filter(|it| it.starts_with("/// ```") || it.starts_with("//! ```"));
-        // Every second fence opens a block.
-        if fences.step_by(2).any(|opening| !opening.ends_with("```text")) {
-            crates.insert(format!("-p dela-{}", folder.rsplit('/').next().unwrap()));
-        }
-    }
-    let expected = format!("crates_with_examples=({})", Vec::from_iter(crates).join(" "));
-    assert_eq!(listed, expected, "update scripts/test");
+    let crates: BTreeSet<String> =
+        rust_files().filter(has_doc_example).filter_map(|file| crate_of_source(&file)).collect();
+
+    let options: Vec<String> = crates.iter().map(|name| format!("-p {name}")).collect();
+    assert_eq!(
+        listed,
+        format!("crates_with_examples=({})", options.join(" ")),
+        "update scripts/test"
+    );
+}
+
+fn has_doc_example(file: &File) -> bool {
+    let lines = file.text.lines().map(str::trim_start);
+    let fences = lines.filter(|line| line.starts_with("/// ```") || line.starts_with("//! ```"));
+    // Every second fence opens a block.
+    fences.step_by(2).any(|opening| !opening.ends_with("```text"))
+}
+
+fn crate_of_source(file: &File) -> Option<String> {
+    let (folder, _) = file.path.split_once("/src/")?;
+    Some(format!("dela-{}", folder.rsplit('/').next()?))
 }

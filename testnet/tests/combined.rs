@@ -3,13 +3,10 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure in a helper ends the test")]
 
-use std::fs;
-
 use dela_protocol::api::DatasetReplicas;
 use serde_json::{Value, json};
 
-use crate::governing::read;
-use crate::replicas::Scene;
+use crate::nodes::{Node, start_chartered_federation};
 
 const IRI: &str = "https://specifications.example/purchases/1.0";
 
@@ -20,106 +17,107 @@ const FILES: [&str; 3] = [
     "id,Leverantör,amount,date,note\n1,Prov AB,7,2025-03-31,x\n2,Test AB,see invoice,2025-04-30,y\n",
 ];
 
-/// A federation in which the first nodes share [`FILES`], and the last one shares nothing.
-struct Ledgers {
-    scene: Scene,
+/// The combined table of [`FILES`].
+struct CombinedTable {
     specification: String,
     datasets: Vec<String>,
 }
 
-impl Ledgers {
-    /// Starts four nodes, each with this line in its replica settings.
-    fn new(replica_setting: &str) -> Self {
-        let scene = Scene::with_replica_setting(FILES.len() + 1, replica_setting);
-        let schema = json!({"primaryKey": "id", "fields": [
-            {"name": "id", "type": "string"},
-            {"name": "supplier", "title": "Leverantör", "type": "string"},
-            {"name": "amount", "type": "number"},
-            {"name": "date", "type": "date"},
-        ]});
-        let mut ledgers = Self { scene, specification: String::new(), datasets: Vec::new() };
-        let path = ledgers.save("schema.json", &schema.to_string());
-        let add = ["spec", "add", &path, "--title", "Purchases", "--iri", IRI];
-        let added: Value = read(&ledgers.scene.cluster, 0, &add);
-        added["id"].as_str().unwrap().clone_into(&mut ledgers.specification);
-        for (index, content) in FILES.iter().enumerate() {
-            let path = ledgers.save("purchases.csv", content);
-            let put = ["put", &path, "--new", "--description", "Purchases", "--conforms-to", IRI];
-            let published: Value = read(&ledgers.scene.cluster, index, &put);
-            ledgers.datasets.push(published["id"].as_str().unwrap().to_owned());
-        }
-        ledgers.scene.cluster.wait_for_agreement(FILES.len() as u64).unwrap();
-        ledgers
+/// Publishes a specification at the first node, and one of [`FILES`] at each node.
+fn publish_two_rows_at_each(publishers: [&Node; 3]) -> CombinedTable {
+    let schema = json!({"primaryKey": "id", "fields": [
+        {"name": "id", "type": "string"},
+        {"name": "supplier", "title": "Leverantör", "type": "string"},
+        {"name": "amount", "type": "number"},
+        {"name": "date", "type": "date"},
+    ]});
+    let path = publishers[0].write_work_file("schema.json", schema.to_string());
+    let specification =
+        publishers[0].dela_create(&["spec", "add", &path, "--title", "Purchases", "--iri", IRI]);
+
+    let mut datasets = Vec::new();
+    for (publisher, content) in publishers.iter().zip(FILES) {
+        let path = publisher.write_work_file("purchases.csv", content);
+        let put = ["put", &path, "--new", "--description", "Purchases", "--conforms-to", IRI];
+        datasets.push(publisher.dela_create(&put));
+    }
+    publishers[0].wait_until_all_agree_on_datasets(FILES.len() as u64);
+    CombinedTable { specification, datasets }
+}
+
+impl CombinedTable {
+    fn path(&self, query: &str) -> String {
+        format!("/api/v1/specifications/{}/rows?{query}", self.specification)
     }
 
-    fn save(&self, name: &str, content: &str) -> String {
-        let path = self.scene.cluster.folder().join(name);
-        fs::write(&path, content).unwrap();
-        path.to_str().unwrap().to_owned()
+    fn wait_for_complete_rows(&self, node: &Node, total: u64) {
+        self.wait_for(node, |rows| rows["total"] == total && rows["partial"] == false);
     }
 
-    fn url(&self, index: usize, query: &str) -> String {
-        let http = &self.scene.cluster.members[index].http;
-        format!("{http}/api/v1/specifications/{}/rows?{query}", self.specification)
+    fn wait_for_partial_rows(&self, node: &Node, total: u64) -> Value {
+        self.wait_for(node, |rows| rows["total"] == total && rows["partial"] == true)
     }
 
     /// Waits until a node's result satisfies `wanted`, and returns it.
-    fn wait_for(&mut self, index: usize, query: &str, wanted: impl Fn(&Value) -> bool) -> Value {
-        let url = self.url(index, query);
-        self.scene.wait(index, "the combined table", || json(&url).is_some_and(|it| wanted(&it)));
-        json(&url).unwrap()
+    fn wait_for(&self, node: &Node, wanted: impl Fn(&Value) -> bool) -> Value {
+        let path = self.path("");
+        node.wait_until("the combined table", || {
+            node.try_get_json(&path).as_ref().is_some_and(&wanted)
+        });
+        node.get_json(&path)
     }
 }
 
-fn bytes(url: &str) -> Option<Vec<u8>> {
-    ureq::get(url).call().ok()?.body_mut().read_to_vec().ok()
+fn wait_for_holders(publisher: &Node, dataset: &str, count: usize) {
+    let path = format!("/api/v1/datasets/{dataset}/replicas");
+    publisher.wait_until("the replicas", || {
+        let Some(json) = publisher.try_get_json(&path) else { return false };
+        let status: DatasetReplicas = serde_json::from_value(json).unwrap();
+        status.files.iter().any(|file| file.holders.len() == count)
+    });
 }
 
-fn json(url: &str) -> Option<Value> {
-    serde_json::from_slice(&bytes(url)?).ok()
+fn assert_same_bytes_in_every_format(table: &CombinedTable, node: &Node, other: &Node) {
+    let formats = ["json", "jsonl", "csv", "csv-semicolon", "parquet", "xlsx"];
+    let queries = formats.map(|format| format!("_format={format}"));
+    for query in queries.iter().map(String::as_str).chain(["_limit=2&_sort=date"]) {
+        let path = table.path(query);
+        assert!(node.try_get(&path).unwrap() == other.try_get(&path).unwrap(), "{query}");
+    }
 }
 
 #[test]
 fn a_stopped_publishers_rows_come_from_replicas_and_are_the_same_bytes_everywhere() {
-    let mut ledgers = Ledgers::new("everyone = true");
-    let http = &ledgers.scene.cluster.members[1].http;
-    let url = format!("{http}/api/v1/datasets/{}/replicas", ledgers.datasets[1]);
-    ledgers.scene.wait(1, "the replicas", || {
-        let status = bytes(&url).map(|it| serde_json::from_slice::<DatasetReplicas>(&it).unwrap());
-        status.is_some_and(|status| status.files.iter().any(|file| file.holders.len() == 3))
-    });
-    ledgers.scene.cluster.members[1].kill().unwrap();
+    let [first, second, third, reader] = start_chartered_federation("everyone = true");
+    let table = publish_two_rows_at_each([&first, &second, &third]);
+    wait_for_holders(&second, &table.datasets[1], 3);
 
-    // Each of the three files has two rows.
-    let is_whole = |rows: &Value| rows["total"] == 6 && rows["partial"] == false;
-    for index in [0, 3] {
-        ledgers.wait_for(index, "", is_whole);
-    }
-    let sum = json(&ledgers.url(3, "supplier=Prov+AB&amount__sum")).unwrap();
-    // The supplier's amounts in `FILES` are 10.50, 1,200.25 and 7.
-    assert_eq!(sum["rows"][0]["amount__sum"].to_string().trim_matches('"'), "1217.75");
-    let formats = ["json", "jsonl", "csv", "csv-semicolon", "parquet", "xlsx"];
-    let queries = formats.map(|format| format!("_format={format}"));
-    for query in queries.iter().map(String::as_str).chain(["_limit=2&_sort=date"]) {
-        let [first, last] = [0, 3].map(|index| bytes(&ledgers.url(index, query)).unwrap());
-        assert!(first == last, "{query}");
-    }
+    second.kill();
 
-    ledgers.scene.cluster.members[2].client.withdraw(&ledgers.datasets[2], "Wrong").unwrap();
-    ledgers.wait_for(3, "", |rows| rows["total"] == 4 && rows["partial"] == false);
+    table.wait_for_complete_rows(&first, 6);
+    table.wait_for_complete_rows(&reader, 6);
+    assert_same_bytes_in_every_format(&table, &first, &reader);
+    // The supplier's amounts in the three files are 10.50, 1,200.25 and 7.
+    let result = reader.get_json(&table.path("supplier=Prov+AB&amount__sum"));
+    let sum = result["rows"][0]["amount__sum"].to_string();
+    assert_eq!(sum.trim_matches('"'), "1217.75");
+
+    third.client.withdraw(&table.datasets[2], "Wrong").unwrap();
+    table.wait_for_complete_rows(&reader, 4);
 }
 
 #[test]
 fn a_file_that_no_node_delivers_makes_the_result_partial_until_its_publisher_returns() {
-    let mut ledgers = Ledgers::new("room_bytes = 0");
-    ledgers.scene.cluster.members[1].kill().unwrap();
+    let no_replicas = "room_bytes = 0";
+    let [first, second, third, reader] = start_chartered_federation(no_replicas);
+    let table = publish_two_rows_at_each([&first, &second, &third]);
 
-    // Each of the three files has two rows.
-    let rows = ledgers.wait_for(3, "", |rows| rows["total"] == 4 && rows["partial"] == true);
-    assert_eq!(rows["missing"].as_array().unwrap().len(), 1);
-    assert_eq!(rows["missing"][0]["dataset"], ledgers.datasets[1]);
-    assert!(bytes(&ledgers.url(3, "_complete=true")).is_none());
+    second.kill();
+    let result = table.wait_for_partial_rows(&reader, 4);
+    assert_eq!(result["missing"].as_array().unwrap().len(), 1);
+    assert_eq!(result["missing"][0]["dataset"], table.datasets[1]);
+    assert!(reader.try_get(&table.path("_complete=true")).is_err());
 
-    ledgers.scene.cluster.restart(1).unwrap();
-    ledgers.wait_for(3, "", |rows| rows["total"] == 6 && rows["partial"] == false);
+    second.launch();
+    table.wait_for_complete_rows(&reader, 6);
 }

@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+
+use crate::outcome::PROGRAM;
+use crate::upgrade::fixture;
 
 mod command_line;
 mod metrics;
@@ -13,14 +15,8 @@ mod openapi;
 mod rust_api;
 mod settings;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-
 /// The folders with the snapshots of releases 0.1.0 to 0.5.0.
 const RELEASES: [&str; 5] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0"];
-
-fn fixture(release: &str, name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(release).join(name)
-}
 
 fn snapshot(release: &str, name: &str) -> String {
     let text = fs::read_to_string(fixture(release, name)).expect("the snapshot can be read");

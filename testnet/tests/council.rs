@@ -7,316 +7,355 @@ use std::path::Path;
 use dela_protocol::api::{CouncilReport, NewFederation, NewMotion, StandingView};
 use dela_protocol::limits::MOTIONS_PER_SEAT_MAX;
 use dela_testnet::cluster::Cluster;
+use dela_testnet::sample::Sample;
 use dela_testnet::{national, sample};
 use serde_json::Value;
 
-use crate::governing::{dela, replicate, run_dela};
+use crate::nodes::{Node, nodes_of};
+use crate::outcome::{Outcome, PROGRAM, assert_contains, assert_contains_all, assert_lacks};
 
-/// A council of `seats`, and one more node that has applied.
-struct Hall {
-    cluster: Cluster,
-    applicant: String,
+/// Starts a council in which every node but the last has a seat. The last one has applied.
+fn start_seats_and_applicant<const N: usize>() -> [Node; N] {
+    start_council(sample::agencies(N), None)
 }
 
-impl Hall {
-    /// Starts the nodes. `admit` is the number of votes that an admission needs, if not the
-    /// default.
-    fn new(seats: usize, admit: Option<u16>) -> Self {
-        Self::of(sample::agencies(seats + 1), admit)
+fn start_seats_and_applicant_with_one_vote_to_admit<const N: usize>() -> [Node; N] {
+    start_council(sample::agencies(N), Some(1))
+}
+
+fn start_council<const N: usize>(agencies: Vec<Sample>, admit: Option<u16>) -> [Node; N] {
+    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), agencies).unwrap();
+    cluster.start_all().unwrap();
+    let terms = NewFederation { admit, ..NewFederation::named("Prov") };
+    let invitation = national::found(&mut cluster, N - 1, terms).unwrap();
+
+    let nodes: [Node; N] = nodes_of(cluster);
+    let (applicant, seats) = nodes.split_last().unwrap();
+    applicant.wait_until("a start", || true);
+    applicant.client.join(&invitation).unwrap();
+    for seat in seats {
+        seat.member().peers = nodes.iter().map(|node| node.peer_address.clone()).collect();
+        seat.wait_for_applications(1);
+    }
+    nodes
+}
+
+impl Node {
+    fn run_federation_command(&self, command: &str) -> Outcome {
+        self.run_dela(&Vec::from_iter(
+            ["--json", "federation"].into_iter().chain(command.split(' ')),
+        ))
     }
 
-    fn of(agencies: Vec<sample::Sample>, admit: Option<u16>) -> Self {
-        let seats = agencies.len() - 1;
-        let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-        let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
-        cluster.start_all().unwrap();
-        let terms = NewFederation { admit, ..NewFederation::named("Prov") };
-        let invitation = national::found(&mut cluster, seats, terms).unwrap();
-        let applicant = cluster.wait_for(seats, "a start", |_| true).unwrap().agency.to_string();
-        cluster.members[seats].client.join(&invitation).unwrap();
-        let addresses: Vec<String> = cluster.members.iter().map(|it| it.p2p.clone()).collect();
-        for seat in 0..seats {
-            cluster.members[seat].peers.clone_from(&addresses);
-            cluster
-                .wait_for_council(seat, "the application", |it| it.applications.len() == 1)
-                .unwrap();
-        }
-        Self { cluster, applicant }
+    /// Runs a subcommand of `dela federation`, and returns the id of the motion, if it names one.
+    #[track_caller]
+    fn federation_command(&self, command: &str) -> String {
+        let printed = self.run_federation_command(command).expect_success().stdout;
+        let result: Value = serde_json::from_str(&printed).unwrap();
+        result["motion"]["id"].as_str().unwrap_or_default().to_owned()
     }
 
-    /// Runs `dela federation`, and returns the id of the motion, or the error. `D` is the applicant.
-    fn run(&self, seat: usize, command: &str) -> Result<String, String> {
-        let words = command.split(' ').map(|word| if word == "D" { &self.applicant } else { word });
-        let words: Vec<&str> = ["--json", "federation"].into_iter().chain(words).collect();
-        let (is_done, out, error) = run_dela(&self.cluster, seat, &words);
-        let id = |it: Value| it["motion"]["id"].as_str().unwrap_or_default().to_owned();
-        if is_done { Ok(id(serde_json::from_str(&out).unwrap())) } else { Err(out + &error) }
+    /// Runs a subcommand of `dela federation` that must fail, and returns its output.
+    #[track_caller]
+    fn federation_error(&self, command: &str) -> String {
+        self.run_federation_command(command).expect_failure().all_output()
     }
 
-    /// Waits until a node reports this outcome of a motion.
-    fn expect(&mut self, seat: usize, motion: &str, outcome: &str) {
-        let client = self.cluster.members[seat].client.clone();
-        let has_it =
-            |_: &_| client.council().unwrap().extension::<Value>()["outcomes"][motion] == outcome;
-        self.cluster.wait_for(seat, outcome, has_it).unwrap();
+    #[track_caller]
+    fn wait_for_outcome(&self, motion: &str, outcome: &str) {
+        self.wait_until(outcome, || {
+            self.client.council().unwrap().extension::<Value>()["outcomes"][motion] == outcome
+        });
     }
 
-    /// Votes once the seat has received the motion. An empty `flag` is a plain vote in favour.
-    fn vote(&mut self, seat: usize, motion: &str, flag: &str) {
-        self.expect(seat, motion, "open");
-        self.run(seat, format!("vote {motion} {flag}").trim()).unwrap();
+    /// Votes in favour, once the seat has received the motion.
+    #[track_caller]
+    fn vote_for(&self, motion: &str) {
+        self.wait_for_outcome(motion, "open");
+        self.federation_command(&format!("vote {motion}"));
     }
 
-    fn wait(&mut self, seat: usize, holds: impl Fn(&CouncilReport) -> bool) -> CouncilReport {
-        self.cluster.wait_for_council(seat, "the council", holds).unwrap()
+    /// Votes with a flag, once the seat has received the motion.
+    #[track_caller]
+    fn vote_with(&self, motion: &str, flag: &str) {
+        self.wait_for_outcome(motion, "open");
+        self.federation_command(&format!("vote {motion} {flag}"));
     }
 
-    /// Returns the applicant's standing at a node.
-    fn standing(&mut self, seat: usize) -> StandingView {
-        let members = self.wait(seat, |_| true).members;
-        members.iter().find(|it| it.agency.to_string() == self.applicant).unwrap().standing
+    fn council(&self) -> CouncilReport {
+        self.wait_for_council("the council", |_| true)
     }
 
-    fn stop(&mut self, nodes: &[usize]) {
-        for node in nodes {
-            self.cluster.members[*node].stop().unwrap();
-        }
+    fn standing_of(&self, agency: &str) -> StandingView {
+        let members = self.council().members;
+        members.iter().find(|member| member.agency.to_string() == agency).unwrap().standing
     }
+}
 
-    fn doctor(&self, seat: usize) -> String {
-        run_dela(&self.cluster, seat, &["doctor", "--json"]).1
-    }
+/// Returns an agency's id, also while its node restarts after a move.
+fn agency_id_of(node: &Node) -> String {
+    node.wait_for_status("the node to answer", |_| true).agency.to_string()
+}
+
+fn awaits_no_vote(council: &CouncilReport) -> bool {
+    council.motions.iter().all(|motion| motion.awaited.is_empty())
 }
 
 #[test]
 fn a_late_vote_ends_no_decision_and_a_closed_motion_takes_no_vote() {
-    let mut hall = Hall::new(3, None);
-    let rejected = hall.run(0, "amend --purpose Ett").unwrap();
-    hall.vote(1, &rejected, "--against");
-    hall.vote(2, &rejected, "--against");
-    hall.expect(0, &rejected, "rejected");
-    hall.expect(2, &rejected, "rejected");
-    assert!(hall.run(2, &format!("vote {rejected} --force")).unwrap_err().contains("rejected"));
+    let [first, second, third, applicant] = start_seats_and_applicant();
+    let applicant_id = agency_id_of(&applicant);
+    assert_rejected_motion_takes_no_vote([&first, &second, &third]);
 
-    // The first amendment passes last, after a rival and two motions about the applicant.
-    let stale = hall.run(0, "amend --purpose Två").unwrap();
-    let competitor = hall.run(1, "amend --purpose Fyra").unwrap();
-    let admission = hall.run(0, "admit D").unwrap();
-    hall.expect(1, &admission, "open");
-    assert_eq!(hall.run(1, "admit D").unwrap(), admission, "a second proposal is a vote");
-    let unfinished = hall.run(1, "suspend D").unwrap();
-    hall.vote(2, &stale, "");
-    for node in 0..4 {
-        for (motion, outcome) in [
-            (&stale, "passed"),
-            (&admission, "passed"),
-            (&competitor, "superseded"),
-            (&unfinished, "expired"),
-        ] {
-            hall.expect(node, motion, outcome);
-        }
-        assert_eq!(hall.standing(node), StandingView::Member);
+    let amendment = first.federation_command("amend --purpose Två");
+    let rival_amendment = second.federation_command("amend --purpose Fyra");
+    let admission = first.federation_command(&format!("admit {applicant_id}"));
+    second.wait_for_outcome(&admission, "open");
+    let second_proposal = second.federation_command(&format!("admit {applicant_id}"));
+    assert_eq!(second_proposal, admission, "a second proposal is a vote");
+    let suspension = second.federation_command(&format!("suspend {applicant_id}"));
+
+    // The oldest motion passes last.
+    third.vote_for(&amendment);
+
+    for node in [&first, &second, &third, &applicant] {
+        node.wait_for_outcome(&amendment, "passed");
+        node.wait_for_outcome(&admission, "passed");
+        node.wait_for_outcome(&rival_amendment, "superseded");
+        node.wait_for_outcome(&suspension, "expired");
+        assert_eq!(node.standing_of(&applicant_id), StandingView::Member);
     }
-    assert!(!hall.doctor(0).contains("council-"));
+    assert_lacks(&first.doctor_json(), "council-");
+}
+
+fn assert_rejected_motion_takes_no_vote([first, second, third]: [&Node; 3]) {
+    let motion = first.federation_command("amend --purpose Ett");
+    second.vote_with(&motion, "--against");
+    third.vote_with(&motion, "--against");
+    first.wait_for_outcome(&motion, "rejected");
+    third.wait_for_outcome(&motion, "rejected");
+
+    assert_contains(&third.federation_error(&format!("vote {motion} --force")), "rejected");
 }
 
 #[test]
 fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown() {
-    let mut hall = Hall::new(2, Some(1));
-    hall.run(0, "admit --all").unwrap();
-    assert!(hall.doctor(0).contains("council-fragile"));
-    let quota = hall.run(0, "quota D 0").unwrap();
-    hall.expect(1, &quota, "open");
-    assert!(hall.run(1, &format!("withdraw {quota}")).unwrap_err().contains("only the seat"));
+    let [first, second, applicant] = start_seats_and_applicant_with_one_vote_to_admit();
+    let member = agency_id_of(&applicant);
+    first.federation_command("admit --all");
+    assert_contains(&first.doctor_json(), "council-fragile");
 
-    // The revocation supersedes the open suspension.
-    let overtaken = hall.run(0, "suspend D").unwrap();
-    let revocation = hall.run(0, "revoke D --records purge").unwrap();
-    hall.expect(1, &revocation, "open");
-    assert_eq!(hall.run(1, "revoke D --records purge").unwrap(), revocation);
-    hall.expect(0, &overtaken, "superseded");
-    assert!(hall.run(1, &format!("vote {overtaken}")).unwrap_err().contains("superseded"));
+    // One vote does not silence a member.
+    let quota = first.federation_command(&format!("quota {member} 0"));
+    second.wait_for_outcome(&quota, "open");
+    assert_contains(&second.federation_error(&format!("withdraw {quota}")), "only the seat");
 
-    // One vote admits a newcomer, but does not readmit a revoked member.
-    let readmission = hall.run(1, "admit D").unwrap();
-    hall.expect(0, &readmission, "open");
-    assert_eq!(hall.standing(0), StandingView::Revoked);
+    assert_revocation_supersedes_open_suspension([&first, &second], &member);
 
-    // A seat at its limit of open motions must withdraw one before it can propose another.
-    let client = hall.cluster.members[0].client.clone();
+    // One vote does not readmit a revoked member.
+    let readmission = second.federation_command(&format!("admit {member}"));
+    first.wait_for_outcome(&readmission, "open");
+    assert_eq!(first.standing_of(&member), StandingView::Revoked);
+
+    assert_seat_at_its_limit_must_withdraw_a_motion([&first, &second], &member);
+}
+
+fn assert_revocation_supersedes_open_suspension([first, second]: [&Node; 2], member: &str) {
+    let suspension = first.federation_command(&format!("suspend {member}"));
+    let revoke = format!("revoke {member} --records purge");
+    let revocation = first.federation_command(&revoke);
+    second.wait_for_outcome(&revocation, "open");
+
+    let second_proposal = second.federation_command(&revoke);
+
+    assert_eq!(second_proposal, revocation);
+    first.wait_for_outcome(&suspension, "superseded");
+    assert_contains(&second.federation_error(&format!("vote {suspension}")), "superseded");
+}
+
+/// The first seat already has one open motion.
+fn assert_seat_at_its_limit_must_withdraw_a_motion([first, second]: [&Node; 2], member: &str) {
     let mut last = String::new();
-    // The first quota is still open.
     for number in 1..MOTIONS_PER_SEAT_MAX {
-        let new = NewMotion::Quota {
-            agency: hall.applicant.clone(),
+        let quota = NewMotion::Quota {
+            agency: member.to_owned(),
             records_max: 100 + number as u64,
             reason: String::new(),
         };
-        last = client.move_motion(&new).unwrap().value.motion.unwrap().id.to_string();
+        last = first.client.move_motion(&quota).unwrap().value.motion.unwrap().id.to_string();
     }
-    assert!(hall.run(0, "quota D 99").unwrap_err().contains("federation withdraw"));
-    hall.run(0, &format!("withdraw {last}")).unwrap();
-    let next = hall.run(0, "quota D 99").unwrap();
-    hall.expect(1, &last, "withdrawn");
-    hall.expect(1, &next, "open");
+    let one_more = format!("quota {member} 99");
+    assert_contains(&first.federation_error(&one_more), "federation withdraw");
+
+    first.federation_command(&format!("withdraw {last}"));
+    let next = first.federation_command(&one_more);
+    second.wait_for_outcome(&last, "withdrawn");
+    second.wait_for_outcome(&next, "open");
 }
 
 #[test]
 fn an_application_survives_restarts_and_two_proposals_of_it_become_one_decision() {
-    let mut hall = Hall::new(2, None);
-    hall.stop(&[2, 1, 0]);
-    // Seat 1 loses the application, and can get it back only from seat 0.
-    std::fs::remove_file(hall.cluster.members[1].data.join("applications")).unwrap();
-    for seat in 0..2 {
-        hall.cluster.launch(seat).unwrap();
-        hall.wait(seat, |it| it.applications.len() == 1);
+    let [first, second, applicant] = start_seats_and_applicant();
+    let admit = format!("admit {}", agency_id_of(&applicant));
+    for node in [&applicant, &second, &first] {
+        node.stop();
     }
 
-    // Each seat proposes the admission while the other is stopped.
-    hall.stop(&[1]);
-    let first = hall.run(0, "admit D").unwrap();
-    hall.stop(&[0]);
-    hall.cluster.launch(1).unwrap();
-    hall.wait(1, |_| true);
-    assert_ne!(hall.run(1, "admit D").unwrap(), first);
-    hall.cluster.launch(0).unwrap();
-    let report = hall.wait(0, |it| it.members.len() == 3);
-    assert!(
-        report.applications.is_empty() && report.motions.iter().all(|it| it.awaited.is_empty())
-    );
+    // The second seat loses the application, and can get it back only from the first.
+    std::fs::remove_file(second.data.join("applications")).unwrap();
+    for seat in [&first, &second] {
+        seat.launch();
+        seat.wait_for_applications(1);
+    }
+
+    second.stop();
+    let first_proposal = first.federation_command(&admit);
+    first.stop();
+    second.start();
+    let second_proposal = second.federation_command(&admit);
+    assert_ne!(second_proposal, first_proposal);
+
+    first.launch();
+    let council = first.wait_for_members(3);
+    assert!(council.applications.is_empty());
+    assert!(awaits_no_vote(&council));
 }
 
 #[test]
 fn an_applicant_with_the_name_of_a_member_is_admitted_only_by_its_id() {
     let mut agencies = sample::agencies(2);
     agencies[1].name = agencies[0].name.to_uppercase();
-    let mut hall = Hall::of(agencies, None);
-    let (_, _, messages) = run_dela(&hall.cluster, 0, &["federation", "admit", "--all"]);
-    assert!(messages.contains("held back"), "{messages}");
-    assert_eq!(hall.wait(0, |_| true).members.len(), 1);
-    hall.run(0, "admit D").unwrap();
-    assert_eq!(hall.standing(0), StandingView::Member);
+    let [seat, namesake] = start_council(agencies, None);
+    let namesake_id = agency_id_of(&namesake);
+
+    let bulk_admission = seat.run_dela(&["federation", "admit", "--all"]);
+    assert_contains(&bulk_admission.stderr, "held back");
+    assert_eq!(seat.council().members.len(), 1);
+
+    seat.federation_command(&format!("admit {namesake_id}"));
+    assert_eq!(seat.standing_of(&namesake_id), StandingView::Member);
+}
+
+/// Publishes a dataset with the file `prov.bin`, and returns its id once every node has it.
+fn share_and_replicate(node: &Node, title: &str, content: &[u8]) -> String {
+    node.wait_until_may_publish();
+    let dataset = national::share(&node.client, title, content).unwrap();
+    node.wait_until_all_is_replicated();
+    dataset
 }
 
 #[test]
 fn keep_counts_the_files_that_end_and_keeps_what_is_published_during_the_vote() {
-    let mut hall = Hall::new(2, Some(1));
-    hall.run(0, "admit D").unwrap();
-    let member = hall.cluster.members[2].client.clone();
-    hall.wait(2, |it| it.members.len() == 3);
-    hall.cluster.wait_for(2, "readiness", |it| it.recovery.is_none()).unwrap();
-    national::share(&member, "Före", b"\0fil").unwrap();
-    replicate(&mut hall.cluster);
+    let [first, second, member] = start_seats_and_applicant_with_one_vote_to_admit();
+    let member_id = agency_id_of(&member);
+    first.federation_command(&format!("admit {member_id}"));
+    member.wait_for_members(3);
+    share_and_replicate(&member, "Före", b"\0fil");
 
-    let motion = hall.run(0, "revoke D --records keep").unwrap();
-    let later = national::share(&member, "Under", b"\0mer").unwrap();
-    replicate(&mut hall.cluster);
-    hall.expect(1, &motion, "open");
-    let (_, _, messages) = run_dela(&hall.cluster, 1, &["federation", "vote", &motion]);
-    assert!(
-        // Both files count: the one from before the motion, and the one from during the vote.
-        messages.contains("unavailable: 2") && messages.contains("dela help handover"),
-        "{messages}"
-    );
-    for seat in 0..2 {
-        hall.wait(seat, |it| {
-            // The admission and the revocation are followed by a renewal that keeps the later
-            // dataset.
-            it.motions.len() > 2 && it.motions.iter().all(|it| it.awaited.is_empty())
+    let revocation = first.federation_command(&format!("revoke {member_id} --records keep"));
+    let during_the_vote = share_and_replicate(&member, "Under", b"\0mer");
+    second.wait_for_outcome(&revocation, "open");
+    let vote = second.run_dela(&["federation", "vote", &revocation]);
+    assert_contains_all(&vote.stderr, &["unavailable: 2", "dela help handover"]);
+
+    // The admission and the revocation are followed by a renewal that keeps the later dataset.
+    for seat in [&first, &second] {
+        seat.wait_for_council("the renewal", |council| {
+            council.motions.len() > 2 && awaits_no_vote(council)
         });
-        assert_eq!(hall.standing(seat), StandingView::Revoked);
+        assert_eq!(seat.standing_of(&member_id), StandingView::Revoked);
     }
-    hall.cluster.wait_for_agreement(2).unwrap();
-    let page = national::get(&format!("{}/dataset/{later}?lang=en", hall.cluster.members[0].http));
-    assert!(String::from_utf8(page.unwrap()).unwrap().contains("no longer a member"));
+    first.wait_until_all_agree_on_datasets(2);
+    let page = first.get_text(&format!("/dataset/{during_the_vote}?lang=en"));
+    assert_contains(&page, "no longer a member");
 }
 
 #[test]
 fn the_seat_of_a_revoked_agency_is_not_counted_on() {
-    let mut hall = Hall::new(3, None);
-    let agency = hall.wait(2, |_| true).own.agency;
-    let motion = hall.run(0, &format!("revoke {agency} --records hide")).unwrap();
-    assert!(!hall.doctor(0).contains("council-absent-seats"));
-    hall.vote(1, &motion, "");
-    assert!(hall.doctor(1).contains("council-absent-seats"));
+    let [first, second, third, _applicant] = start_seats_and_applicant();
+
+    let revocation =
+        first.federation_command(&format!("revoke {} --records hide", agency_id_of(&third)));
+    assert_lacks(&first.doctor_json(), "council-absent-seats");
+
+    second.vote_for(&revocation);
+    assert_contains(&second.doctor_json(), "council-absent-seats");
+}
+
+/// Changes an agency's domain, and returns the path of a file with its new card.
+fn card_with_new_domain(node: &Node, domain: &str) -> String {
+    node.dela(&["agency", "--domain", domain]);
+    node.write_work_file(domain, node.client.card(false).unwrap().value.card)
 }
 
 #[test]
 fn a_repeated_or_outdated_card_changes_nothing() {
-    let mut hall = Hall::new(1, None);
-    hall.run(0, "admit D").unwrap();
-    hall.wait(1, |it| it.members.len() == 2);
-    // Each change of the domain gives a newer card.
-    let [old, new] = ["nyby", "storby"].map(|name| {
-        dela(&hall.cluster, 1, &["agency", "--domain", &format!("{name}.example")]);
-        let path = hall.cluster.folder().join(name);
-        std::fs::write(&path, hall.cluster.members[1].client.card(false).unwrap().value.card)
-            .unwrap();
-        format!("admit --card {}", path.display())
-    });
-    hall.run(0, "suspend D").unwrap();
-    hall.run(0, &new).unwrap();
-    assert!(hall.run(0, &new).unwrap_err().contains("already in force"));
-    assert!(hall.run(0, &old).unwrap_err().contains("newer card"));
-    assert_eq!(hall.standing(0), StandingView::Suspended);
+    let [seat, member] = start_seats_and_applicant();
+    let member_id = agency_id_of(&member);
+    seat.federation_command(&format!("admit {member_id}"));
+    member.wait_for_members(2);
+    let admit_old_card = format!("admit --card {}", card_with_new_domain(&member, "nyby.example"));
+    let admit_new_card =
+        format!("admit --card {}", card_with_new_domain(&member, "storby.example"));
+    seat.federation_command(&format!("suspend {member_id}"));
+
+    seat.federation_command(&admit_new_card);
+
+    assert_contains(&seat.federation_error(&admit_new_card), "already in force");
+    assert_contains(&seat.federation_error(&admit_old_card), "newer card");
+    assert_eq!(seat.standing_of(&member_id), StandingView::Suspended);
 }
 
 #[test]
 fn the_copy_of_a_revoked_agency_counts_once_the_council_names_its_successor() {
-    let mut hall = Hall::new(1, None);
-    hall.run(0, "admit D").unwrap();
-    let own = hall.wait(0, |_| true).own.agency.to_string();
-    hall.wait(1, |it| it.members.len() == 2);
-    hall.cluster.wait_for(1, "readiness", |it| it.recovery.is_none()).unwrap();
-    national::share(&hall.cluster.members[1].client, "Badplatser", b"\0fil").unwrap();
-    replicate(&mut hall.cluster);
-    let take = ["--json", "handover", "take", "--from", &hall.applicant, "--all", "--force"];
-    let report: Value = serde_json::from_str(&dela(&hall.cluster, 0, &take)).unwrap();
-    let id = report["datasets"][0]["id"].as_str().unwrap();
-    let read = |path: String| {
-        String::from_utf8(
-            national::get(&format!("{}{path}", hall.cluster.members[0].http)).unwrap(),
-        )
-        .unwrap()
-    };
-    // Returns whether the dataset is in the export of the revoked agency, and of the successor.
-    let exports = || {
-        [&hall.applicant, &own]
-            .map(|it| read(format!("/datasets/dcat?agency={it}")).contains("Badplatser"))
-    };
+    let [seat, member] = start_seats_and_applicant();
+    let (successor, former) = (agency_id_of(&seat), agency_id_of(&member));
+    seat.federation_command(&format!("admit {former}"));
+    member.wait_for_members(2);
+    share_and_replicate(&member, "Badplatser", b"\0fil");
+    let take_all = ["handover", "take", "--from", &former, "--all", "--force"];
+    let taken: Value = seat.dela_json(&take_all);
+    let copy = taken["datasets"][0]["id"].as_str().unwrap();
+    let export_of = |agency: &str| seat.get_text(&format!("/datasets/dcat?agency={agency}"));
 
-    hall.run(0, "revoke D --records keep").unwrap();
-    assert_eq!(exports(), [true, false]);
-    hall.run(0, &format!("revoke D --records keep --successor {own}")).unwrap();
-    assert_eq!(exports(), [false, true]);
+    seat.federation_command(&format!("revoke {former} --records keep"));
+    assert_contains(&export_of(&former), "Badplatser");
+    assert_lacks(&export_of(&successor), "Badplatser");
 
-    dela(&hall.cluster, 0, &["edit", id, "--title", "Våra Badplatser"]);
-    dela(&hall.cluster, 0, &take);
-    assert_eq!(read(format!("/dataset/{id}/file/prov.bin")), "\0fil");
-    dela(&hall.cluster, 0, &["withdraw", id, "--reason", "Inaktuell"]);
-    assert_eq!(exports(), [false, false]);
+    seat.federation_command(&format!("revoke {former} --records keep --successor {successor}"));
+    assert_lacks(&export_of(&former), "Badplatser");
+    assert_contains(&export_of(&successor), "Badplatser");
+
+    // The successor now treats the copy as its own.
+    seat.dela(&["edit", copy, "--title", "Våra Badplatser"]);
+    seat.dela(&take_all);
+    assert_eq!(seat.get_text(&format!("/dataset/{copy}/file/prov.bin")), "\0fil");
+    seat.dela(&["withdraw", copy, "--reason", "Inaktuell"]);
+    assert_lacks(&export_of(&former), "Badplatser");
+    assert_lacks(&export_of(&successor), "Badplatser");
 }
 
 #[test]
 fn rival_charters_are_urgent() {
-    let mut hall = Hall::new(3, None);
-    let north = hall.run(0, "amend --name Norr").unwrap();
-    let south = hall.run(1, "amend --name Syd").unwrap();
-    hall.expect(0, &south, "open");
-    hall.expect(2, &north, "open");
+    let [first, second, third, applicant] = start_seats_and_applicant();
+    let north = first.federation_command("amend --name Norr");
+    let south = second.federation_command("amend --name Syd");
+    first.wait_for_outcome(&south, "open");
+    third.wait_for_outcome(&north, "open");
 
     // Each amendment gets its second vote while the other seats are stopped.
-    hall.stop(&[1, 2, 3]);
-    assert!(hall.run(0, &format!("vote {south}")).unwrap_err().contains("already voted"));
-    hall.vote(0, &south, "--force");
-    hall.stop(&[0]);
-    hall.cluster.launch(2).unwrap();
-    hall.wait(2, |_| true);
-    assert!(hall.run(2, &format!("vote {north}")).unwrap_err().contains("not synchronised"));
-    hall.vote(2, &north, "--force");
+    for node in [&second, &third, &applicant] {
+        node.stop();
+    }
+    assert_contains(&first.federation_error(&format!("vote {south}")), "already voted");
+    first.vote_with(&south, "--force");
+    first.stop();
+    third.start();
+    assert_contains(&third.federation_error(&format!("vote {north}")), "not synchronised");
+    third.vote_with(&north, "--force");
 
-    hall.cluster.launch(0).unwrap();
-    hall.expect(0, &north, "superseded");
-    hall.wait(0, |it| it.rivals.len() == 2);
-    assert!(hall.doctor(0).contains("council-rivals"));
+    first.launch();
+    first.wait_for_outcome(&north, "superseded");
+    first.wait_for_council("the rival charters", |council| council.rivals.len() == 2);
+    assert_contains(&first.doctor_json(), "council-rivals");
 }

@@ -11,27 +11,27 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead as _, BufReader, Read as _};
+use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use dela_testnet::cluster::free_ports;
+use serde_json::Value;
 
+use crate::outcome::{PROGRAM, run};
 use crate::tidy::root;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// How long to poll for an expected result. It allows for a busy machine.
 const POLL_TIMEOUT: Duration = Duration::from_secs(60);
 
-fn page(path: &str) -> String {
+fn read_page(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap()
 }
 
 /// Returns the blocks of a page that are marked with `language`.
-fn blocks(page: &str, language: &str) -> Vec<String> {
+fn code_blocks(page: &str, language: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut rest = page;
     while let Some((_, after)) = rest.split_once(&format!("\n```{language}\n")) {
@@ -43,9 +43,9 @@ fn blocks(page: &str, language: &str) -> Vec<String> {
 }
 
 /// Returns the commands of a page, each on one line.
-fn commands(page: &str) -> Vec<String> {
+fn console_commands(page: &str) -> Vec<String> {
     let mut found: Vec<String> = Vec::new();
-    for line in blocks(page, "console").join("\n").replace("\\\n", "").lines() {
+    for line in code_blocks(page, "console").join("\n").replace("\\\n", "").lines() {
         match line.strip_prefix("$ ") {
             Some(command) => found.push(command.to_owned()),
             None => panic!("`{line}` is no command: a console block has only what is typed"),
@@ -76,7 +76,7 @@ struct Reader {
 
 impl Reader {
     /// Creates a reader who has the programs, without starting any node.
-    fn alone() -> Self {
+    fn without_nodes() -> Self {
         let folder = tempfile::tempdir().unwrap();
         for (program, verb) in [("dela", "client"), ("delad", "node")] {
             let path = folder.path().join(program);
@@ -94,8 +94,8 @@ impl Reader {
     }
 
     /// Starts a federation by the first command of the first tutorial.
-    fn new() -> Self {
-        let mut reader = Self::alone();
+    fn with_sample_federation() -> Self {
+        let mut reader = Self::without_nodes();
         let folder = &reader.folder;
         let mut up = Command::new(PROGRAM)
             .args(["up", "--data"])
@@ -157,7 +157,7 @@ impl Reader {
 
     /// Runs a command, and expects the exit code `code` and all of `phrases` in its output. A
     /// read-only command is retried until it gives that result.
-    fn expect(&self, command: &str, code: i32, phrases: &[&str]) -> String {
+    fn run_expecting(&self, command: &str, code: i32, phrases: &[&str]) -> String {
         let begun = Instant::now();
         let queries =
             [" status", " agencies", " peers", " search ", " show", " motions", " audit", " rows "];
@@ -175,6 +175,18 @@ impl Reader {
                 self.logs()
             );
             sleep(Duration::from_millis(50));
+        }
+    }
+
+    /// Runs a command that must succeed with all of `phrases` in its output, and returns that.
+    fn run_and_find(&self, command: &str, phrases: &[&str]) -> String {
+        self.run_expecting(command, 0, phrases)
+    }
+
+    /// Replaces these ports, each with the character before it, with free ones.
+    fn use_free_ports_instead_of(&mut self, ports: &[&'static str]) {
+        for (shown, port) in ports.iter().zip(free_ports(ports.len()).unwrap()) {
+            self.words.insert(shown, format!("{}{port}", &shown[..1]));
         }
     }
 
@@ -223,48 +235,53 @@ impl Drop for Reader {
 
 #[test]
 fn the_tutorial_works_word_for_word() {
-    let mut reader = Reader::new();
-    let page = page("docs/tutorial/first-federation.md");
-    let mut typed = 0;
-    let mut is_withdrawn = false;
-    for command in commands(&page) {
-        let reads = |beginning: &str| command.starts_with(beginning);
-        if reads("cargo build")
-            || reads("alias")
-            || reads("ONE=")
-            || reads("cargo run -p dela-demo")
-        {
-            // `Reader::new` has already done these steps.
-        } else if reads("target/debug/dela-demo node") {
+    let mut reader = Reader::with_sample_federation();
+    let already_done = ["cargo build", "alias", "ONE=", "cargo run -p dela-demo"];
+    let mut dela_commands = Vec::new();
+
+    for command in console_commands(&read_page("docs/tutorial/first-federation.md")) {
+        if command.starts_with("target/debug/dela-demo node") {
             reader.start_node(&command);
-        } else if reads("kill") || reads("sed") {
-            reader.expect(&command, 0, &[]);
-        } else {
-            let expected = if is_withdrawn && command.ends_with("show ID") {
-                Some(WITHDRAWN)
-            } else {
-                expected(&command)
-            };
-            let (code, phrases) =
-                expected.unwrap_or_else(|| panic!("say in `expected` what `{command}` does"));
-            let text = reader.expect(&command, code, phrases);
-            typed += 1;
-            is_withdrawn |= command.contains(" withdraw ");
-            if command.ends_with("search badvatten") {
-                // The first word of the table's first row.
-                let row = text.lines().nth(1).unwrap();
-                reader.words.insert("ID", row.split_whitespace().next().unwrap().to_owned());
-            }
+        } else if starts_with_any(&command, &["kill", "sed"]) {
+            reader.run_and_find(&command, &[]);
+        } else if !starts_with_any(&command, &already_done) {
+            run_step_of_first_tutorial(&mut reader, &command, &dela_commands);
+            dela_commands.push(command);
         }
     }
-    assert!(typed >= 12, "only {typed} commands of dela were found in the tutorial");
-    let proof = fs::read_to_string(reader.folder.path().join("proof.json")).unwrap();
-    assert!(serde_json::from_str::<serde_json::Value>(&proof).unwrap().is_object());
 
-    // The restarted node has the same records as the others.
-    let status = reader.expect("dela --node $ONE status", 0, &[]);
+    assert!(dela_commands.len() >= 12, "too few commands were found: {dela_commands:#?}");
+    let exported_proof = fs::read_to_string(reader.folder.path().join("proof.json")).unwrap();
+    assert!(serde_json::from_str::<Value>(&exported_proof).unwrap().is_object());
+    assert_restarted_node_has_the_same_records(&reader);
+}
+
+fn starts_with_any(command: &str, beginnings: &[&str]) -> bool {
+    beginnings.iter().any(|beginning| command.starts_with(beginning))
+}
+
+/// Runs a command of `dela` that follows `earlier`, and checks its result.
+fn run_step_of_first_tutorial(reader: &mut Reader, command: &str, earlier: &[String]) {
+    let is_withdrawn = earlier.iter().any(|command| command.contains(" withdraw "));
+    let (code, phrases) = if is_withdrawn && command.ends_with("show ID") {
+        WITHDRAWN
+    } else {
+        expected_in_first_tutorial(command)
+            .unwrap_or_else(|| panic!("say in `expected_in_first_tutorial` what `{command}` does"))
+    };
+
+    let output = reader.run_expecting(command, code, phrases);
+
+    if command.ends_with("search badvatten") {
+        let first_hit = output.lines().nth(1).unwrap();
+        reader.words.insert("ID", first_hit.split_whitespace().next().unwrap().to_owned());
+    }
+}
+
+fn assert_restarted_node_has_the_same_records(reader: &Reader) {
+    let status = reader.run_and_find("dela --node $ONE status", &[]);
     let root = status.lines().find(|line| line.trim_start().starts_with("root")).unwrap();
-    reader.expect("dela --node $THREE status", 0, &[root]);
+    reader.run_and_find("dela --node $THREE status", &[root]);
 }
 
 /// A command's exit code, and phrases that its output must contain.
@@ -274,7 +291,7 @@ type Expected = (i32, &'static [&'static str]);
 const WITHDRAWN: Expected = (1, &["was withdrawn", "Ersatt av en bättre mätning"]);
 
 /// Returns the expected result of a command in the tutorial.
-fn expected(command: &str) -> Option<Expected> {
+fn expected_in_first_tutorial(command: &str) -> Option<Expected> {
     let expected: [(&str, i32, &'static [&'static str]); 19] = [
         ("ONE status", 0, &["is ready", "108 datasets of 3 agencies"]),
         ("TWO status", 0, &["is ready", "108 datasets of 3 agencies"]),
@@ -302,48 +319,51 @@ fn expected(command: &str) -> Option<Expected> {
 
 #[test]
 fn three_colleagues_found_a_federation_word_for_word() {
-    let mut reader = Reader::alone();
-    // The tutorial's ports may be in use, so they are replaced with free ones.
-    let shown = [":4811", "/4812", ":4821", "/4822", ":4831", "/4832"];
-    for (shown, port) in shown.into_iter().zip(free_ports(6).unwrap()) {
-        reader.words.insert(shown, format!("{}{port}", &shown[..1]));
-    }
+    let mut reader = Reader::without_nodes();
+    reader.use_free_ports_instead_of(&[":4811", "/4812", ":4821", "/4822", ":4831", "/4832"]);
+    let already_done = ["cargo build", "alias"];
+    let mut steps = 0;
 
-    let mut typed = 0;
-    for command in commands(&page("docs/tutorial/with-two-colleagues.md")) {
+    for line in console_commands(&read_page("docs/tutorial/with-two-colleagues.md")) {
         // The programs are on the `PATH`.
-        let command = command.strip_prefix("target/debug/").unwrap_or(&command).to_owned();
-        if command.starts_with("cargo build") || command.starts_with("alias") {
-            // They are built.
-        } else if command.starts_with("HAVSVIK=") {
-            for setting in reader.typed(&command).split(' ') {
-                let (name, address) = setting.split_once('=').unwrap();
-                let names = ["$HAVSVIK", "$TALLMARK", "$ISFARLED"];
-                let name = names.into_iter().find(|known| known[1..] == *name).unwrap();
-                reader.words.insert(name, address.to_owned());
-            }
+        let command = line.strip_prefix("target/debug/").unwrap_or(&line);
+        if command.starts_with("HAVSVIK=") {
+            remember_shell_variables(&mut reader, command);
         } else if command.starts_with("delad ") {
-            reader.start_node(&command);
-        } else {
-            let (code, phrases) = decided(typed);
-            let text = reader.expect(&command, code, phrases);
-            typed += 1;
-            let word = |line: &str| line.split_whitespace().last().unwrap().to_owned();
-            if command.ends_with("federation invite") {
-                reader.words.insert("INVITATION", word(text.lines().next().unwrap()));
-            } else if command.contains("--seat") {
-                let motion = text.lines().find(|line| line.trim().starts_with("motion")).unwrap();
-                // The tutorial refers to a motion by the first eight characters of its id.
-                reader.words.insert("MOTION", word(motion)[..8].to_owned());
-            }
+            reader.start_node(command);
+        } else if !starts_with_any(command, &already_done) {
+            let (exit_code, phrases) = expected_in_colleagues_tutorial(steps);
+            let output = reader.run_expecting(command, exit_code, phrases);
+            remember_invitation_or_motion(&mut reader, command, &output);
+            steps += 1;
         }
     }
 
-    assert_eq!(typed, 17, "say in `decided` what each command does");
+    assert_eq!(steps, 17, "say in `expected_in_colleagues_tutorial` what each command does");
+}
+
+fn remember_shell_variables(reader: &mut Reader, assignments: &str) {
+    for assignment in reader.typed(assignments).split(' ') {
+        let (name, address) = assignment.split_once('=').unwrap();
+        let names = ["$HAVSVIK", "$TALLMARK", "$ISFARLED"];
+        let name = names.into_iter().find(|known| known[1..] == *name).unwrap();
+        reader.words.insert(name, address.to_owned());
+    }
+}
+
+fn remember_invitation_or_motion(reader: &mut Reader, command: &str, output: &str) {
+    let last_word = |line: &str| line.split_whitespace().last().unwrap().to_owned();
+    if command.ends_with("federation invite") {
+        reader.words.insert("INVITATION", last_word(output.lines().next().unwrap()));
+    } else if command.contains("--seat") {
+        let motion = output.lines().find(|line| line.trim().starts_with("motion")).unwrap();
+        // The tutorial refers to a motion by the first eight characters of its id.
+        reader.words.insert("MOTION", last_word(motion)[..8].to_owned());
+    }
 }
 
 /// Returns the expected result of a command in the colleagues' tutorial, by its position.
-fn decided(number: usize) -> Expected {
+fn expected_in_colleagues_tutorial(number: usize) -> Expected {
     let all: [Expected; 17] = [
         (0, &["Havsviks kommun", "1 of 1 votes to admit", "has a seat"]),
         (0, &["✓ Imported"]),
@@ -368,52 +388,54 @@ fn decided(number: usize) -> Expected {
 
 #[test]
 fn the_commands_of_the_readme_do_what_it_says() {
-    let readme = page("README.md");
-    let all = commands(&readme);
-    let [demo, test, alias, put, rows, install_node, install_client] = &all[..] else {
-        panic!("test the README's new commands: {all:#?}");
+    let readme = read_page("README.md");
+    let commands = console_commands(&readme);
+    let [demo, test, alias, put, rows, install_node, install_client] = &commands[..] else {
+        panic!("test the README's new commands: {commands:#?}");
     };
-    assert_eq!([demo, test], ["cargo run -p dela-demo -- --port 4810", "scripts/test"]);
+    assert_eq!(demo, "cargo run -p dela-demo -- --port 4810");
+    assert_eq!(test, "scripts/test");
     assert_eq!(alias, "alias dela='target/debug/dela-demo client'");
     // `scripts/try-install` runs these, which need a release build.
     assert_eq!(install_node, "cargo install --locked --path node");
     assert_eq!(install_client, "cargo install --locked --path cli");
 
-    let reader = Reader::new();
-    let tries: Vec<&str> =
-        reader.summary.lines().filter(|line| line.contains(" client --node ")).collect();
-    assert_eq!(tries.len(), 3, "{}", reader.summary);
-    reader.expect(tries[0].trim(), 0, &["Havsviks kommun"]);
-    reader.expect(tries[1].trim(), 0, &["Is- och farledsverket (this node)"]);
-    reader.expect(tries[2].trim(), 0, &["nothing would change"]);
+    let reader = Reader::with_sample_federation();
+    assert_suggested_commands_work(&reader);
 
     // The README's ports may be in use, so the test's nodes have others.
-    reader.expect(&put.replace("http://127.0.0.1:4810", "$ONE"), 0, &["✓"]);
-    let sums = blocks(&readme, "text").remove(0);
-    reader.expect(&rows.replace("http://127.0.0.1:4811", "$TWO"), 0, &[&sums]);
+    let shown_sums = code_blocks(&readme, "text").remove(0);
+    reader.run_and_find(&put.replace("http://127.0.0.1:4810", "$ONE"), &["✓"]);
+    reader.run_and_find(&rows.replace("http://127.0.0.1:4811", "$TWO"), &[&shown_sums]);
+}
+
+fn assert_suggested_commands_work(reader: &Reader) {
+    let lines = reader.summary.lines().map(str::trim);
+    let suggested: Vec<&str> = lines.filter(|line| line.contains(" client --node ")).collect();
+    assert_eq!(suggested.len(), 3, "{}", reader.summary);
+
+    reader.run_and_find(suggested[0], &["Havsviks kommun"]);
+    reader.run_and_find(suggested[1], &["Is- och farledsverket (this node)"]);
+    reader.run_and_find(suggested[2], &["nothing would change"]);
 }
 
 #[test]
 fn the_tutorial_shows_the_output_of_the_sample_federation() {
-    let mut child = Command::new(PROGRAM)
-        .args(["up", "--once"])
-        .env("TMPDIR", "/tmp")
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut stderr = String::new();
-    let mut data = String::new();
-    child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
-    child.stdout.take().unwrap().read_to_string(&mut data).unwrap();
-    assert!(child.wait().unwrap().success(), "{stderr}");
-    let shown = blocks(&page("docs/tutorial/first-federation.md"), "text").remove(0);
-    let data = data.replace(PROGRAM, "target/debug/dela-demo");
-    assert_eq!(masked(&shown), masked((stderr + &data).trim_end()), "update the tutorial");
+    let shown = code_blocks(&read_page("docs/tutorial/first-federation.md"), "text").remove(0);
+
+    let up =
+        run(Command::new(PROGRAM).args(["up", "--once"]).env("TMPDIR", "/tmp")).expect_success();
+
+    let printed = up.stderr + &up.stdout.replace(PROGRAM, "target/debug/dela-demo");
+    assert_eq!(
+        without_numbers_and_ids(&shown),
+        without_numbers_and_ids(printed.trim_end()),
+        "update the tutorial"
+    );
 }
 
 /// Masks the numbers and ids in a text, which differ from run to run.
-fn masked(text: &str) -> String {
+fn without_numbers_and_ids(text: &str) -> String {
     let mut masked = String::new();
     let mut run = String::new();
     for c in text.chars().chain(['\n']) {
@@ -432,54 +454,66 @@ fn masked(text: &str) -> String {
 
 #[test]
 fn the_guide_has_the_packaged_proxy_configurations() {
-    let guide = page("docs/how-to/reverse-proxy.md");
+    let guide = read_page("docs/how-to/reverse-proxy.md");
     for (language, file) in
         [("nginx", "packaging/nginx.conf"), ("caddyfile", "packaging/Caddyfile")]
     {
-        assert_eq!(blocks(&guide, language), [page(file).trim_end()], "{file}");
+        assert_eq!(code_blocks(&guide, language), [read_page(file).trim_end()], "{file}");
+    }
+}
+
+/// Returns the key and the default of each row in the first table of a page.
+fn documented_defaults(page: &str) -> BTreeMap<&str, &str> {
+    let table = page.split("## ").next().unwrap();
+    let rows = table.lines().filter(|line| line.starts_with("| `"));
+    let defaults = rows.map(|row| {
+        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
+        (cells[1].trim_matches('`'), cells[3])
+    });
+    defaults.collect()
+}
+
+/// Returns the default settings. Those of a table have its name before theirs.
+fn default_settings() -> serde_json::Map<String, Value> {
+    let config = serde_json::to_value(dela_node::FullConfig::default()).unwrap();
+    let mut settings = config.as_object().unwrap().clone();
+    let tables = "site webhook mail jobs outbound hub replicas search combined sql population map \
+                  oidc accessibility listing";
+    for name in tables.split(' ') {
+        if let Some(Value::Object(table)) = settings.remove(name) {
+            settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
+        }
+    }
+    settings
+}
+
+/// Returns a default as the page writes it.
+fn describe_default(key: &str, value: &Value) -> String {
+    match value {
+        Value::Null => "none".to_owned(),
+        Value::Object(table) if table.is_empty() => "none".to_owned(),
+        Value::Array(list) if list.is_empty() => "none".to_owned(),
+        Value::Array(list) => {
+            let items = list.iter().map(|item| format!("`{}`", item.as_str().unwrap()));
+            items.collect::<Vec<_>>().join(", ")
+        }
+        Value::String(_) if key == "data" => "the platform's data folder".to_owned(),
+        Value::String(text) if text.is_empty() => "none".to_owned(),
+        Value::String(text) => format!("`{text}`"),
+        other => format!("`{other}`"),
     }
 }
 
 #[test]
 fn the_page_about_settings_has_every_key_with_its_default() {
-    let page = page("docs/reference/configuration.md");
-    let config = serde_json::to_value(dela_node::FullConfig::default()).unwrap();
+    let path = "docs/reference/configuration.md";
+    let page = read_page(path);
+    let mut documented = documented_defaults(&page);
 
-    let mut described: BTreeMap<&str, &str> = BTreeMap::new();
-    let table = page.split("## ").next().unwrap();
-    for row in table.lines().filter(|line| line.starts_with("| `")) {
-        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
-        described.insert(cells[1].trim_matches('`'), cells[3]);
+    for (key, value) in &default_settings() {
+        let row = documented.remove(key.as_str());
+        assert_eq!(row, Some(&*describe_default(key, value)), "{path}: the key `{key}`");
     }
 
-    let mut settings = config.as_object().unwrap().clone();
-    // The settings of a table are named with it.
-    let tables = "site webhook mail jobs outbound hub replicas search combined sql population map \
-                  oidc accessibility listing";
-    for name in tables.split(' ') {
-        if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
-            settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
-        }
-    }
-
-    for (key, value) in &settings {
-        let default = match value {
-            serde_json::Value::Null => "none".to_owned(),
-            serde_json::Value::Object(table) if table.is_empty() => "none".to_owned(),
-            serde_json::Value::Array(list) if list.is_empty() => "none".to_owned(),
-            serde_json::Value::Array(list) => {
-                let each = list.iter().map(|one| format!("`{}`", one.as_str().unwrap()));
-                each.collect::<Vec<_>>().join(", ")
-            }
-            serde_json::Value::String(_) if key == "data" => {
-                "the platform's data folder".to_owned()
-            }
-            serde_json::Value::String(text) if text.is_empty() => "none".to_owned(),
-            serde_json::Value::String(text) => format!("`{text}`"),
-            other => format!("`{other}`"),
-        };
-        let found = described.remove(key.as_str());
-        assert_eq!(found, Some(&*default), "docs/reference/configuration.md: the key `{key}`");
-    }
-    assert!(described.is_empty(), "docs/reference/configuration.md: no such keys: {described:?}");
+    assert!(documented.is_empty(), "{path}: no such keys: {documented:?}");
 }

@@ -4,101 +4,91 @@
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::io::Read as _;
-use std::path::Path;
 use std::sync::Barrier;
 use std::thread;
 
-use dela_cli::{Client, ClientError, PublishOptions, Upload};
-use dela_protocol::api::{CouncilReport, InvitationText, NewDataset};
-use dela_protocol::dcat::Text;
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
+use crate::nodes::{Node, prepare_separate_nodes, start_open_federation};
 
-use crate::governing::{dela, join, name, read};
+fn wait_for_listed_files(node: &Node, dataset: &str, count: usize) {
+    let are_listed =
+        || node.client.dataset(dataset).is_ok_and(|view| view.value.files.len() == count);
+    node.wait_until("the files to be listed", are_listed);
+}
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-
-/// Publishes a dataset with these files, and returns its id.
-fn publish(client: &Client, files: &[(&str, &[u8])]) -> String {
-    let text = vec![Text { text: "Provtagning".to_owned(), language: Some("sv".to_owned()) }];
-    let new = NewDataset { title: text.clone(), description: text, ..NewDataset::default() };
-    let id = client.publish(&new, PublishOptions::default()).unwrap().value.id.to_string();
-    for &(name, mut body) in files {
-        let bytes = u64::try_from(body.len()).unwrap();
-        let upload =
-            Upload { bytes, body: &mut body, media_type: "text/csv", format: None, base: None };
-        client.put(&id, name, false, None, upload).unwrap();
+/// A member with room would fetch every file while it may still read.
+fn start_separate_nodes_without_replicas() -> [Node; 3] {
+    let nodes = prepare_separate_nodes();
+    for node in &nodes {
+        node.member().replica_settings = vec!["room_bytes = 0".to_owned()];
+        node.start();
     }
-    id
+    nodes
 }
 
-fn wait_for_files(cluster: &mut Cluster, index: usize, id: &str, count: usize) {
-    let client = cluster.members[index].client.clone();
-    let are_listed = || client.dataset(id).is_ok_and(|view| view.value.files.len() == count);
-    cluster.wait_for(index, "the files to be listed", |_| are_listed()).unwrap();
-}
-
-fn fetch(client: &Client, id: &str, name: &str) -> Result<Vec<u8>, ClientError> {
-    let mut bytes = Vec::new();
-    client.file(id, name)?.read_to_end(&mut bytes).unwrap();
-    Ok(bytes)
+fn invite_and_admit(founder: &Node, applicants: [&Node; 2]) {
+    let invitation = founder.invitation();
+    for applicant in applicants {
+        applicant.join(&invitation);
+    }
+    founder.wait_for_applications(applicants.len());
+    for applicant in applicants {
+        founder.dela(&["federation", "admit", &applicant.name, "--yes"]);
+    }
 }
 
 #[test]
 fn a_peer_that_may_not_read_records_gets_no_files() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(3)).unwrap();
-    for index in 0..3 {
-        // A member with room would fetch both files while it may still read.
-        cluster.members[index].replica_settings = vec!["room_bytes = 0".to_owned()];
-        cluster.launch(index).unwrap();
-        cluster.wait_for(index, "the node to answer", |_| true).unwrap();
-    }
-    dela(&cluster, 0, &["federation", "amend", "--guests-read", "false", "--yes"]);
-    let files: [(&str, &[u8]); 2] =
-        [("a.csv", b"Plats;Halt\nA;1\n"), ("b.csv", b"Plats;Halt\nB;2\n")];
-    let id = publish(&cluster.members[0].client, &files);
-    let invited: InvitationText = read(&cluster, 0, &["federation", "invite"]);
-    for index in [1, 2] {
-        join(&cluster, index, &invited.invitation);
-    }
-    let both_apply = |report: &CouncilReport| report.applications.len() == 2;
-    cluster.wait_for_council(0, "the applications", both_apply).unwrap();
-    for index in [1, 2] {
-        dela(&cluster, 0, &["federation", "admit", &name(&cluster, index), "--yes"]);
-        wait_for_files(&mut cluster, index, &id, 2);
-        assert_eq!(fetch(&cluster.members[index].client, &id, "a.csv").unwrap(), files[0].1);
+    let [publisher, revoked, blocked] = start_separate_nodes_without_replicas();
+    publisher.dela(&["federation", "amend", "--guests-read", "false", "--yes"]);
+    let (content_a, content_b) = ("Plats;Halt\nA;1\n", "Plats;Halt\nB;2\n");
+    let dataset = publisher.publish("Provtagning");
+    publisher.upload_csv(&dataset, "a.csv", content_a);
+    publisher.upload_csv(&dataset, "b.csv", content_b);
+
+    invite_and_admit(&publisher, [&revoked, &blocked]);
+    for peer in [&revoked, &blocked] {
+        wait_for_listed_files(peer, &dataset, 2);
+        assert_eq!(peer.download_text(&dataset, "a.csv").unwrap(), content_a);
     }
 
-    // One peer is revoked and the other blocked. Neither has fetched `b.csv` yet.
-    let revoked = name(&cluster, 1);
-    dela(&cluster, 0, &["federation", "revoke", &revoked, "--records", "purge", "--yes"]);
-    dela(&cluster, 0, &["federation", "block", &name(&cluster, 2)]);
-    for index in [1, 2] {
-        let refused = fetch(&cluster.members[index].client, &id, "b.csv").unwrap_err();
-        assert_eq!(refused.status(), Some(503), "node {index}: {refused}");
+    publisher.dela(&["federation", "revoke", &revoked.name, "--records", "purge", "--yes"]);
+    publisher.dela(&["federation", "block", &blocked.name]);
+    for peer in [&revoked, &blocked] {
+        let refusal = peer.download(&dataset, "b.csv").unwrap_err();
+        assert_eq!(refusal.status(), Some(503), "{}: {refusal}", peer.name);
     }
 
-    let blocked = cluster.members[2].client.status().unwrap().value.agency.to_string();
-    dela(&cluster, 0, &["federation", "unblock", &blocked]);
-    assert_eq!(fetch(&cluster.members[2].client, &id, "b.csv").unwrap(), files[1].1);
+    publisher.dela(&["federation", "unblock", &blocked.agency_id()]);
+    assert_eq!(blocked.download_text(&dataset, "b.csv").unwrap(), content_b);
+}
+
+/// Returns what each of `visitors` gets when all request a file at the same moment.
+fn download_at_once(node: &Node, dataset: &str, name: &str, visitors: usize) -> Vec<Vec<u8>> {
+    let client = &node.client;
+    let start = Barrier::new(visitors);
+    let download = || {
+        start.wait();
+        let mut content = Vec::new();
+        client.file(dataset, name).unwrap().read_to_end(&mut content).unwrap();
+        content
+    };
+    thread::scope(|scope| {
+        let threads: Vec<_> = (0..visitors).map(|_| scope.spawn(download)).collect();
+        threads.into_iter().map(|thread| thread.join().unwrap()).collect()
+    })
 }
 
 #[test]
 fn concurrent_visitors_all_get_the_same_file() {
-    const VISITORS: usize = 8;
-    let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
+    let [publisher, other] = start_open_federation();
     // Several pieces, so that the download outlasts the arrival of the requests.
-    let file = vec![0; 3 * 1024 * 1024];
-    let id = publish(&cluster.members[0].client, &[("karta.bin", &file)]);
-    wait_for_files(&mut cluster, 1, &id, 1);
-    let client = &cluster.members[1].client;
-    let start = Barrier::new(VISITORS);
-    thread::scope(|scope| {
-        for _ in 0..VISITORS {
-            scope.spawn(|| {
-                start.wait();
-                assert!(fetch(client, &id, "karta.bin").unwrap() == file);
-            });
-        }
-    });
+    let content = vec![0; 3 * 1024 * 1024];
+    let dataset = publisher.publish("Provtagning");
+    publisher.upload_csv(&dataset, "karta.bin", &content);
+    wait_for_listed_files(&other, &dataset, 1);
+    let visitors = 8;
+
+    let downloads = download_at_once(&other, &dataset, "karta.bin", visitors);
+
+    assert!(downloads.iter().all(|download| *download == content));
 }

@@ -2,224 +2,229 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
-use std::path::Path;
-
-use dela_testnet::cluster::{Cluster, PATIENCE};
-use dela_testnet::model::system::poll;
-use dela_testnet::national::{get, share};
-use dela_testnet::sample;
+use dela_testnet::national::share;
 use serde_json::Value;
 
-use crate::governing::{dela, replicate, run_dela};
+use crate::nodes::{Node, start_open_federation};
+use crate::outcome::{assert_contains, assert_contains_all, assert_lacks};
 
-const FORMER: usize = 0;
-const SUCCESSOR: usize = 1;
+const TITLE: &str = "Badplatser";
+
+/// The content of the dataset's file, `prov.bin`.
+const CONTENT: &str = "\0ett";
 
 /// Two agencies, of which the former publisher has one dataset with a file.
-struct Merger {
-    cluster: Cluster,
-    agencies: [String; 2],
+struct Handover {
+    former: Node,
+    successor: Node,
+    former_id: String,
+    successor_id: String,
     dataset: String,
 }
 
-impl Merger {
-    fn new() -> Self {
-        let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-        let mut cluster = Cluster::prepare(program, sample::agencies(2), None).unwrap();
-        cluster.start_connected().unwrap();
-        dela(
-            &cluster,
-            FORMER,
-            &["agency", "--email", "data@exempelby.example", "--licence", "CC0-1.0"],
-        );
-        let dataset = share(&cluster.members[FORMER].client, "Badplatser", b"\0ett").unwrap();
-        replicate(&mut cluster);
-        let agencies =
-            [0, 1].map(|it| cluster.members[it].client.status().unwrap().value.agency.to_string());
-        Self { cluster, agencies, dataset }
+/// The result of a step of the handover, for one dataset.
+#[derive(Debug)]
+struct StepResult {
+    id: String,
+    iri: String,
+    is_changed: bool,
+}
+
+impl Handover {
+    fn of_one_dataset_with_a_file() -> Self {
+        let [former, successor] = start_open_federation();
+        former.dela(&["agency", "--email", "data@exempelby.example", "--licence", "CC0-1.0"]);
+        let dataset = share(&former.client, TITLE, CONTENT.as_bytes()).unwrap();
+        former.wait_until_all_is_replicated();
+        let (former_id, successor_id) = (former.agency_id(), successor.agency_id());
+        Self { former, successor, former_id, successor_id, dataset }
     }
 
-    /// Runs a node's step of the handover, and returns the result for the dataset.
-    fn step(&self, node: usize) -> Value {
-        let [step, flag] = if node == FORMER { ["give", "--to"] } else { ["take", "--from"] };
-        let words = ["--json", "handover", step, flag, &self.agencies[1 - node], &self.dataset];
-        let (is_done, printed, messages) = run_dela(&self.cluster, node, &words);
-        let entry = serde_json::from_str::<Value>(&printed).expect(&messages)["datasets"][0].take();
-        assert_eq!(is_done, entry["error"].is_null(), "{messages}");
-        entry
+    fn take_copy(&self) -> Result<StepResult, String> {
+        run_step(&self.successor, ["take", "--from", &self.former_id, &self.dataset])
     }
 
-    fn read(&self, node: usize, path: &str) -> String {
-        String::from_utf8(get(&format!("{}{path}", self.cluster.members[node].http)).unwrap())
-            .unwrap()
+    fn give_consent(&self) -> Result<StepResult, String> {
+        run_step(&self.former, ["give", "--to", &self.successor_id, &self.dataset])
     }
 
-    /// Returns whether each agency's export for the portal has an IRI.
-    fn exports(&self, iri: &str) -> [bool; 2] {
-        self.agencies
-            .each_ref()
-            .map(|it| self.read(SUCCESSOR, &format!("/datasets/dcat?agency={it}")).contains(iri))
+    fn replicate(&self) {
+        self.former.wait_until_all_is_replicated();
     }
+
+    /// Returns an agency's export for the portal, as the successor's node serves it.
+    fn export_of(&self, agency: &str) -> String {
+        self.successor.get_text(&format!("/datasets/dcat?agency={agency}"))
+    }
+
+    /// Returns the agencies whose exports have an IRI.
+    fn exporters_of(&self, iri: &str) -> Vec<&'static str> {
+        let agencies = [("former", &self.former_id), ("successor", &self.successor_id)];
+        let exporters = agencies.into_iter().filter(|(_, id)| self.export_of(id).contains(iri));
+        exporters.map(|(role, _)| role).collect()
+    }
+}
+
+fn run_step(node: &Node, step: [&str; 4]) -> Result<StepResult, String> {
+    let outcome = node.run_dela(&[&["--json", "handover"][..], &step].concat());
+    let entry = serde_json::from_str::<Value>(&outcome.stdout).expect(&outcome.stderr)["datasets"]
+        [0]
+    .take();
+    if !entry["error"].is_null() {
+        outcome.expect_failure();
+        return Err(entry["error"].to_string());
+    }
+
+    outcome.expect_success();
+    let text = |field: &str| entry[field].as_str().unwrap_or_default().to_owned();
+    Ok(StepResult {
+        id: text("id"),
+        iri: text("iri"),
+        is_changed: entry["is_changed"].as_bool().unwrap(),
+    })
 }
 
 #[test]
 fn urls_and_the_iri_move_only_with_a_consent_to_a_current_copy() {
-    let mut merger = Merger::new();
-    // The former publisher cannot consent before the successor has taken a copy.
-    assert!(merger.step(FORMER)["error"].to_string().contains("no copy"));
-    let copy = merger.step(SUCCESSOR);
-    let [id, iri] = ["id", "iri"].map(|field| copy[field].as_str().unwrap());
-    assert_eq!(merger.step(SUCCESSOR)["is_changed"], false);
-    assert_eq!(merger.exports(iri), [true, false]);
-    assert!(merger.read(SUCCESSOR, &format!("/dataset/{id}?lang=en")).contains("is a copy"));
+    let handover = Handover::of_one_dataset_with_a_file();
+    assert_contains(&handover.give_consent().unwrap_err(), "no copy");
 
-    // An edit makes the copy outdated, so it must be taken again before the consent.
-    dela(&merger.cluster, FORMER, &["edit", &merger.dataset, "--title", "Bad"]);
-    replicate(&mut merger.cluster);
-    assert!(merger.step(FORMER)["error"].to_string().contains("outdated"));
-    assert_eq!(merger.step(SUCCESSOR)["is_changed"], true);
-    replicate(&mut merger.cluster);
-    assert_eq!(merger.step(FORMER)["is_changed"], true);
-    replicate(&mut merger.cluster);
-    assert_eq!(merger.exports(iri), [false, true]);
+    let copy = handover.take_copy().unwrap();
+    let repeated_copy = handover.take_copy().unwrap();
+    assert!(!repeated_copy.is_changed);
+    assert_eq!(handover.exporters_of(&copy.iri), ["former"]);
+    assert_contains(
+        &handover.successor.get_text(&format!("/dataset/{}?lang=en", copy.id)),
+        "is a copy",
+    );
 
-    let repeated = share(&merger.cluster.members[FORMER].client, "Badplatser", b"\0ett");
-    assert!(format!("{:#}", repeated.unwrap_err()).contains("handed over"));
-    for node in [FORMER, SUCCESSOR] {
-        let again = merger.step(node);
-        assert!(again["is_changed"] == false && again["error"].is_null(), "{again}");
-        let old = format!("/dataset/{}", merger.dataset);
-        assert!(merger.read(node, &format!("{old}?lang=en")).contains("Handed over by"));
-        assert_eq!(merger.read(node, &format!("{old}/file/prov.bin")), "\0ett");
-    }
+    handover.former.dela(&["edit", &handover.dataset, "--title", "Bad"]);
+    handover.replicate();
+    assert_contains(&handover.give_consent().unwrap_err(), "outdated");
+
+    let current_copy = handover.take_copy().unwrap();
+    assert!(current_copy.is_changed);
+    handover.replicate();
+    let consent = handover.give_consent().unwrap();
+    assert!(consent.is_changed);
+    handover.replicate();
+
+    assert_eq!(handover.exporters_of(&copy.iri), ["successor"]);
+    assert_handover_is_final(&handover);
+    assert_old_urls_work_at(&handover.former, &handover.dataset);
+    assert_old_urls_work_at(&handover.successor, &handover.dataset);
+}
+
+fn assert_handover_is_final(handover: &Handover) {
+    let shared_again = share(&handover.former.client, TITLE, CONTENT.as_bytes());
+    assert_contains(&format!("{:#}", shared_again.unwrap_err()), "handed over");
+
+    assert!(!handover.give_consent().unwrap().is_changed);
+    assert!(!handover.take_copy().unwrap().is_changed);
+}
+
+fn assert_old_urls_work_at(node: &Node, old_id: &str) {
+    assert_contains(&node.get_text(&format!("/dataset/{old_id}?lang=en")), "Handed over by");
+    assert_eq!(node.get_text(&format!("/dataset/{old_id}/file/prov.bin")), CONTENT);
 }
 
 #[test]
 fn an_edited_copy_is_not_replaced_and_both_agencies_learn_of_personal_data_in_it() {
-    let mut merger = Merger::new();
-    let copy = merger.step(SUCCESSOR);
-    dela(
-        &merger.cluster,
-        SUCCESSOR,
-        &["edit", copy["id"].as_str().unwrap(), "--title", "Våra bad"],
-    );
-    dela(&merger.cluster, FORMER, &["edit", &merger.dataset, "--title", "Bad"]);
-    replicate(&mut merger.cluster);
-    assert!(
-        merger.step(SUCCESSOR)["error"].to_string().contains("both your copy and the original")
-    );
+    let handover = Handover::of_one_dataset_with_a_file();
+    let Handover { former, successor, dataset, .. } = &handover;
+    let copy = handover.take_copy().unwrap();
+
+    successor.dela(&["edit", &copy.id, "--title", "Våra bad"]);
+    former.dela(&["edit", dataset, "--title", "Bad"]);
+    handover.replicate();
+    assert_contains(&handover.take_copy().unwrap_err(), "both your copy and the original");
 
     // The successor's copy still has the file that the former publisher removes.
-    dela(
-        &merger.cluster,
-        FORMER,
-        &["put", "--dataset", &merger.dataset, "--remove", "prov.bin", "--personal-data"],
-    );
-    for (node, problem) in [(FORMER, "handover-personal-data"), (SUCCESSOR, "handover-outdated")] {
-        let is_reported = || {
-            let report = run_dela(&merger.cluster, node, &["doctor", "--json"]).1;
-            anyhow::ensure!(report.contains(problem), "{report}");
-            Ok(())
-        };
-        poll(PATIENCE, is_reported).unwrap();
-    }
+    former.dela(&["put", "--dataset", dataset, "--remove", "prov.bin", "--personal-data"]);
+    former.wait_until("the problem", || former.doctor_json().contains("handover-personal-data"));
+    successor.wait_until("the problem", || successor.doctor_json().contains("handover-outdated"));
 }
 
 #[test]
 fn a_copy_with_another_file_gets_no_consent() {
-    let mut merger = Merger::new();
-    let copy = merger.step(SUCCESSOR);
-    let id = copy["id"].as_str().unwrap();
-    let file = merger.cluster.folder().join("annan.txt");
-    std::fs::write(&file, "Annat").unwrap();
-    dela(&merger.cluster, SUCCESSOR, &["put", "--dataset", id, file.to_str().unwrap()]);
-    dela(&merger.cluster, SUCCESSOR, &["put", "--dataset", id, "--remove", "prov.bin"]);
-    replicate(&mut merger.cluster);
-    assert!(merger.step(FORMER)["error"].to_string().contains("incomplete"));
+    let handover = Handover::of_one_dataset_with_a_file();
+    let copy = handover.take_copy().unwrap();
+    let other_file = handover.successor.write_work_file("annan.txt", "Annat");
+
+    handover.successor.dela(&["put", "--dataset", &copy.id, &other_file]);
+    handover.successor.dela(&["put", "--dataset", &copy.id, "--remove", "prov.bin"]);
+    handover.replicate();
+
+    assert_contains(&handover.give_consent().unwrap_err(), "incomplete");
 }
 
 #[test]
 fn a_copy_of_a_withdrawn_dataset_is_a_problem_and_gets_no_visitors() {
-    let mut merger = Merger::new();
-    let copy = merger.step(SUCCESSOR);
-    dela(&merger.cluster, FORMER, &["withdraw", &merger.dataset, "--reason", "Fel"]);
-    replicate(&mut merger.cluster);
-    assert!(
-        run_dela(&merger.cluster, SUCCESSOR, &["doctor", "--json"]).1.contains("handover-outdated")
-    );
-    let page =
-        get(&format!("{}/dataset/{}", merger.cluster.members[SUCCESSOR].http, merger.dataset));
-    assert!(format!("{:#}", page.unwrap_err()).ends_with("410"));
-    let iri = copy["iri"].as_str().unwrap();
-    assert_eq!(merger.exports(iri), [false, false]);
+    let handover = Handover::of_one_dataset_with_a_file();
+    let Handover { former, successor, former_id, dataset, .. } = &handover;
+    let copy = handover.take_copy().unwrap();
+
+    former.dela(&["withdraw", dataset, "--reason", "Fel"]);
+    handover.replicate();
+
+    assert_contains(&successor.doctor_json(), "handover-outdated");
+    assert_eq!(successor.error_status_of(&format!("/dataset/{dataset}")), Some(410));
+    assert!(handover.exporters_of(&copy.iri).is_empty());
 
     // With `--force`, the successor publishes its copy as its own.
-    dela(
-        &merger.cluster,
-        SUCCESSOR,
-        &["handover", "take", "--from", &merger.agencies[FORMER], iri, "--force"],
-    );
-    assert_eq!(merger.exports(iri), [false, true]);
+    successor.dela(&["handover", "take", "--from", former_id, &copy.iri, "--force"]);
+    assert_eq!(handover.exporters_of(&copy.iri), ["successor"]);
 }
 
 #[test]
 fn a_stopped_agency_is_exported_under_its_own_name_but_not_copied_without_its_files() {
-    let mut merger = Merger::new();
-    merger.cluster.members[FORMER].stop().unwrap();
-    let export =
-        merger.read(SUCCESSOR, &format!("/datasets/dcat?agency={}", merger.agencies[FORMER]));
-    let [former, hub] = [FORMER, SUCCESSOR].map(|node| &merger.cluster.members[node]);
-    let download = format!("{}/dataset/{}/file/prov.bin", hub.http, merger.dataset);
-    for part in
-        [&former.sample.name, &download, "mailto:data@exempelby.example", "publicdomain/zero"]
-    {
-        assert!(export.contains(part), "{part} is not in {export}");
-    }
-    assert!(!export.contains(&hub.sample.name));
+    // The former publisher has set its e-mail address, and CC0 as its licence.
+    let handover = Handover::of_one_dataset_with_a_file();
+    let Handover { former, successor, former_id, dataset, .. } = &handover;
+    let download_at_successor = format!("{}/dataset/{dataset}/file/prov.bin", successor.url);
 
-    assert!(merger.step(SUCCESSOR)["error"].to_string().contains("cannot copy prov.bin"));
-    assert!(!merger.read(SUCCESSOR, "/datasets/dcat").contains("Badplatser"));
+    former.stop();
+
+    let export = handover.export_of(former_id);
+    assert_contains_all(
+        &export,
+        &[&former.name, "mailto:data@exempelby.example", "publicdomain/zero"],
+    );
+    assert_contains(&export, &download_at_successor);
+    assert_lacks(&export, &successor.name);
+
+    assert_contains(&handover.take_copy().unwrap_err(), "cannot copy prov.bin");
+    assert_lacks(&successor.get_text("/datasets/dcat"), TITLE);
+}
+
+/// Returns the agency of each entry in a list of the API.
+fn authors_of(node: &Node, list: &str) -> Vec<Value> {
+    let page = node.get_json(&format!("/api/v1/{list}"));
+    page[list].as_array().unwrap().iter().map(|entry| entry["agency"].clone()).collect()
 }
 
 #[test]
 fn a_specification_and_its_campaign_go_on_at_the_successor() {
-    const IRI: &str = "https://spec.example/grants/1.0";
-    let mut merger = Merger::new();
-    let schema = merger.cluster.folder().join("schema.json");
-    std::fs::write(&schema, r#"{"fields": [{"name": "amount", "type": "number"}]}"#).unwrap();
-    let add =
-        ["--json", "spec", "add", schema.to_str().unwrap(), "--title", "Grants", "--iri", IRI];
-    let added: Value = serde_json::from_str(&dela(&merger.cluster, FORMER, &add)).unwrap();
-    let old_id = added["id"].as_str().unwrap();
-    dela(&merger.cluster, FORMER, &["campaign", "add", "All", "--spec", IRI, "--by", "2099-03"]);
-    replicate(&mut merger.cluster);
-    let authors = |merger: &Merger, node: usize| {
-        ["specifications", "campaigns"].map(|list| {
-            let all: Value =
-                serde_json::from_str(&merger.read(node, &format!("/api/v1/{list}"))).unwrap();
-            let authors = all[list].as_array().unwrap().iter().map(|it| it["agency"].clone());
-            authors.collect::<Vec<_>>()
-        })
-    };
+    let handover = Handover::of_one_dataset_with_a_file();
+    let Handover { former, successor, former_id, successor_id, .. } = &handover;
+    let iri = "https://spec.example/grants/1.0";
+    let schema = former
+        .write_work_file("schema.json", r#"{"fields": [{"name": "amount", "type": "number"}]}"#);
+    let old_id = former.dela_create(&["spec", "add", &schema, "--title", "Grants", "--iri", iri]);
+    former.dela(&["campaign", "add", "All", "--spec", iri, "--by", "2099-03"]);
+    handover.replicate();
 
-    dela(
-        &merger.cluster,
-        SUCCESSOR,
-        &["handover", "take", "--from", &merger.agencies[FORMER], "--all"],
-    );
-    replicate(&mut merger.cluster);
-    // Until the former publisher consents, both remain its own.
-    assert_eq!(authors(&merger, SUCCESSOR), [[merger.agencies[FORMER].as_str()]; 2]);
+    successor.dela(&["handover", "take", "--from", former_id, "--all"]);
+    handover.replicate();
+    assert_eq!(authors_of(successor, "specifications"), [former_id.as_str()]);
+    assert_eq!(authors_of(successor, "campaigns"), [former_id.as_str()]);
 
-    dela(
-        &merger.cluster,
-        FORMER,
-        &["handover", "give", "--to", &merger.agencies[SUCCESSOR], "--all"],
-    );
-    replicate(&mut merger.cluster);
-    for node in [FORMER, SUCCESSOR] {
-        assert_eq!(authors(&merger, node), [[merger.agencies[SUCCESSOR].as_str()]; 2]);
-        assert!(merger.read(node, &format!("/specification/{old_id}")).contains("Grants"));
-        assert!(dela(&merger.cluster, node, &["spec", "show", old_id]).contains(IRI));
+    former.dela(&["handover", "give", "--to", successor_id, "--all"]);
+    handover.replicate();
+    for node in [former, successor] {
+        assert_eq!(authors_of(node, "specifications"), [successor_id.as_str()]);
+        assert_eq!(authors_of(node, "campaigns"), [successor_id.as_str()]);
+        assert_contains(&node.get_text(&format!("/specification/{old_id}")), "Grants");
+        assert_contains(&node.dela(&["spec", "show", &old_id]), iri);
     }
 }

@@ -1,65 +1,67 @@
 //! A nightly script that pipes its export to `dela put`, with a real node and the real client.
 
 use std::io::Write as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
 use serde_json::Value;
 
-use crate::governing::{dela, read};
+use crate::nodes::{Node, start_single_node};
+use crate::outcome::{Outcome, assert_contains};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-const FULL: &str = "Plats;Halt\nÅviken;1\nAlsjön;2\nBergtjärn;3\n";
+/// Pipes `content` to `dela put -`.
+fn pipe_to_put(node: &Node, content: &str, arguments: &[&str]) -> Outcome {
+    let mut command = node.dela_command(&["put", "-", "--yes"]);
+    command.args(arguments).env("DELA_DATA", &node.data);
+    command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
 
-/// Pipes `content` to `dela put -`, and returns the exit code and stderr.
-fn pipe(cluster: &Cluster, content: &str, arguments: &[&str]) -> (Option<i32>, String) {
-    let member = &cluster.members[0];
-    let mut command = Command::new(PROGRAM);
-    command.args(["client", "--", "--node", &member.http, "put", "-", "--yes"]).args(arguments);
-    command.env("DELA_DATA", &member.data).stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut child = command.stdin(Stdio::piped()).spawn().expect("the client starts");
+    let mut child = command.spawn().expect("the client starts");
     let mut stdin = child.stdin.take().expect("stdin is a pipe");
     stdin.write_all(content.as_bytes()).expect("the client reads its input");
     drop(stdin);
-    let output = child.wait_with_output().expect("the client ends");
-    (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
+    Outcome::new(&command, child.wait_with_output().expect("the client ends"))
 }
 
 #[test]
 fn a_piped_export_is_published_refused_or_held() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
-    cluster.start_all().unwrap();
-    cluster.wait_for_agreement(0).unwrap();
-    let published: Value =
-        read(&cluster, 0, &["publish", "--title", "Bad", "--description", "Prov"]);
-    let id = published["id"].as_str().unwrap();
-    let rows = || cluster.members[0].client.rows(id, &[]).unwrap().value.total;
-    let guarded = ["--dataset", id, "--name", "natt.csv", "--guard"];
+    let node = start_single_node();
+    node.wait_until_all_agree();
+    let dataset = node.dela_create(&["publish", "--title", "Bad", "--description", "Prov"]);
+    let three_rows = "Plats;Halt\nÅviken;1\nAlsjön;2\nBergtjärn;3\n";
+    let no_rows = "Plats;Halt\n";
+    let unguarded = ["--dataset", &dataset, "--name", "natt.csv"];
+    let guarded = ["--dataset", &dataset, "--name", "natt.csv", "--guard"];
 
-    // The first two arguments lack the file's name, and the first four lack `--guard`.
-    let (code, error) = pipe(&cluster, "", &guarded[..2]);
-    assert!(code == Some(2) && error.contains("--name"), "{error}");
-    assert_eq!((pipe(&cluster, FULL, &guarded).0, rows()), (Some(0), 3));
-    let (code, error) = pipe(&cluster, "FEL: anslutningen bröts\n", &guarded[..4]);
-    assert!(code == Some(1) && error.contains("is an error message"), "{error}");
-    // A table that has lost all its rows is held.
-    let (code, error) = pipe(&cluster, "Plats;Halt\n", &guarded);
-    assert!(code == Some(1) && error.contains("dela held show"), "{error}");
-    assert_eq!(rows(), 3);
+    let nameless = pipe_to_put(&node, "", &["--dataset", &dataset]).expect_exit_code(2);
+    assert_contains(&nameless.stderr, "--name");
+    pipe_to_put(&node, three_rows, &guarded).expect_success();
+    assert_eq!(node.row_count(&dataset), 3);
 
-    let listed: Value = read(&cluster, 0, &["held"]);
-    let held = listed["editions"][0]["id"].as_str().unwrap();
-    assert!(dela(&cluster, 0, &["held"]).contains("dropped from 3 to 0"));
-    assert!(dela(&cluster, 0, &["held", "show", held]).contains("3 removed"));
-    dela(&cluster, 0, &["held", "accept", held]);
-    assert_eq!(rows(), 0);
+    let refused = pipe_to_put(&node, "FEL: anslutningen bröts\n", &unguarded).expect_exit_code(1);
+    assert_contains(&refused.stderr, "is an error message");
+    let held = pipe_to_put(&node, no_rows, &guarded).expect_exit_code(1);
+    assert_contains(&held.stderr, "dela held show");
+    assert_eq!(node.row_count(&dataset), 3);
 
-    // After the full edition is restored, the dataset holds such uploads without `--guard` too.
-    let files = cluster.members[0].client.dataset(id).unwrap().value.files;
-    let first = files[0].editions[1].file.to_string();
-    dela(&cluster, 0, &["put", "--revert", "natt.csv", "--edition", &first, "--dataset", id]);
-    dela(&cluster, 0, &["held", "guard", id, "--hold-uploads", "yes"]);
-    assert_eq!((pipe(&cluster, "Plats;Halt\n", &guarded[..4]).0, rows()), (Some(1), 3));
+    review_and_accept_loss_of_three_rows(&node);
+    assert_eq!(node.row_count(&dataset), 0);
+
+    revert_to_previous_edition(&node, &dataset, "natt.csv");
+    node.dela(&["held", "guard", &dataset, "--hold-uploads", "yes"]);
+    pipe_to_put(&node, no_rows, &unguarded).expect_exit_code(1);
+    assert_eq!(node.row_count(&dataset), 3);
+}
+
+fn review_and_accept_loss_of_three_rows(node: &Node) {
+    let listed: Value = node.dela_json(&["held"]);
+    let edition = listed["editions"][0]["id"].as_str().expect("an edition is held");
+    assert_contains(&node.dela(&["held"]), "dropped from 3 to 0");
+    assert_contains(&node.dela(&["held", "show", edition]), "3 removed");
+
+    node.dela(&["held", "accept", edition]);
+}
+
+fn revert_to_previous_edition(node: &Node, dataset: &str, name: &str) {
+    let files = node.client.dataset(dataset).expect("the dataset exists").value.files;
+    let previous = files[0].editions[1].file.to_string();
+    node.dela(&["put", "--revert", name, "--edition", &previous, "--dataset", dataset]);
 }

@@ -2,17 +2,13 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
-use std::path::Path;
-
 use dela_protocol::api::{NetworkRoles, NodePolicy};
-use dela_testnet::cluster::{Cluster, free_ports};
-use dela_testnet::national::{Shape, get, share};
-use dela_testnet::sample;
+use dela_testnet::cluster::free_ports;
+use dela_testnet::national::{Shape, share};
 use dela_testnet::scenario::{Options, Outcome, Report, hubs};
 
-use crate::governing::run_dela;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use crate::nodes::{Node, prepare_open_federation};
+use crate::outcome::{PROGRAM, assert_contains_all};
 
 #[test]
 fn leaves_are_admitted_in_bulk_and_outlast_their_hubs() {
@@ -22,55 +18,58 @@ fn leaves_are_admitted_in_bulk_and_outlast_their_hubs() {
 }
 
 /// Starts a hub without room, a node whose advertised port is closed, and one that declines.
-fn hub_and_two_leaves() -> Cluster {
-    let mut cluster = Cluster::prepare(Path::new(PROGRAM), sample::agencies(3), None).unwrap();
-    let closed =
-        format!("DELA_EXTERNAL_ADDRESSES=[\"/ip4/127.0.0.1/tcp/{}\"]", free_ports(1).unwrap()[0]);
-    cluster.members[0].peers.clear();
-    cluster.members[1].p2p.clear();
-    for (leaf, setting) in [(1, closed), (2, "DELA_HUB={decline=true}".to_owned())] {
-        cluster.members[leaf].peers = vec![cluster.members[0].p2p.clone()];
-        cluster.members[leaf].wrapper = vec!["env".to_owned(), setting];
+fn start_hub_and_two_leaves() -> [Node; 3] {
+    let [hub, unreachable, declining] = prepare_open_federation();
+    let closed_port = free_ports(1).unwrap()[0];
+    hub.member().peers.clear();
+    unreachable.member().p2p.clear();
+    unreachable.set_environment(&[&format!(
+        "DELA_EXTERNAL_ADDRESSES=[\"/ip4/127.0.0.1/tcp/{closed_port}\"]"
+    )]);
+    declining.set_environment(&["DELA_HUB={decline=true}"]);
+    for leaf in [&unreachable, &declining] {
+        leaf.member().peers = vec![hub.peer_address.clone()];
     }
-    cluster.start_connected().unwrap();
-    for (index, role) in ["hub", "leaf", "leaf"].into_iter().enumerate() {
-        let client = cluster.members[index].client.clone();
-        let has_role = |_: &_| {
-            let roles: NetworkRoles = client.peers().unwrap().extension();
+
+    hub.cluster().start_connected().unwrap();
+    for (node, role) in [(&hub, "hub"), (&unreachable, "leaf"), (&declining, "leaf")] {
+        node.wait_until(role, || {
+            let roles: NetworkRoles = node.client.peers().unwrap().extension();
             roles.role.as_deref() == Some(role) && roles.leaves == 2
-        };
-        cluster.wait_for(index, role, has_role).unwrap();
+        });
     }
-    cluster
+    [hub, unreachable, declining]
+}
+
+/// Returns a file of three pieces, which is too large to be copied to every node.
+fn large_file(number: u8) -> Vec<u8> {
+    [vec![0], vec![number; 2_500_000]].concat()
+}
+
+fn file_path(dataset: &str) -> String {
+    format!("/dataset/{dataset}/file/prov.bin")
 }
 
 #[test]
 fn a_hub_passes_on_only_the_files_that_it_would_serve() {
-    let mut cluster = hub_and_two_leaves();
-    let [hub, publisher, _] = [0, 1, 2].map(|index| cluster.members[index].client.clone());
-    let invited = publisher.invitation().unwrap().value.peers;
-    assert!(invited.iter().all(|it| it.starts_with(&cluster.members[0].p2p)), "{invited:?}");
+    let [hub, publishing_leaf, reading_leaf] = start_hub_and_two_leaves();
+    let invited = publishing_leaf.client.invitation().unwrap().value.peers;
+    assert!(invited.iter().all(|address| address.starts_with(&hub.peer_address)), "{invited:?}");
+    let public = share(&publishing_leaf.client, "Fil 1", &large_file(1)).unwrap();
+    let hidden = share(&publishing_leaf.client, "Fil 2", &large_file(2)).unwrap();
+    let of_blocked_agency = share(&publishing_leaf.client, "Fil 3", &large_file(3)).unwrap();
+    hub.wait_until_all_agree_on_datasets(3);
 
-    // Each file has three pieces, and is too large to be copied to every node.
-    let content = |number: u8| [vec![0], vec![number; 2_500_000]].concat();
-    let datasets =
-        [1, 2, 3].map(|it| share(&publisher, &format!("Fil {it}"), &content(it)).unwrap());
-    cluster.wait_for_agreement(3).unwrap();
-    let urls = datasets
-        .each_ref()
-        .map(|id| format!("{}/dataset/{id}/file/prov.bin", cluster.members[2].http));
-    // One leaf gets the other's file through the hub.
-    assert!(get(&urls[0]).unwrap() == content(1));
-    let doctor = run_dela(&cluster, 1, &["doctor", "--json"]).1;
-    assert!(
-        ["hubs-too-few", "hubs-no-room", "is a leaf"].iter().all(|it| doctor.contains(it)),
-        "{doctor}"
+    assert!(reading_leaf.try_get(&file_path(&public)).unwrap() == large_file(1));
+    assert_contains_all(
+        &publishing_leaf.doctor_json(),
+        &["hubs-too-few", "hubs-no-room", "is a leaf"],
     );
 
-    // The hub passes on no file of a hidden dataset or of a blocked agency.
-    hub.hide(&datasets[1], "Personuppgifter").unwrap();
-    assert!(format!("{:#}", get(&urls[1]).unwrap_err()).ends_with("503"));
-    let blocked = vec![publisher.status().unwrap().value.agency];
-    hub.set_policy(&NodePolicy { blocked, allowed: None }).unwrap();
-    assert!(format!("{:#}", get(&urls[2]).unwrap_err()).ends_with("503"));
+    hub.client.hide(&hidden, "Personuppgifter").unwrap();
+    assert_eq!(reading_leaf.error_status_of(&file_path(&hidden)), Some(503));
+
+    let policy = NodePolicy { blocked: vec![publishing_leaf.agency()], allowed: None };
+    hub.client.set_policy(&policy).unwrap();
+    assert_eq!(reading_leaf.error_status_of(&file_path(&of_blocked_agency)), Some(503));
 }

@@ -2,81 +2,73 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
-use std::path::Path;
-
 use dela_os::data_folder::PEERS_GONE;
-use dela_protocol::api::{CouncilReport, NewFederation, NodeState, StandingView};
-use dela_testnet::cluster::Cluster;
-use dela_testnet::{national, sample};
+use dela_protocol::api::{NewFederation, NodeState, StandingView};
+use dela_testnet::national;
 
-use crate::governing::dela;
+use crate::nodes::{Node, start_open_federation, start_separate_nodes};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-
-/// Restarts a node, and waits until it is in this state.
-fn reboot(cluster: &mut Cluster, index: usize, state: NodeState) {
-    cluster.members[index].stop().unwrap();
-    cluster.launch(index).unwrap();
-    cluster.wait_for(index, "the node's state", |status| status.state == state).unwrap();
+/// Returns the founder and the other member of a new federation.
+fn start_federation_of_two() -> [Node; 2] {
+    let [founder, member] = start_separate_nodes();
+    let invitation =
+        national::found(&mut founder.cluster(), 1, NewFederation::named("Pilot")).unwrap();
+    member.client.join(&invitation).unwrap();
+    founder.wait_for_applications(1);
+    founder.dela(&["federation", "admit", "--all", "--yes"]);
+    [founder, member]
 }
 
-fn publish(cluster: &Cluster, title: &str) {
-    dela(cluster, 0, &["publish", "--title", title, "--description", "Ett prov."]);
+/// Lets a stopped node dial only one peer, and accept no connections.
+fn restrict_to_one_peer(node: &Node, peer: &Node) {
+    let mut settings = node.member();
+    settings.wipe(&["address-book"]).unwrap();
+    settings.p2p.clear();
+    settings.peers = vec![peer.peer_address.clone()];
+}
+
+fn publish_with_dela(node: &Node, title: &str) {
+    node.dela(&["publish", "--title", title, "--description", "Ett prov."]);
 }
 
 #[test]
 fn the_last_member_publishes_after_a_reboot() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(2)).unwrap();
-    cluster.start_all().unwrap();
-    let invitation = national::found(&mut cluster, 1, NewFederation::named("Pilot")).unwrap();
-    cluster.wait_for(1, "a start", |_| true).unwrap();
-    cluster.members[1].client.join(&invitation).unwrap();
-    cluster.wait_for_council(0, "the application", |it| it.applications.len() == 1).unwrap();
-    dela(&cluster, 0, &["federation", "admit", "--all", "--yes"]);
-    publish(&cluster, "Badplatser");
-    cluster.wait_for_agreement(1).unwrap();
+    let [last, leaver] = start_federation_of_two();
+    publish_with_dela(&last, "Badplatser");
+    last.wait_until_all_agree_on_datasets(1);
 
-    dela(&cluster, 1, &["federation", "resign", "--yes"]);
-    let has_resigned = |council: &CouncilReport| {
-        council.members.iter().any(|member| member.standing == StandingView::Resigned)
-    };
-    cluster.wait_for_council(0, "the resignation", has_resigned).unwrap();
-    cluster.members[1].stop().unwrap();
+    leaver.dela(&["federation", "resign", "--yes"]);
+    last.wait_for_member_with_standing(StandingView::Resigned);
+    leaver.stop();
 
     // The node still has its former peer in its settings.
-    cluster.members[0].peers = vec![cluster.members[1].p2p.clone()];
-    reboot(&mut cluster, 0, NodeState::Ready);
-    publish(&cluster, "Lekplatser");
+    last.member().peers = vec![leaver.peer_address.clone()];
+    last.stop();
+    last.start_until(NodeState::Ready);
+    publish_with_dela(&last, "Lekplatser");
 }
 
 #[test]
 fn a_catalogue_reset_lasts_until_a_peer_responds() {
-    let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(3), None).unwrap();
-    cluster.wait_for_agreement(0).unwrap();
-    cluster.members[1].stop().unwrap();
-    cluster.members[0].stop().unwrap();
-    // The third node has no reset, and can reach only the stopped second one.
-    let stopped = cluster.members[1].p2p.clone();
-    let control = &mut cluster.members[2];
-    control.stop().unwrap();
-    control.wipe(&["address-book"]).unwrap();
-    control.p2p.clear();
-    control.peers = vec![stopped];
-    reboot(&mut cluster, 2, NodeState::Confirming);
+    let [node, peer, without_reset] = start_open_federation();
+    node.wait_until_all_agree();
+    for member in [&peer, &node, &without_reset] {
+        member.stop();
+    }
+    restrict_to_one_peer(&without_reset, &peer);
+    without_reset.start_until(NodeState::Confirming);
 
-    // After one reset, the first node is ready at later starts too.
-    let with_reset = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
-    cluster.members[0].wrapper = with_reset.map(str::to_owned).to_vec();
-    reboot(&mut cluster, 0, NodeState::Ready);
-    cluster.members[0].wrapper.clear();
-    reboot(&mut cluster, 0, NodeState::Ready);
-    publish(&cluster, "Badplatser");
-    let control = cluster.members[2].client.status().unwrap().value;
-    assert_eq!(control.state, NodeState::Confirming, "it has waited longer, and still must");
+    node.start_with_catalogue_reset();
+    node.stop();
+    node.start_until(NodeState::Ready);
+    publish_with_dela(&node, "Badplatser");
+    assert_eq!(
+        without_reset.status().state,
+        NodeState::Confirming,
+        "it has waited longer, and still must"
+    );
 
-    // A peer returns, which ends the reset.
-    cluster.launch(1).unwrap();
-    cluster.wait_for_agreement(1).unwrap();
-    let declaration = cluster.members[0].data.join(PEERS_GONE);
-    cluster.wait_for(0, "the reset to end", |_| !declaration.exists()).unwrap();
+    peer.launch();
+    node.wait_until_all_agree_on_datasets(1);
+    node.wait_until("the reset to end", || !node.data.join(PEERS_GONE).exists());
 }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::tidy::{Findings, read, rust_files};
+use crate::tidy::{File, Findings, read, rust_files};
 
 /// Each crate below `node/`, and the workspace crates that it may depend on.
 const CRATES: &[(&str, &[&str])] = &[
@@ -74,13 +74,13 @@ const CONFINED: &[(&str, &str)] = &[
 ];
 
 /// Returns source code without its comments and inline tests.
-fn code(text: &str) -> String {
+fn without_comments_and_tests(text: &str) -> String {
     let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     text.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
 }
 
 /// Returns the first segment of each path that starts with `prefix`, also inside braces.
-fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
+fn names_imported_after(code: &str, prefix: &str) -> BTreeSet<String> {
     static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
         let paths = r"(?:^|[^:\w])(crate::|(?:super::)+)(\w+|\{[^;]*\};)";
         [paths, r"(?:^|[{,])\s*(\w+)", r"::\{[^{}]*\}"]
@@ -97,10 +97,10 @@ fn imported(code: &str, prefix: &str) -> BTreeSet<String> {
 
 /// Returns the top-level modules and items that a file imports. `path` is relative to `src/`.
 fn imported_from_root(text: &str, path: &str) -> BTreeSet<String> {
-    let code = code(text);
-    let mut names = imported(&code, "crate::");
+    let code = without_comments_and_tests(text);
+    let mut names = names_imported_after(&code, "crate::");
     // From a file at depth `n`, the crate root is `n` times `super` away.
-    names.extend(imported(&code, &"super::".repeat(path.split('/').count())));
+    names.extend(names_imported_after(&code, &"super::".repeat(path.split('/').count())));
     names
 }
 
@@ -127,15 +127,18 @@ fn check_layers(folder: &str, order: &str) {
             findings.add(&file.path, 1, format!("{layer} must not import {name}, which is higher"));
         }
     }
-    findings.none();
+    findings.assert_none();
     assert_eq!(seen.len(), order.len(), "a layer in {order:?} does not exist in {folder}");
 }
 
 #[test]
 fn imports_are_found_in_every_form() {
     let code = "use crate::a::b;\nuse crate::{c::{x, y},\n d};\nfn f() { crate::e::g(other::h) }";
-    assert_eq!(Vec::from_iter(imported(code, "crate::")), ["a", "c", "d", "e"]);
-    assert_eq!(Vec::from_iter(imported("mod m { use super::super::a; }", "super::")), ["a"]);
+    assert_eq!(Vec::from_iter(names_imported_after(code, "crate::")), ["a", "c", "d", "e"]);
+    assert_eq!(
+        Vec::from_iter(names_imported_after("mod m { use super::super::a; }", "super::")),
+        ["a"]
+    );
 }
 
 #[test]
@@ -153,55 +156,85 @@ fn imports_in_the_http_server_run_one_way() {
     check_layers("node/http/src/", HTTP);
 }
 
+/// Returns the interface to which a file belongs, if any, and the top-level names that it imports.
+fn interface_and_imports(file: &File) -> Option<(&'static str, BTreeSet<String>)> {
+    let inside = file.path.strip_prefix("node/http/src/")?;
+    let module = inside.split(['/', '.']).next()?;
+    let interface = INTERFACES.into_iter().find(|name| *name == module)?;
+    Some((interface, imported_from_root(&file.text, inside)))
+}
+
 #[test]
 fn no_interface_imports_another() {
     let mut findings = Findings::default();
-    let mut seen = BTreeSet::new();
+    let mut checked = BTreeSet::new();
+
     for file in rust_files() {
-        let Some(inside) = file.path.strip_prefix("node/http/src/") else { continue };
-        let module = inside.split(['/', '.']).next().unwrap_or_default();
-        let Some(own) = INTERFACES.into_iter().find(|name| *name == module) else { continue };
-        seen.insert(own);
-        let names = imported_from_root(&file.text, inside);
-        for other in INTERFACES.iter().filter(|name| **name != own && names.contains(**name)) {
-            findings.add(&file.path, 1, format!("{own} must not import {other}"));
+        let Some((interface, imports)) = interface_and_imports(&file) else { continue };
+        checked.insert(interface);
+        for other in INTERFACES {
+            if other != interface && imports.contains(other) {
+                findings.add(&file.path, 1, format!("{interface} must not import {other}"));
+            }
         }
     }
-    findings.none();
-    assert_eq!(seen.len(), INTERFACES.len());
+
+    findings.assert_none();
+    assert_eq!(checked.len(), INTERFACES.len());
+}
+
+#[test]
+fn the_interfaces_are_private() {
     let root = read("node/http/src/lib.rs").text;
-    assert!(INTERFACES.iter().all(|name| root.contains(&format!("\nmod {name};"))));
+    for name in INTERFACES {
+        assert!(root.contains(&format!("\nmod {name};")), "{name}");
+    }
+}
+
+/// Returns the workspace crates on which a manifest depends, without their prefix.
+fn workspace_dependencies(manifest: &File) -> impl Iterator<Item = &str> {
+    let lines = manifest.text.lines().filter_map(|line| line.strip_prefix("dela-"));
+    lines.filter_map(|line| line.split(['.', ' ']).next())
 }
 
 #[test]
 fn crates_depend_only_on_those_below_them() {
     let mut findings = Findings::default();
+
     for (name, allowed) in CRATES {
         let manifest = read(&format!("node/{name}/Cargo.toml"));
-        let lines = manifest.text.lines().filter_map(|line| line.strip_prefix("dela-"));
-        for dependency in lines.filter_map(|line| line.split(['.', ' ']).next()) {
+        for dependency in workspace_dependencies(&manifest) {
             if !allowed.contains(&dependency) {
                 findings.add(&manifest.path, 1, format!("must not depend on dela-{dependency}"));
             }
         }
     }
-    findings.none();
+
+    findings.assert_none();
+}
+
+fn files_that_use<'a>(library: &str, files: &'a [File]) -> Vec<&'a File> {
+    let usage = Regex::new(&format!(r"(?:^|[^:\w]){library}::")).expect("the pattern is valid");
+    let candidates = files.iter().filter(|file| file.text.contains(library));
+    candidates.filter(|file| usage.is_match(&without_comments_and_tests(&file.text))).collect()
 }
 
 #[test]
 fn large_libraries_stay_in_one_place() {
+    let is_node_source =
+        |file: &File| file.path.starts_with("node/") && file.path.contains("/src/");
+    let sources: Vec<File> = rust_files().filter(is_node_source).collect();
     let mut findings = Findings::default();
-    let is_source = |path: &str| path.starts_with("node/") && path.contains("/src/");
-    let sources: Vec<_> = rust_files().filter(|file| is_source(&file.path)).collect();
-    for (library, home) in CONFINED {
-        let usage = Regex::new(&format!(r"(?:^|[^:\w]){library}::")).expect("the pattern is valid");
-        let candidates = sources.iter().filter(|file| file.text.contains(library));
-        let users: Vec<_> = candidates.filter(|file| usage.is_match(&code(&file.text))).collect();
+
+    for (library, allowed_paths) in CONFINED {
+        let users = files_that_use(library, &sources);
         assert!(!users.is_empty(), "nothing uses {library}");
-        let is_home = |path: &str| home.split(' ').any(|home| path.starts_with(home));
-        for file in users.iter().filter(|file| !is_home(&file.path)) {
-            findings.add(&file.path, 1, format!("only {home} may use {library}"));
+        for file in users {
+            if !allowed_paths.split(' ').any(|allowed| file.path.starts_with(allowed)) {
+                findings.add(&file.path, 1, format!("only {allowed_paths} may use {library}"));
+            }
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }

@@ -24,7 +24,9 @@ mod last_peer;
 mod layers;
 #[cfg(target_os = "linux")]
 mod model;
+mod nodes;
 mod operating;
+mod outcome;
 mod portability;
 mod proxied;
 mod questions;

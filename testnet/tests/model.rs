@@ -4,7 +4,8 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::process::{Command, Output};
+use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
 
 use dela_testnet::cluster::PATIENCE;
@@ -17,9 +18,8 @@ use dela_testnet::model::state::{Model, Reason};
 use dela_testnet::model::system::{Settings, Step};
 use dela_testnet::model::violation::{Invariant, Violation};
 
+use crate::outcome::{PROGRAM, assert_contains, run, run_testnet};
 use crate::tidy::root;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
 /// handovers, the resignation, the renaming, the listings and the snapshots have sequences of their own.
@@ -28,14 +28,14 @@ const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate
                         close-month,hand-over-specification,resign,rejoin";
 
 /// Parses a sequence whose lines are separated by commas.
-fn sequence(text: &str) -> Sequence {
+fn parse_sequence(text: &str) -> Sequence {
     text.replace(',', "\n").parse().unwrap()
 }
 
 /// Returns the model after a sequence, without running any node. In `upload a d1 x`, node `a`
 /// uploads file `x` to dataset `d1`.
 fn model_after(text: &str) -> Model {
-    let sequence = sequence(text);
+    let sequence = parse_sequence(text);
     assert_eq!(disallowed(&sequence), []);
     let mut model = Model::new(sequence.topology);
     for operation in sequence.operations {
@@ -44,32 +44,50 @@ fn model_after(text: &str) -> Model {
     model
 }
 
-fn model_command(arguments: &[&str]) -> Command {
-    let mut command = Command::new(PROGRAM);
-    command.arg("model").args(arguments);
-    command
+fn written_sequence(name: &str) -> PathBuf {
+    root().join("testnet/model").join(name)
 }
 
-fn messages(output: &Output) -> String {
-    String::from_utf8([&output.stdout[..], &output.stderr[..]].concat()).unwrap()
+/// Replays sequences from `testnet/model` with real nodes, which must keep every invariant.
+#[track_caller]
+fn assert_replay_keeps_the_invariants(names: &[&str]) {
+    let files = names.iter().map(|name| written_sequence(name));
+    run(Command::new(PROGRAM).args(["model", "--replay"]).args(files)).expect_success();
+}
+
+/// Starts the nodes of a sequence, and performs its operations.
+fn start_and_perform(text: &str) -> Run {
+    let sequence = parse_sequence(text);
+    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
+    let mut run = Run::start(&settings, &sequence).unwrap();
+    for operation in sequence.operations {
+        run.step(operation).unwrap();
+    }
+    run
+}
+
+fn generate_in_any_topology(seed: u64, length: usize) -> Sequence {
+    generate(seed, length, None, &Kind::all().collect::<Vec<_>>())
 }
 
 #[test]
 fn seeds_give_valid_sequences_that_cover_every_operation_and_can_be_replayed() {
-    let kinds: Vec<Kind> = Kind::all().collect();
-    let mut unused: BTreeSet<Kind> = Kind::all().collect();
+    let length = 30;
+    let mut used_kinds = BTreeSet::new();
     let mut networks = 0;
+
     for seed in 0..150 {
-        let sequence = generate(seed, 30, None, &kinds);
-        assert_eq!(sequence, generate(seed, 30, None, &kinds), "seed {seed}");
+        let sequence = generate_in_any_topology(seed, length);
+
+        assert_eq!(sequence, generate_in_any_topology(seed, length), "seed {seed}");
         assert_eq!(sequence, sequence.to_string().parse().unwrap(), "seed {seed}");
-        assert_eq!(sequence.operations.len(), 30, "seed {seed}");
+        assert_eq!(sequence.operations.len(), length, "seed {seed}");
         assert_eq!(disallowed(&sequence), [], "seed {seed}");
-        let used: BTreeSet<Kind> = sequence.operations.iter().map(|step| step.kind).collect();
-        unused.retain(|kind| !used.contains(kind));
+        used_kinds.extend(sequence.operations.iter().map(|operation| operation.kind));
         networks += usize::from(sequence.topology == Topology::Network);
     }
-    assert_eq!(unused, BTreeSet::new());
+
+    assert_eq!(used_kinds, Kind::all().collect());
     assert!(networks >= 50, "{networks}");
 }
 
@@ -103,28 +121,35 @@ fn a_wrong_line_is_named() {
 
 #[test]
 fn a_removal_covers_expired_editions_and_reaches_a_leaf_only_through_the_hub() {
-    // Node `a` is the hub, and `b` has index 1.
+    // The hub `a` is stopped while the leaf `b` erases file `x` of its dataset `d1`.
     let removal =
         "network, publish b d1, upload b d1 x, expire b d1 x, stop a, erase b d1 x, settle";
-    for (more, reached) in [("", &[1][..]), (", start a, settle", &[0, 1, 2])] {
-        let model = model_after(&format!("{removal}{more}"));
-        let secrets = &model.nodes[1].catalogue.secrets;
-        // The removal covers the 12 listed editions, and the first one, which has expired.
-        assert_eq!(secrets.len(), 13);
-        assert_eq!(secrets[&0].reason, Reason::Erased);
-        assert!(secrets[&0].reached.iter().eq(reached));
+    let (a, b, c) = (0, 1, 2);
+
+    let without_hub = model_after(removal);
+    let with_hub = model_after(&format!("{removal}, start a, settle"));
+
+    for (model, reached_nodes) in [(without_hub, vec![b]), (with_hub, vec![a, b, c])] {
+        let removed_editions = &model.nodes[b].catalogue.secrets;
+        assert_eq!(removed_editions.len(), 13, "the 12 listed editions, and the expired one");
+        let expired = &removed_editions[&0];
+        assert_eq!(expired.reason, Reason::Erased);
+        assert!(expired.reached.iter().eq(&reached_nodes));
     }
 }
 
 #[test]
 fn a_restore_undoes_a_removal_only_without_peers() {
+    // Node `a` erases file `x` of dataset `d1` after its backup.
     let steps = "publish a d1, upload a d1 x, back-up a, erase a d1 x, restore a";
-    for (topology, public, secrets) in [("single", 1, 0), ("network", 0, 1)] {
-        let model = model_after(&format!("{topology}, {steps}"));
-        let catalogue = &model.nodes[0].catalogue;
-        assert_eq!(catalogue.newest_editions().len(), public, "{topology}");
-        assert_eq!(catalogue.secrets.len(), secrets, "{topology}");
-    }
+
+    let alone = &model_after(&format!("single, {steps}")).nodes[0].catalogue;
+    let with_peers = &model_after(&format!("network, {steps}")).nodes[0].catalogue;
+
+    assert_eq!(alone.newest_editions().len(), 1);
+    assert_eq!(alone.secrets.len(), 0);
+    assert_eq!(with_peers.newest_editions().len(), 0);
+    assert_eq!(with_peers.secrets.len(), 1, "the edition stays removed");
 }
 
 #[test]
@@ -146,13 +171,8 @@ enum Fault {
 }
 
 /// Runs the steps on one node, plants the fault, and returns the invariant that the checks name.
-fn violated_by(steps: &str, fault: &Fault) -> Invariant {
-    let sequence = sequence(&format!("single, publish a d1, {steps}, settle"));
-    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
-    let mut run = Run::start(&settings, &sequence).unwrap();
-    for operation in sequence.operations {
-        run.step(operation).unwrap();
-    }
+fn invariant_violated_by(steps: &str, fault: &Fault) -> Invariant {
+    let mut run = start_and_perform(&format!("single, publish a d1, {steps}, settle"));
     match fault {
         Fault::Ignores(operation) => run.model.apply(operation.parse().unwrap()),
         Fault::Performs(operation) => {
@@ -177,7 +197,9 @@ fn violated_by(steps: &str, fault: &Fault) -> Invariant {
 fn each_invariant_finds_a_planted_fault() {
     use Fault::{Ignores, Performs};
     use Invariant::{LastWord, NoFalseGreen, NothingLost, NothingPrivate, OneAnswer};
-    for (steps, fault, expected) in [
+
+    // In the steps, `a` is the node, `d1` is its dataset, `x` and `y` are files, and a job runs.
+    for (earlier_steps, fault_of_node, expected) in [
         ("upload a d1 x", Ignores("erase a d1 x"), NothingPrivate),
         ("upload a d1 x", Performs("remove a d1 x"), NothingLost),
         ("upload a d1 x", Performs("upload a d1 y"), OneAnswer),
@@ -187,139 +209,138 @@ fn each_invariant_finds_a_planted_fault() {
         ("run a", Performs("run-missing a"), NoFalseGreen),
         ("run a, upload a d1 x", Performs("revert a d1 x"), LastWord),
     ] {
-        assert_eq!(violated_by(steps, &fault), expected, "{steps}");
+        let violated = invariant_violated_by(earlier_steps, &fault_of_node);
+
+        assert_eq!(violated, expected, "{earlier_steps}");
     }
 }
 
 #[test]
 fn a_missing_tool_is_an_error_that_names_the_operations_to_leave_out() {
-    let file = root().join("testnet/model/submission-and-wrong-clock.txt");
-    let mut command = model_command(&["--replay", file.to_str().unwrap()]);
-    let output = command.env("FAKETIME_LIB", "missing.so").output().unwrap();
-    assert_eq!(output.status.code(), Some(1));
+    let mut replay = Command::new(PROGRAM);
+    replay.args(["model", "--replay"]).arg(written_sequence("submission-and-wrong-clock.txt"));
+
+    let outcome = run(replay.env("FAKETIME_LIB", "missing.so")).expect_exit_code(1);
+
     let hint = "--without next-hour,next-month,close-month,wrong-month,wrong-year,back-up-ahead";
-    assert!(messages(&output).contains(hint), "{}", messages(&output));
+    assert_contains(&outcome.all_output(), hint);
 }
 
 #[test]
 fn fixed_seeds_keep_the_invariants() {
-    let mut command = model_command(&["--from", "0", "--seeds", "4", "--operations", "20"]);
-    let output = command.args(["--without", UNSUITED]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    let four_seeds =
+        ["model", "--from", "0", "--seeds", "4", "--operations", "20", "--without", UNSUITED];
+    run_testnet(&four_seeds).expect_success();
 }
 
 #[test]
 fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
-    let file = root().join("testnet/model/identity-number-in-backup.txt");
-    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["identity-number-in-backup.txt"]);
 }
 
 #[test]
 fn data_outlive_an_agency_that_hands_them_over_and_closes() {
-    let file = root().join("testnet/model/handover-and-keep.txt");
-    assert!(model_after(&fs::read_to_string(&file).unwrap()).nodes[1].is_kept);
-    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    let steps = fs::read_to_string(written_sequence("handover-and-keep.txt")).unwrap();
+    assert!(model_after(&steps).nodes[1].is_kept);
+
+    assert_replay_keeps_the_invariants(&["handover-and-keep.txt"]);
 }
 
 #[test]
 fn the_specification_and_the_report_outlast_members_that_come_and_go() {
-    let file = root().join("testnet/model/members-come-and-go.txt");
-    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["members-come-and-go.txt"]);
 }
 
 #[test]
 fn a_removed_or_restricted_part_leaves_its_table_at_every_node() {
-    let file = root().join("testnet/model/multi-file-table.txt");
-    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["multi-file-table.txt"]);
 }
 
 #[test]
 fn listed_rows_count_once_when_their_owner_joins_and_a_false_claim_displaces_nothing() {
-    let names = ["listed-owner-joins-and-leaves.txt", "listed-iri-is-claimed.txt"];
-    let files = names.map(|name| root().join("testnet/model").join(name));
-    let output = model_command(&["--replay"]).args(files).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&[
+        "listed-owner-joins-and-leaves.txt",
+        "listed-iri-is-claimed.txt",
+    ]);
 }
 
 #[test]
 fn listed_rows_count_once_when_their_owner_uploads_them_or_their_iris_change() {
-    let file = root().join("testnet/model/listed-file-is-uploaded.txt");
-    let output = model_command(&["--replay"]).arg(file).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["listed-file-is-uploaded.txt"]);
 }
 
 #[test]
 fn a_snapshot_undoes_no_decision_and_a_removal_can_be_undone() {
-    let names = ["snapshot-with-memory.txt", "removal-is-undone.txt"];
-    let files = names.map(|name| root().join("testnet/model").join(name));
-    let output = model_command(&["--replay"]).args(files).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["snapshot-with-memory.txt", "removal-is-undone.txt"]);
 }
 
 #[test]
 fn a_file_keeps_its_job_its_rules_and_its_trash_through_new_names_restores_and_damage() {
-    let names =
-        ["renamed-job-file", "renamed-beside-trash", "trashed-after-backup", "damaged-state"];
-    let files = names.map(|name| root().join(format!("testnet/model/{name}.txt")));
-    let output = model_command(&["--replay"]).args(files).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&[
+        "renamed-job-file.txt",
+        "renamed-beside-trash.txt",
+        "trashed-after-backup.txt",
+        "damaged-state.txt",
+    ]);
 }
 
 #[test]
 fn datasets_follow_a_renamed_agency_through_a_restore() {
-    let file = root().join("testnet/model/renamed-agency.txt");
-    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
-    assert!(output.status.success(), "{}", messages(&output));
+    assert_replay_keeps_the_invariants(&["renamed-agency.txt"]);
 }
 
 #[test]
 fn a_client_follows_a_script_and_a_restart_and_lists_again_only_after_a_restore() {
-    let steps = sequence(
-        "single, publish a d1, nightly a d1 x, back-up a, restrict a d1, nightly a d1 x, \
-         patch a d1, settle, reopen a d1, stop a, start a, upload a d1 y, erase a d1 y, settle",
-    );
-    assert_eq!(disallowed(&steps), []);
-    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
-    let mut run = Run::start(&settings, &steps).unwrap();
-    for operation in steps.operations {
-        run.step(operation).unwrap();
-    }
-    assert_eq!((run.mirrors[0].listings, run.mirrors[0].datasets.len()), (1, 1));
+    // Node `a` changes its dataset `d1` in many ways, while a mirror follows its events.
+    let steps = "single, publish a d1, nightly a d1 x, back-up a, restrict a d1, nightly a d1 x, \
+         patch a d1, settle, reopen a d1, stop a, start a, upload a d1 y, erase a d1 y, settle";
+    assert_eq!(disallowed(&parse_sequence(steps)), []);
+
+    let mut run = start_and_perform(steps);
+    assert_eq!(run.mirrors[0].listings, 1);
+    assert_eq!(run.mirrors[0].datasets.len(), 1);
 
     run.step("restore a".parse().unwrap()).unwrap();
     run.finish().unwrap();
     assert_eq!(run.mirrors[0].listings, 2);
 
-    // The check must notice a dataset that the node does not have.
+    assert_mirror_check_notices_a_stale_dataset(&mut run);
+}
+
+fn assert_mirror_check_notices_a_stale_dataset(run: &mut Run) {
     run.mirrors[0].datasets.insert("stale".to_owned(), "planted".into());
+
     let error = run.mirrors[0].check(&run.system.apis[0]).unwrap_err();
+
     assert_eq!(error.downcast::<Violation>().unwrap().invariant, Invariant::ExactCopy);
 }
 
 #[test]
 fn an_edition_that_was_drawn_and_compressed_survives_a_restore_and_can_be_erased() {
-    let steps = sequence("single, publish a d1, upload a d1 x, settle, upload a d1 x, settle");
-    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
-    let mut run = Run::start(&settings, &steps).unwrap();
-    for operation in steps.operations {
-        run.step(operation).unwrap();
-    }
-    let drawn: BTreeSet<_> = run.system.pictures.borrow().values().copied().collect();
-    assert_eq!(drawn, BTreeSet::from([0, 1]));
-    let earlier = run.system.data(0).join("files").join(run.model.editions[0].hash());
-    let is_compressed = || {
-        let size = fs::metadata(&earlier)?.len();
-        Invariant::NothingLost.require(size < 1024, || format!("it still has {size} bytes"))
-    };
-    run.system.wait(is_compressed).unwrap();
-    assert_eq!(markers(&fs::read(&earlier).unwrap()), BTreeSet::from([0]));
+    // Node `a` uploads two editions of file `x`, and each `settle` requests the newest one's chart.
+    let mut run =
+        start_and_perform("single, publish a d1, upload a d1 x, settle, upload a d1 x, settle");
+    let (earlier, newest) = (0, 1);
+    let drawn_editions: BTreeSet<_> = run.system.pictures.borrow().values().copied().collect();
+    assert_eq!(drawn_editions, BTreeSet::from([earlier, newest]));
 
+    let compressed = wait_until_compressed(&mut run, earlier);
+    assert_eq!(markers(&compressed), BTreeSet::from([earlier]), "its cells can still be found");
+
+    // Each step checks the model's invariants.
     for operation in ["settle", "back-up a", "restore a", "settle", "erase a d1 x"] {
         run.step(operation.parse().unwrap()).unwrap();
     }
     run.finish().unwrap();
+}
+
+/// Waits until the first node has compressed an edition, and returns the stored bytes.
+fn wait_until_compressed(run: &mut Run, edition: usize) -> Vec<u8> {
+    let path = run.system.data(0).join("files").join(run.model.editions[edition].hash());
+    let is_compressed = || {
+        let size = fs::metadata(&path)?.len();
+        Invariant::NothingLost.require(size < 1024, || format!("it still has {size} bytes"))
+    };
+    run.system.wait(is_compressed).unwrap();
+    fs::read(&path).unwrap()
 }

@@ -39,7 +39,7 @@ fn every_path_is_valid_on_windows() {
             findings.add(&path, 1, format!("shorten the path to {PATH_CHARS_MAX} characters"));
         }
     }
-    findings.none();
+    findings.assert_none();
 }
 
 #[test]
@@ -51,5 +51,5 @@ fn no_two_paths_differ_only_in_case() {
             findings.add(&path, 1, format!("rename it: Windows and macOS take it for {other}"));
         }
     }
-    findings.none();
+    findings.assert_none();
 }

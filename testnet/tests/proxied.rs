@@ -5,17 +5,13 @@
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-use dela_testnet::cluster::Cluster;
-use dela_testnet::{sample, up};
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use crate::nodes::prepare_open_federation;
 
 /// Starts an HTTP proxy, and returns its URL and a log of the requested targets.
-fn proxy() -> (String, Arc<Mutex<Vec<String>>>) {
+fn start_logging_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     let targets = Arc::new(Mutex::new(Vec::new()));
@@ -50,24 +46,24 @@ fn tunnel(mut client: TcpStream, targets: &Mutex<Vec<String>>) -> io::Result<()>
 
 #[test]
 fn a_node_behind_an_http_proxy_takes_part_fully() {
-    let mut cluster = Cluster::prepare(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let (address, targets) = proxy();
-    let place = cluster.members[0].http.trim_start_matches("http://").to_owned();
-    let port = place.rsplit(':').next().unwrap().to_owned();
+    let [public, proxied] = prepare_open_federation();
+    let (proxy_url, requested_targets) = start_logging_proxy();
     // Neither node can discover another route to the other.
-    for member in &mut cluster.members {
-        member.discover = false;
-        member.peers.clear();
+    for node in [&public, &proxied] {
+        node.member().discover = false;
+        node.member().peers.clear();
     }
-    cluster.members[1].proxy = Some(address);
-    cluster.members[1].peers = vec![format!("/ip4/127.0.0.1/tcp/{port}/ws")];
-    cluster.start_all().unwrap();
-    cluster.wait_for_peers(1).unwrap();
-    let mut datasets = 0;
-    for member in &cluster.members {
-        datasets += up::import(&member.client, member.sample.catalogue.unwrap()).unwrap().datasets;
-    }
-    cluster.wait_for_agreement(datasets).unwrap();
-    let targets = targets.lock().unwrap();
-    assert!(!targets.is_empty() && targets.iter().all(|one| *one == place), "{targets:?}");
+    proxied.member().proxy = Some(proxy_url);
+    proxied.member().peers = vec![public.websocket_address()];
+
+    public.launch();
+    proxied.launch();
+    proxied.wait_for_peers();
+    let datasets =
+        public.import_sample_catalogue().datasets + proxied.import_sample_catalogue().datasets;
+    proxied.wait_until_all_agree_on_datasets(datasets);
+
+    let targets = requested_targets.lock().unwrap();
+    assert!(!targets.is_empty());
+    assert!(targets.iter().all(|target| target == public.host_and_port()), "{targets:?}");
 }

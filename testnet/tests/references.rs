@@ -6,12 +6,12 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+use crate::outcome::PROGRAM;
+
 mod data_folder;
 mod delad;
 mod errors;
-mod metrics;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+pub(crate) mod metrics;
 
 const UPDATE: &str = "DELA_UPDATE_DOCS=1 scripts/test -p dela-testnet references";
 

@@ -9,17 +9,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use dela_protocol::api::{CouncilReport, FileRemoval, NodeState, StandingView, Status};
+use dela_protocol::api::{FileRemoval, NodeState, StandingView};
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_testnet::model::system::machine::clock_wrapper;
 use serde_json::{Value, json};
 
-use crate::governing::{dela, name, read};
-use crate::replicas::Scene;
+use crate::nodes::{Node, start_chartered_federation};
+use crate::outcome::{assert_contains, assert_lacks, run};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 const IRI: &str = "https://specifications.example/grants/1.0";
 const MARKER: &str = "Zyxmarkon";
 const FILE: &str = "grants.csv";
@@ -44,98 +43,133 @@ fn hides_marker(bytes: &[u8]) -> bool {
 }
 
 /// Returns the files in a folder that hold the marker.
-fn holding(folder: &Path) -> Vec<PathBuf> {
+fn files_with_marker(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let found = paths.filter(|path| !path.ends_with("reserve")).flat_map(|path| {
         if path.is_dir() {
-            return holding(&path);
+            return files_with_marker(&path);
         }
         Vec::from_iter(fs::read(&path).is_ok_and(|bytes| hides_marker(&bytes)).then_some(path))
     });
     found.collect()
 }
 
-/// Two members. The second has shared a table with the marker, and the first holds a replica.
-struct Leak {
-    scene: Scene,
+fn shows_marker(node: &Node, route: &str) -> bool {
+    node.try_get(route).is_ok_and(|body| has_marker(&body))
+}
+
+#[track_caller]
+fn assert_no_marker_in(folder: &Path) {
+    assert_eq!(files_with_marker(folder), Vec::<PathBuf>::new());
+}
+
+/// A table with the marker in its cells, which one member has shared and another holds.
+struct LeakedTable {
+    publisher: Node,
+    holder: Node,
     dataset: String,
     specification: String,
+    /// The main routes that show the marker.
     routes: Vec<String>,
 }
 
-impl Leak {
-    fn new() -> Self {
-        let scene = Scene::with_replica_setting(2, "everyone = true");
-        let save = |name: &str, content: String| {
-            let path = scene.cluster.folder().join(name);
-            fs::write(&path, content).unwrap();
-            path.to_str().unwrap().to_owned()
-        };
+/// Starts two members, of which the holder has the council's only seat. Returns the table, its
+/// publisher and its holder.
+fn share_table_with_marker() -> (LeakedTable, Node, Node) {
+    let [holder, publisher] = start_chartered_federation("everyone = true");
+    let fields = json!({"fields": [
+        {"name": "recipient", "type": "string"}, {"name": "amount", "type": "number"},
+    ]});
+    let schema = publisher.write_work_file("schema.json", fields.to_string());
+    let specification =
+        publisher.dela_create(&["spec", "add", &schema, "--title", "Grants", "--iri", IRI]);
 
-        let fields = json!({"fields": [
-            {"name": "recipient", "type": "string"}, {"name": "amount", "type": "number"},
-        ]});
-        let schema = save("schema.json", fields.to_string());
-        let add = ["spec", "add", &schema, "--title", "Grants", "--iri", IRI];
-        let specification = read::<Value>(&scene.cluster, 1, &add)["id"].take();
+    // Repeated text makes the store compress the record.
+    let rows = (1..9).map(|row| format!("Berit {MARKER} i Provby {row},{row}\n"));
+    let csv: String = ["recipient,amount\n".to_owned()].into_iter().chain(rows).collect();
+    let path = publisher.write_work_file(FILE, csv);
+    let dataset = publisher.dela_create(&[
+        "put",
+        &path,
+        "--new",
+        "--description",
+        "Grants",
+        "--conforms-to",
+        IRI,
+    ]);
 
-        // Repeated text makes the store compress the record.
-        let rows = (1..9).map(|row| format!("Berit {MARKER} i Provby {row},{row}\n"));
-        let path = save(FILE, ["recipient,amount\n".to_owned()].into_iter().chain(rows).collect());
-        let put = ["put", &path, "--new", "--description", "Grants", "--conforms-to", IRI];
-        let dataset = read::<Value>(&scene.cluster, 1, &put)["id"].as_str().unwrap().to_owned();
+    let editions = EntityId::of(&publisher.agency(), &Editions::iri(&dataset.parse().unwrap()));
+    let routes = vec![
+        format!("/dataset/{dataset}"),
+        format!("/dataset/{dataset}/file/{FILE}"),
+        format!("/api/v1/datasets/{dataset}"),
+        format!("/api/v1/datasets/{dataset}/rows"),
+        format!("/api/v1/datasets/{dataset}/rows?_format=csv"),
+        format!("/api/v1/datasets/{editions}/record"),
+        format!("/api/v1/specifications/{specification}/rows"),
+        "/api/v1/datasets?q=Berit".to_owned(),
+    ];
 
-        let agency = scene.cluster.members[1].client.status().unwrap().value.agency;
-        let editions = EntityId::of(&agency, &Editions::iri(&dataset.parse().unwrap()));
-        let routes = vec![
-            format!("/dataset/{dataset}"),
-            format!("/dataset/{dataset}/file/{FILE}"),
-            format!("/api/v1/datasets/{dataset}"),
-            format!("/api/v1/datasets/{dataset}/rows"),
-            format!("/api/v1/datasets/{dataset}/rows?_format=csv"),
-            format!("/api/v1/datasets/{editions}/record"),
-            format!("/api/v1/specifications/{}/rows", specification.as_str().unwrap()),
-            "/api/v1/datasets?q=Berit".to_owned(),
-        ];
-
-        let specification = specification.as_str().unwrap().to_owned();
-        let mut leak = Self { scene, dataset, specification, routes };
-        // The marker must first reach every route and folder, or its absence would prove nothing.
-        for index in 0..2 {
-            for route in leak.routes.clone() {
-                let url = format!("{}{route}", leak.scene.cluster.members[index].http);
-                leak.scene.wait(index, &url, || shows_marker(&url));
-            }
-            for part in ["store", "values", "combined", ["replicas", "files"][index]] {
-                let folder = leak.data(index).join(part);
-                leak.scene.wait(index, part, || !holding(&folder).is_empty());
-            }
+    // The marker must first reach every route and folder, or its absence would prove nothing.
+    for (node, file_folder) in [(&holder, "replicas"), (&publisher, "files")] {
+        for route in &routes {
+            node.wait_until(route, || shows_marker(node, route));
         }
-        leak
+        for folder in ["store", "values", "combined", file_folder] {
+            node.wait_until(folder, || !files_with_marker(&node.data.join(folder)).is_empty());
+        }
+    }
+    let table = LeakedTable {
+        publisher: publisher.clone(),
+        holder: holder.clone(),
+        dataset,
+        specification,
+        routes,
+    };
+    (table, publisher, holder)
+}
+
+impl LeakedTable {
+    /// Removes the table, and checks that its publisher stops serving it at once.
+    fn remove_as_personal_data(&self) {
+        self.publisher.dela(&[
+            "put",
+            "--dataset",
+            &self.dataset,
+            "--remove",
+            FILE,
+            "--personal-data",
+        ]);
+        self.assert_not_served_by(&self.publisher);
     }
 
-    fn data(&self, index: usize) -> PathBuf {
-        self.scene.cluster.members[index].data.clone()
+    fn withdraw_dataset(&self) {
+        self.publisher.dela(&["withdraw", &self.dataset, "--reason", "Fel"]);
     }
 
-    /// Removes the table as personal data, and checks that its publisher stops serving it at once.
-    fn remove(&self) {
-        let remove = ["put", "--dataset", &self.dataset, "--remove", FILE, "--personal-data"];
-        dela(&self.scene.cluster, 1, &remove);
-        self.assert_not_served(1);
-    }
-
-    fn assert_not_served(&self, index: usize) {
+    #[track_caller]
+    fn assert_not_served_by(&self, node: &Node) {
         for route in &self.routes {
-            let url = format!("{}{route}", self.scene.cluster.members[index].http);
-            assert!(!shows_marker(&url), "{url}");
+            assert!(!shows_marker(node, route), "{}{route}", node.url);
         }
+    }
+
+    #[track_caller]
+    fn assert_on_no_route_of(&self, node: &Node) {
+        assert_eq!(self.routes_with_marker(node), Vec::<String>::new());
+    }
+
+    fn assert_on_many_routes_of(&self, node: &Node) {
+        let routes = self.routes_with_marker(node);
+        assert!(routes.len() >= 12, "{routes:?}");
+        assert!(routes.contains(&"query_rows".to_owned()), "{routes:?}");
+        assert_eq!(routes.iter().filter(|route| route.contains("/sql?")).count(), 2, "{routes:?}");
     }
 
     /// Returns the requests that a node answers with the marker, among every GET route of its API,
     /// its other public pages and feeds, and the MCP tools.
-    fn routes_with_marker(&self, index: usize) -> Vec<String> {
-        let http = &self.scene.cluster.members[index].http;
+    fn routes_with_marker(&self, node: &Node) -> Vec<String> {
+        let http = &node.url;
         let id = &self.dataset;
         let api: Value =
             serde_json::from_str(include_str!("../../docs/reference/openapi.json")).unwrap();
@@ -172,7 +206,7 @@ impl Leak {
                 path.replace("{id}", id).replace("{name}", FILE).replace("{form}", "json")
             })
             .collect();
-        found.retain(|route| shows_marker(&format!("{http}{route}")));
+        found.retain(|route| shows_marker(node, route));
 
         for (tool, arguments) in [
             ("search_datasets", json!({"query": "Berit"})),
@@ -191,425 +225,425 @@ impl Leak {
         found
     }
 
-    fn wait_until_erased(&mut self, index: usize) {
-        let data = self.data(index);
-        let erased = self.scene.cluster.wait_for(index, "erasure", |_| holding(&data).is_empty());
-        assert!(erased.is_ok(), "still in {:?}: {erased:?}", holding(&data));
-        self.assert_not_served(index);
+    #[track_caller]
+    fn wait_until_erased_at(&self, node: &Node) {
+        let erased = node.try_wait_until("erasure", || files_with_marker(&node.data).is_empty());
+        assert!(erased.is_ok(), "still in {:?}: {erased:?}", files_with_marker(&node.data));
+        self.assert_not_served_by(node);
     }
 
-    fn wait_for_removal(&mut self, what: &str, wanted: impl Fn(&FileRemoval) -> bool) {
-        let client = self.scene.cluster.members[1].client.clone();
-        let list = || client.replica_removals(&[]).unwrap().value.removals;
-        self.scene.wait(1, what, || list().first().is_some_and(&wanted));
+    fn file_is_served_by(&self, node: &Node) -> bool {
+        shows_marker(node, &format!("/dataset/{}/file/{FILE}", self.dataset))
     }
 
-    /// Shares a small file beside the table, and waits until the other node serves it.
-    fn share_beside(&mut self, name: &str, content: &str) -> String {
-        let path = self.scene.cluster.folder().join(name);
-        fs::write(&path, content).unwrap();
-        dela(&self.scene.cluster, 1, &["put", path.to_str().unwrap(), "--dataset", &self.dataset]);
-        let http = &self.scene.cluster.members[0].http;
-        let url = format!("{http}/dataset/{}/file/{name}", self.dataset);
-        self.scene.wait(0, name, || download(&url).is_some_and(|body| body == content.as_bytes()));
-        url
+    /// Shares a small file beside the table, and returns its route once the holder serves it.
+    fn share_file_beside(&self, name: &str, content: &str) -> String {
+        let path = self.publisher.write_work_file(name, content);
+        self.publisher.dela(&["put", &path, "--dataset", &self.dataset]);
+        let route = format!("/dataset/{}/file/{name}", self.dataset);
+        self.holder.wait_until(name, || {
+            self.holder.try_get(&route).is_ok_and(|body| body == content.as_bytes())
+        });
+        route
     }
 
     /// Replaces all editions that the publisher lists with newer ones.
     fn let_editions_expire(&self) {
-        let path = self.scene.cluster.folder().join(FILE);
-        let table = fs::read_to_string(&path).unwrap();
+        let table = fs::read_to_string(self.publisher.work_file(FILE)).unwrap();
         for number in 0..EDITIONS_PER_FILE_MAX {
-            fs::write(&path, format!("{table}Arne,{number}\n")).unwrap();
-            dela(
-                &self.scene.cluster,
-                1,
-                &["put", path.to_str().unwrap(), "--dataset", &self.dataset],
-            );
+            let path = self.publisher.write_work_file(FILE, format!("{table}Arne,{number}\n"));
+            self.publisher.dela(&["put", &path, "--dataset", &self.dataset]);
         }
     }
 
-    fn withdraw(&self) {
-        dela(&self.scene.cluster, 1, &["withdraw", &self.dataset, "--reason", "Fel"]);
+    fn suspend_publisher(&self) {
+        self.holder.dela(&["federation", "suspend", &self.publisher.name, "--yes"]);
+        self.publisher.wait_for_member_with_standing(StandingView::Suspended);
     }
 
-    fn file_url(&self, index: usize) -> String {
-        format!("{}/dataset/{}/file/{FILE}", self.scene.cluster.members[index].http, self.dataset)
-    }
-
-    /// Moves the publisher to a new federation of its own.
-    fn move_away(&mut self) {
-        dela(&self.scene.cluster, 1, &["federation", "found", "--name", "Egen", "--yes"]);
-        self.wait_until_ready(1);
-    }
-
-    /// Returns how often a node has rewritten its store.
-    fn rewrites(&self, index: usize) -> usize {
-        let log = fs::read_to_string(self.scene.cluster.members[index].log()).unwrap();
-        log.matches("rewrote the store").count()
-    }
-
-    /// Suspends the publisher, and returns its name.
-    fn suspend(&mut self) -> String {
-        let member = name(&self.scene.cluster, 1);
-        dela(&self.scene.cluster, 0, &["federation", "suspend", &member, "--yes"]);
-        let is_suspended = |report: &CouncilReport| {
-            report.members.iter().any(|member| member.standing == StandingView::Suspended)
-        };
-        self.scene.cluster.wait_for_council(1, "the suspension", is_suspended).unwrap();
-        member
-    }
-
-    fn wait_until_ready(&mut self, index: usize) {
-        let is_ready = |status: &Status| status.state == NodeState::Ready;
-        self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
-    }
-
-    fn restart_publisher(&mut self, clock_ahead: Duration) {
-        let publisher = &mut self.scene.cluster.members[1];
-        publisher.stop().unwrap();
-        publisher.wrapper = clock_wrapper(clock_ahead).unwrap();
-        publisher.start(Path::new(PROGRAM)).unwrap();
-        self.wait_until_ready(1);
-    }
-
-    /// Runs `delad backup` or `delad restore` for the publisher, and returns its warnings.
-    fn delad(&self, verb: &str) -> String {
-        let mut command = Command::new(PROGRAM);
-        command.args(["node", "--", "--data"]).arg(self.data(1)).arg(verb);
-        let output = command.arg(self.scene.cluster.folder().join("backup.tar")).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stderr).unwrap()
+    fn readmit_publisher(&self) {
+        self.holder.dela(&["federation", "admit", &self.publisher.name, "--yes"]);
     }
 }
 
-fn download(url: &str) -> Option<Vec<u8>> {
-    ureq::get(url).call().and_then(|mut response| response.body_mut().read_to_vec()).ok()
+#[track_caller]
+fn wait_for_newest_removal(publisher: &Node, what: &str, wanted: impl Fn(&FileRemoval) -> bool) {
+    let removals = || publisher.client.replica_removals(&[]).unwrap().value.removals;
+    publisher.wait_until(what, || removals().first().is_some_and(&wanted));
 }
 
-fn shows_marker(url: &str) -> bool {
-    download(url).is_some_and(|body| has_marker(&body))
+#[track_caller]
+fn wait_for_confirmation_of_removal(publisher: &Node) {
+    wait_for_newest_removal(publisher, "the confirmation", |removal| removal.confirmed.len() == 1);
+}
+
+#[track_caller]
+fn wait_for_delivery_to_former_federation(publisher: &Node) {
+    wait_for_newest_removal(
+        publisher,
+        "the delivery",
+        |removal| matches!(&removal.former_federations[..], [former] if former.is_delivered),
+    );
+}
+
+fn move_to_own_federation(node: &Node) {
+    node.dela(&["federation", "found", "--name", "Egen", "--yes"]);
+    node.wait_for_state(NodeState::Ready);
+}
+
+fn trashed_file_count(node: &Node) -> usize {
+    node.client.trash().unwrap().value.files.len()
+}
+
+fn strikes_of_peers(node: &Node) -> Vec<u64> {
+    node.client.peers().unwrap().value.peers.iter().map(|peer| peer.strikes.into()).collect()
+}
+
+/// Restores a backup that has the marker, and starts the node.
+fn restore_backup_with_marker(node: &Node) {
+    node.lose_disk_and_restore("backup.tar");
+    assert!(!files_with_marker(&node.data).is_empty());
+    node.start_until(NodeState::Ready);
 }
 
 #[test]
 fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
-    let mut leak = Leak::new();
-    leak.delad("backup");
-    // A store that was set aside as damaged must be erased too.
-    let aside = leak.data(0).join("store.damaged-1");
-    fs::create_dir(&aside).unwrap();
-    fs::write(aside.join("db"), MARKER).unwrap();
+    let (table, publisher, holder) = share_table_with_marker();
+    publisher.back_up_to("backup.tar");
+    plant_marker_in_a_store_that_was_set_aside(&holder);
+    table.assert_on_many_routes_of(&holder);
+    table.assert_on_many_routes_of(&publisher);
 
-    for index in 0..2 {
-        let before = leak.routes_with_marker(index);
-        assert!(before.len() >= 12 && before.contains(&"query_rows".to_owned()), "{before:?}");
-        assert_eq!(before.iter().filter(|it| it.contains("/sql?")).count(), 2, "{before:?}");
-    }
+    table.remove_as_personal_data();
+    wait_for_confirmation_of_removal(&publisher);
 
-    leak.remove();
-    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
-    assert_eq!([0, 1].map(|index| leak.routes_with_marker(index)).concat(), Vec::<String>::new());
-    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
-    leak.assert_not_served(0);
-    // A `.del` file would mean that the search index has only marked the entry as deleted.
-    let mut index = fs::read_dir(leak.data(0).join("search")).unwrap().flatten();
-    assert!(!index.any(|file| file.path().extension().is_some_and(|it| it == "del")));
-    leak.wait_until_erased(1);
+    table.assert_on_no_route_of(&holder);
+    table.assert_on_no_route_of(&publisher);
+    assert_no_marker_in(&holder.data);
+    table.assert_not_served_by(&holder);
+    assert_search_index_has_no_deleted_entries(&holder);
+    table.wait_until_erased_at(&publisher);
 
     // The holder has to remember the removal across a restart.
-    leak.scene.cluster.members[1].kill().unwrap();
-    leak.scene.cluster.restart(0).unwrap();
-    fs::remove_dir_all(leak.data(1)).unwrap();
-    leak.delad("restore");
-    assert!(!holding(&leak.data(1)).is_empty());
-    leak.scene.cluster.launch(1).unwrap();
-    leak.wait_until_ready(1);
-    leak.wait_until_erased(1);
-    assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files, []);
-    assert_eq!([0, 1].map(|index| leak.routes_with_marker(index)).concat(), Vec::<String>::new());
-    leak.assert_not_served(0);
+    publisher.kill();
+    holder.kill_and_relaunch();
+    restore_backup_with_marker(&publisher);
+
+    table.wait_until_erased_at(&publisher);
+    assert_eq!(trashed_file_count(&publisher), 0);
+    table.assert_on_no_route_of(&holder);
+    table.assert_on_no_route_of(&publisher);
+    table.assert_not_served_by(&holder);
+}
+
+fn plant_marker_in_a_store_that_was_set_aside(node: &Node) {
+    let aside = node.data.join("store.damaged-1");
+    fs::create_dir(&aside).unwrap();
+    fs::write(aside.join("db"), MARKER).unwrap();
+}
+
+/// A `.del` file would mean that the search index has only marked an entry as deleted.
+fn assert_search_index_has_no_deleted_entries(node: &Node) {
+    let mut files = fs::read_dir(node.data.join("search")).unwrap().flatten();
+    assert!(!files.any(|file| file.path().extension().is_some_and(|extension| extension == "del")));
 }
 
 #[test]
 fn a_suspended_member_removes_its_file_and_is_complete_again_when_readmitted() {
-    let mut leak = Leak::new();
-    let member = leak.suspend();
+    let (table, publisher, holder) = share_table_with_marker();
+    table.suspend_publisher();
 
-    leak.remove();
-    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
-    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
-    leak.assert_not_served(0);
+    table.remove_as_personal_data();
+    wait_for_confirmation_of_removal(&publisher);
+    assert_no_marker_in(&holder.data);
+    table.assert_not_served_by(&holder);
 
     // It may not read, and still gets its own removals back after losing them.
-    let removals = leak.data(1).join("removal-statements");
-    leak.scene.cluster.members[1].stop().unwrap();
+    let removals = publisher.data.join("removal-statements");
+    publisher.stop();
     fs::remove_dir_all(&removals).unwrap();
-    leak.scene.cluster.launch(1).unwrap();
-    leak.scene.wait(1, "its removals to return", || removals.exists());
+    publisher.launch();
+    publisher.wait_until("its removals to return", || removals.exists());
 
-    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
-    for status in leak.scene.cluster.wait_for_agreement(1).unwrap() {
+    table.readmit_publisher();
+    for status in holder.wait_until_all_agree_on_datasets(1) {
         assert_eq!(status.behind, 0);
     }
-    for member in &leak.scene.cluster.members {
-        assert!(member.client.peers().unwrap().value.peers.iter().all(|peer| peer.strikes == 0));
+    for node in [&holder, &publisher] {
+        assert!(strikes_of_peers(node).iter().all(|strikes| *strikes == 0));
     }
 }
 
 #[test]
 fn a_removal_after_a_move_reaches_the_former_federation() {
-    let mut leak = Leak::new();
-    leak.move_away();
-    leak.scene.cluster.members[0].stop().unwrap();
-    assert!(!holding(&leak.data(1).join("elsewhere")).is_empty());
+    let (table, publisher, holder) = share_table_with_marker();
+    move_to_own_federation(&publisher);
+    holder.stop();
+    assert!(!files_with_marker(&publisher.data.join("elsewhere")).is_empty());
 
-    leak.remove();
-    let is_delivered = |removal: &FileRemoval| {
-        removal.former_federations.iter().map(|it| it.is_delivered).collect::<Vec<_>>()
-    };
-    leak.wait_for_removal("the former federation", |removal| is_delivered(removal) == [false]);
-    leak.wait_until_erased(1);
-    leak.scene.cluster.launch(0).unwrap();
-    leak.wait_for_removal("the delivery", |removal| is_delivered(removal) == [true]);
-    leak.wait_until_erased(0);
+    table.remove_as_personal_data();
+    wait_for_newest_removal(
+        &publisher,
+        "the former federation",
+        |removal| matches!(&removal.former_federations[..], [former] if !former.is_delivered),
+    );
+    table.wait_until_erased_at(&publisher);
+
+    holder.launch();
+    wait_for_delivery_to_former_federation(&publisher);
+    table.wait_until_erased_at(&holder);
 }
 
 #[test]
 fn a_node_that_cannot_publish_stops_serving_and_publishes_the_removal_later() {
-    let mut leak = Leak::new();
+    let (table, publisher, holder) = share_table_with_marker();
     // Without its peer, the restarted publisher cannot confirm its catalogue or sign anything.
-    leak.scene.cluster.members[0].stop().unwrap();
-    let restart = |leak: &mut Leak| {
-        leak.scene.cluster.members[1].stop().unwrap();
-        leak.scene.cluster.launch(1).unwrap();
-        let waits = |status: &Status| status.state == NodeState::Confirming;
-        leak.scene.cluster.wait_for(1, "the node to wait for a peer", waits).unwrap();
-    };
-    restart(&mut leak);
-    leak.delad("backup");
-    leak.remove();
-    let warnings = leak.delad("backup");
-    assert!(warnings.contains("back up again") && !warnings.contains("copy is kept"), "{warnings}");
-    restart(&mut leak);
-    leak.assert_not_served(1);
-    assert_eq!(holding(&leak.data(1).join("files")), Vec::<PathBuf>::new());
+    holder.stop();
+    publisher.stop();
+    publisher.start_until(NodeState::Confirming);
+    publisher.back_up_to("backup.tar");
 
-    leak.scene.cluster.launch(0).unwrap();
-    leak.wait_until_erased(1);
-    leak.wait_until_erased(0);
-    leak.scene.cluster.wait_for_agreement(1).unwrap();
+    table.remove_as_personal_data();
+    let warnings = publisher.back_up_to("backup.tar");
+    assert_contains(&warnings, "back up again");
+    assert_lacks(&warnings, "copy is kept");
+
+    publisher.stop();
+    publisher.start_until(NodeState::Confirming);
+    table.assert_not_served_by(&publisher);
+    assert_no_marker_in(&publisher.data.join("files"));
+
+    holder.launch();
+    table.wait_until_erased_at(&publisher);
+    table.wait_until_erased_at(&holder);
+    holder.wait_until_all_agree_on_datasets(1);
+}
+
+#[track_caller]
+fn wait_for_unconfirmed_removals(publisher: &Node, count: u64) {
+    publisher.wait_until(&format!("{count} unconfirmed removals"), || {
+        let list = publisher.client.replica_removals(&[("unconfirmed", "true")]).unwrap().value;
+        list.total == count
+    });
 }
 
 #[test]
 fn ordinary_removals_share_one_rewrite_a_day_and_personal_data_do_not_wait() {
-    let mut leak = Leak::new();
-    let names = ["first.txt", "second.txt", "third.txt"];
-    let urls = names.map(|name| leak.share_beside(name, name));
-    let client = leak.scene.cluster.members[1].client.clone();
-    let unconfirmed = || client.replica_removals(&[("unconfirmed", "true")]).unwrap().value.total;
+    let (table, publisher, holder) = share_table_with_marker();
+    let routes =
+        ["first.txt", "second.txt", "third.txt"].map(|name| table.share_file_beside(name, name));
 
     // The first removal gets the day's rewrite of the store, and the next two have to wait.
-    client.take_back(&leak.dataset, names[0]).unwrap();
-    leak.wait_for_removal("the first confirmation", |removal| removal.confirmed.len() == 1);
-
-    client.take_back(&leak.dataset, names[1]).unwrap();
-    leak.scene.cluster.restart(0).unwrap();
-    leak.wait_until_ready(0);
-    client.take_back(&leak.dataset, names[2]).unwrap();
-    leak.scene.wait(0, "the files to stop", || urls.iter().all(|url| download(url).is_none()));
-    leak.scene.wait(1, "two waiting removals", || unconfirmed() == 2);
+    publisher.client.take_back(&table.dataset, "first.txt").unwrap();
+    wait_for_confirmation_of_removal(&publisher);
+    publisher.client.take_back(&table.dataset, "second.txt").unwrap();
+    holder.kill();
+    holder.start_until(NodeState::Ready);
+    publisher.client.take_back(&table.dataset, "third.txt").unwrap();
+    holder.wait_until("the files to stop", || {
+        routes.iter().all(|route| holder.try_get(route).is_err())
+    });
+    wait_for_unconfirmed_removals(&publisher, 2);
 
     // The removal of personal data rewrites the store at once, which confirms the others too.
-    leak.remove();
-    leak.wait_for_removal("the personal data", |removal| removal.name == FILE);
-    leak.scene.wait(1, "all confirmations", || unconfirmed() == 0);
-    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
-    assert_eq!(leak.rewrites(0), 2);
+    table.remove_as_personal_data();
+    wait_for_newest_removal(&publisher, "the personal data", |removal| removal.name == FILE);
+    wait_for_unconfirmed_removals(&publisher, 0);
+    assert_no_marker_in(&holder.data);
+    assert_eq!(holder.log().matches("rewrote the store").count(), 2);
 }
 
 #[test]
 fn a_removal_whose_record_never_arrives_leaves_the_other_files_alone() {
-    let mut leak = Leak::new();
-    let other = leak.share_beside("other.csv", "place,amount\nAby,5000\nBeby,4000\n");
-    let content = download(&other).unwrap();
-    let replica = leak.data(0).join("replicas").join(blake3::hash(&content).to_string());
-    leak.scene.wait(0, "the replica", || replica.exists());
+    let (table, publisher, holder) = share_table_with_marker();
+    let other_content = "place,amount\nAby,5000\nBeby,4000\n";
+    let other_route = table.share_file_beside("other.csv", other_content);
+    let other_hash = blake3::hash(other_content.as_bytes()).to_string();
+    let other_replica = holder.data.join("replicas").join(other_hash);
+    holder.wait_until("the replica", || other_replica.exists());
     // The holder accepts no new records from a suspended member.
-    leak.suspend();
+    table.suspend_publisher();
 
-    leak.remove();
-    let data = leak.data(0);
-    leak.scene.wait(0, "the erasure", || {
-        assert_eq!(download(&other).as_ref(), Some(&content));
-        holding(&data).is_empty()
+    table.remove_as_personal_data();
+    holder.wait_until("the erasure", || {
+        assert_eq!(holder.get_text(&other_route), other_content);
+        files_with_marker(&holder.data).is_empty()
     });
-    leak.scene.cluster.members[1].stop().unwrap();
-    leak.scene.cluster.restart(0).unwrap();
-    leak.scene.wait(0, "the other file after a restart", || download(&other).is_some());
-    assert!(replica.exists());
-    leak.assert_not_served(0);
+
+    publisher.stop();
+    holder.kill_and_relaunch();
+    holder.wait_until("the other file after a restart", || holder.try_get(&other_route).is_ok());
+    assert!(other_replica.exists());
+    table.assert_not_served_by(&holder);
 }
 
 #[test]
 fn a_removal_covers_the_expired_editions_in_a_former_federation() {
-    let mut leak = Leak::new();
-    leak.move_away();
-    leak.let_editions_expire();
-    assert!(shows_marker(&leak.file_url(0)));
+    let (table, publisher, holder) = share_table_with_marker();
+    move_to_own_federation(&publisher);
+    table.let_editions_expire();
+    assert!(table.file_is_served_by(&holder));
 
-    leak.remove();
-    leak.wait_for_removal("the delivery", |removal| {
-        removal.former_federations.first().is_some_and(|former| former.is_delivered)
-    });
-    leak.wait_until_erased(0);
-    leak.wait_until_erased(1);
+    table.remove_as_personal_data();
+
+    wait_for_delivery_to_former_federation(&publisher);
+    table.wait_until_erased_at(&holder);
+    table.wait_until_erased_at(&publisher);
 }
 
 #[test]
 fn a_removal_covers_the_expired_editions_in_a_restored_backup() {
-    let mut leak = Leak::new();
-    leak.delad("backup");
-    leak.let_editions_expire();
-    leak.remove();
-    leak.wait_until_erased(0);
+    let (table, publisher, holder) = share_table_with_marker();
+    publisher.back_up_to("backup.tar");
+    table.let_editions_expire();
+    table.remove_as_personal_data();
+    table.wait_until_erased_at(&holder);
 
-    leak.scene.cluster.members[1].kill().unwrap();
-    fs::remove_dir_all(leak.data(1)).unwrap();
-    leak.delad("restore");
-    assert!(!holding(&leak.data(1)).is_empty());
-    leak.scene.cluster.launch(1).unwrap();
-    leak.wait_until_ready(1);
-    leak.wait_until_erased(1);
+    restore_backup_with_marker(&publisher);
+
+    table.wait_until_erased_at(&publisher);
 }
 
 #[test]
 fn a_suspended_member_withdraws_its_files_everywhere_and_can_share_them_again() {
-    let mut leak = Leak::new();
-    let member = leak.suspend();
-    let client = leak.scene.cluster.members[1].client.clone();
-    let files = client.dataset(&leak.dataset).unwrap().value.files;
+    let (table, publisher, holder) = share_table_with_marker();
+    table.suspend_publisher();
+    let listed_files = || publisher.client.dataset(&table.dataset).unwrap().value.files;
+    let files_before = listed_files();
 
-    leak.withdraw();
-    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
-    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
-    assert_eq!(leak.routes_with_marker(0), Vec::<String>::new());
-    assert_eq!(client.trash().unwrap().value.files.len(), 1);
+    table.withdraw_dataset();
+    wait_for_confirmation_of_removal(&publisher);
+    assert_no_marker_in(&holder.data);
+    table.assert_on_no_route_of(&holder);
+    assert_eq!(trashed_file_count(&publisher), 1);
 
-    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
-    leak.wait_until_ready(1);
-    dela(&leak.scene.cluster, 1, &["trash", "restore", FILE]);
-    let url = leak.file_url(0);
-    leak.scene.wait(0, "the file to return", || shows_marker(&url));
-    assert_eq!(client.dataset(&leak.dataset).unwrap().value.files, files);
+    table.readmit_publisher();
+    publisher.wait_for_state(NodeState::Ready);
+    publisher.dela(&["trash", "restore", FILE]);
+    holder.wait_until("the file to return", || table.file_is_served_by(&holder));
+    assert_eq!(listed_files(), files_before);
 }
 
 #[test]
 fn a_withdrawal_after_a_move_reaches_the_former_federation() {
-    let mut leak = Leak::new();
-    leak.move_away();
-    leak.withdraw();
-    leak.wait_until_erased(0);
-    assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files.len(), 1);
+    let (table, publisher, holder) = share_table_with_marker();
+    move_to_own_federation(&publisher);
+
+    table.withdraw_dataset();
+
+    table.wait_until_erased_at(&holder);
+    assert_eq!(trashed_file_count(&publisher), 1);
 }
 
 #[test]
 fn a_file_that_was_withdrawn_before_a_move_can_be_removed_from_the_trash() {
-    let mut leak = Leak::new();
-    leak.withdraw();
-    leak.move_away();
-    leak.remove();
-    leak.wait_until_erased(1);
+    let (table, publisher, _holder) = share_table_with_marker();
+    table.withdraw_dataset();
+    move_to_own_federation(&publisher);
+
+    table.remove_as_personal_data();
+
+    table.wait_until_erased_at(&publisher);
 }
 
 #[test]
 fn a_restored_agency_recovers_although_its_withdrawal_has_erased_a_record_at_its_peer() {
-    let mut leak = Leak::new();
-    leak.delad("backup");
-    let publish = ["publish", "--title", "Senare@sv", "--description", "Efter kopian.@sv"];
-    dela(&leak.scene.cluster, 1, &publish);
-    leak.scene.cluster.wait_for_agreement(2).unwrap();
-    let member = leak.suspend();
-    leak.withdraw();
-    leak.wait_until_erased(0);
+    let (table, publisher, holder) = share_table_with_marker();
+    publisher.back_up_to("backup.tar");
+    publisher.dela(&["publish", "--title", "Senare@sv", "--description", "Efter kopian.@sv"]);
+    holder.wait_until_all_agree_on_datasets(2);
+    table.suspend_publisher();
+    table.withdraw_dataset();
+    table.wait_until_erased_at(&holder);
 
-    leak.scene.cluster.members[1].stop().unwrap();
-    fs::remove_dir_all(leak.data(1)).unwrap();
-    leak.delad("restore");
-    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
-    leak.scene.cluster.launch(1).unwrap();
-    leak.wait_until_ready(1);
-    leak.scene.cluster.wait_for_agreement(2).unwrap();
-    let client = leak.scene.cluster.members[1].client.clone();
-    leak.scene.wait(1, "the trash", || client.trash().unwrap().value.files.len() == 1);
-    for index in 0..2 {
-        leak.assert_not_served(index);
-        let peers = leak.scene.cluster.members[index].client.peers().unwrap().value.peers;
-        assert_eq!(peers.iter().map(|peer| peer.strikes).collect::<Vec<_>>(), [0]);
+    publisher.stop();
+    publisher.lose_disk_and_restore("backup.tar");
+    table.readmit_publisher();
+    publisher.start_until(NodeState::Ready);
+
+    holder.wait_until_all_agree_on_datasets(2);
+    publisher.wait_for_files_in_trash(1);
+    for node in [&holder, &publisher] {
+        table.assert_not_served_by(node);
+        assert_eq!(strikes_of_peers(node), [0]);
     }
+}
+
+fn link_checks_wait_for_a_person(node: &Node) -> bool {
+    node.client
+        .problems("en")
+        .is_ok_and(|list| list.json.contains("wait for a person: link checks"))
+}
+
+fn has_disabled_token(node: &Node) -> bool {
+    node.client.tokens().unwrap().json.contains("is_disabled")
 }
 
 #[test]
 fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_is_an_old_copy() {
-    let mut leak = Leak::new();
-    dela(&leak.scene.cluster, 1, &["links", "on"]);
-    dela(&leak.scene.cluster, 1, &["token", "add", "script", "--role", "read"]);
-    let client = leak.scene.cluster.members[1].client.clone();
-    let is_waiting = || {
-        client.problems("en").is_ok_and(|list| list.json.contains("wait for a person: link checks"))
-    };
-    leak.scene.cluster.members[1].stop().unwrap();
-    let copy = leak.scene.cluster.folder().join("copy");
-    assert!(Command::new("cp").arg("-a").arg(leak.data(1)).arg(&copy).status().unwrap().success());
-    leak.scene.cluster.launch(1).unwrap();
-    leak.wait_until_ready(1);
-    leak.share_beside("later.txt", "later");
-    assert!(!is_waiting());
+    let (table, publisher, _holder) = share_table_with_marker();
+    publisher.dela(&["links", "on"]);
+    publisher.dela(&["token", "add", "script", "--role", "read"]);
+    let old_copy = publisher.work_file("copy");
+    publisher.stop();
+    run(Command::new("cp").arg("-a").arg(&publisher.data).arg(&old_copy)).expect_success();
 
-    // The data folder is replaced with the copy, which lacks the later file.
-    leak.scene.cluster.members[1].stop().unwrap();
-    fs::remove_dir_all(leak.data(1)).unwrap();
-    fs::rename(copy, leak.data(1)).unwrap();
-    leak.scene.cluster.launch(1).unwrap();
-    leak.wait_until_ready(1);
-    assert!(is_waiting());
+    publisher.start_until(NodeState::Ready);
+    table.share_file_beside("later.txt", "later");
+    assert!(!link_checks_wait_for_a_person(&publisher));
 
-    // `resume` ends the wait, but each token must be enabled by itself.
-    let is_disabled = || client.tokens().unwrap().json.contains("is_disabled");
-    dela(&leak.scene.cluster, 1, &["resume"]);
-    assert!(!is_waiting() && is_disabled());
-    dela(&leak.scene.cluster, 1, &["token", "enable", "script"]);
-    assert!(!is_disabled());
+    publisher.stop();
+    fs::remove_dir_all(&publisher.data).unwrap();
+    fs::rename(old_copy, &publisher.data).unwrap();
+    publisher.start_until(NodeState::Ready);
+    assert!(link_checks_wait_for_a_person(&publisher));
+
+    publisher.dela(&["resume"]);
+    assert!(!link_checks_wait_for_a_person(&publisher));
+    assert!(has_disabled_token(&publisher));
+
+    publisher.dela(&["token", "enable", "script"]);
+    assert!(!has_disabled_token(&publisher));
+}
+
+fn restart_with_clock_ahead(node: &Node, ahead: Duration) {
+    node.stop();
+    node.member().wrapper = clock_wrapper(ahead).unwrap();
+    node.start_until(NodeState::Ready);
+}
+
+fn has_catalogue_in_state(node: &Node, agency: &str, state: &str) -> bool {
+    node.try_get_json(&format!("/api/v1/agencies/{agency}"))
+        .is_some_and(|about| about["state"] == state)
 }
 
 #[test]
 fn a_list_that_was_erased_before_its_exemption_arrived_is_fetched_again() {
-    let mut leak = Leak::new();
-    let agency = leak.scene.cluster.members[1].client.status().unwrap().value.agency;
-    let statements = leak.data(0).join("removal-statements");
-    let retractions = statements.join(format!("{agency}.retractions"));
+    let (table, publisher, holder) = share_table_with_marker();
+    let agency = publisher.agency_id();
+    let retractions = holder.data.join(format!("removal-statements/{agency}.retractions"));
+    let erasure_request = holder.data.join(format!("removal-statements/{agency}.erase"));
 
-    // A withdrawal under a fast clock also covers the lists of the next minutes.
-    leak.restart_publisher(Duration::from_secs(9 * 60));
-    leak.withdraw();
-    leak.scene.wait(0, "the retraction", || retractions.exists());
-    let too_wide = fs::read(&retractions).unwrap();
-    leak.restart_publisher(Duration::ZERO);
-    dela(&leak.scene.cluster, 1, &["trash", "restore", FILE]);
-    let url = leak.file_url(0);
-    leak.scene.wait(0, "the restored file", || shows_marker(&url));
+    // A withdrawal under a fast clock also covers the lists of editions of the next minutes.
+    restart_with_clock_ahead(&publisher, Duration::from_secs(9 * 60));
+    table.withdraw_dataset();
+    holder.wait_until("the retraction", || retractions.exists());
+    let without_exemption = fs::read(&retractions).unwrap();
 
-    // The peer now has the new list but not its exemption, and an erasure is due.
-    leak.scene.cluster.members.iter_mut().for_each(|member| member.stop().unwrap());
-    fs::write(&retractions, too_wide).unwrap();
-    fs::write(statements.join(format!("{agency}.erase")), "").unwrap();
-    leak.scene.cluster.members[0].start(Path::new(PROGRAM)).unwrap();
-    let about = format!("{}/api/v1/agencies/{agency}", leak.scene.cluster.members[0].http);
-    let has_state = |state: &str| {
-        download(&about)
-            .is_some_and(|body| serde_json::from_slice::<Value>(&body).unwrap()["state"] == state)
-    };
-    leak.scene.wait(0, "the erasure", || has_state("catching_up"));
+    // Restoring the file signs a new list, and exempts it from the retraction.
+    restart_with_clock_ahead(&publisher, Duration::ZERO);
+    publisher.dela(&["trash", "restore", FILE]);
+    holder.wait_until("the restored file", || table.file_is_served_by(&holder));
 
-    leak.restart_publisher(Duration::ZERO);
-    leak.scene.wait(0, "the file", || shows_marker(&url) && has_state("complete"));
+    holder.stop();
+    publisher.stop();
+    fs::write(&retractions, without_exemption).unwrap();
+    fs::write(erasure_request, "").unwrap();
+    holder.launch();
+    holder.wait_until("the erasure", || has_catalogue_in_state(&holder, &agency, "catching_up"));
+
+    restart_with_clock_ahead(&publisher, Duration::ZERO);
+    holder.wait_until("the file", || {
+        table.file_is_served_by(&holder) && has_catalogue_in_state(&holder, &agency, "complete")
+    });
 }

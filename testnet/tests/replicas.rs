@@ -3,30 +3,27 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure in a helper ends the test")]
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
-use std::io::Read as _;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
-use dela_cli::{Client, ClientError, PublishOptions, Upload};
-use dela_protocol::api::{
-    CouncilReport, DatasetReplicas, HealthCheck, HealthChecks, HealthState, InvitationText,
-    NewDataset, Status,
-};
-use dela_protocol::dcat::Text;
+use dela_cli::ClientError;
+use dela_protocol::api::{DatasetReplicas, HealthCheck, HealthChecks, HealthState};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::{REPLICAS_TARGET, SMALL_FILE_BYTES_MAX};
-use dela_testnet::cluster::{Cluster, KEY_FILES};
-use dela_testnet::sample;
+use dela_testnet::cluster::KEY_FILES;
 
-use crate::governing::{dela, name, read};
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use crate::nodes::{FIRST_INVITATION, Node, start_chartered_federation};
+use crate::outcome::{assert_contains, assert_contains_all};
 
 /// The rows of each table.
 const ROWS: u64 = 1_100;
+
+/// Starts members that replace an absent holder after 2 seconds instead of a day. The first has the
+/// council's only seat.
+fn start_members<const N: usize>() -> [Node; N] {
+    start_chartered_federation("replace_after_seconds = 2")
+}
 
 /// An edition that a test has published.
 struct SharedFile {
@@ -36,177 +33,121 @@ struct SharedFile {
     content: Vec<u8>,
 }
 
-/// A federation with a charter. The first node has founded it and admitted the others.
-pub(crate) struct Scene {
-    pub(crate) cluster: Cluster,
-    invitation: String,
+/// Shares a table that is too large to be copied to every node as a small file. `site` is in each
+/// of its rows.
+fn share_large_table_about(publisher: &Node, dataset: &str, name: &str, site: &str) -> SharedFile {
+    let mut table = "Plats;Halt;Kommentar\n".to_owned();
+    let comment = "klart ".repeat(160);
+    for row in 0..ROWS {
+        writeln!(table, "{site};{row};{comment}vatten").unwrap();
+    }
+    assert!(u64::try_from(table.len()).unwrap() > SMALL_FILE_BYTES_MAX);
+
+    let hash = publisher.upload_csv(dataset, name, &table);
+    SharedFile {
+        dataset: dataset.to_owned(),
+        name: name.to_owned(),
+        hash,
+        content: table.into_bytes(),
+    }
 }
 
-impl Scene {
-    /// Starts nodes that replace an absent holder after 2 seconds instead of a day.
-    fn new(nodes: usize) -> Self {
-        Self::with_replica_setting(nodes, "replace_after_seconds = 2")
+fn share_large_table(publisher: &Node, dataset: &str, name: &str) -> SharedFile {
+    share_large_table_about(publisher, dataset, name, name)
+}
+
+impl SharedFile {
+    fn path_in(&self, node: &Node, folder: &str) -> PathBuf {
+        node.data.join(folder).join(self.hash.to_string())
     }
 
-    pub(crate) fn with_replica_setting(nodes: usize, setting: &str) -> Self {
-        let mut cluster =
-            Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(nodes)).unwrap();
-        for member in &mut cluster.members {
-            member.replica_settings = vec![setting.to_owned()];
-        }
-        cluster.launch(0).unwrap();
-        cluster.wait_for(0, "the founder to answer", |_| true).unwrap();
-        let InvitationText { invitation, .. } = read(&cluster, 0, &["federation", "invite"]);
-        let mut scene = Self { cluster, invitation };
-        for index in 1..nodes {
-            scene.join(index);
-        }
-        let all_apply = |report: &CouncilReport| report.applications.len() == nodes - 1;
-        scene.cluster.wait_for_council(0, "the applications", all_apply).unwrap();
-        for index in 1..nodes {
-            let applicant = name(&scene.cluster, index);
-            dela(&scene.cluster, 0, &["federation", "admit", &applicant, "--yes"]);
-        }
-        for index in 0..nodes {
-            let all_members = |report: &CouncilReport| report.members.len() == nodes;
-            scene.cluster.wait_for_council(index, "the admissions", all_members).unwrap();
-            let may_publish = |status: &Status| status.recovery.is_none();
-            scene.cluster.wait_for(index, "the node to be confirmed", may_publish).unwrap();
-        }
-        scene
+    fn has_replica_at(&self, node: &Node) -> bool {
+        self.path_in(node, "replicas").is_file()
     }
 
-    /// Runs `delad join` for a stopped node, and starts it. Returns the output of the command.
-    fn join(&mut self, index: usize) -> String {
-        let output = Command::new(PROGRAM)
-            .args(["node", "--", "--data"])
-            .arg(&self.cluster.members[index].data)
-            .args(["join", &self.invitation])
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        self.cluster.launch(index).unwrap();
-        String::from_utf8(output.stdout).unwrap()
+    fn is_cached_at(&self, node: &Node) -> bool {
+        self.path_in(node, "copies").exists()
     }
 
-    fn client(&self, index: usize) -> Client {
-        self.cluster.members[index].client.clone()
+    fn download_from(&self, node: &Node) -> Result<Vec<u8>, ClientError> {
+        node.download(&self.dataset, &self.name)
     }
 
-    fn publish(&self, index: usize) -> String {
-        let text = vec![Text { text: "Provtagning".to_owned(), language: Some("sv".to_owned()) }];
-        let new = NewDataset { title: text.clone(), description: text, ..NewDataset::default() };
-        self.client(index).publish(&new, PublishOptions::default()).unwrap().value.id.to_string()
+    fn row_count_at(&self, node: &Node) -> u64 {
+        node.client.rows(&self.dataset, &[("_file", &self.name)]).unwrap().value.total
     }
 
-    /// Shares a table that is too large to be copied to every node as a small file.
-    fn put(&self, index: usize, dataset: &str, name: &str, site: &str) -> SharedFile {
-        let mut table = "Plats;Halt;Kommentar\n".to_owned();
-        let comment = "klart ".repeat(160);
-        for row in 0..ROWS {
-            writeln!(table, "{site};{row};{comment}vatten").unwrap();
-        }
-        let content = table.clone().into_bytes();
-        let bytes = u64::try_from(table.len()).unwrap();
-        assert!(bytes > SMALL_FILE_BYTES_MAX);
-        let mut body = table.as_bytes();
-        let upload =
-            Upload { bytes, body: &mut body, media_type: "text/csv", format: None, base: None };
-        let client = self.client(index);
-        client.put(dataset, name, false, None, upload).unwrap();
-        let files = client.dataset(dataset).unwrap().value.files;
-        let hash = files.iter().find(|file| file.name == name).unwrap().editions[0].file;
-        SharedFile { dataset: dataset.to_owned(), name: name.to_owned(), hash, content }
-    }
-
-    fn path(&self, index: usize, folder: &str, file: &SharedFile) -> PathBuf {
-        self.cluster.members[index].data.join(folder).join(file.hash.to_string())
-    }
-
-    /// Returns the running nodes that have a replica of a file on their disk.
-    fn holders(&self, file: &SharedFile) -> BTreeSet<usize> {
-        let nodes = 0..self.cluster.members.len();
-        let running = nodes.filter(|index| self.cluster.members[*index].process_id().is_some());
-        running.filter(|index| self.path(*index, "replicas", file).is_file()).collect()
-    }
-
-    /// Waits until a condition holds, while a node stays alive.
-    pub(crate) fn wait(&mut self, index: usize, what: &str, holds: impl Fn() -> bool) {
-        self.cluster.wait_for(index, what, |_| holds()).unwrap();
-    }
-
-    /// Waits until a node reports `count` holders of an edition, all of them `among` these nodes.
-    fn wait_for_count(&mut self, index: usize, file: &SharedFile, among: &[usize], count: usize) {
-        let names: Vec<String> = among.iter().map(|index| name(&self.cluster, *index)).collect();
-        let http = &self.cluster.members[index].http;
-        let url = format!("{http}/api/v1/datasets/{}/replicas", file.dataset);
-        self.wait(index, &format!("{count} holders of {}", file.name), || {
-            let Ok(mut response) = ureq::get(&url).call() else { return false };
-            let body = response.body_mut().read_to_string().unwrap();
-            let status: DatasetReplicas = serde_json::from_str(&body).unwrap();
-            status.files.iter().filter(|one| one.edition == file.hash).any(|one| {
-                one.holders.len() == count && one.holders.iter().all(|it| names.contains(&it.name))
+    /// Waits until `observer` reports `count` holders, all of them `among` these nodes.
+    fn wait_for_holders(&self, observer: &Node, count: usize, among: &[&Node]) {
+        let path = format!("/api/v1/datasets/{}/replicas", self.dataset);
+        let is_candidate = |name: &str| among.iter().any(|node| node.name == name);
+        observer.wait_until(&format!("{count} holders of {}", self.name), || {
+            let Some(json) = observer.try_get_json(&path) else { return false };
+            let status: DatasetReplicas = serde_json::from_value(json).unwrap();
+            status.files.iter().filter(|file| file.edition == self.hash).any(|file| {
+                file.holders.len() == count
+                    && file.holders.iter().all(|holder| is_candidate(&holder.name))
             })
         });
     }
 
-    /// Waits until a publisher has its file among its own again, and no longer in its cache.
-    fn wait_for_own_file(&mut self, index: usize, file: &SharedFile) {
-        let own = self.path(index, "files", file);
-        let cached = self.path(index, "copies", file);
-        self.wait(index, &format!("{} to return, and to leave the cache", file.name), || {
-            fs::read(&own).is_ok_and(|bytes| bytes == file.content) && !cached.exists()
-        });
+    fn wait_until_held_by(&self, observer: &Node, holders: &[&Node]) {
+        self.wait_for_holders(observer, holders.len(), holders);
     }
 
-    fn download(&self, index: usize, file: &SharedFile) -> Result<Vec<u8>, ClientError> {
-        let mut bytes = Vec::new();
-        self.client(index).file(&file.dataset, &file.name)?.read_to_end(&mut bytes).unwrap();
-        Ok(bytes)
+    /// Waits until the publisher has the file among its own again, and no longer in its cache.
+    fn wait_until_back_at(&self, publisher: &Node) {
+        let own = self.path_in(publisher, "files");
+        publisher.wait_until(&format!("{} to return, and to leave the cache", self.name), || {
+            fs::read(&own).is_ok_and(|bytes| bytes == self.content) && !self.is_cached_at(publisher)
+        });
     }
 }
 
 /// Returns the result of the health check `files`, as `dela doctor` shows it.
-fn files_check(client: &Client) -> HealthCheck {
-    let checks = client.health("en").unwrap().extension::<HealthChecks>().checks;
+fn check_files(node: &Node) -> HealthCheck {
+    let checks = node.client.health("en").unwrap().extension::<HealthChecks>().checks;
     checks.into_iter().find(|check| check.part == "files").unwrap()
+}
+
+/// Kills two of the nodes that hold a file, and returns the others.
+fn kill_two_holders_of<'a>(file: &SharedFile, nodes: &[&'a Node]) -> Vec<&'a Node> {
+    let mut survivors = nodes.to_vec();
+    let holders: Vec<_> =
+        survivors.extract_if(.., |node| file.has_replica_at(node)).take(2).collect();
+    assert_eq!(holders.len(), 2);
+    holders.into_iter().for_each(Node::kill);
+    survivors
 }
 
 #[test]
 fn files_outlive_their_publisher_and_two_holders_and_the_count_recovers() {
-    let mut scene = Scene::new(6);
-    let dataset = scene.publish(0);
-    let files = ["a.csv", "b.csv", "c.csv"].map(|name| scene.put(0, &dataset, name, name));
-    let others = [1, 2, 3, 4, 5];
+    let [publisher, others @ ..] = start_members::<6>();
+    let others = others.each_ref();
+    let dataset = publisher.publish("Provtagning");
+    let files =
+        ["a.csv", "b.csv", "c.csv"].map(|name| share_large_table(&publisher, &dataset, name));
     for file in &files {
-        scene.wait_for_count(0, file, &others, REPLICAS_TARGET);
+        file.wait_for_holders(&publisher, REPLICAS_TARGET, &others);
     }
-    // All have joined through the publisher, and need some seconds to learn each other's addresses.
-    for index in others {
-        let knows_all = |status: &Status| status.peers == 5;
-        scene.cluster.wait_for(index, "connections to all other nodes", knows_all).unwrap();
+    for node in others {
+        node.wait_for_status("connections to all other nodes", |status| status.peers == 5);
     }
 
-    // The publisher and two holders of the first file are killed.
-    let killed: Vec<usize> = scene.holders(&files[0]).into_iter().take(2).collect();
-    for index in [0, killed[0], killed[1]] {
-        scene.cluster.members[index].kill().unwrap();
-    }
-    let rest: Vec<usize> = others.into_iter().filter(|index| !killed.contains(index)).collect();
+    publisher.kill();
+    let survivors = kill_two_holders_of(&files[0], &others);
 
-    // Each file is downloaded from a node without a replica, if there is one.
-    for (file, index) in files.iter().zip(&rest) {
-        let lacking = rest.iter().find(|index| !scene.holders(file).contains(index));
-        let visited = *lacking.unwrap_or(index);
-        assert!(scene.download(visited, file).unwrap() == file.content, "{}", file.name);
-        let rows = scene.client(*index).rows(&dataset, &[("_file", file.name.as_str())]).unwrap();
-        assert_eq!(rows.value.total, ROWS);
+    for (file, survivor) in files.iter().zip(&survivors) {
+        let without_replica = survivors.iter().find(|node| !file.has_replica_at(node));
+        let download = file.download_from(without_replica.unwrap_or(survivor)).unwrap();
+        assert!(download == file.content, "{}", file.name);
+        assert_eq!(file.row_count_at(survivor), ROWS);
     }
     for file in &files {
         // On the disks first: a request for the status must not be what causes the repair.
-        let paths: Vec<PathBuf> = rest.iter().map(|at| scene.path(*at, "replicas", file)).collect();
-        scene.wait(rest[0], "new replicas", || paths.iter().all(|path| path.is_file()));
-        scene.wait_for_count(rest[0], file, &rest, REPLICAS_TARGET);
+        survivors[0]
+            .wait_until("new replicas", || survivors.iter().all(|node| file.has_replica_at(node)));
+        file.wait_for_holders(survivors[0], REPLICAS_TARGET, &survivors);
     }
 }
 
@@ -214,105 +155,126 @@ fn files_outlive_their_publisher_and_two_holders_and_the_count_recovers() {
 /// only its own invitation, which names no other node.
 #[test]
 fn a_publisher_with_only_its_keys_gets_its_catalogue_notes_and_files_back() {
-    let mut scene = Scene::new(2);
-    dela(&scene.cluster, 0, &["federation", "amend", "--guests-read", "false", "--yes"]);
-    let dataset = scene.publish(0);
-    let files = [("a.csv", "first"), ("a.csv", "second"), ("b.csv", "other")]
-        .map(|(name, site)| scene.put(0, &dataset, name, site));
-    let note = ["note", "write", "lesson", "Prover i regn", "--text", "Text", "--about", &dataset];
-    dela(&scene.cluster, 0, &note);
-    for file in &files {
-        scene.wait_for_count(0, file, &[1], 1);
+    let [publisher, holder] = start_members();
+    publisher.dela(&["federation", "amend", "--guests-read", "false", "--yes"]);
+    let dataset = publisher.publish("Provtagning");
+    let editions = [
+        share_large_table_about(&publisher, &dataset, "a.csv", "first"),
+        share_large_table_about(&publisher, &dataset, "a.csv", "second"),
+        share_large_table_about(&publisher, &dataset, "b.csv", "other"),
+    ];
+    publisher.dela(&[
+        "note",
+        "write",
+        "lesson",
+        "Prover i regn",
+        "--text",
+        "Text",
+        "--about",
+        &dataset,
+    ]);
+    for edition in &editions {
+        edition.wait_until_held_by(&publisher, &[&holder]);
     }
-    scene.cluster.wait_for_agreement(1).unwrap();
+    publisher.wait_until_all_agree_on_datasets(1);
 
-    scene.cluster.members[0].kill().unwrap();
-    scene.cluster.members[0].wipe_all_but(&[&KEY_FILES[..], &["council.key"]].concat()).unwrap();
-    assert!(scene.join(0).contains("keys but not its data"));
-    for file in &files {
-        scene.wait_for_own_file(0, file);
+    lose_all_but_the_keys_and_rejoin(&publisher);
+
+    for edition in &editions {
+        edition.wait_until_back_at(&publisher);
     }
-    assert!(dela(&scene.cluster, 0, &["note", "list", "--kind", "lesson"]).contains("i regn"));
-    assert_eq!(files_check(&scene.client(0)).state, HealthState::Good);
-    scene.cluster.wait_for_agreement(1).unwrap();
-    assert!(files.iter().all(|file| scene.holders(file).contains(&1)), "no replica was deleted");
+    assert_contains(&publisher.dela(&["note", "list", "--kind", "lesson"]), "i regn");
+    assert_eq!(check_files(&publisher).state, HealthState::Good);
+    publisher.wait_until_all_agree_on_datasets(1);
+    assert!(editions.iter().all(|edition| edition.has_replica_at(&holder)));
 
     // They count as uploads again, so a withdrawal keeps them in the trash.
-    scene.client(0).withdraw(&dataset, "Prov").unwrap();
-    let trash = dela(&scene.cluster, 0, &["trash"]);
-    assert!(trash.contains("a.csv") && trash.contains("b.csv"), "{trash}");
+    publisher.client.withdraw(&dataset, "Prov").unwrap();
+    assert_contains_all(&publisher.dela(&["trash"]), &["a.csv", "b.csv"]);
+}
+
+/// Rejoins with the invitation with which the others have joined.
+fn lose_all_but_the_keys_and_rejoin(founder: &Node) {
+    let invitation = fs::read_to_string(founder.work_file(FIRST_INVITATION)).unwrap();
+    founder.kill();
+    founder.member().wipe_all_but(&[&KEY_FILES[..], &["council.key"]].concat()).unwrap();
+
+    assert_contains(&founder.delad(&["join", &invitation]), "keys but not its data");
+    founder.launch();
 }
 
 #[test]
 fn damage_is_repaired_when_it_is_noticed_or_as_soon_as_a_holder_returns() {
-    let mut scene = Scene::new(2);
-    let dataset = scene.publish(0);
-    let file = scene.put(0, &dataset, "a.csv", "first");
-    scene.wait_for_count(0, &file, &[1], 1);
-    let client = scene.client(0);
-    let own = scene.path(0, "files", &file);
+    let [publisher, holder] = start_members();
+    let file = share_large_table(&publisher, &publisher.publish("Provtagning"), "a.csv");
+    file.wait_until_held_by(&publisher, &[&holder]);
+    let original = file.path_in(&publisher, "files");
 
     // A download notices the damage.
-    fs::write(&own, "damaged").unwrap();
-    assert!(scene.download(0, &file).unwrap() == file.content);
-    scene.wait_for_own_file(0, &file);
+    fs::write(&original, "damaged").unwrap();
+    assert!(file.download_from(&publisher).unwrap() == file.content);
+    file.wait_until_back_at(&publisher);
 
     // The health check notices the loss.
-    fs::remove_file(&own).unwrap();
-    let found = files_check(&client).message;
-    assert!(found.contains("Recovery from other nodes is in progress"), "{found}");
-    scene.wait_for_own_file(0, &file);
+    fs::remove_file(&original).unwrap();
+    assert_contains(&check_files(&publisher).message, "Recovery from other nodes is in progress");
+    file.wait_until_back_at(&publisher);
 
     // The only holder is offline when the damage is noticed.
-    scene.cluster.members[1].kill().unwrap();
-    fs::write(&own, "damaged").unwrap();
-    scene.wait(0, "a failed attempt", || {
-        files_check(&client).message.contains("No reachable node has a copy of 1 of them")
+    holder.kill();
+    fs::write(&original, "damaged").unwrap();
+    publisher.wait_until("a failed attempt", || {
+        check_files(&publisher).message.contains("No reachable node has a copy of 1 of them")
     });
-    scene.cluster.launch(1).unwrap();
-    scene.wait_for_own_file(0, &file);
-    assert_eq!(files_check(&client).state, HealthState::Good);
+    holder.launch();
+    file.wait_until_back_at(&publisher);
+    assert_eq!(check_files(&publisher).state, HealthState::Good);
+}
+
+/// The numbers of holders that have confirmed a removal, and that have yet to.
+#[derive(PartialEq)]
+struct Holders {
+    confirmed: usize,
+    waiting: usize,
+}
+
+fn wait_for_removal_with(publisher: &Node, expected: &Holders) {
+    publisher.wait_until("the confirmations", || {
+        let removals = publisher.client.replica_removals(&[]).unwrap().value.removals;
+        let Some(removal) = removals.first() else { return false };
+        Holders { confirmed: removal.confirmed.len(), waiting: removal.waiting.len() } == *expected
+    });
 }
 
 #[test]
 fn a_removal_reaches_a_holder_that_was_offline_and_expelled_members_are_not_served() {
-    let mut scene = Scene::new(3);
-    let dataset = scene.publish(1);
-    let [removed, kept] = ["a.csv", "b.csv"].map(|name| scene.put(1, &dataset, name, name));
-    for file in [&removed, &kept] {
-        scene.wait_for_count(1, file, &[0, 2], 2);
-    }
-    scene.cluster.members[2].kill().unwrap();
-    scene.client(1).take_back(&dataset, &removed.name).unwrap();
-    let online = scene.path(0, "replicas", &removed);
-    let offline = scene.path(2, "replicas", &removed);
-    scene.wait(0, "the online holder to delete the file", || !online.exists());
-    assert!(offline.exists());
+    let [seat, publisher, absent] = start_members();
+    let dataset = publisher.publish("Provtagning");
+    let removed = share_large_table(&publisher, &dataset, "a.csv");
+    let kept = share_large_table(&publisher, &dataset, "b.csv");
+    removed.wait_until_held_by(&publisher, &[&seat, &absent]);
+    kept.wait_until_held_by(&publisher, &[&seat, &absent]);
 
-    let publisher = &scene.cluster.members[1];
-    let url = format!("{}/api/v1/replicas/removals", publisher.http);
-    let token = format!("Bearer {}", fs::read_to_string(publisher.data.join("token")).unwrap());
-    let has_confirmations = |confirmed: usize, waiting: usize| {
-        let mut response = ureq::get(&url).header("Authorization", token.trim()).call().unwrap();
-        let body = response.body_mut().read_to_string().unwrap();
-        let list: serde_json::Value = serde_json::from_str(&body).unwrap();
-        let count = |field: &str| list["removals"][0][field].as_array().map(Vec::len);
-        (count("confirmed"), count("waiting")) == (Some(confirmed), Some(waiting))
-    };
-    scene.wait(1, "the online holder's confirmation", || has_confirmations(1, 1));
-    scene.cluster.launch(2).unwrap();
-    scene.wait(2, "the returning holder to delete the file", || !offline.exists());
-    scene.wait(1, "both confirmations", || has_confirmations(2, 0));
-    assert_eq!(scene.download(2, &removed).unwrap_err().status(), Some(404));
-    assert!(scene.download(2, &kept).unwrap() == kept.content);
+    absent.kill();
+    publisher.client.take_back(&dataset, &removed.name).unwrap();
+    seat.wait_until("the online holder to delete the file", || !removed.has_replica_at(&seat));
+    assert!(removed.has_replica_at(&absent));
+    wait_for_removal_with(&publisher, &Holders { confirmed: 1, waiting: 1 });
 
-    // Its records stay visible, and still its files are not served.
-    let expelled = name(&scene.cluster, 1);
-    dela(&scene.cluster, 0, &["federation", "revoke", &expelled, "--records", "keep", "--yes"]);
-    for index in [0, 2] {
-        let paths = ["replicas", "copies"].map(|folder| scene.path(index, folder, &kept));
-        scene.wait(index, "the copies to be deleted", || paths.iter().all(|path| !path.exists()));
-        assert!(scene.download(index, &kept).is_err(), "node {index}");
-        assert!(scene.client(index).rows(&dataset, &[]).is_err(), "node {index}");
+    absent.launch();
+    absent
+        .wait_until("the returning holder to delete the file", || !removed.has_replica_at(&absent));
+    wait_for_removal_with(&publisher, &Holders { confirmed: 2, waiting: 0 });
+    assert_eq!(removed.download_from(&absent).unwrap_err().status(), Some(404));
+    assert!(kept.download_from(&absent).unwrap() == kept.content);
+
+    // The publisher's records stay visible, and still its files are not served.
+    seat.dela(&["federation", "revoke", &publisher.name, "--records", "keep", "--yes"]);
+    for holder in [&seat, &absent] {
+        holder.wait_until("the copies to be deleted", || {
+            !kept.has_replica_at(holder) && !kept.is_cached_at(holder)
+        });
+        assert!(kept.download_from(holder).is_err(), "{}", holder.name);
+        assert!(holder.client.rows(&dataset, &[]).is_err(), "{}", holder.name);
     }
 }

@@ -3,88 +3,91 @@
 #![expect(clippy::unwrap_used, reason = "a failure in a helper ends the test")]
 
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
+use crate::nodes::{Node, start_open_federation};
+use crate::outcome::{assert_contains, assert_contains_all};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-
-const FILE: &str = "Badplats,Halt\nÅviken,\"1,250\"\nAlsjön,\"2,500\"\nEkudden,\"3,125\"\n";
-
-/// Runs `dela` against a node, in the cluster's folder. Returns its exit code and all its output.
-fn dela(cluster: &Cluster, node: usize, arguments: &str) -> (i32, String) {
-    let member = &cluster.members[node];
-    let output = Command::new(PROGRAM)
-        .args(["client", "--", "--node", &member.http])
-        .args(arguments.split(' '))
-        .env("DELA_TOKEN_FILE", member.data.join("token"))
-        .env("LC_ALL", "C.UTF-8")
-        .current_dir(cluster.folder())
-        .output()
-        .unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    (output.status.code().unwrap(), text)
+/// Runs a command line of `dela` that must succeed, and returns all its output.
+#[track_caller]
+fn output_of(node: &Node, line: &str) -> String {
+    node.run_dela(&Vec::from_iter(line.split(' '))).expect_success().all_output()
 }
 
-/// Checks that a command has exited with `wanted` and printed all `parts`. Returns its output.
+/// Runs a command line of `dela` that must exit with 1, and returns all its output.
 #[track_caller]
-fn expect((code, text): (i32, String), wanted: i32, parts: &[&str]) -> String {
-    assert_eq!(code, wanted, "{text}");
-    assert!(parts.iter().all(|part| text.contains(part)), "{parts:?} in:\n{text}");
-    text
+fn error_of(node: &Node, line: &str) -> String {
+    node.run_dela(&Vec::from_iter(line.split(' '))).expect_exit_code(1).all_output()
+}
+
+fn dataset_id_in(output: &str) -> &str {
+    output.split_whitespace().skip_while(|word| *word != "id").nth(1).unwrap()
 }
 
 #[test]
 fn a_schema_is_proposed_corrected_and_used_by_another_node() {
-    let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let folder = cluster.folder().to_owned();
-    fs::write(folder.join("nov.csv"), FILE).unwrap();
+    let [publisher, reader] = start_open_federation();
+    let november = "Badplats,Halt\nÅviken,\"1,250\"\nAlsjön,\"2,500\"\nEkudden,\"3,125\"\n";
     let doubt = "“1,250” can mean 1.25 or 1250";
+    publisher.write_work_file("nov.csv", november);
+
     let preview = "put nov.csv --new --dry-run --save-schema schema.json";
-    expect(dela(&cluster, 0, preview), 0, &["Schema (inferred)", "undecided", doubt]);
-    expect(dela(&cluster, 0, preview), 1, &["schema.json already exists"]);
-    let published =
-        expect(dela(&cluster, 0, "put nov.csv --new --description Prover"), 0, &[doubt]);
-    let id = published.split_whitespace().skip_while(|word| *word != "id").nth(1).unwrap();
-    cluster.wait_for_agreement(1).unwrap();
-    for command in ["show ID", "rows ID", "rows ID --csv"] {
-        expect(dela(&cluster, 1, &command.replace("ID", id)), 0, &[doubt]);
+    assert_contains_all(
+        &output_of(&publisher, preview),
+        &["Schema (inferred)", "undecided", doubt],
+    );
+    assert_contains(&error_of(&publisher, preview), "schema.json already exists");
+    let published = output_of(&publisher, "put nov.csv --new --description Prover");
+    assert_contains(&published, doubt);
+    let id = dataset_id_in(&published);
+    reader.wait_until_all_agree_on_datasets(1);
+    for command in [format!("show {id}"), format!("rows {id}"), format!("rows {id} --csv")] {
+        assert_contains(&output_of(&reader, &command), doubt);
     }
 
-    // The publisher declares the comma as the decimal separator.
-    let saved = fs::read_to_string(folder.join("schema.json")).unwrap();
-    let edited = saved.replace(r#""type": "any""#, r#""type": "number", "decimalChar": ",""#);
-    fs::write(folder.join("schema.json"), edited).unwrap();
-    // The table itself is not a schema.
-    expect(dela(&cluster, 0, &format!("schema {id} --set nov.csv")), 1, &["nov.csv: "]);
-    expect(dela(&cluster, 0, &format!("schema {id} --set schema.json")), 0, &["(confirmed)"]);
-    cluster.wait_for_agreement(1).unwrap();
-    let rows = expect(dela(&cluster, 1, &format!("rows {id} --csv -w Halt<2")), 0, &[]);
-    assert_eq!(rows, "Badplats,Halt\r\nÅviken,1.250\r\n");
+    confirm_comma_as_decimal_separator(&publisher, id);
+    reader.wait_until_all_agree_on_datasets(1);
+    let below_two = output_of(&reader, &format!("rows {id} --csv -w Halt<2"));
+    assert_eq!(below_two, "Badplats,Halt\r\nÅviken,1.250\r\n");
 
-    fs::write(folder.join("dec.csv"), FILE.replace("1,250", "1,750")).unwrap();
-    let replace = format!("put dec.csv --dataset {id} --replaces nov.csv");
-    expect(dela(&cluster, 0, &replace), 0, &["0 removed, 1 changed", "Halt: 1,250 → 1,750"]);
-    cluster.wait_for_agreement(1).unwrap();
-    // The other node has never fetched this edition, and now cannot.
-    cluster.members[0].kill().unwrap();
-    let url = format!("{}/dataset/{id}?lang=en", cluster.members[1].http);
-    let page = ureq::get(url).call().unwrap().body_mut().read_to_string().unwrap();
-    let (_, chart) = page.split_once("<figure").expect("the signed chart is shown");
-    assert!(chart.contains("1.75"), "{chart}");
+    publisher.write_work_file("dec.csv", november.replace("1,250", "1,750"));
+    let replaced = output_of(&publisher, &format!("put dec.csv --dataset {id} --replaces nov.csv"));
+    assert_contains_all(&replaced, &["0 removed, 1 changed", "Halt: 1,250 → 1,750"]);
+    reader.wait_until_all_agree_on_datasets(1);
+    // The reader has never fetched this edition, and now cannot.
+    publisher.kill();
+    assert_contains(&signed_chart(&reader, id), "1.75");
+}
+
+fn confirm_comma_as_decimal_separator(publisher: &Node, dataset: &str) {
+    let saved = fs::read_to_string(publisher.work_file("schema.json")).unwrap();
+    let edited = saved.replace(r#""type": "any""#, r#""type": "number", "decimalChar": ",""#);
+    publisher.write_work_file("schema.json", edited);
+
+    // The table itself is not a schema.
+    assert_contains(&error_of(publisher, &format!("schema {dataset} --set nov.csv")), "nov.csv: ");
+    assert_contains(
+        &output_of(publisher, &format!("schema {dataset} --set schema.json")),
+        "(confirmed)",
+    );
+}
+
+/// Returns a dataset's page from its chart on.
+fn signed_chart(node: &Node, dataset: &str) -> String {
+    let page = node.get_text(&format!("/dataset/{dataset}?lang=en"));
+    page.split_once("<figure").expect("the signed chart is shown").1.to_owned()
 }
 
 /// The database library makes its own system calls, which only a real reader process can refuse.
 #[test]
 fn a_geopackage_is_read_in_the_sandbox() {
-    let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let file = include_bytes!("../fuzz/tables/corpus/table_geopackage/layers");
-    fs::write(cluster.folder().join("bad.gpkg"), file).unwrap();
-    expect(dela(&cluster, 0, "check bad.gpkg"), 0, &["Åviken"]);
-    let published = expect(dela(&cluster, 0, "put bad.gpkg --new --description Badvatten"), 0, &[]);
-    let id = published.split_whitespace().skip_while(|word| *word != "id").nth(1).unwrap();
-    let rows = ["fid,namn,kod,geometry\r\n", "1,Åviken,0164,", "[17.5,59.25]", "2,Alsjön,1480,"];
-    expect(dela(&cluster, 0, &format!("rows {id} --csv")), 0, &rows);
+    let [node, _peer] = start_open_federation();
+    let two_beaches = include_bytes!("../fuzz/tables/corpus/table_geopackage/layers");
+    node.write_work_file("bad.gpkg", two_beaches);
+    assert_contains(&output_of(&node, "check bad.gpkg"), "Åviken");
+
+    let published = output_of(&node, "put bad.gpkg --new --description Badvatten");
+
+    let csv = output_of(&node, &format!("rows {} --csv", dataset_id_in(&published)));
+    assert_contains(&csv, "fid,namn,kod,geometry\r\n");
+    assert_contains_all(&csv, &["1,Åviken,0164,", "[17.5,59.25]", "2,Alsjön,1480,"]);
 }

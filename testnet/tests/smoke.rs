@@ -1,240 +1,233 @@
 //! Smoke tests with a few real processes: starting a federation, and recovering after one of its
 //! nodes is killed.
 
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
+
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::path::Path;
-use std::process::Command;
+use std::path::{Path, PathBuf};
 
-use dela_cli::{PublishOptions, SearchQuery};
-use dela_protocol::api::{NewDataset, Status};
-use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
-use dela_testnet::sample::SampleFile;
+use dela_testnet::sample::{Sample, SampleFile};
 use dela_testnet::{sample, up};
+use serde_json::Value;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
-
-fn swedish(text: &str) -> Vec<Text> {
-    vec![Text { text: text.to_owned(), language: Some("sv".to_owned()) }]
-}
+use crate::nodes::{Node, nodes_of, prepare_open_federation, start_open_federation};
+use crate::outcome::{PROGRAM, assert_contains, run_testnet};
 
 #[test]
 fn a_federation_starts_converges_and_stops() {
-    let output = Command::new(PROGRAM).args(["up", "--once", "--json"]).output().unwrap();
-    let messages = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{messages}");
-    let line = String::from_utf8(output.stdout).unwrap();
-    assert_eq!(line.lines().count(), 1, "{line}");
-    let ready: serde_json::Value = serde_json::from_str(&line).unwrap();
-    assert_eq!(ready["nodes"].as_array().unwrap().len(), 3);
-    assert_eq!(ready["root"].as_str().unwrap().len(), 64);
-    assert!(ready["converged_ms"].as_u64().unwrap() > 0);
-    assert_eq!(ready["combined_tables"].as_array().unwrap().len(), 2);
+    let printed = run_testnet(&["up", "--once", "--json"]).expect_success().stdout;
+
+    assert_eq!(printed.lines().count(), 1, "{printed}");
+    let summary: Value = serde_json::from_str(&printed).unwrap();
+    assert_eq!(summary["nodes"].as_array().unwrap().len(), 3);
+    assert_eq!(summary["root"].as_str().unwrap().len(), 64);
+    assert!(summary["converged_ms"].as_u64().unwrap() > 0);
+    assert_eq!(summary["combined_tables"].as_array().unwrap().len(), 2);
+}
+
+fn datasets_in_catalogue_of(agency: &Sample) -> u64 {
+    u64::try_from(agency.catalogue.unwrap().matches("a dcat:Dataset ").count()).unwrap()
+}
+
+/// Returns the number of datasets that the summary of `up` states.
+fn datasets_in_summary(summary: &str) -> u64 {
+    let (before, _) = summary.split_once(" datasets)").unwrap();
+    before.rsplit_once('(').unwrap().1.parse().unwrap()
 }
 
 #[test]
 fn the_samples_are_combined_at_two_nodes_and_not_doubled_by_a_third() {
     let folder = tempfile::tempdir().unwrap();
-    let count = |nodes: &str| {
-        let up = ["up", "--once", "--nodes", nodes, "--data", folder.path().to_str().unwrap()];
-        let output = Command::new(PROGRAM).args(up).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let printed = String::from_utf8(output.stdout).unwrap();
-        assert_eq!(printed.matches("/specification/").count(), 2, "{printed}");
-        let number = printed.split_once(" datasets)").unwrap().0.rsplit_once('(').unwrap().1;
-        number.parse::<usize>().unwrap()
-    };
-    let third = sample::agencies(3)[2].catalogue.unwrap().matches("a dcat:Dataset ").count();
-    assert_eq!(count("2") + third, count("3"));
+    let data = folder.path().to_str().unwrap();
+
+    let with_two =
+        run_testnet(&["up", "--once", "--nodes", "2", "--data", data]).expect_success().stdout;
+    let with_three =
+        run_testnet(&["up", "--once", "--nodes", "3", "--data", data]).expect_success().stdout;
+
+    for summary in [&with_two, &with_three] {
+        assert_eq!(summary.matches("/specification/").count(), 2, "{summary}");
+    }
+    let of_third_agency = datasets_in_catalogue_of(&sample::agencies(3)[2]);
+    assert_eq!(datasets_in_summary(&with_three), datasets_in_summary(&with_two) + of_third_agency);
+}
+
+/// Runs two nodes in a folder, until both have a catalogue that the first imports. Returns its
+/// number of datasets.
+fn import_at_first_node_and_stop(folder: &Path, catalogue: &str) -> u64 {
+    let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), Some(folder)).unwrap();
+    let [first, _second] = nodes_of(cluster);
+    let imported = up::import(&first.client, catalogue).unwrap().datasets;
+    first.wait_until_all_agree_on_datasets(imported);
+    imported
 }
 
 #[test]
 fn a_restarted_federation_keeps_an_imported_catalogue() {
     let folder = tempfile::tempdir().unwrap();
     let agencies = sample::agencies(3);
-    let other = agencies[1].catalogue.unwrap();
-    let mut cluster =
-        Cluster::start(Path::new(PROGRAM), agencies[..2].to_vec(), Some(folder.path())).unwrap();
-    let imported = up::import(&cluster.members[0].client, other).unwrap().datasets;
-    cluster.wait_for_agreement(imported).unwrap();
-    drop(cluster);
+    let imported = import_at_first_node_and_stop(folder.path(), agencies[1].catalogue.unwrap());
 
-    let up = ["up", "--once", "--data", folder.path().to_str().unwrap()];
-    let output = Command::new(PROGRAM).args(up).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let restart = run_testnet(&["up", "--once", "--data", folder.path().to_str().unwrap()]);
+
     // The first node keeps the imported catalogue instead of its own sample.
-    let of = |place: usize| {
-        let catalogue = agencies[place].catalogue.unwrap();
-        u64::try_from(catalogue.matches("a dcat:Dataset ").count()).unwrap()
-    };
-    let neighbours = u64::try_from(sample::joined::neighbour_datasets().len()).unwrap();
-    // The samples also have one dataset that is listed for an organisation without a node.
-    let listed = 1;
-    let datasets = format!("({} datasets)", imported + of(1) + of(2) + neighbours + listed);
-    let printed = String::from_utf8(output.stdout).unwrap();
-    assert!(printed.contains(&datasets), "{printed}");
+    let of_other_nodes =
+        datasets_in_catalogue_of(&agencies[1]) + datasets_in_catalogue_of(&agencies[2]);
+    let of_neighbours = u64::try_from(sample::joined::neighbour_datasets().len()).unwrap();
+    let listed_without_a_node = 1;
+    let total = imported + of_other_nodes + of_neighbours + listed_without_a_node;
+    assert_contains(&restart.expect_success().stdout, &format!("({total} datasets)"));
 }
 
 #[test]
 fn a_killed_node_catches_up_and_a_late_one_holds_everything() {
-    let agencies = sample::agencies(4);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies[..3].to_vec(), None).unwrap();
-    let catalogue = agencies[0].catalogue.unwrap();
-    let first = up::import(&cluster.members[0].client, catalogue).unwrap();
-    assert!(first.datasets >= 30 && first.created >= first.datasets);
-    cluster.wait_for_agreement(first.datasets).unwrap();
+    let [publisher, killed, _third] = start_open_federation();
+    let import = publisher.import_sample_catalogue();
+    assert!(import.datasets >= 30);
+    assert!(import.created >= import.datasets);
+    publisher.wait_until_all_agree_on_datasets(import.datasets);
 
-    cluster.members[1].kill().unwrap();
-    let dataset = NewDataset {
-        title: swedish("Isläget på Storsjöns vikar"),
-        description: swedish("När isen lägger sig och när den går upp."),
-        ..NewDataset::default()
-    };
-    let published =
-        cluster.members[0].client.publish(&dataset, PublishOptions::default()).unwrap().value;
-    cluster.restart(1).unwrap();
-    cluster.wait_for_agreement(first.datasets + 1).unwrap();
-    let query = SearchQuery { words: "isläget".to_owned(), ..SearchQuery::default() };
-    let found = cluster.members[1].client.search(&query).unwrap().value;
-    assert_eq!(found.datasets[0].id, published.id);
-    assert!(found.datasets[0].verified);
+    killed.kill();
+    let missed = publisher.publish("Isläget på Storsjöns vikar");
+    killed.launch();
+    publisher.wait_until_all_agree_on_datasets(import.datasets + 1);
+    let found = &killed.search("isläget").datasets[0];
+    assert_eq!(found.id.to_string(), missed);
+    assert!(found.verified);
 
-    cluster.add(agencies[3].clone()).unwrap();
-    let statuses = cluster.wait_for_agreement(first.datasets + 1).unwrap();
+    publisher.cluster().add(sample::agencies(4).remove(3)).unwrap();
+    let statuses = publisher.wait_until_all_agree_on_datasets(import.datasets + 1);
     assert_eq!(statuses.len(), 4);
+}
+
+/// Returns the id of the sample dataset to which a file belongs.
+fn dataset_of(node: &Node, file: &SampleFile) -> String {
+    node.client.datasets_with_iri(file.dataset).unwrap().value.datasets[0].id.to_string()
+}
+
+fn download_sample(node: &Node, file: &SampleFile) -> Vec<u8> {
+    node.download(&dataset_of(node, file), file.name).unwrap()
+}
+
+/// Shares a sample file, and returns its path in another node's cache, below the data folder.
+fn share_sample(publisher: &Node, file: &SampleFile) -> PathBuf {
+    up::share(&publisher.client, file).unwrap();
+    let files = publisher.client.dataset(&dataset_of(publisher, file)).unwrap().value.files;
+    Path::new("copies").join(files[0].editions[0].file.to_string())
 }
 
 #[test]
 fn other_nodes_serve_a_file_even_after_its_publisher_is_gone() {
-    let agencies = sample::agencies(3);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
-    let client = &cluster.members[0].client;
-    let datasets = up::import(client, agencies[0].catalogue.unwrap()).unwrap().datasets;
-    let file = &agencies[0].files[0];
-    up::share(client, file).unwrap();
-    cluster.wait_for_agreement(datasets).unwrap();
-    assert_eq!(fetch(&cluster, 1, file).unwrap(), file.bytes);
-    cluster.wait_for(2, "to know both others", |status| status.peers == 2).unwrap();
-    cluster.members[0].kill().unwrap();
-    assert_eq!(fetch(&cluster, 2, file).unwrap(), file.bytes, "it comes from the copy");
-}
+    let [publisher, with_copy, without_copy] = start_open_federation();
+    let datasets = publisher.import_sample_catalogue().datasets;
+    let file = &sample::agencies(1)[0].files[0];
+    share_sample(&publisher, file);
+    publisher.wait_until_all_agree_on_datasets(datasets);
+    assert_eq!(download_sample(&with_copy, file), file.bytes);
+    without_copy.wait_for_status("to know both others", |status| status.peers == 2);
 
-/// Fetches a file of the samples from a node.
-fn fetch(cluster: &Cluster, member: usize, file: &SampleFile) -> anyhow::Result<Vec<u8>> {
-    let client = &cluster.members[member].client;
-    let id = client.datasets_with_iri(file.dataset)?.value.datasets[0].id;
-    let mut bytes = Vec::new();
-    client.file(&id.to_string(), file.name)?.read_to_end(&mut bytes)?;
-    Ok(bytes)
+    publisher.kill();
+
+    assert_eq!(download_sample(&without_copy, file), file.bytes);
 }
 
 #[test]
 fn a_removed_file_is_deleted_from_the_caches_of_other_nodes() {
-    let agencies = sample::agencies(3);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
-    let client = cluster.members[0].client.clone();
-    let datasets = up::import(&client, agencies[0].catalogue.unwrap()).unwrap().datasets;
-    let [gone, kept, ..] = agencies[0].files else { panic!("two files") };
-    let share = |file: &SampleFile| {
-        up::share(&client, file).unwrap();
-        let id = client.datasets_with_iri(file.dataset).unwrap().value.datasets[0].id;
-        client.dataset(&id.to_string()).unwrap().value.files[0].editions[0].file.to_string()
-    };
-    let copy_gone = share(gone);
-    let copy_kept = share(kept);
-    cluster.wait_for_agreement(datasets).unwrap();
-    for member in [1, 2] {
-        for file in [gone, kept] {
-            assert_eq!(fetch(&cluster, member, file).unwrap(), file.bytes);
-        }
-        assert!(cluster.members[member].data.join("copies").join(&copy_gone).exists());
+    let [publisher, readers @ ..] = start_open_federation::<3>();
+    let datasets = publisher.import_sample_catalogue().datasets;
+    let [removed, kept, ..] = sample::agencies(1)[0].files else { panic!("two files") };
+    let copy_of_removed = share_sample(&publisher, removed);
+    let copy_of_kept = share_sample(&publisher, kept);
+    publisher.wait_until_all_agree_on_datasets(datasets);
+    for reader in &readers {
+        assert_eq!(download_sample(reader, removed), removed.bytes);
+        assert_eq!(download_sample(reader, kept), kept.bytes);
+        assert!(reader.data.join(&copy_of_removed).exists());
     }
-    client.take_back(gone.dataset, gone.name).unwrap();
-    for member in [1, 2] {
-        let copies = cluster.members[member].data.join("copies");
-        let is_gone = |_: &Status| !copies.join(&copy_gone).exists();
-        cluster.wait_for(member, "the copy to go", is_gone).unwrap();
-        assert!(copies.join(&copy_kept).exists(), "what the agency still shares stays");
+
+    publisher.client.take_back(removed.dataset, removed.name).unwrap();
+
+    for reader in &readers {
+        reader.wait_until("the copy to go", || !reader.data.join(&copy_of_removed).exists());
+        assert!(reader.data.join(&copy_of_kept).exists());
     }
 }
 
 #[test]
 fn the_same_import_twice_changes_nothing() {
-    let agencies = sample::agencies(2);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
-    let catalogue = agencies[0].catalogue.unwrap();
-    let first = up::import(&cluster.members[0].client, catalogue).unwrap();
-    let before = cluster.wait_for_agreement(first.datasets).unwrap();
-    let second = up::import(&cluster.members[0].client, catalogue).unwrap();
-    assert_eq!((second.created, second.changed, second.withdrawn), (0, 0, 0));
+    let [node, _peer] = start_open_federation();
+    let first = node.import_sample_catalogue();
+    let before = node.wait_until_all_agree_on_datasets(first.datasets).remove(0);
+
+    let second = node.import_sample_catalogue();
+
+    assert_eq!(second.created, 0);
+    assert_eq!(second.changed, 0);
+    assert_eq!(second.withdrawn, 0);
     assert_eq!(second.unchanged, first.created);
     assert_eq!(second.position, first.position);
-    let after = cluster.wait_for_agreement(first.datasets).unwrap();
-    assert_eq!(before[0].root, after[0].root);
-    assert_eq!(before[0].position, after[0].position);
+    let after = node.wait_until_all_agree_on_datasets(first.datasets).remove(0);
+    assert_eq!(after.root, before.root);
+    assert_eq!(after.position, before.position);
 }
 
 #[test]
 fn a_node_with_nothing_but_its_keys_gets_its_catalogue_back_before_it_signs() {
-    let agencies = sample::agencies(2);
-    let mut cluster = Cluster::start(Path::new(PROGRAM), agencies.clone(), None).unwrap();
-    let catalogue = agencies[0].catalogue.unwrap();
-    let first = up::import(&cluster.members[0].client, catalogue).unwrap();
-    let before = cluster.wait_for_agreement(first.datasets).unwrap();
+    let [node, _peer] = start_open_federation();
+    let datasets = node.import_sample_catalogue().datasets;
+    let before = node.wait_until_all_agree_on_datasets(datasets).remove(0);
 
-    cluster.members[0].kill().unwrap();
-    let data = cluster.members[0].data.clone();
-    for folder in ["store", "search"] {
-        fs::remove_dir_all(data.join(folder)).unwrap();
-    }
-    fs::remove_file(data.join("high-water")).unwrap();
-    cluster.restart(0).unwrap();
-    let after = cluster.wait_for_agreement(first.datasets).unwrap();
-    assert_eq!(after[0].root, before[0].root);
-    assert_eq!(after[0].position, before[0].position);
+    node.kill();
+    fs::remove_dir_all(node.data.join("store")).unwrap();
+    fs::remove_dir_all(node.data.join("search")).unwrap();
+    fs::remove_file(node.data.join("high-water")).unwrap();
+    node.launch();
 
-    let dataset = NewDataset {
-        title: swedish("Isläget på Storsjöns vikar"),
-        description: swedish("När isen lägger sig och när den går upp."),
-        ..NewDataset::default()
-    };
-    cluster.members[0].client.publish(&dataset, PublishOptions::default()).unwrap();
-    let last = cluster.wait_for_agreement(first.datasets + 1).unwrap();
-    // After a recovery, an agency continues in a new epoch.
-    assert_eq!(last[0].position.map(|position| position.epoch), Some(1));
+    let recovered = node.wait_until_all_agree_on_datasets(datasets).remove(0);
+    assert_eq!(recovered.root, before.root);
+    assert_eq!(recovered.position, before.position);
+
+    node.publish("Isläget på Storsjöns vikar");
+    let published = node.wait_until_all_agree_on_datasets(datasets + 1).remove(0);
+    assert_eq!(published.position.unwrap().epoch, 1, "a recovery begins a new epoch");
+}
+
+/// Requests a WebSocket with these further header lines, and returns the start of the response.
+fn request_websocket(node: &Node, headers: &str) -> String {
+    let host = node.host_and_port();
+    let mut stream = TcpStream::connect(host).unwrap();
+    write!(
+        stream,
+        "GET / HTTP/1.1\r\nHost: {host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+         Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n{headers}\r\n"
+    )
+    .unwrap();
+
+    // Twelve bytes are the protocol and the status code.
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).unwrap();
+    String::from_utf8(status.to_vec()).unwrap()
 }
 
 #[test]
-fn nodes_connect_over_websockets_on_the_http_port() {
-    let mut cluster = Cluster::prepare(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let http = cluster.members[0].http.trim_start_matches("http://").to_owned();
-    let port = http.rsplit_once(':').unwrap().1;
-    cluster.members[0].peers.clear();
-    cluster.members[1].peers = vec![format!("/ip4/127.0.0.1/tcp/{port}/ws")];
-    cluster.start_all().unwrap();
-    let catalogue = cluster.members[1].sample.catalogue.unwrap();
-    cluster.wait_for_peers(1).unwrap();
-    let imported = up::import(&cluster.members[1].client, catalogue).unwrap();
-    cluster.wait_for_agreement(imported.datasets).unwrap();
-    let peers = cluster.members[0].client.peers().unwrap().value.peers;
+fn nodes_but_not_browsers_connect_over_websockets_on_the_http_port() {
+    let [listener, dialler] = prepare_open_federation();
+    listener.member().peers.clear();
+    dialler.member().peers = vec![listener.websocket_address()];
+
+    listener.launch();
+    dialler.launch();
+    dialler.wait_for_peers();
+    let datasets = dialler.import_sample_catalogue().datasets;
+    listener.wait_until_all_agree_on_datasets(datasets);
+
+    let peers = listener.client.peers().unwrap().value.peers;
     assert!(peers.iter().any(|peer| peer.address.ends_with("/ws") && !peer.outbound), "{peers:?}");
 
-    // A browser sends `Origin` when it opens a WebSocket, and is refused.
-    let ask = |origin: &str| {
-        let mut stream = TcpStream::connect(&http).unwrap();
-        write!(
-            stream,
-            "GET / HTTP/1.1\r\nHost: {http}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
-             Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n{origin}\r\n"
-        )
-        .unwrap();
-        // Twelve bytes are the protocol and the status code.
-        let mut status = [0; 12];
-        stream.read_exact(&mut status).unwrap();
-        String::from_utf8(status.to_vec()).unwrap()
-    };
-    assert_eq!(ask(""), "HTTP/1.1 101");
-    assert_eq!(ask("Origin: https://elsewhere.example\r\n"), "HTTP/1.1 400");
+    let sent_by_browsers = "Origin: https://elsewhere.example\r\n";
+    assert_eq!(request_websocket(&listener, ""), "HTTP/1.1 101");
+    assert_eq!(request_websocket(&listener, sent_by_browsers), "HTTP/1.1 400");
 }

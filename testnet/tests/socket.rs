@@ -4,17 +4,17 @@
 
 use std::io::{Read as _, Write as _};
 use std::os::unix::net::UnixStream;
-use std::path::Path;
 use std::process::Command;
 
-use dela_testnet::cluster::{Cluster, PATIENCE};
+use dela_testnet::cluster::PATIENCE;
 use dela_testnet::model::system::poll;
-use dela_testnet::sample;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use crate::nodes::{Node, prepare_single_node};
+use crate::outcome::{PROGRAM, run};
 
-/// Returns the status of a request that a proxy forwards for a client.
-fn status_for(socket: &Path, client: &str, path: &str, token: &str) -> String {
+/// Returns the status of an operator's request that a proxy forwards for a client.
+fn status_of_forwarded_request(node: &Node, socket: &str, client: &str, path: &str) -> String {
+    let token = node.operator_token();
     let mut stream = UnixStream::connect(socket).unwrap();
     let request = format!(
         "GET {path} HTTP/1.1\r\nHost: aby.example\r\nX-Forwarded-For: {client}\r\n\
@@ -26,38 +26,37 @@ fn status_for(socket: &Path, client: &str, path: &str, token: &str) -> String {
     response.split(' ').nth(1).unwrap().to_owned()
 }
 
+fn wait_until_dela_lists_tokens_through(socket: &str, node: &Node) {
+    let mut command = Command::new(PROGRAM);
+    command.args(["client", "--", "--node", &format!("unix:{socket}"), "token", "list"]);
+    command.env("DELA_TOKEN_FILE", node.data.join("token"));
+
+    let list_tokens = || {
+        let outcome = run(&mut command);
+        anyhow::ensure!(outcome.code == Some(0), "{outcome:?}");
+        Ok(())
+    };
+    poll(PATIENCE, list_tokens).unwrap();
+}
+
 #[test]
 fn the_client_and_backups_use_the_socket_and_staff_networks_still_apply() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
-    let socket = cluster.folder().join("http.sock");
-    cluster.members[0].other_settings = vec![
-        format!("http_socket = '{}'", socket.display()),
+    let node = prepare_single_node();
+    let socket = node.work_file("http.sock");
+    node.member().other_settings = vec![
+        format!("http_socket = '{socket}'"),
         "public_url = 'https://aby.example'".to_owned(),
         "staff_networks = ['192.0.2.0/24']".to_owned(),
     ];
-    cluster.launch(0).unwrap();
-    let member = &cluster.members[0];
-    let token_file = member.data.join("token");
+    let (staff, outsider) = ("192.0.2.7", "198.51.100.1");
 
-    let run_client = || {
-        let mut command = Command::new(PROGRAM);
-        command.args(["client", "--", "--node", &format!("unix:{}", socket.display())]);
-        let output =
-            command.args(["token", "list"]).env("DELA_TOKEN_FILE", &token_file).output()?;
-        anyhow::ensure!(output.status.success(), "{output:?}");
-        Ok(())
-    };
-    poll(PATIENCE, run_client).unwrap();
-    assert!(member.client.status().is_err(), "it listens on its port too");
+    node.launch();
 
-    let archive = cluster.folder().join("backup.tar");
-    let backup = member.command(Path::new(PROGRAM)).arg("backup").arg(archive).output().unwrap();
-    assert!(backup.status.success(), "{backup:?}");
-
-    let token = std::fs::read_to_string(&token_file).unwrap();
-    // Only the first client is within `staff_networks`.
+    wait_until_dela_lists_tokens_through(&socket, &node);
+    assert!(node.client.status().is_err(), "it must not listen on its port too");
+    node.back_up_to("backup.tar");
     for path in ["/api/v1/tokens", "/metrics"] {
-        assert_eq!(status_for(&socket, "192.0.2.7", path, token.trim()), "200", "{path}");
-        assert_eq!(status_for(&socket, "198.51.100.1", path, token.trim()), "403", "{path}");
+        assert_eq!(status_of_forwarded_request(&node, &socket, staff, path), "200", "{path}");
+        assert_eq!(status_of_forwarded_request(&node, &socket, outsider, path), "403", "{path}");
     }
 }

@@ -15,9 +15,8 @@ use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 use regex::{Captures, Regex};
 
+use crate::outcome::PROGRAM;
 use crate::tidy::root;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 struct Terminal {
     cluster: Cluster,

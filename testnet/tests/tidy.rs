@@ -10,6 +10,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+mod manual;
+
 /// The maximum length of a file, without its tests.
 const LINES_MAX: usize = 800;
 
@@ -121,7 +123,7 @@ impl Findings {
     }
 
     /// Fails the test with all findings, if there are any.
-    pub(crate) fn none(self) {
+    pub(crate) fn assert_none(self) {
         assert!(self.0.is_empty(), "\n{}", self.0);
     }
 }
@@ -163,7 +165,7 @@ fn walk(folder: &Path, found: &mut Vec<String>) {
     }
 }
 
-fn files() -> Vec<File> {
+fn tracked_files() -> Vec<File> {
     paths()
         .into_iter()
         .filter(|path| root().join(path).is_file())
@@ -175,11 +177,7 @@ fn files() -> Vec<File> {
 }
 
 pub(crate) fn rust_files() -> impl Iterator<Item = File> {
-    files().into_iter().filter(|file| file.is("rs"))
-}
-
-fn markdown_files() -> impl Iterator<Item = File> {
-    files().into_iter().filter(|file| file.is("md"))
+    tracked_files().into_iter().filter(|file| file.is("rs"))
 }
 
 pub(crate) fn read(path: &str) -> File {
@@ -191,34 +189,37 @@ pub(crate) fn read(path: &str) -> File {
 #[test]
 fn every_rust_file_says_why_it_exists() {
     let mut findings = Findings::default();
+
     for file in rust_files() {
-        let first = file.lines().find(|(_, line)| !line.starts_with("#!["));
-        if !first.is_some_and(|(_, line)| line.starts_with("//! ")) {
+        let first_line = file.text.lines().find(|line| !line.starts_with("#!["));
+        if !first_line.is_some_and(|line| line.starts_with("//! ")) {
             findings.add(&file.path, 1, "open with `//!`: why this module exists, its invariant");
         }
     }
-    findings.none();
+
+    findings.assert_none();
+}
+
+/// Counts the lines that are not blank, without the unit tests at the end of a source file.
+fn counted_lines(file: &File) -> usize {
+    let is_test = file.path.contains("/tests/");
+    let lines = file.text.lines().take_while(|line| is_test || line.trim_end() != "#[cfg(test)]");
+    lines.filter(|line| !line.trim().is_empty()).count()
 }
 
 #[test]
 fn no_file_is_too_long() {
     let mut findings = Findings::default();
+
     for file in rust_files() {
-        let is_test = file.path.contains("/tests/");
-        let code = file
-            .lines()
-            .take_while(|(_, line)| is_test || line.trim_end() != "#[cfg(test)]")
-            .filter(|(_, line)| !line.trim().is_empty())
-            .count();
-        if code > LINES_MAX {
-            findings.add(
-                &file.path,
-                LINES_MAX,
-                format!("{code} lines without tests: split by noun, at most {LINES_MAX}"),
-            );
+        let lines = counted_lines(&file);
+        if lines > LINES_MAX {
+            let remedy = format!("{lines} lines without tests: split by noun, at most {LINES_MAX}");
+            findings.add(&file.path, LINES_MAX, remedy);
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }
 
 #[test]
@@ -232,7 +233,7 @@ fn file_names_say_what_is_inside() {
             findings.add(&file.path, 1, "use x.rs beside the folder x/, not x/mod.rs");
         }
     }
-    findings.none();
+    findings.assert_none();
 }
 
 #[test]
@@ -240,15 +241,17 @@ fn nothing_is_left_for_later() {
     // The marks are split so that this file does not contain them.
     let marks = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
     let mut findings = Findings::default();
-    for file in files().iter().filter(|file| !file.path.starts_with("testnet/samples/")) {
-        for (line, text) in file.lines() {
-            let words = text.split(|c: char| !c.is_ascii_alphanumeric());
-            if let Some(mark) = words.into_iter().find(|word| marks.contains(word)) {
-                findings.add(&file.path, line, format!("do it, or name an issue: {mark}"));
+
+    for file in tracked_files().iter().filter(|file| !file.path.starts_with("testnet/samples/")) {
+        for (number, line) in file.lines() {
+            let mut words = line.split(|c: char| !c.is_ascii_alphanumeric());
+            if let Some(mark) = words.find(|word| marks.contains(word)) {
+                findings.add(&file.path, number, format!("do it, or name an issue: {mark}"));
             }
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }
 
 #[test]
@@ -260,33 +263,36 @@ fn no_test_is_ignored() {
             findings.add(&file.path, line, format!("fix or delete the test: {}", text.trim()));
         }
     }
-    findings.none();
+    findings.assert_none();
+}
+
+/// Returns whether a path in a text begins with `folder`. Inside a URL or a longer path it is
+/// something else.
+fn has_path_starting_with(text: &str, folder: &str) -> bool {
+    text.match_indices(folder).any(|(at, _)| {
+        !text[..at].ends_with(|c: char| c.is_alphanumeric() || "./-_~*}".contains(c))
+    })
 }
 
 #[test]
 fn no_path_of_somebodys_machine_is_named() {
-    // The roots are split so that this file does not contain them.
-    let roots = [concat!("/wo", "rk/"), concat!("/ho", "me/"), concat!("/ro", "ot/")];
+    // The folders are split so that this file does not contain them.
+    let folders = [concat!("/wo", "rk/"), concat!("/ho", "me/"), concat!("/ro", "ot/")];
     let mut findings = Findings::default();
-    for file in files() {
-        for (line, text) in file.lines() {
-            let named = roots.iter().any(|root| {
-                text.match_indices(root).any(|(at, _)| {
-                    let before = text.get(..at).and_then(|before| before.chars().next_back());
-                    // Inside a URL or a longer path it is something else.
-                    !before.is_some_and(|c| c.is_alphanumeric() || "./-_~*}".contains(c))
-                })
-            });
-            if named {
-                findings.add(&file.path, line, "use a path relative to the repository");
+
+    for file in tracked_files() {
+        for (number, line) in file.lines() {
+            if folders.iter().any(|folder| has_path_starting_with(line, folder)) {
+                findings.add(&file.path, number, "use a path relative to the repository");
             }
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }
 
 /// Returns the names of all packages that `package` links in normal use here.
-fn dependencies(package: &str) -> BTreeSet<String> {
+fn linked_packages(package: &str) -> BTreeSet<String> {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
         .args(["tree", "-p", package, "-e", "normal", "--prefix", "none", "--offline", "--locked"])
@@ -301,70 +307,49 @@ fn dependencies(package: &str) -> BTreeSet<String> {
 #[test]
 fn the_protocol_depends_on_what_is_listed() {
     let mut findings = Findings::default();
-    for name in dependencies("dela-protocol") {
+
+    for name in linked_packages("dela-protocol") {
         if !PROTOCOL_DEPENDENCIES.contains(&name.as_str()) {
-            findings.add(
-                "protocol/Cargo.toml",
-                1,
-                format!("{name} is new below the protocol: do without, or list it in {}", file!()),
-            );
+            let remedy =
+                format!("{name} is new below the protocol: do without, or list it in {}", file!());
+            findings.add("protocol/Cargo.toml", 1, remedy);
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }
 
 #[test]
-fn the_client_knows_no_node() {
+fn the_client_links_none_of_the_nodes_libraries() {
     let mut findings = Findings::default();
-    for name in dependencies("dela-cli") {
-        if NOT_IN_CLI.iter().any(|never| name == *never || name.starts_with("libp2p-")) {
-            findings.add(
-                "cli/Cargo.toml",
-                1,
-                format!("the client must not link {name}: what it needs of a node, the API has"),
-            );
+
+    for name in linked_packages("dela-cli") {
+        if NOT_IN_CLI.contains(&name.as_str()) || name.starts_with("libp2p-") {
+            let remedy =
+                format!("the client must not link {name}: what it needs of a node, the API has");
+            findings.add("cli/Cargo.toml", 1, remedy);
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }
 
 #[test]
-fn the_libraries_of_catalogues_and_tables_know_no_node() {
+fn the_libraries_of_catalogues_and_tables_link_no_crate_for_disks_or_sockets() {
     let mut findings = Findings::default();
+
     for library in ["catalogue", "tables"] {
-        for name in dependencies(&format!("dela-{library}")) {
+        let manifest = format!("node/{library}/Cargo.toml");
+        for name in linked_packages(&format!("dela-{library}")) {
             if NOT_IN_LIBRARIES.contains(&name.as_str()) {
-                findings.add(
-                    &format!("node/{library}/Cargo.toml"),
-                    1,
-                    format!("files come as bytes: do without {name}, or do it in the node"),
-                );
+                let remedy =
+                    format!("files come as bytes: do without {name}, or do it in the node");
+                findings.add(&manifest, 1, remedy);
             }
         }
     }
-    findings.none();
-}
 
-/// Checks the paths that ARCHITECTURE.md names.
-#[test]
-fn every_file_named_in_the_architecture_exists() {
-    let page = read("ARCHITECTURE.md");
-    let mut findings = Findings::default();
-    for (line, text) in page.prose() {
-        // Every second piece is the text between a pair of backticks.
-        for named in text.split('`').skip(1).step_by(2) {
-            let is_path = named.contains('/') && !named.contains([' ', '<', '{', ':', '*']);
-            let begins =
-                ["protocol/", "node/", "cli/", "testnet/", "docs/", "scripts/", "packaging/"];
-            if is_path && begins.iter().any(|root| named.starts_with(root)) {
-                let is_there = root().join(named).exists();
-                if !is_there {
-                    findings.add(&page.path, line, format!("{named} does not exist: fix it"));
-                }
-            }
-        }
-    }
-    findings.none();
+    findings.assert_none();
 }
 
 /// Tests always unwind, so a profile that aborts would ship a policy that no test has seen.
@@ -375,7 +360,7 @@ fn every_profile_unwinds_after_a_panic() {
     for (line, _) in manifest.lines().filter(|(_, text)| text.starts_with("panic")) {
         findings.add(&manifest.path, line, "leave panics to node/os/src/panics.rs");
     }
-    findings.none();
+    findings.assert_none();
 }
 
 #[test]
@@ -393,217 +378,56 @@ fn the_lock_file_does_not_grow_unnoticed() {
 #[test]
 fn every_crate_takes_the_lints_of_the_workspace() {
     let mut findings = Findings::default();
-    for file in files().iter().filter(|file| file.path.ends_with("/Cargo.toml")) {
+    for file in tracked_files().iter().filter(|file| file.path.ends_with("/Cargo.toml")) {
         // The fuzzers are a workspace of their own, built with other flags.
         let fuzz = file.path.starts_with("testnet/fuzz/");
         if !fuzz && !file.text.contains("[lints]\nworkspace = true") {
             findings.add(&file.path, 1, "add `[lints]` with `workspace = true`");
         }
     }
-    findings.none();
-}
-
-/// Returns the targets of the links in a line of Markdown.
-fn links(line: &str) -> impl Iterator<Item = &str> {
-    line.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next())
-}
-
-/// Returns the anchor of a heading.
-fn anchor(heading: &str) -> String {
-    heading
-        .trim()
-        .to_lowercase()
-        .chars()
-        .filter_map(|c| match c {
-            ' ' => Some('-'),
-            c if c.is_alphanumeric() || c == '-' || c == '_' => Some(c),
-            _ => None,
-        })
-        .collect()
-}
-
-fn has_anchor(file: &File, wanted: &str) -> bool {
-    file.prose().any(|(_, line)| {
-        let heading = line.trim_start_matches('#');
-        heading.len() < line.len() && heading.starts_with(' ') && anchor(heading) == wanted
-    })
-}
-
-#[test]
-fn every_relative_link_leads_somewhere() {
-    let mut findings = Findings::default();
-    for file in markdown_files() {
-        let folder = root().join(&file.path);
-        let folder = folder.parent().expect("a file lies in a folder");
-        for (line, text) in file.prose() {
-            for link in links(text).filter(|link| !link.contains("://")) {
-                if link.starts_with("mailto:") {
-                    continue;
-                }
-
-                let (path, heading) = link.split_once('#').unwrap_or((link, ""));
-                let target =
-                    if path.is_empty() { root().join(&file.path) } else { folder.join(path) };
-                if !target.exists() {
-                    findings.add(&file.path, line, format!("{link} does not exist: fix the link"));
-                } else if !heading.is_empty() {
-                    let text = fs::read_to_string(&target).unwrap_or_default();
-                    if !has_anchor(&File { path: link.to_owned(), text }, heading) {
-                        findings.add(&file.path, line, format!("no heading for {link}: fix it"));
-                    }
-                }
-            }
-        }
-    }
-    findings.none();
-}
-
-#[test]
-fn every_page_named_in_code_exists() {
-    let mut findings = Findings::default();
-    for file in files().iter().filter(|file| !file.is("md") && !file.is("lock")) {
-        for (line, text) in file.lines() {
-            for (at, _) in text.match_indices("docs/") {
-                // A match inside a URL or a longer path does not name a page of this repository.
-                let inside = text[..at].ends_with(|c: char| c.is_alphanumeric() || c == '/');
-                let rest = &text[at..];
-                let end = rest.find(|c: char| !(c.is_ascii_alphanumeric() || "/-_.".contains(c)));
-                let page = rest[..end.unwrap_or(rest.len())].trim_end_matches('.');
-                let is_page = Path::new(page).extension().is_some_and(|found| found == "md");
-                if !inside && is_page && !root().join(page).is_file() {
-                    findings.add(&file.path, line, format!("{page} does not exist: fix the name"));
-                }
-            }
-        }
-    }
-    findings.none();
-}
-
-/// Every claim in the threat model must cite a test.
-#[test]
-fn every_row_of_the_threat_model_names_tests_that_exist() {
-    let page = read("docs/explanation/threat-model.md");
-    let sources: String = rust_files().map(|file| file.text).collect();
-    let mut findings = Findings::default();
-    let mut rows = 0;
-    for (line, text) in page.prose().filter(|(_, text)| text.starts_with("| ")) {
-        // The last column of each table names the tests, in backticks.
-        let last = text.trim_end_matches([' ', '|']).rsplit(" | ").next().unwrap_or_default();
-        if text.starts_with("| ---") || last == "Tests" {
-            continue;
-        }
-
-        rows += 1;
-        let tests: Vec<&str> = last.split('`').skip(1).step_by(2).collect();
-        if tests.is_empty() {
-            findings.add(&page.path, line, "name the test that shows it");
-        }
-        for test in tests {
-            if !sources.contains(&format!("fn {test}(")) && !sources.contains(&format!("{test}:")) {
-                findings.add(&page.path, line, format!("there is no test {test}"));
-            }
-        }
-    }
-
-    // A change in the tables' format must not let the test pass without checking anything.
-    assert!(rows > 30, "only {rows} rows were found");
-    findings.none();
-}
-
-fn pages() -> impl Iterator<Item = File> {
-    markdown_files().filter(|file| file.path.starts_with("docs/"))
-}
-
-#[test]
-fn every_page_has_one_title() {
-    let mut findings = Findings::default();
-    for page in pages() {
-        let titles: Vec<_> = page.prose().filter(|(_, line)| line.starts_with("# ")).collect();
-        match titles.as_slice() {
-            [] => findings.add(&page.path, 1, "begin with a title: `# ...`"),
-            [_] => {}
-            [_, (line, _), ..] => findings.add(&page.path, *line, "one title a page: use `##`"),
-        }
-    }
-    findings.none();
-}
-
-#[test]
-fn an_index_lists_every_page() {
-    let mut linked = BTreeSet::new();
-    for folder in ["docs/", "docs/internals/"] {
-        let index = read(&format!("{folder}README.md"));
-        linked.extend(index.prose().flat_map(|(_, line)| links(line)).map(|link| {
-            link.strip_prefix("../").map_or(format!("{folder}{link}"), |it| format!("docs/{it}"))
-        }));
-    }
-
-    let mut findings = Findings::default();
-    for page in pages().filter(|page| page.path != "docs/README.md") {
-        if !linked.contains(&page.path) {
-            findings.add(
-                "docs/README.md",
-                1,
-                format!("list {}, or do so under internals", page.path),
-            );
-        }
-    }
-    findings.none();
-}
-
-#[test]
-fn every_decision_is_whole() {
-    let sections =
-        ["## Context", "## Decision", "## Consequences", "## What would change our mind"];
-    let mut findings = Findings::default();
-    let mut decisions: Vec<_> =
-        pages().filter(|page| page.path.starts_with("docs/decisions/")).collect();
-    decisions.sort_by(|a, b| a.path.cmp(&b.path));
-    for (number, decision) in (1..).zip(&decisions) {
-        if !decision.stem().starts_with(&format!("{number:04}-")) {
-            findings.add(&decision.path, 1, format!("number it {number:04}: none may be missing"));
-        }
-        for section in sections {
-            if !decision.prose().any(|(_, line)| line == section) {
-                findings.add(&decision.path, 1, format!("add the section `{section}`"));
-            }
-        }
-    }
-    findings.none();
+    findings.assert_none();
 }
 
 #[test]
 fn no_test_file_is_forgotten() {
-    let files = files();
+    let files: Vec<File> = rust_files().collect();
     let mut findings = Findings::default();
-    for file in files.iter().filter(|file| file.is("rs")) {
-        let Some((package, inner)) = file.path.split_once("/tests/") else { continue };
-        if inner == "main.rs" {
-            let manifest = format!("{package}/Cargo.toml");
-            if !files.iter().any(|f| f.path == manifest && f.text.contains("autotests = false")) {
-                findings.add(&manifest, 1, "set `autotests = false`: one test binary a crate");
-            }
-            continue;
-        }
-        if inner.contains("/fixtures/") {
-            continue;
-        }
 
-        // Cargo builds only `main.rs`, so any other file runs only if its parent declares it.
-        let parent = match inner.rsplit_once('/') {
-            Some((folder, _)) => format!("{package}/tests/{folder}.rs"),
-            None => format!("{package}/tests/main.rs"),
-        };
+    for file in &files {
+        let Some(parent) = parent_module_of_test_file(&file.path) else { continue };
         let declaration = format!("mod {};", file.stem());
-        let is_declared = files.iter().any(|other| {
-            other.path == parent
-                && other.lines().any(|(_, line)| line.trim().ends_with(&declaration))
-        });
-        if !is_declared {
+        let parent_text =
+            files.iter().find(|other| other.path == parent).map_or("", |other| &other.text);
+        if !parent_text.lines().any(|line| line.trim().ends_with(&declaration)) {
             findings.add(&file.path, 1, format!("it is not run: add `{declaration}` to {parent}"));
         }
     }
-    findings.none();
+
+    findings.assert_none();
+}
+
+/// Cargo builds only `main.rs`, so any other file under `tests/` runs only if its parent declares it.
+fn parent_module_of_test_file(path: &str) -> Option<String> {
+    let (package, inner) = path.split_once("/tests/")?;
+    if inner == "main.rs" || inner.contains("/fixtures/") {
+        return None;
+    }
+    let module = inner.rsplit_once('/').map_or("main", |(folder, _)| folder);
+    Some(format!("{package}/tests/{module}.rs"))
+}
+
+#[test]
+fn a_crate_has_one_test_program() {
+    let mut findings = Findings::default();
+
+    for package in paths().iter().filter_map(|path| path.strip_suffix("/tests/main.rs")) {
+        let manifest = read(&format!("{package}/Cargo.toml"));
+        if !manifest.text.contains("autotests = false") {
+            findings.add(&manifest.path, 1, "set `autotests = false`: one test binary a crate");
+        }
+    }
+
+    findings.assert_none();
 }
 
 /// Returns the crate and the name of each function that is fuzzed in these crates and folders.
@@ -623,20 +447,26 @@ fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
 
 #[test]
 fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
-    let crates = [
+    let crates_with_folders = [
         ("protocol", "protocol"),
         ("catalogue", "node/catalogue"),
         ("node", "node"),
         ("sql", "node/sql"),
     ];
-    check_fuzz_package("testnet/fuzz", "bounded", &crates);
+    let runner = "bounded";
+
+    check_fuzz_package("testnet/fuzz", runner, &crates_with_folders);
+}
+
+#[test]
+fn every_fuzz_target_of_tables_has_a_fuzzer_and_a_corpus() {
     check_fuzz_package("testnet/fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
 }
 
 /// Checks that the folder `package` has a fuzzer and a corpus for each target, and no others. Each
 /// fuzzer must call `runner`, which limits its memory. `crates` pairs names with folders.
 fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
-    let files = files();
+    let files = tracked_files();
     let manifest = read(&format!("{package}/Cargo.toml"));
     let targets = fuzz_targets(crates);
 
@@ -666,7 +496,7 @@ fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
             findings.add(&file.path, 1, "list it under TARGETS, or delete it");
         }
     }
-    findings.none();
+    findings.assert_none();
 }
 
 /// The most bytes of all corpora together: they are in every clone.
@@ -674,10 +504,12 @@ const CORPORA_BYTES_MAX: u64 = 512 * 1024;
 
 #[test]
 fn the_corpora_are_small() {
-    let is_seed = |path: &String| path.starts_with("testnet/fuzz/") && path.contains("/corpus/");
-    let corpora = paths().into_iter().filter(is_seed);
-    let length = |path: String| fs::metadata(root().join(path)).map_or(0, |file| file.len());
-    let total: u64 = corpora.map(length).sum();
+    let is_corpus_file =
+        |path: &String| path.starts_with("testnet/fuzz/") && path.contains("/corpus/");
+    let size_of = |path: String| fs::metadata(root().join(path)).map_or(0, |file| file.len());
+
+    let total: u64 = paths().into_iter().filter(is_corpus_file).map(size_of).sum();
+
     assert!(
         total <= CORPORA_BYTES_MAX,
         "testnet/fuzz/corpus/: {total} bytes, at most {CORPORA_BYTES_MAX} are kept: run \
@@ -685,130 +517,44 @@ fn the_corpora_are_small() {
     );
 }
 
-#[test]
-fn every_record_kind_is_documented() {
-    let code = read("protocol/src/record.rs");
-    let page = read("docs/reference/protocol.md");
-    let start = code.text.find("pub enum RecordKind {").expect("record.rs has RecordKind");
-    let body = code.text[start..].split("\n}").next().unwrap_or_default();
-    let mut findings = Findings::default();
-    for line in body.lines().skip(1).map(str::trim).filter(|line| !line.starts_with("//")) {
-        let kind = line.split(['(', ',']).next().unwrap_or_default();
-        if !kind.is_empty() && !page.text.contains(&format!("`{kind}`")) {
-            findings.add(&page.path, 1, format!("describe the record kind `{kind}`"));
-        }
-    }
-    findings.none();
+fn sample_files() -> Vec<File> {
+    tracked_files().into_iter().filter(|file| file.path.starts_with("testnet/samples/")).collect()
 }
 
 #[test]
-fn every_warning_has_a_documented_code() {
-    let manual: String = pages().map(|page| page.text).collect();
+fn every_sample_catalogue_has_at_least_30_datasets() {
+    let samples = sample_files();
+    assert!(samples.len() >= 3, "testnet/samples: three catalogues are needed, one for each node");
     let mut findings = Findings::default();
-    for code in dela_tables::WarningCode::ALL.iter().map(|code| code.as_str()) {
-        if !manual.contains(&format!("`{code}`")) {
-            findings.add("docs/reference/tables.md", 1, format!("describe the warning `{code}`"));
+
+    for catalogue in samples.iter().filter(|sample| sample.is("ttl")) {
+        let datasets =
+            catalogue.text.lines().filter(|line| line.ends_with(" a dcat:Dataset ;")).count();
+        if datasets < 30 {
+            findings.add(&catalogue.path, 1, format!("{datasets} datasets: have 30 or more"));
         }
     }
 
-    for file in rust_files().filter(|file| !file.path.contains("tests")) {
-        let code = file.lines().take_while(|(_, text)| *text != "mod tests {");
-        for (line, _) in code.filter(|(_, text)| text.contains("Warning::new(")) {
-            findings.add(&file.path, line, "use `Warning::from_code`, which rules out typos");
-        }
-    }
-    findings.none();
+    findings.assert_none();
 }
 
-/// A constant of limits.rs: its name, its value as written, its reason.
-struct Limit {
-    name: String,
-    value: String,
-    reason: String,
-}
-
-/// Parses the protocol's limits, and adds a finding for each one that lacks a reason.
-fn limits(findings: &mut Findings) -> Vec<Limit> {
-    let file = read("protocol/src/limits.rs");
-    let mut limits = Vec::new();
-    let mut reason = String::new();
-    for (number, line) in file.lines() {
-        if let Some(comment) = line.strip_prefix("///") {
-            if !reason.is_empty() {
-                reason.push(' ');
-            }
-            reason.push_str(comment.trim());
-        } else if let Some(constant) = line.strip_prefix("pub const ") {
-            let (name, rest) = constant.split_once(':').unwrap_or((constant, ""));
-            let (_, value) = rest.split_once('=').unwrap_or(("", ""));
-            // A short comment of one clause is taken to describe the limit without justifying it.
-            if !reason.contains(". ") && !reason.contains(": ") && reason.len() < 40 {
-                findings.add(&file.path, number, format!("say why {name} has this value"));
-            }
-            limits.push(Limit {
-                name: name.to_owned(),
-                value: value.trim().trim_end_matches(';').to_owned(),
-                reason: core::mem::take(&mut reason),
-            });
-        } else {
-            reason.clear();
-        }
-    }
-    limits
-}
-
-#[test]
-fn every_limit_has_a_reason_and_the_page_about_them_is_current() {
-    let mut findings = Findings::default();
-    let limits = limits(&mut findings);
-
-    let mut page = String::from(
-        "# Limits\n\n\
-         Every limit of the protocol, with its reason. This page is generated from\n\
-         `protocol/src/limits.rs`; a test fails when the two differ.\n\n\
-         | limit | value | reason |\n| --- | --- | --- |\n",
-    );
-    for Limit { name, value, reason } in &limits {
-        let seconds =
-            value.strip_prefix("Duration::from_secs(").and_then(|rest| rest.strip_suffix(')'));
-        let value = seconds.map_or_else(|| value.clone(), |seconds| format!("{seconds} s"));
-        let reason = reason.replace('|', "\\|");
-        writeln!(page, "| `{name}` | `{value}` | {reason} |").expect("writing to a string works");
-    }
-
-    let path = "docs/reference/limits.md";
-    if env::var_os("DELA_UPDATE_DOCS").is_some() {
-        fs::write(root().join(path), &page).expect("the page can be written");
-    }
-    if fs::read_to_string(root().join(path)).unwrap_or_default() != page {
-        let command = "DELA_UPDATE_DOCS=1 scripts/test -p dela-testnet tidy";
-        findings.add(path, 1, format!("out of date, run `{command}`"));
-    }
-    findings.none();
+/// Returns the hosts of the URLs in a text that begin with `https://data.`.
+fn data_hosts(text: &str) -> impl Iterator<Item = &str> {
+    let urls = text.match_indices("https://data.").map(|(at, _)| &text[at..]);
+    urls.filter_map(|url| url.trim_start_matches("https://").split(['/', '>']).next())
 }
 
 #[test]
 fn the_samples_are_catalogues_of_agencies_that_cannot_exist() {
     let mut findings = Findings::default();
-    let samples: Vec<_> =
-        files().into_iter().filter(|file| file.path.starts_with("testnet/samples/")).collect();
-    assert!(samples.len() >= 3, "testnet/samples: three catalogues are needed, one for each node");
-    for sample in &samples {
-        let datasets =
-            sample.lines().filter(|(_, line)| line.ends_with(" a dcat:Dataset ;")).count();
-        if sample.is("ttl") && datasets < 30 {
-            findings.add(&sample.path, 1, format!("{datasets} datasets: have 30 or more"));
-        }
 
-        for (line, text) in sample.lines() {
-            let hosts = text.match_indices("https://data.").map(|(at, _)| &text[at..]);
-            for url in hosts {
-                let host = url.trim_start_matches("https://").split(['/', '>']).next();
-                if !host.is_some_and(|host| host.ends_with(".example")) {
-                    findings.add(&sample.path, line, "use a name under .example");
-                }
+    for sample in sample_files() {
+        for (number, line) in sample.lines() {
+            if data_hosts(line).any(|host| !host.ends_with(".example")) {
+                findings.add(&sample.path, number, "use a name under .example");
             }
         }
     }
-    findings.none();
+
+    findings.assert_none();
 }

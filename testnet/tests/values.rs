@@ -3,221 +3,191 @@
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
 use std::fs;
-use std::path::Path;
 
-use dela_cli::{PublishOptions, SearchQuery, Upload};
-use dela_protocol::api::NewDataset;
-use dela_protocol::dcat::Text;
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
+use dela_cli::SearchQuery;
 use serde_json::Value;
 
-use crate::governing::{dela, read};
+use crate::nodes::{Node, start_open_federation};
+use crate::outcome::{assert_contains, assert_contains_all};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+const TWO_ROWS_WITH_EKEBYBADET: &str = "Plats;Halt\nEkebybadet;1\nO'Prov & Söner;2\nEkebybadet;3\n";
 
-const FILE: &str = "Plats;Halt\nEkebybadet;1\nO'Prov & Söner;2\nEkebybadet;3\n";
-
-/// Starts two nodes in an open federation, and returns the id of a dataset of the first.
-/// Node 0 shares `FILE` in that dataset.
-fn start() -> (Cluster, String) {
-    let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let text = vec![Text { text: "Provtagning".to_owned(), language: Some("sv".to_owned()) }];
-    let new = NewDataset { title: text.clone(), description: text, ..NewDataset::default() };
-    let published = cluster.members[0].client.publish(&new, PublishOptions::default()).unwrap();
-    let id = published.value.id.to_string();
-    put(&cluster, &id, FILE);
-    (cluster, id)
+/// Publishes a dataset with this content as `prov.csv`, and returns its id.
+fn publish_prov_csv(publisher: &Node, content: &str) -> String {
+    let dataset = publisher.publish("Provtagning");
+    publisher.upload_csv(&dataset, "prov.csv", content);
+    dataset
 }
 
-/// Shares `csv` at node 0 as the newest edition of `prov.csv` in the dataset `id`.
-fn put(cluster: &Cluster, id: &str, csv: &str) {
-    let mut body = csv.as_bytes();
-    let bytes = u64::try_from(csv.len()).unwrap();
-    let upload =
-        Upload { bytes, body: &mut body, media_type: "text/csv", format: None, base: None };
-    cluster.members[0].client.put(id, "prov.csv", false, None, upload).unwrap();
+/// Returns the values that a search finds, or null if it fails.
+fn found_values(node: &Node, words: &str) -> Value {
+    let query = SearchQuery { words: words.to_owned(), ..SearchQuery::default() };
+    let page = node.client.search(&query).map_or_default(|page| page.json);
+    serde_json::from_str::<Value>(&page).unwrap_or_default()["values"].clone()
 }
 
 /// Waits until a search at a node has a matching value, and returns it.
-fn wait_for_value(cluster: &mut Cluster, index: usize, words: &str) -> Value {
-    let client = cluster.members[index].client.clone();
-    let query = SearchQuery { words: words.to_owned(), ..SearchQuery::default() };
-    let first = || {
-        let page: Value = serde_json::from_str(&client.search(&query).ok()?.json).unwrap();
-        page["values"].get(0).cloned()
-    };
-    cluster.wait_for(index, words, |_| first().is_some()).unwrap();
-    first().unwrap()
+fn wait_for_value(node: &Node, words: &str) -> Value {
+    node.wait_until(words, || found_values(node, words).get(0).is_some());
+    found_values(node, words)[0].take()
 }
 
 /// Waits until a node neither finds a value nor has it on its disk.
-fn wait_until_gone(cluster: &mut Cluster, index: usize, value: &str) {
-    let client = cluster.members[index].client.clone();
-    let data = cluster.members[index].data.clone();
+fn wait_until_value_is_gone(node: &Node, value: &str) {
     let query = SearchQuery { words: value.to_owned(), ..SearchQuery::default() };
-    let is_gone = || {
-        let files = fs::read_dir(data.join("values")).into_iter().flatten().flatten();
+    node.wait_until("the value to be gone", || {
+        let files = fs::read_dir(node.data.join("values")).into_iter().flatten().flatten();
         let mut texts = files.filter_map(|file| fs::read(file.path()).ok());
-        client.search(&query).is_ok_and(|page| page.value.total == 0)
+        node.client.search(&query).is_ok_and(|page| page.value.total == 0)
             && !texts.any(|text| String::from_utf8_lossy(&text).contains(value))
-    };
-    cluster.wait_for(index, "the value to be gone", |_| is_gone()).unwrap();
+    });
 }
 
-fn get(cluster: &Cluster, index: usize, path: &str) -> String {
-    let url = format!("{}{path}", cluster.members[index].http);
-    ureq::get(url).call().unwrap().body_mut().read_to_string().unwrap()
-}
-
-/// Counts the rows that node 1 returns for a search result's `rows_url`, without the header.
-fn rows_at(cluster: &Cluster, path: &Value) -> usize {
-    let csv = get(cluster, 1, &format!("{}&_format=csv", path.as_str().unwrap()));
+/// Counts the rows that a node returns for a search result's `rows_url`, without the header.
+fn count_rows_at(node: &Node, path: &Value) -> usize {
+    let csv = node.get_text(&format!("{}&_format=csv", path.as_str().unwrap()));
     csv.lines().count() - 1
 }
 
 #[test]
 fn a_value_leads_to_its_rows_at_a_node_that_does_not_keep_the_file() {
-    let (mut cluster, id) = start();
-    // Two rows of `FILE` have "Ekebybadet", which is the only word of the query that is a value.
-    let found = wait_for_value(&mut cluster, 1, "kan man bada i Ekebybadet");
-    assert_eq!((&found["column"], &found["rows"]), (&"Plats".into(), &2.into()));
-    // The folder `copies` is the cache of other agencies' files.
-    assert_eq!(fs::read_dir(cluster.members[1].data.join("copies")).unwrap().count(), 0);
-    assert_eq!(rows_at(&cluster, &found["rows_url"]), 2);
+    let [publisher, reader] = start_open_federation();
+    let dataset = publish_prov_csv(&publisher, TWO_ROWS_WITH_EKEBYBADET);
 
-    // The web page links to the rows, and the client prints a filter that is quoted for a shell.
-    let link = found["page_url"].as_str().unwrap().replace('&', "&amp;");
-    let page = get(&cluster, 1, "/search?lang=en&q=ekebybadet");
-    assert!(page.contains(&link) && page.contains("in the column Plats: 2 rows"), "{page}");
-    let printed = dela(&cluster, 1, &["search", "O'Prov & Söner"]);
-    assert!(printed.contains(r"--file='prov.csv' --where='Plats=O'\''Prov & Söner'"), "{printed}");
+    let found = wait_for_value(&reader, "kan man bada i Ekebybadet");
+    assert_eq!(found["column"], "Plats");
+    assert_eq!(found["rows"], 2);
+    assert_eq!(fs::read_dir(reader.data.join("copies")).unwrap().count(), 0, "no file is cached");
+    assert_eq!(count_rows_at(&reader, &found["rows_url"]), 2);
+    assert_search_page_links_to_two_rows(&reader, &found);
+    assert_dela_prints_a_filter_that_is_quoted_for_a_shell(&reader);
+    assert_ckan_api_does_not_search_values(&reader);
 
-    // The CKAN API does not search values.
-    let ckan = get(&cluster, 1, "/api/3/action/package_search?q=Ekebybadet");
-    assert_eq!(serde_json::from_str::<Value>(&ckan).unwrap()["result"]["count"], 0);
-
-    // A new edition replaces the values at both nodes.
-    put(&cluster, &id, "Plats;Halt\nSandudden;1\nGråskär;2\n");
-    for index in [0, 1] {
-        wait_for_value(&mut cluster, index, "Sandudden");
-        wait_until_gone(&mut cluster, index, "Ekebybadet");
+    publisher.upload_csv(&dataset, "prov.csv", "Plats;Halt\nSandudden;1\nGråskär;2\n");
+    for node in [&publisher, &reader] {
+        wait_for_value(node, "Sandudden");
+        wait_until_value_is_gone(node, "Ekebybadet");
     }
 
-    // A node also drops the values when it hides the dataset or removes the file.
-    dela(&cluster, 1, &["hide", &id, "--reason", "Prov"]);
-    wait_until_gone(&mut cluster, 1, "Sandudden");
-    dela(&cluster, 0, &["put", "--dataset", &id, "--remove", "prov.csv", "--yes"]);
-    wait_until_gone(&mut cluster, 0, "Sandudden");
+    reader.dela(&["hide", &dataset, "--reason", "Prov"]);
+    wait_until_value_is_gone(&reader, "Sandudden");
+    publisher.dela(&["put", "--dataset", &dataset, "--remove", "prov.csv", "--yes"]);
+    wait_until_value_is_gone(&publisher, "Sandudden");
+}
+
+fn assert_search_page_links_to_two_rows(node: &Node, found: &Value) {
+    let link = found["page_url"].as_str().unwrap().replace('&', "&amp;");
+    let page = node.get_text("/search?lang=en&q=ekebybadet");
+    assert_contains_all(&page, &[&link, "in the column Plats: 2 rows"]);
+}
+
+fn assert_dela_prints_a_filter_that_is_quoted_for_a_shell(node: &Node) {
+    let printed = node.dela(&["search", "O'Prov & Söner"]);
+    assert_contains(&printed, r"--file='prov.csv' --where='Plats=O'\''Prov & Söner'");
+}
+
+fn assert_ckan_api_does_not_search_values(node: &Node) {
+    assert_eq!(node.get_json("/api/3/action/package_search?q=Ekebybadet")["result"]["count"], 0);
+}
+
+/// Returns the log line of each parser that a node has started.
+fn logged_parsers(node: &Node) -> Vec<String> {
+    node.log()
+        .lines()
+        .filter(|line| line.contains("parsing a data file"))
+        .map(str::to_owned)
+        .collect()
 }
 
 #[test]
 fn a_file_that_nobody_asked_for_is_parsed_with_the_small_allowance() {
-    let (mut cluster, id) = start();
-    // The memory limit of each parser is logged only at the debug level.
-    cluster.members[1].stop().unwrap();
-    cluster.members[1].wrapper = ["env", "DELA_LOG=info,dela_core=debug"].map(str::to_owned).into();
-    cluster.launch(1).unwrap();
+    let [publisher, reader] = start_open_federation();
+    let dataset = publish_prov_csv(&publisher, TWO_ROWS_WITH_EKEBYBADET);
+    reader.stop();
+    reader.set_environment(&["DELA_LOG=info,dela_core=debug"]);
+    reader.launch();
+    let small_allowance = "memory_mib=1536";
+    // By its first bytes it may be a Parquet file, and so unpack to more than that allowance covers.
+    let large = format!("PAR1;Plats;Text\n1;Sandudden;{}\n", "x".repeat(2_000_000));
 
-    // By its first bytes it may be a Parquet file, and so unpack to 100 times its size.
-    put(&cluster, &id, &format!("PAR1;Plats;Text\n1;Sandudden;{}\n", "x".repeat(2_000_000)));
-    wait_for_value(&mut cluster, 1, "Sandudden");
+    publisher.upload_csv(&dataset, "prov.csv", large);
+    wait_for_value(&reader, "Sandudden");
+    let for_the_index = logged_parsers(&reader);
+    assert!(!for_the_index.is_empty());
+    assert!(for_the_index.iter().all(|line| line.contains(small_allowance)));
 
-    // Node 1 has parsed the file only to index its values. The small allowance is 1,536 MiB, and it
-    // covers files that unpack to at most 128 MiB.
-    let log = cluster.members[1].log();
-    let is_small = || -> Vec<bool> {
-        let log = fs::read_to_string(&log).unwrap();
-        let parsers = log.lines().filter(|line| line.contains("parsing a data file"));
-        parsers.map(|line| line.contains("memory_mib=1536")).collect()
-    };
-    assert!(!is_small().is_empty() && !is_small().contains(&false));
-
-    get(&cluster, 1, &format!("/api/v1/datasets/{id}/rows?_columns=Plats"));
-    assert_eq!(is_small().last(), Some(&false), "a visitor's query gets the full allowance");
+    reader.get_text(&format!("/api/v1/datasets/{dataset}/rows?_columns=Plats"));
+    let for_the_visitor = logged_parsers(&reader).pop().unwrap();
+    assert!(!for_the_visitor.contains(small_allowance));
 }
 
 #[test]
 fn values_outlive_their_publisher_and_the_index_but_not_a_block_or_the_setting() {
-    let (mut cluster, _) = start();
-    let agency = cluster.members[0].client.status().unwrap().value.agency.to_string();
-    for index in [0, 1] {
-        wait_for_value(&mut cluster, index, "Ekebybadet");
-    }
+    let [publisher, reader] = start_open_federation();
+    let publisher_id = publisher.agency_id();
+    publish_prov_csv(&publisher, TWO_ROWS_WITH_EKEBYBADET);
+    wait_for_value(&publisher, "Ekebybadet");
+    wait_for_value(&reader, "Ekebybadet");
 
-    // Node 1 rebuilds its search index while the publisher is offline.
-    for index in [0, 1] {
-        cluster.members[index].stop().unwrap();
-    }
-    cluster.members[1].wipe(&["search"]).unwrap();
-    cluster.launch(1).unwrap();
-    wait_for_value(&mut cluster, 1, "Ekebybadet");
+    publisher.stop();
+    reader.stop();
+    reader.member().wipe(&["search"]).unwrap();
+    reader.launch();
+    wait_for_value(&reader, "Ekebybadet");
 
-    dela(&cluster, 1, &["federation", "block", &agency]);
-    wait_until_gone(&mut cluster, 1, "Ekebybadet");
+    reader.dela(&["federation", "block", &publisher_id]);
+    wait_until_value_is_gone(&reader, "Ekebybadet");
 
     // A budget of 0 turns the search for values off, even for the node's own files.
-    cluster.members[0].search_settings = vec!["value_bytes = 0".to_owned()];
-    cluster.launch(0).unwrap();
-    wait_until_gone(&mut cluster, 0, "Ekebybadet");
+    publisher.member().search_settings = vec!["value_bytes = 0".to_owned()];
+    publisher.launch();
+    wait_until_value_is_gone(&publisher, "Ekebybadet");
 }
 
 #[test]
 fn a_value_also_leads_to_the_combined_table_under_the_name_of_its_term() {
-    let mut cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let write = |name: &str, text: &str| {
-        let path = cluster.folder().join(name);
-        fs::write(&path, text).unwrap();
-        path.to_str().unwrap().to_owned()
-    };
-    let schema = r#"{"fields": [{"name": "plats"}, {"name": "halt", "type": "number"}]}"#;
-    let schema = write("schema.json", schema);
-    let file = write("prov.csv", FILE);
-    let added: Value = read(&cluster, 0, &["spec", "add", &schema, "--title", "Badvattenprover"]);
-    let iri = added["iri"].as_str().unwrap();
-    dela(&cluster, 0, &["put", &file, "--new", "--description", "Prov.", "--conforms-to", iri]);
+    let [publisher, reader] = start_open_federation();
+    // The file calls its column "Plats", and the specification calls the term "plats".
+    let fields = r#"{"fields": [{"name": "plats"}, {"name": "halt", "type": "number"}]}"#;
+    let schema = publisher.write_work_file("schema.json", fields);
+    let file = publisher.write_work_file("prov.csv", TWO_ROWS_WITH_EKEBYBADET);
+    let added: Value = publisher.dela_json(&["spec", "add", &schema, "--title", "Badvattenprover"]);
+    let (id, iri) = (added["id"].as_str().unwrap(), added["iri"].as_str().unwrap());
+    publisher.dela(&["put", &file, "--new", "--description", "Prov.", "--conforms-to", iri]);
 
-    // The file calls the column "Plats", but the link uses the specification's term "plats".
-    let found = wait_for_value(&mut cluster, 1, "Ekebybadet");
-    let combined = &found["combined"][0];
-    let link = format!("/specification/{}?plats=Ekebybadet", added["id"].as_str().unwrap());
+    let combined = &wait_for_value(&reader, "Ekebybadet")["combined"][0];
+
+    let link = format!("/specification/{id}?plats=Ekebybadet");
     assert_eq!(combined["page_url"], link);
-    assert_eq!(rows_at(&cluster, &combined["rows_url"]), 2);
+    assert_eq!(count_rows_at(&reader, &combined["rows_url"]), 2);
 
-    // The search page shows the value's link above the section of specifications.
-    let page = get(&cluster, 1, "/search?q=Ekebybadet");
-    assert!(page.find(&link).unwrap() < page.find("id=\"specifications\"").unwrap());
-    assert!(get(&cluster, 1, "/search?q=badvattenprover").contains("id=\"specifications\""));
+    let section_of_specifications = "id=\"specifications\"";
+    let page = reader.get_text("/search?q=Ekebybadet");
+    assert!(page.find(&link).unwrap() < page.find(section_of_specifications).unwrap());
+    assert_contains(&reader.get_text("/search?q=badvattenprover"), section_of_specifications);
 }
 
 #[test]
 fn a_value_is_counted_and_linked_in_its_whole_table() {
-    let (mut cluster, id) = start();
-    // The next files spell the column otherwise, and the last lacks the value.
+    let [publisher, reader] = start_open_federation();
+    let dataset = publish_prov_csv(&publisher, TWO_ROWS_WITH_EKEBYBADET);
     for (name, csv) in [
         ("b.csv", "PLATS;Halt\nEkebybadet;4\nSjövik;5\n"),
         ("c.csv", "PLATS;Halt\nEkebybadet;6\nEkebybadet;7\nEkebybadet;8\n"),
         ("d.csv", "PLATS;Halt\nSjövik;9\nSjövik;10\n"),
     ] {
-        let path = cluster.members[0].data.with_file_name(name);
-        fs::write(&path, csv).unwrap();
-        let path = path.to_str().unwrap();
-        dela(&cluster, 0, &["put", path, "--dataset", &id, "--part-of", "prov.csv"]);
+        let path = publisher.write_work_file(name, csv);
+        publisher.dela(&["put", &path, "--dataset", &dataset, "--part-of", "prov.csv"]);
     }
+    let rows_with_value = 2 + 1 + 3;
 
-    let client = cluster.members[1].client.clone();
-    let query = SearchQuery { words: "Ekebybadet".to_owned(), ..SearchQuery::default() };
-    let values = || {
-        let page = client.search(&query).map_or_default(|page| page.json);
-        serde_json::from_str::<Value>(&page).unwrap_or_default()["values"].clone()
-    };
-    // The value is in 2 rows of `prov.csv`, 1 of `b.csv` and 3 of `c.csv`.
-    let is_counted = |it: &Value| it[0]["rows"] == 6 && it[0]["may_have_more_rows"].is_null();
-    cluster.wait_for(1, "all files to be counted", |_| is_counted(&values())).unwrap();
+    reader.wait_until("all files to be counted", || {
+        let first = &found_values(&reader, "Ekebybadet")[0];
+        first["rows"] == rows_with_value && first["may_have_more_rows"].is_null()
+    });
 
-    // The table gives one result, with the column spelt as in its first file.
-    let found = values();
+    let found = found_values(&reader, "Ekebybadet");
     assert_eq!(found.as_array().unwrap().len(), 1);
-    assert_eq!(found[0]["column"], "Plats");
-    assert_eq!(rows_at(&cluster, &found[0]["rows_url"]), 6);
+    assert_eq!(found[0]["column"], "Plats", "as the first file spells it");
+    assert_eq!(count_rows_at(&reader, &found[0]["rows_url"]), rows_with_value);
 }

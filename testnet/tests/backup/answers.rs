@@ -1,64 +1,61 @@
 //! Restores for which too few members answer, or for which no member has anything.
 
-use dela_protocol::api::Status;
+use dela_protocol::api::NodeState;
 
-use super::*;
-use crate::governing::dela;
+use super::{assert_doctor_fails_with, run_doctor};
+use crate::nodes::{Node, start_open_federation};
+use crate::outcome::assert_contains;
 
-/// Returns three nodes, of which the first has published a dataset.
-fn three_nodes() -> Scene {
-    let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(3), None).unwrap();
-    let mut scene = Scene::of(cluster);
-    scene.publish("Badplatser");
-    scene.cluster.wait_for_agreement(1).unwrap();
-    scene
+/// Starts three nodes, of which the first has published a dataset.
+fn start_three_nodes_with_one_dataset() -> [Node; 3] {
+    let nodes = start_open_federation();
+    nodes[0].publish("Badplatser");
+    nodes[0].wait_until_all_agree_on_datasets(1);
+    nodes
+}
+
+fn wait_for_reason_with(node: &Node, texts: &[&str]) {
+    node.wait_for_status("the silent member's name", |status| {
+        status.reason.as_ref().is_some_and(|reason| texts.iter().all(|text| reason.contains(text)))
+    });
 }
 
 #[test]
 fn a_restored_node_names_the_silent_member_until_a_person_accepts_the_loss() {
-    let mut scene = three_nodes();
-    let silent = scene.cluster.members[2].client.status().unwrap().value.agency_name;
-    scene.back_up();
-    scene.stop(2);
-    scene.restore();
+    let [node, _answering, silent] = start_three_nodes_with_one_dataset();
+    let no_answer = format!("No answer from: {}.", silent.status().agency_name);
+    node.back_up_to("backup.tar");
+    silent.stop();
 
-    let named = format!("No answer from: {silent}.");
-    let is_waiting = |status: &Status| {
-        status.reason.as_ref().is_some_and(|it| it.contains(&named) && it.contains("--accept-loss"))
-    };
-    scene.start(NodeState::Recovering);
-    scene.cluster.wait_for(0, "the silent member's name", is_waiting).unwrap();
-    scene.assert_doctor(1, &[&named, "dela resume --accept-loss"]);
+    node.lose_disk_and_restore("backup.tar");
+    node.start_until(NodeState::Recovering);
+    wait_for_reason_with(&node, &[&no_answer, "--accept-loss"]);
+    assert_doctor_fails_with(&node, &[&no_answer, "dela resume --accept-loss"]);
 
     // Neither the usual last step of a restore nor a restart accepts the risk.
-    dela(&scene.cluster, 0, &["resume"]);
-    scene.stop(0);
-    scene.start(NodeState::Recovering);
-    scene.cluster.wait_for(0, "the silent member's name", is_waiting).unwrap();
+    node.dela(&["resume"]);
+    node.stop();
+    node.start_until(NodeState::Recovering);
+    wait_for_reason_with(&node, &[&no_answer, "--accept-loss"]);
 
-    dela(&scene.cluster, 0, &["resume", "--accept-loss"]);
-    scene.cluster.wait_for(0, "readiness", |status| status.state == NodeState::Ready).unwrap();
-    scene.publish("Lekplatser");
+    node.dela(&["resume", "--accept-loss"]);
+    node.wait_for_state(NodeState::Ready);
+    node.publish("Lekplatser");
 }
 
 #[test]
 fn members_that_are_all_restored_continue_from_their_backups() {
-    let mut scene = three_nodes();
-    for index in 0..3 {
-        scene.data.clone_from(&scene.cluster.members[index].data);
-        scene.tar = scene.cluster.folder().join(format!("{index}.tar"));
-        scene.back_up();
-        scene.stop(index);
-        fs::remove_dir_all(&scene.data).unwrap();
-        assert!(scene.delad("restore", &scene.tar).status.success());
+    let [first, second, third] = start_three_nodes_with_one_dataset();
+    for (node, backup) in [(&first, "0.tar"), (&second, "1.tar"), (&third, "2.tar")] {
+        node.back_up_to(backup);
+        node.stop();
+        node.lose_disk_and_restore(backup);
     }
 
-    scene.data.clone_from(&scene.cluster.members[0].data);
-    scene.start(NodeState::Recovering);
-    let (_, printed) = scene.doctor();
-    assert!(printed.contains("The copies cannot be checked"), "{printed}");
+    first.start_until(NodeState::Recovering);
+    assert_contains(&run_doctor(&first).stdout, "The copies cannot be checked");
 
-    scene.cluster.launch(1).unwrap();
-    scene.cluster.launch(2).unwrap();
-    scene.cluster.wait_for_agreement(1).unwrap();
+    second.launch();
+    third.launch();
+    first.wait_until_all_agree_on_datasets(1);
 }

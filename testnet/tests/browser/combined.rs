@@ -1,26 +1,10 @@
 //! The combined tables of the samples, in a browser: the shortest ways to them, and accessibility.
 
-use dela_testnet::sample;
-
-use super::accessibility::{axe, violations};
-use super::driver::{Browser, DESK, PHONE, Reader};
-use super::site::Site;
+use super::driver::{Browser, DARK_DESK, PHONE, PHONE_WITHOUT_SCRIPTS};
+use super::site::{CombinedTables, Site};
 
 /// The sample whose bathing places have bad cells, a duplicate and missing columns.
 const MUSSELFJORD: &str = "https://data.musselfjord.example/dataset/badplatser";
-
-/// Starts two nodes with the samples, and returns the paths of the bathing places and the ledger.
-fn start() -> (Site, [String; 2]) {
-    let mut site = Site::with_catalogue(sample::agencies(1)[0].catalogue.unwrap());
-    let paths = site.combine();
-    (site, paths)
-}
-
-/// Returns the number of elements that a CSS selector finds.
-fn count(browser: &Browser, selector: &str) -> u64 {
-    let script = "return document.querySelectorAll(arguments[0]).length";
-    browser.run(script, &[selector.into()]).as_u64().unwrap()
-}
 
 /// Returns the path of an SQL query on the combined ledger, whose own path is given.
 pub(super) fn sql_path(ledger: &str) -> String {
@@ -30,10 +14,10 @@ pub(super) fn sql_path(ledger: &str) -> String {
 }
 
 fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
-    browser.go(&format!("{}/?lang=sv", site.second()));
+    browser.open(&site.peer, "/?lang=sv");
     browser.follow(&format!("a[href^='{ledger}/compare']"));
     assert_eq!(browser.text("#result > h2"), "Summa av Belopp (kr) per kommun");
-    assert_eq!(count(browser, ".comparison tbody tr"), 4);
+    assert_eq!(browser.count(".comparison tbody tr"), 4);
 
     // A search for one supplier changes the sums.
     let all = browser.text(".comparison td");
@@ -51,14 +35,14 @@ fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
 }
 
 fn find_a_beach(browser: &Browser, site: &Site) {
-    browser.go(&format!("{}/search?lang=sv&q=Musselstranden", site.second()));
+    browser.open(&site.peer, "/search?lang=sv&q=Musselstranden");
     browser.follow(".hit a.value");
     assert_eq!(browser.text("h2.count"), "1 rad");
     assert!(browser.text("#rows").contains("Musselstranden"));
 }
 
 fn zoom_the_map(browser: &Browser, site: &Site, places: &str) {
-    browser.go(&format!("{}{places}?lang=sv&underlag=sand", site.second()));
+    browser.visit(&format!("{}{places}?lang=sv&underlag=sand", site.peer.url));
     let zoom = || -> f64 {
         browser.follow(".map-controls a[aria-label='Zooma in']");
         let address = browser.address();
@@ -73,61 +57,45 @@ fn zoom_the_map(browser: &Browser, site: &Site, places: &str) {
 
 #[test]
 fn a_phone_reaches_comparisons_beaches_and_maps_with_and_without_scripts() {
-    let (site, [places, ledger]) = start();
-    // The second node has this beach's file, and indexes its values in the background.
-    let search = format!("{}/search?q=Musselstranden", site.second());
-    for scripts in [true, false] {
-        let browser = Browser::of(Reader { scripts, ..PHONE });
-        if scripts {
-            browser.go(&search);
-            browser.run_to_end(
-                "const done = arguments[arguments.length - 1];
-                 const look = async () => (await (await fetch(location.href)).text())
-                     .includes('class=\"value\"') ? done(true) : setTimeout(look, 100);
-                 look();",
-            );
-        }
-        compare_municipalities(&browser, &site, &ledger);
+    let site = Site::with_sample_catalogue();
+    let tables = site.publish_combined_tables();
+    site.peer.wait_until("the beach's name to be indexed", || {
+        site.peer.get_text("/search?q=Musselstranden").contains("class=\"value\"")
+    });
+
+    for device in [PHONE, PHONE_WITHOUT_SCRIPTS] {
+        let browser = Browser::launch(device);
+        compare_municipalities(&browser, &site, &tables.ledger);
         find_a_beach(&browser, &site);
-        zoom_the_map(&browser, &site, &places);
+        zoom_the_map(&browser, &site, &tables.bathing_places);
     }
 }
 
 #[test]
 fn the_pages_of_specifications_are_accessible_and_fit_the_window() {
-    let (site, [places, ledger]) = start();
-    let axe = axe();
-    let dataset =
-        site.cluster.members[0].client.datasets_with_iri(MUSSELFJORD).unwrap().value.datasets[0].id;
+    let site = Site::with_sample_catalogue();
+    let CombinedTables { bathing_places, ledger } = site.publish_combined_tables();
+    let faulty_dataset = site.dataset_with_iri(MUSSELFJORD);
     let paths = [
-        "/?".to_owned(),
-        "/search?q=badplatser&".to_owned(),
-        "/specifications?".to_owned(),
-        format!("{places}?"),
-        format!("{places}/coverage?"),
-        format!("{places}/coverage/{dataset}?"),
-        format!("{places}/columns?"),
-        format!("{ledger}/compare?"),
-        format!("{}&", sql_path(&ledger)),
-        format!("/dataset/{dataset}?"),
+        "/",
+        "/search?q=badplatser",
+        "/specifications",
+        &bathing_places,
+        &format!("{bathing_places}/coverage"),
+        &format!("{bathing_places}/coverage/{faulty_dataset}"),
+        &format!("{bathing_places}/columns"),
+        &format!("{ledger}/compare"),
+        &sql_path(&ledger),
+        &format!("/dataset/{faulty_dataset}"),
     ];
 
-    for (reader, language) in [(PHONE, "sv"), (Reader { dark: true, ..DESK }, "en")] {
-        let browser = Browser::of(reader);
-        for path in &paths {
-            browser.go(&format!("{}{path}lang={language}", site.second()));
-            assert!(
-                browser.has("main a[href^='/specification/']"),
-                "{path}: {}",
-                browser.text("main")
-            );
-            browser.run(
-                "document.querySelectorAll('details').forEach((it) => { it.name = ``; it.open = true })",
-                &[],
-            );
-            assert_eq!(violations(&browser, &axe), [] as [&str; 0], "{path} in {language}");
-            let script = "return document.documentElement.scrollWidth <= innerWidth";
-            assert_eq!(browser.run(script, &[]), true, "{path} in {language}");
+    for (device, language) in [(PHONE, "sv"), (DARK_DESK, "en")] {
+        let browser = Browser::launch(device);
+        for path in paths {
+            browser.open_in_language(&site.peer, path, language);
+
+            browser.assert_has("main a[href^='/specification/']");
+            browser.audit_page();
         }
     }
 }

@@ -21,7 +21,7 @@ const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 
 /// A user's browser settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Reader {
+pub(crate) struct Device {
     /// The width and height of the window, in CSS pixels.
     pub(crate) window: (u32, u32),
     /// Whether scripts run.
@@ -31,10 +31,18 @@ pub(crate) struct Reader {
 }
 
 /// A desktop browser.
-pub(crate) const DESK: Reader = Reader { window: (1280, 900), scripts: true, dark: false };
+pub(crate) const DESK: Device = Device { window: (1280, 900), scripts: true, dark: false };
 
 /// A phone's browser.
-pub(crate) const PHONE: Reader = Reader { window: (390, 844), scripts: true, dark: false };
+pub(crate) const PHONE: Device = Device { window: (390, 844), scripts: true, dark: false };
+
+pub(crate) const DARK_DESK: Device = Device { dark: true, ..DESK };
+
+pub(crate) const PHONE_WITHOUT_SCRIPTS: Device = Device { scripts: false, ..PHONE };
+
+/// The `WebDriver` codes of keys.
+pub(crate) const ENTER: &str = "\u{e007}";
+pub(crate) const LEFT: &str = "\u{e012}";
 
 /// A browser with one window. Dropping it closes the browser.
 pub(crate) struct Browser {
@@ -55,7 +63,7 @@ impl Drop for Browser {
 
 impl Browser {
     /// Opens a browser with these settings.
-    pub(crate) fn of(reader: Reader) -> Self {
+    pub(crate) fn launch(device: Device) -> Self {
         let mut driver = Command::new("chromedriver")
             .arg("--port=0")
             .stdout(Stdio::piped())
@@ -79,14 +87,14 @@ impl Browser {
         let config = ureq::Agent::config_builder().http_status_as_error(false);
         let agent = config.timeout_global(Some(2 * TIMEOUT)).build().new_agent();
         let session = format!("http://127.0.0.1:{port}/session");
-        let mut browser = Self { driver, agent, session, has_scripts: reader.scripts };
-        let started = browser.post("", &capabilities(reader));
+        let mut browser = Self { driver, agent, session, has_scripts: device.scripts };
+        let started = browser.post("", &capabilities(device));
         let id = started["sessionId"].as_str().expect("a session").to_owned();
         browser.session = format!("{}/{id}", browser.session);
 
         let patience = u64::try_from(TIMEOUT.as_millis()).unwrap();
         browser.post("/timeouts", &json!({ "script": patience, "pageLoad": patience }));
-        browser.resize(reader.window);
+        browser.resize(device.window);
         browser
     }
 
@@ -129,7 +137,7 @@ impl Browser {
     }
 
     /// Opens a URL, and waits until the page has loaded.
-    pub(crate) fn go(&self, address: &str) {
+    pub(crate) fn visit(&self, address: &str) {
         self.post("/url", &json!({ "url": address }));
     }
 
@@ -276,7 +284,7 @@ impl Browser {
 
     /// Prints the current page to PDF at its preferred paper size, and returns the number of
     /// sheets.
-    pub(crate) fn sheets(&self) -> usize {
+    pub(crate) fn printed_sheets(&self) -> usize {
         let printed = self.devtools("Page.printToPDF", &json!({ "preferCSSPageSize": true }));
         let printed = data_encoding::BASE64.decode(printed["data"].as_str().unwrap().as_bytes());
         let printed = printed.unwrap();
@@ -304,7 +312,7 @@ impl Browser {
     }
 }
 
-fn capabilities(reader: Reader) -> Value {
+fn capabilities(device: Device) -> Value {
     let mut arguments = vec![
         "--headless=new".to_owned(),
         // Containers have no user namespaces for Chromium's sandbox, and only the tests' own pages
@@ -327,10 +335,10 @@ fn capabilities(reader: Reader) -> Value {
         "--js-flags=--no-maglev --no-turbofan".to_owned(),
     ];
     // In Blink, 0 is dark and 1 is light.
-    arguments.push(format!("--blink-settings=preferredColorScheme={}", u8::from(!reader.dark)));
+    arguments.push(format!("--blink-settings=preferredColorScheme={}", u8::from(!device.dark)));
 
     // In Chromium's content settings, 1 allows and 2 blocks.
-    let script_setting = if reader.scripts { 1 } else { 2 };
+    let script_setting = if device.scripts { 1 } else { 2 };
     json!({ "capabilities": { "alwaysMatch": {
         "browserName": "chrome",
         "goog:loggingPrefs": { "browser": "ALL" },

@@ -11,15 +11,13 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use dela_cli::Client;
-use dela_testnet::cluster::{Cluster, Member, free_ports};
+use dela_testnet::cluster::{Cluster, free_ports};
 use dela_testnet::sample;
 use tempfile::TempDir;
 
-use super::accessibility::{axe, violations};
-use super::driver::{Browser, DESK, PHONE, Reader};
-use super::site::sign_in_at;
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+use super::driver::{Browser, DESK, Device, PHONE};
+use crate::nodes::{Node, nodes_of};
+use crate::outcome::PROGRAM;
 
 /// The most clicks from the sign-in link to the page of the published dataset.
 const CLICKS_MAX: u32 = 10;
@@ -114,11 +112,32 @@ pub(super) fn agency_details() -> String {
 /// A user whose clicks are counted, and whose pages are checked.
 struct CountingClerk {
     browser: Browser,
-    axe: String,
     clicks: Cell<u32>,
 }
 
 impl CountingClerk {
+    fn on(device: Device) -> Self {
+        Self { browser: Browser::launch(device), clicks: Cell::new(0) }
+    }
+
+    fn sign_in_by_link(&self, node: &NewNode) {
+        self.browser.visit(&node.sign_in_link());
+        self.follow("main form button");
+    }
+
+    fn save_agency_details(&self) {
+        self.fill_in("#agency-name", &agency_details());
+        self.follow("#save-agency");
+    }
+
+    /// Chooses a new file on the overview.
+    fn upload(&self, node: &NewNode, name: &str, content: &str) {
+        let path = node.folder.path().join(name);
+        fs::write(&path, content).unwrap();
+        self.browser.visit(&format!("{}/share", node.http));
+        self.choose_file(&path);
+    }
+
     fn count(&self, clicks: u32) {
         self.clicks.set(self.clicks.get() + clicks);
     }
@@ -152,63 +171,61 @@ impl CountingClerk {
     /// Reloads a page until it has an element.
     fn wait_for(&self, url: &str, selector: &str) {
         let begun = Instant::now();
-        self.browser.go(url);
+        self.browser.visit(url);
         while !self.browser.has(selector) {
             assert!(begun.elapsed() < TIMEOUT, "no {selector}: {}", self.browser.text("main"));
             sleep(POLL);
-            self.browser.go(url);
+            self.browser.visit(url);
         }
         self.check_page();
     }
 
-    fn expect(&self, selector: &str, text: &str) {
-        assert!(self.browser.has(selector), "no {selector}: {}", self.browser.text("main"));
-        let found = self.browser.text(selector);
-        assert!(found.contains(text), "{selector} lacks {text:?}: {found}");
+    #[track_caller]
+    fn assert_sees(&self, selector: &str, text: &str) {
+        self.browser.assert_shows(selector, text);
     }
 
     /// Checks that the page is accessible, fits the window and shows no command to run.
     fn check_page(&self) {
-        let url = self.browser.address();
-        let found = violations(&self.browser, &self.axe);
-        assert!(found.is_empty(), "{url}: {}", found.join("\n"));
-        let script = "return [document.documentElement.scrollWidth, innerWidth]";
-        let widths = self.browser.run(script, &[]);
-        assert!(widths[0].as_u64() <= widths[1].as_u64(), "{url}: {widths}");
+        self.browser.assert_accessible();
+        self.browser.assert_fits_the_window();
         let text = self.browser.text("main");
         for command in ["delad ", "dela federation", "dela import", "dela put"] {
-            assert!(!text.contains(command), "{url} shows {command:?}: {text}");
+            assert!(
+                !text.contains(command),
+                "{} shows {command:?}: {text}",
+                self.browser.address()
+            );
         }
     }
 }
 
 /// Names the agency and publishes the workbook. Returns the dataset's title.
-fn publish(clerk: &CountingClerk, link: &str) -> String {
-    clerk.browser.go(link);
+fn name_agency_and_publish_workbook(clerk: &CountingClerk, link: &str) -> String {
+    clerk.browser.visit(link);
     clerk.check_page();
     clerk.follow("main form button");
     assert!(clerk.browser.has("#step-agency[data-done=false]"));
-    clerk.expect("header", "Öppna data");
+    clerk.assert_sees("header", "Öppna data");
     assert!(!clerk.browser.text("header").contains("Unnamed"), "{}", clerk.browser.text("header"));
-    clerk.fill_in("#agency-name", &agency_details());
-    clerk.follow("#save-agency");
-    clerk.expect("#step-agency[data-done=true]", AGENCY);
+    clerk.save_agency_details();
+    clerk.assert_sees("#step-agency[data-done=true]", AGENCY);
 
     clerk.choose_file(&workbook());
     let title = clerk.browser.attribute("#title_sv", "value");
     assert!(title.to_lowercase().contains("bibliotek"), "{title}");
     clerk.click("input[name=licence][value='CC0-1.0']");
-    clerk.expect("#chart figure.chart", "Besök");
+    clerk.assert_sees("#chart figure.chart", "Besök");
     clerk.follow("#publish");
     clerk.follow("p.done a");
 
-    clerk.expect("h1", &title);
-    clerk.expect("figure.chart", "Besök");
+    clerk.assert_sees("h1", &title);
+    clerk.assert_sees("figure.chart", "Besök");
     for text in [AGENCY, "CC0", "data@havsvik.example"] {
-        clerk.expect("main", text);
+        clerk.assert_sees("main", text);
     }
     clerk.browser.click("#technical > summary");
-    clerk.expect("#technical", CONFIRMED);
+    clerk.assert_sees("#technical", CONFIRMED);
     let clicks = clerk.clicks.get();
     assert!(clicks <= CLICKS_MAX, "it took {clicks} clicks");
     title
@@ -216,8 +233,8 @@ fn publish(clerk: &CountingClerk, link: &str) -> String {
 
 /// Applies to the colleague's federation, with the invitation as the colleague's page shows it.
 /// `guide` selects an element that the node's own overview must have first.
-fn apply(clerk: &CountingClerk, node: &NewNode, colleague: &Member, guide: &str) {
-    sign_in_at(&clerk.browser, colleague);
+fn apply_to_federation(clerk: &CountingClerk, node: &NewNode, colleague: &Node, guide: &str) {
+    clerk.browser.sign_in(colleague);
     clerk.follow("#go-invite");
     let page = clerk.browser.text("main");
     assert!(page.contains("dela:"), "{page}");
@@ -228,169 +245,184 @@ fn apply(clerk: &CountingClerk, node: &NewNode, colleague: &Member, guide: &str)
     let paste = "document.getElementById('invitation').value = arguments[0]";
     clerk.browser.run(paste, &[page.into()]);
     clerk.follow("#check-invitation");
-    clerk.expect("h1", &colleague.sample.name);
+    clerk.assert_sees("h1", &colleague.name);
     // The node restarts in the other federation, and the clerk stays signed in.
     clerk.follow("#confirm");
     assert!(clerk.browser.has("#own-application"), "{}", clerk.browser.text("main"));
-    clerk.expect("#refresh-application", "Kontrollera igen");
+    clerk.assert_sees("#refresh-application", "Kontrollera igen");
 }
 
 /// Finds the application on the colleague's overview, and admits the agency.
-fn admit(clerk: &CountingClerk, colleague: &Member) {
-    clerk.wait_for(&format!("{}/share?lang=sv", colleague.http), "#applications-waiting");
+fn admit_on_colleagues_pages(clerk: &CountingClerk, colleague: &Node) {
+    clerk.wait_for(&format!("{}/share?lang=sv", colleague.url), "#applications-waiting");
     clerk.follow("#applications-waiting a");
-    clerk.expect("#applications", AGENCY);
-    clerk.expect("#applications", "412000-1070");
+    clerk.assert_sees("#applications", AGENCY);
+    clerk.assert_sees("#applications", "412000-1070");
     clerk.follow("form[action^='/share/federation/admit'] button");
     clerk.follow("#confirm");
-    clerk.expect("p.done", &format!("{AGENCY} är nu medlem"));
+    clerk.assert_sees("p.done", &format!("{AGENCY} är nu medlem"));
 }
 
 /// Publishes at a new node, joins a colleague's federation, and finds the dataset there.
-fn first_day(reader: Reader) {
-    let colleague = sample::agencies(2).split_off(1);
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), colleague).unwrap();
-    cluster.launch(0).unwrap();
+fn publish_and_join_on(device: Device) {
+    let colleague = &start_colleague();
     let node = NewNode::start();
-    let clerk = CountingClerk { browser: Browser::of(reader), axe: axe(), clicks: Cell::new(0) };
-    cluster.wait_for(0, "the node to respond", |_| true).unwrap();
-    let colleague = &cluster.members[0];
+    let clerk = CountingClerk::on(device);
 
-    let title = publish(&clerk, &node.sign_in_link());
-    apply(&clerk, &node, colleague, "#step-data[data-done=true]");
-    admit(&clerk, colleague);
+    let title = name_agency_and_publish_workbook(&clerk, &node.sign_in_link());
+    apply_to_federation(&clerk, &node, colleague, "#step-data[data-done=true]");
+    admit_on_colleagues_pages(&clerk, colleague);
 
     clerk.wait_for(&format!("{}/share", node.http), "#membership");
-    clerk.expect("#membership", &colleague.sample.name);
-    clerk.wait_for(&format!("{}/search?lang=sv&q=bibliotek", colleague.http), ".hit");
-    clerk.expect(".hit", AGENCY);
+    clerk.assert_sees("#membership", &colleague.name);
+    clerk.wait_for(&format!("{}/search?lang=sv&q=bibliotek", colleague.url), ".hit");
+    clerk.assert_sees(".hit", AGENCY);
     // The file's record and its schema may arrive after the description.
-    let dataset = format!("{}{}", colleague.http, clerk.browser.attribute(".hit h3 a", "href"));
+    let dataset = format!("{}{}", colleague.url, clerk.browser.attribute(".hit h3 a", "href"));
     clerk.wait_for(&dataset, "main:has(figure.chart) #technical .confirmed");
-    clerk.expect("h1", &title);
+    clerk.assert_sees("h1", &title);
     clerk.browser.click("#technical > summary");
-    clerk.expect("#technical", CONFIRMED);
-    clerk.expect("main", "Stadsbiblioteket");
-    assert_eq!(clerk.browser.console(), [] as [&str; 0]);
+    clerk.assert_sees("#technical", CONFIRMED);
+    clerk.assert_sees("main", "Stadsbiblioteket");
+    clerk.browser.assert_console_is_empty();
+}
+
+/// Starts a node of another agency than the clerk's, in a federation of its own.
+fn start_colleague() -> Node {
+    let agency = sample::agencies(2).split_off(1);
+    let [colleague] = nodes_of(Cluster::prepare_alone(Path::new(PROGRAM), agency).unwrap());
+    colleague.start();
+    colleague
+}
+
+fn wait_for_applicant_named(colleague: &Node, name: &str) {
+    colleague.wait_for_council(name, |council| {
+        council.applications.iter().any(|applicant| applicant.name.starts_with(name))
+    });
 }
 
 #[test]
 fn a_clerk_publishes_and_joins_a_federation_on_a_phone() {
-    first_day(PHONE);
+    publish_and_join_on(PHONE);
 }
 
 #[test]
 fn a_clerk_publishes_and_joins_a_federation_on_a_laptop() {
-    first_day(Reader { window: (1366, 768), ..DESK });
+    publish_and_join_on(Device { window: (1366, 768), ..DESK });
 }
 
 #[test]
 fn a_name_that_is_entered_while_applying_reaches_the_council() {
-    let colleague = sample::agencies(2).split_off(1);
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), colleague).unwrap();
-    cluster.launch(0).unwrap();
+    let colleague = start_colleague();
     let node = NewNode::start();
-    let clerk = CountingClerk { browser: Browser::of(DESK), axe: axe(), clicks: Cell::new(0) };
-    cluster.wait_for(0, "the node to respond", |_| true).unwrap();
-    let client = cluster.members[0].client.clone();
-    let has_applicant = |name: &str| {
-        let applications = client.council().unwrap().value.applications;
-        applications.iter().any(|one| one.name.starts_with(name))
-    };
+    let clerk = CountingClerk::on(DESK);
+    clerk.sign_in_by_link(&node);
+    let agency_is_not_named_yet = "#step-agency[data-done=false]";
 
-    clerk.browser.go(&node.sign_in_link());
-    clerk.follow("main form button");
-    apply(&clerk, &node, &cluster.members[0], "#step-agency[data-done=false]");
-    cluster.wait_for(0, "the first application", |_| has_applicant("Unnamed agency")).unwrap();
+    apply_to_federation(&clerk, &node, &colleague, agency_is_not_named_yet);
+    wait_for_applicant_named(&colleague, "Unnamed agency");
 
-    clerk.browser.go(&format!("{}/share/setup", node.http));
+    clerk.browser.visit(&format!("{}/share/setup", node.http));
     clerk.fill_in("#agency-name", AGENCY);
     clerk.follow("#save-agency");
-    cluster.wait_for(0, "the application with the name", |_| has_applicant(AGENCY)).unwrap();
+    wait_for_applicant_named(&colleague, AGENCY);
 }
 
 #[test]
 fn a_clerk_schedules_a_dataset_from_a_configured_source() {
-    let folder = workbook().with_file_name("");
-    let settings = format!("[jobs]\nsettle_seconds = 0\nfolders.ut = '{}'", folder.display());
-    let node = NewNode::with_settings(&settings);
-    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
-    clerk.browser.go(&node.sign_in_link());
-    clerk.follow("main form button");
-    clerk.fill_in("#agency-name", &agency_details());
-    clerk.follow("#save-agency");
+    let node = start_node_with_sample_files_as_job_source();
+    let clerk = CountingClerk::on(PHONE);
+    clerk.sign_in_by_link(&node);
+    clerk.save_agency_details();
+
     clerk.follow("a[href^='/share/jobs/new']");
     clerk.fill_in("#from", "biblioteksbesok-*.xlsx");
+    submit_job_and_wait_for_its_file(&clerk);
+    clerk.click("input[name=licence][value='CC0-1.0']");
+    clerk.assert_sees("main", "varje morgon");
+    clerk.follow("#publish");
+    assert!(clerk.clicks.get() <= CLICKS_MAX, "it took {} clicks", clerk.clicks.get());
+
+    clerk.wait_for(&format!("{}/share/jobs", node.http), "ul.own");
+    clerk.assert_sees("ul.own", "Varje morgon");
+
+    // A run by hand finds the file unchanged.
+    clerk.follow("ul.own a[href^='/share/jobs?']");
+    clerk.follow("form[action^='/share/jobs/run'] button");
+    clerk.wait_for(&clerk.browser.address(), "main li time");
+    clerk.assert_sees("main", "Oförändrad");
+}
+
+fn start_node_with_sample_files_as_job_source() -> NewNode {
+    let folder = workbook().with_file_name("");
+    NewNode::with_settings(&format!(
+        "[jobs]\nsettle_seconds = 0\nfolders.ut = '{}'",
+        folder.display()
+    ))
+}
+
+fn submit_job_and_wait_for_its_file(clerk: &CountingClerk) {
     clerk.count(1);
     clerk.browser.follow("form[action^='/share/jobs/new'] button");
+
     // On a busy machine, a page with the progress comes first, and reloads itself.
     let begun = Instant::now();
     while clerk.browser.address().contains("/fetching") {
         assert!(begun.elapsed() < TIMEOUT, "the file is not fetched");
         sleep(POLL);
     }
-    clerk.click("input[name=licence][value='CC0-1.0']");
-    clerk.expect("main", "varje morgon");
-    clerk.follow("#publish");
-    assert!(clerk.clicks.get() <= CLICKS_MAX, "it took {} clicks", clerk.clicks.get());
+}
 
-    // A run by hand finds the same file again.
-    clerk.wait_for(&format!("{}/share/jobs", node.http), "ul.own");
-    clerk.expect("ul.own", "Varje morgon");
-    clerk.follow("ul.own a[href^='/share/jobs?']");
-    clerk.follow("form[action^='/share/jobs/run'] button");
-    clerk.wait_for(&clerk.browser.address(), "main li time");
-    clerk.expect("main", "Oförändrad");
+fn csv_with_a_row_for_each_of(months: u32) -> String {
+    let rows = (1..=months).map(|month| format!("2025-{month:02}-01;{}\n", 300 + month));
+    format!("Dag;Badande\n{}", rows.collect::<Vec<_>>().concat())
 }
 
 #[test]
 fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
     let node = NewNode::start();
-    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
-    publish(&clerk, &node.sign_in_link());
-    let drop_file = |name: &str, months: u32| {
-        let rows = (1..=months).map(|month| format!("2025-{month:02}-01;{}\n", 300 + month));
-        let path = node.folder.path().join(name);
-        fs::write(&path, format!("Dag;Badande\n{}", rows.collect::<Vec<_>>().concat())).unwrap();
-        clerk.browser.go(&format!("{}/share", node.http));
-        clerk.choose_file(&path);
-    };
-    drop_file("bad okt.csv", 10);
+    let clerk = CountingClerk::on(PHONE);
+    name_agency_and_publish_workbook(&clerk, &node.sign_in_link());
+    clerk.upload(&node, "bad okt.csv", &csv_with_a_row_for_each_of(10));
     clerk.follow("#publish");
 
-    drop_file("bad nov.csv", 11);
+    clerk.upload(&node, "bad nov.csv", &csv_with_a_row_for_each_of(11));
     clerk.follow("button[name=replaces][value='bad okt.csv']");
     clerk.follow("#publish");
-    assert!(clerk.browser.has("p.done"), "{}", clerk.browser.text("main"));
-    clerk.expect("main", "Bad nov");
+
+    clerk.browser.assert_has("p.done");
+    clerk.assert_sees("main", "Bad nov");
 }
 
 #[test]
 fn a_clerk_adds_a_month_to_a_table_and_can_undo_that() {
     let node = NewNode::start();
-    let clerk = CountingClerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
-    publish(&clerk, &node.sign_in_link());
-    let drop_month = |month: u32| {
-        let path = node.folder.path().join(format!("bad-2025-{month}.csv"));
-        fs::write(&path, format!("Dag;Badande\n2025-{month}-01;310\n2025-{month}-30;2{month}\n"))
-            .unwrap();
-        clerk.browser.go(&format!("{}/share", node.http));
-        clerk.choose_file(&path);
-    };
-    drop_month(10);
+    let clerk = CountingClerk::on(PHONE);
+    name_agency_and_publish_workbook(&clerk, &node.sign_in_link());
+    clerk.upload(&node, "bad-2025-10.csv", "Dag;Badande\n2025-10-01;310\n2025-10-30;210\n");
     clerk.follow("#publish");
-    drop_month(11);
+
+    clerk.upload(&node, "bad-2025-11.csv", "Dag;Badande\n2025-11-01;310\n2025-11-30;211\n");
     clerk.follow("button[name=joins]");
     clerk.follow("#publish");
 
-    // The clerk splits the table into its files, and then joins them again.
+    split_table_into_its_files(&clerk);
+    join_similar_files_into_a_table(&clerk);
+
+    let (link_to_table, link_to_dataset) =
+        ("main a[href*='/table?']", "main a[href^='/dataset/']:not([href*='/table'])");
+    clerk.follow(link_to_table);
+    clerk.assert_sees("main", "4 rader");
+    clerk.follow(link_to_dataset);
+    clerk.assert_sees("main", "En tabell med raderna från 2 filer");
+}
+
+fn split_table_into_its_files(clerk: &CountingClerk) {
     clerk.follow("#tables");
     clerk.follow("button[value=dissolve]");
+}
+
+fn join_similar_files_into_a_table(clerk: &CountingClerk) {
     clerk.follow("main .by a");
     clerk.follow("#like-files button[value=parts]");
-    clerk.follow("main a[href*='/table?']");
-    // Each of the two files has two rows.
-    clerk.expect("main", "4 rader");
-    clerk.follow("main a[href^='/dataset/']:not([href*='/table'])");
-    clerk.expect("main", "En tabell med raderna från 2 filer");
 }

@@ -1,12 +1,12 @@
 //! No button of a form for staff loses what was entered, unless it cancels or removes.
 
 use std::cell::Cell;
-use std::fs;
+use std::path::Path;
 
 use serde_json::{Value, json};
 
 use super::driver::{Browser, DESK};
-use super::site::{Site, closed_pages, sign_in};
+use super::site::{Site, sign_in_and_prepare_staff_pages};
 
 /// The buttons of the forms that have something to fill in.
 const BUTTONS: &str = "[...document.querySelectorAll('main form button')].filter((button) =>
@@ -50,13 +50,17 @@ struct FormFiller {
 }
 
 impl FormFiller {
+    fn at_a_desk() -> Self {
+        Self { browser: Browser::launch(DESK), round: Cell::new(0) }
+    }
+
     /// Changes the `fields` of a page before each of its `buttons`, and returns the number of
     /// presses. A value must be in a field of the next page or of the same page, unless the action
     /// was carried out and its result shows the text.
-    fn press_each(&self, url: &str, buttons: &str, fields: &str) -> usize {
+    fn assert_each_button_keeps_values(&self, url: &str, buttons: &str, fields: &str) -> usize {
         let browser = &self.browser;
         let buttons = json!(format!(":is({buttons}):not({DISCARDING})"));
-        browser.go(url);
+        browser.visit(url);
         let count_buttons = || {
             let script = format!("return {BUTTONS}.length");
             browser.run(&script, std::slice::from_ref(&buttons)).as_u64().unwrap()
@@ -64,7 +68,7 @@ impl FormFiller {
         let count = usize::try_from(count_buttons()).unwrap();
 
         for place in 0..count {
-            browser.go(url);
+            browser.visit(url);
             // An earlier button may have completed the task of the page.
             if place >= usize::try_from(count_buttons()).unwrap() {
                 return place;
@@ -92,7 +96,7 @@ impl FormFiller {
 
             // A value that is missing from the next page may have been saved on the form's own
             // page.
-            browser.go(url);
+            browser.visit(url);
             let mut lost = browser.run(MISSING, &[missing]).as_array().unwrap().clone();
             let is_used = |field: &Value| {
                 let value = field["value"].as_str().unwrap();
@@ -108,51 +112,69 @@ impl FormFiller {
 
 #[test]
 fn every_form_for_staff_keeps_its_values() {
-    let site = Site::start();
-    let clerk = FormFiller { browser: Browser::of(DESK), round: Cell::new(0) };
-    let mut paths = closed_pages(&clerk.browser, &site);
+    let site = Site::with_samples();
+    let clerk = FormFiller::at_a_desk();
+    let mut paths = sign_in_and_prepare_staff_pages(&clerk.browser, &site);
     paths.retain(|path| !path.contains("/review") && !path.contains("/withdraw"));
-    paths.extend(["/share/jobs/new".to_owned(), format!("/share/dataset?id={}", site.id_of(""))]);
+    paths.push("/share/jobs/new".to_owned());
+    paths.push(format!("/share/dataset?id={}", site.any_dataset()));
+    let all_buttons = "*";
     // A specification takes its columns from the chosen table, and keeps those instead.
     let fields = ":not(select[name=table])";
-    let press = |path: &String| clerk.press_each(&format!("{}{path}", site.first()), "*", fields);
-    let presses: usize = paths.iter().map(press).sum();
+
+    let mut presses = 0;
+    for path in paths {
+        let url = format!("{}{path}", site.publisher.url);
+        presses += clerk.assert_each_button_keeps_values(&url, all_buttons, fields);
+    }
+
     assert!(presses >= 30, "only {presses} buttons were found");
+}
+
+/// The fields of the review that can be changed at will. The last column is ticked and unticked in
+/// turn. The last type in each list, yes or no, would not fit the values, and a chart that is
+/// picked is no longer among those to pick.
+const REVIEW_FIELDS: &str = ":not([name^=publish-], [name^=c3-], [name$=-kind], [name=candidate]), \
+                             [name=publish-3]";
+
+const REVIEW_BUTTONS: &str =
+    "#publish, .hidden, [value=show], [value=other-file], [value^=go]:not([value$='-3'])";
+
+/// Each panel of the review, with the fields that can be changed while it is open.
+const REVIEW_PANELS: [(&str, &str); 4] = [
+    // The layout can be corrected only while every column is ticked.
+    ("layout", "[name=footer], [name=range], [name=encoding], [name=publish-3]:not(:checked)"),
+    ("column-2", "#panel *, [name=publish-3]"),
+    ("chart", "[name=measure], [name=operation], [name=publish-3]"),
+    // Without a choice of what should happen, the rule is incomplete.
+    ("redaction", "#panel :not([name=effect]), [name=publish-3]"),
+];
+
+fn csv_of_30_rows_and_4_columns() -> String {
+    let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));
+    format!("Dag;Plats;Antal;Vakt\n{}", rows.collect::<Vec<_>>().concat())
 }
 
 #[test]
 fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
-    let site = Site::start();
-    let clerk = FormFiller { browser: Browser::of(DESK), round: Cell::new(0) };
-    let browser = &clerk.browser;
-    let file = site.cluster.folder().join("bad.csv");
-    let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));
-    fs::write(&file, format!("Dag;Plats;Antal;Vakt\n{}", rows.collect::<Vec<_>>().concat()))
-        .unwrap();
-    sign_in(browser, &site);
-    browser.resize((1280, 800));
-    browser.choose_file(&file);
-    let url = browser.address();
-    let tenth = "return document.querySelector('.grid tbody tr:nth-child(10)')
-        .getBoundingClientRect().bottom <= innerHeight";
-    assert_eq!(browser.run(tenth, &[]), true);
+    let site = Site::with_samples();
+    let clerk = FormFiller::at_a_desk();
+    let file = site.publisher.write_work_file("bad.csv", csv_of_30_rows_and_4_columns());
+    clerk.browser.sign_in(&site.publisher);
+    clerk.browser.resize((1280, 800));
 
-    // The last column is ticked and unticked in turn. The last type in each list, yes or no, would
-    // not fit the values, and a chart that is picked is no longer among those to pick.
-    let fields = ":not([name^=publish-], [name^=c3-], [name$=-kind], [name=candidate]), \
-                  [name=publish-3]";
-    let buttons =
-        "#publish, .hidden, [value=show], [value=other-file], [value^=go]:not([value$='-3'])";
-    assert!(clerk.press_each(&url, buttons, fields) >= 10);
-    for (view, fields) in [
-        // The layout can be corrected only while every column is ticked.
-        ("layout", "[name=footer], [name=range], [name=encoding], [name=publish-3]:not(:checked)"),
-        ("column-2", "#panel *, [name=publish-3]"),
-        ("chart", "[name=measure], [name=operation], [name=publish-3]"),
-        // Without a choice of what should happen, the rule is incomplete.
-        ("redaction", "#panel :not([name=effect]), [name=publish-3]"),
-    ] {
-        let fields = format!("{fields}, [name=title_sv]");
-        assert_eq!(clerk.press_each(&format!("{url}&view={view}"), "#panel *", &fields), 2);
+    clerk.browser.choose_file(Path::new(&file));
+    let review = clerk.browser.address();
+    let tenth_row = clerk.browser.box_of(".grid tbody tr:nth-child(10)");
+    assert!(tenth_row.bottom <= 800.0, "{tenth_row:?}");
+
+    let presses = clerk.assert_each_button_keeps_values(&review, REVIEW_BUTTONS, REVIEW_FIELDS);
+    assert!(presses >= 10);
+
+    for (panel, panel_fields) in REVIEW_PANELS {
+        let url = format!("{review}&view={panel}");
+        let fields = format!("{panel_fields}, [name=title_sv]");
+        let panel_presses = clerk.assert_each_button_keeps_values(&url, "#panel *", &fields);
+        assert_eq!(panel_presses, 2, "{panel}");
     }
 }

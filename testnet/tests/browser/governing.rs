@@ -6,137 +6,150 @@ use std::path::Path;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 
-use super::accessibility::{axe, violations};
 use super::driver::{Browser, DESK};
-use super::site::sign_in_at;
+use crate::nodes::{Node, nodes_of, start_separate_nodes};
+use crate::outcome::{PROGRAM, assert_contains, assert_contains_all};
 
-const GOVERN: &str = "/share/federation?lang=sv";
-
-/// Starts two nodes, each in a federation of its own.
-fn alone() -> Cluster {
-    let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-    let mut cluster = Cluster::prepare_alone(program, sample::agencies(2)).unwrap();
-    for index in 0..2 {
-        cluster.launch(index).unwrap();
-        cluster.wait_for(index, "the node to answer", |_| true).unwrap();
-    }
-    cluster
-}
+const FEDERATION_PAGE: &str = "/share/federation?lang=sv";
 
 /// Opens a page, expands its folded sections, and checks it with axe-core.
-fn look(browser: &Browser, axe: &str, address: &str) {
-    browser.go(address);
+fn open_accessible_page(browser: &Browser, node: &Node, path: &str) {
+    browser.open(node, path);
     browser.run("document.querySelectorAll('details').forEach((one) => { one.open = true })", &[]);
-    let found = violations(browser, axe);
-    assert!(found.is_empty(), "{address}: {}", found.join("\n"));
+    browser.assert_accessible();
 }
 
 /// Starts an action, and confirms it on the page that shows its consequences.
-fn decide(browser: &Browser, deed: &str) {
-    let button = format!("form[action^='/share/federation/{deed}'] button");
+fn submit_and_confirm(browser: &Browser, action: &str) {
+    let button = format!("form[action^='/share/federation/{action}'] button");
     browser.follow(&button);
-    assert!(browser.has("input[type=hidden][name=secret]"), "{}", browser.text("main"));
+    browser.assert_has("input[type=hidden][name=secret]");
     browser.follow(&button);
 }
 
 #[test]
 fn two_agencies_form_a_federation_in_the_web_ui() {
-    let mut cluster = alone();
-    let [first, second] = [0, 1].map(|index| cluster.members[index].http.clone());
-    let axe = axe();
-    let browser = Browser::of(DESK);
-    let open = |address: &str| look(&browser, &axe, address);
+    let [founder, newcomer] = start_separate_nodes();
+    let browser = Browser::launch(DESK);
 
-    sign_in_at(&browser, &cluster.members[0]);
-    open(&format!("{first}/share/federation/invite?lang=sv"));
+    let invitation = read_invitation(&browser, &founder);
+    apply_with(&browser, &newcomer, &invitation);
+    newcomer.wait_for_council("the charter", |council| {
+        council.charter.is_some() && !council.own.is_member
+    });
+    founder.wait_for_applications(1);
+
+    admit_the_applicant(&browser, &founder, &newcomer.name);
+    newcomer.wait_for_council("membership", |council| council.own.is_member);
+
+    // The current council votes by making the motion, and the proposed council must vote too.
+    propose_a_seat_for_every_member(&browser, &founder);
+    newcomer
+        .wait_for_council("the admission and the amendment", |council| council.motions.len() == 2);
+    vote_for_the_open_motion(&browser, &newcomer);
+    wait_for_seat_under_second_charter(&founder);
+    wait_for_seat_under_second_charter(&newcomer);
+
+    open_accessible_page(&browser, &newcomer, "/federation/council?lang=sv");
+    browser.assert_shows("main", "2 av 2 platser");
+    browser.assert_console_is_empty();
+}
+
+fn read_invitation(browser: &Browser, node: &Node) -> String {
+    browser.sign_in(node);
+    open_accessible_page(browser, node, "/share/federation/invite?lang=sv");
     let invitation = browser.text("#invitation-text");
-    assert!(invitation.starts_with("dela:") && browser.has(".square svg"), "{invitation}");
+    assert!(invitation.starts_with("dela:"), "{invitation}");
+    browser.assert_has(".square svg");
+    invitation
+}
 
-    sign_in_at(&browser, &cluster.members[1]);
-    open(&format!("{second}{GOVERN}"));
+fn apply_with(browser: &Browser, node: &Node, invitation: &str) {
+    browser.sign_in(node);
+    open_accessible_page(browser, node, FEDERATION_PAGE);
     browser.type_into("#invitation", &format!("$ dela federation join '{invitation}'"));
     browser.follow("#check-invitation");
     browser.follow("#confirm");
-    // The restarted node responds, and the session has survived.
-    assert!(browser.text("p.done").contains("har bytt nätverk"), "{}", browser.text("main"));
-    assert!(browser.has("#own-application"), "{}", browser.text("main"));
-    cluster
-        .wait_for_council(1, "the charter to come", |report| {
-            report.charter.is_some() && !report.own.is_member
-        })
-        .unwrap();
 
-    // The applicant is listed and admitted. No other vote is needed.
-    cluster
-        .wait_for_council(0, "the application", |report| report.applications.len() == 1)
-        .unwrap();
-    open(&format!("{first}/federation/council?lang=en"));
-    assert!(browser.text("#applicants").contains("Tallmarkstrafiken"));
-    open(&format!("{first}/share?lang=sv"));
-    assert!(browser.has("#applications-waiting"), "{}", browser.text("main"));
-    open(&format!("{first}{GOVERN}"));
+    // The restarted node responds, and the session has survived.
+    browser.assert_shows("p.done", "har bytt nätverk");
+    browser.assert_has("#own-application");
+}
+
+fn admit_the_applicant(browser: &Browser, seat: &Node, name: &str) {
+    open_accessible_page(browser, seat, "/federation/council?lang=en");
+    browser.assert_shows("#applicants", name);
+    open_accessible_page(browser, seat, "/share?lang=sv");
+    browser.assert_has("#applications-waiting");
+
+    open_accessible_page(browser, seat, FEDERATION_PAGE);
     browser.type_into(
         "form[action^='/share/federation/admit'] input[name=reason]",
         "Vi har talats vid",
     );
-    decide(&browser, "admit");
-    assert!(browser.text("p.done").contains("är nu medlem"), "{}", browser.text("main"));
-    cluster.wait_for_council(1, "membership", |report| report.own.is_member).unwrap();
+    submit_and_confirm(browser, "admit");
+    browser.assert_shows("p.done", "är nu medlem");
+}
 
-    // The current council voted by making the motion, but the proposed council has not voted yet.
-    open(&format!("{first}{GOVERN}"));
+fn propose_a_seat_for_every_member(browser: &Browser, seat: &Node) {
+    open_accessible_page(browser, seat, FEDERATION_PAGE);
     browser.run(
         "document.querySelectorAll('input[name=seat]').forEach((it) => { it.checked = true })",
         &[],
     );
-    decide(&browser, "amend");
-    // The two motions are the admission and the amendment.
-    cluster.wait_for_council(1, "the motion", |report| report.motions.len() == 2).unwrap();
-    open(&format!("{second}{GOVERN}"));
-    assert!(browser.text("#own-standing").contains("röstar ni också om"));
-    assert!(browser.text(".motion").contains("väntar på röster"));
-    decide(&browser, "vote");
-    assert!(browser.has("p.done"), "{}", browser.text("main"));
-    for index in [0, 1] {
-        let is_amended = |report: &dela_protocol::api::CouncilReport| {
-            report.own.has_seat && report.charter.as_ref().is_some_and(|it| it.number == 2)
-        };
-        cluster.wait_for_council(index, "the second charter", is_amended).unwrap();
-    }
-    open(&format!("{second}/federation/council?lang=sv"));
-    assert!(browser.text("main").contains("2 av 2 platser"), "{}", browser.text("main"));
-    assert_eq!(browser.console(), [] as [&str; 0]);
+    submit_and_confirm(browser, "amend");
+}
+
+fn vote_for_the_open_motion(browser: &Browser, node: &Node) {
+    open_accessible_page(browser, node, FEDERATION_PAGE);
+    browser.assert_shows("#own-standing", "röstar ni också om");
+    browser.assert_shows(".motion", "väntar på röster");
+    submit_and_confirm(browser, "vote");
+    browser.assert_has("p.done");
+}
+
+fn wait_for_seat_under_second_charter(node: &Node) {
+    node.wait_for_council("the second charter", |council| {
+        council.own.has_seat && council.charter.as_ref().is_some_and(|charter| charter.number == 2)
+    });
+}
+
+fn start_four_nodes_where_the_third_has_the_name_of_the_first() -> [Node; 4] {
+    let mut agencies = sample::agencies(4);
+    let taken_name = agencies[0].name.clone();
+    agencies[2].name = taken_name;
+    let nodes = nodes_of(Cluster::prepare_alone(Path::new(PROGRAM), agencies).unwrap());
+    nodes.iter().for_each(Node::start);
+    nodes
 }
 
 #[test]
 fn one_form_admits_all_applicants_that_its_confirmation_lists() {
-    let mut agencies = sample::agencies(4);
-    // An applicant with a member's name is held back.
-    agencies[2].name = agencies[0].name.clone();
-    let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-    let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
-    cluster.start_all().unwrap();
-    let ids = [0, 1, 2, 3].map(|at| cluster.wait_for(at, "a start", |_| true).unwrap().agency);
-    let seat = cluster.members[0].client.clone();
-    let invitation = seat.invitation().unwrap().value.invitation;
-    let apply = |cluster: &mut Cluster, at: usize| {
-        cluster.members[at].client.join(&invitation).unwrap();
-        cluster.wait_for_council(0, "an application", |it| it.applications.len() == at).unwrap();
-    };
-    apply(&mut cluster, 1);
-    apply(&mut cluster, 2);
-    let browser = Browser::of(DESK);
-    sign_in_at(&browser, &cluster.members[0]);
-    look(&browser, &axe(), &format!("{}{GOVERN}", cluster.members[0].http));
-    browser.follow("#admit-all");
-    let listed = browser.text("main");
-    assert_eq!(listed.matches("samma namn").count(), 1, "{listed}");
-    assert!(listed.contains("Antas inte nu") && listed.contains(&ids[2].short()), "{listed}");
-    assert!(listed.contains(&ids[1].to_string()), "{listed}");
+    let nodes = start_four_nodes_where_the_third_has_the_name_of_the_first();
+    let [seat, early, namesake, late] = &nodes;
+    let [seat_id, early_id, namesake_id, late_id] = nodes.each_ref().map(Node::agency);
+    let invitation = seat.invitation();
+    early.client.join(&invitation).unwrap();
+    namesake.client.join(&invitation).unwrap();
+    seat.wait_for_applications(2);
+    let browser = Browser::launch(DESK);
+    browser.sign_in(seat);
 
-    // The last agency applies after the confirmation page was shown.
-    apply(&mut cluster, 3);
+    open_accessible_page(&browser, seat, FEDERATION_PAGE);
+    browser.follow("#admit-all");
+    let confirmation = browser.text("main");
+    assert_contains(&confirmation, &early_id.to_string());
+    assert_contains_all(&confirmation, &["Antas inte nu", &namesake_id.short()]);
+    assert_eq!(confirmation.matches("samma namn").count(), 1, "{confirmation}");
+
+    late.client.join(&invitation).unwrap();
+    seat.wait_for_applications(3);
     browser.follow("#confirm");
-    let members = seat.council().unwrap().value.members;
-    assert_eq!(ids.map(|id| members.iter().any(|it| it.agency == id)), [true, true, false, false]);
+
+    let members = seat.client.council().unwrap().value.members;
+    let is_member = |agency| members.iter().any(|member| member.agency == agency);
+    assert!(is_member(seat_id));
+    assert!(is_member(early_id));
+    assert!(!is_member(namesake_id));
+    assert!(!is_member(late_id));
 }

@@ -2,6 +2,7 @@
 
 use super::driver::{Browser, DESK};
 use super::site::Site;
+use crate::outcome::assert_contains_all;
 
 /// Markup that would run, load a resource or break out of its element unless it is escaped. It also
 /// has control characters and a right-to-left override.
@@ -10,7 +11,7 @@ const BAIT: &str = "<script>window.hit=1</script>\\\"'><img src=x onerror=window
                     \\u0007\\u009B\\u202Eomvänt</textarea></title><iframe src=//x.example>";
 
 /// Returns a catalogue with [`BAIT`] in every text and a `javascript:` URL in every link.
-fn catalogue() -> String {
+fn catalogue_with_markup_in_every_field() -> String {
     let text = |language: &str| format!("\"{BAIT}\"{language}");
     let address = "<javascript:window.hit=1>";
     format!(
@@ -44,52 +45,51 @@ fn catalogue() -> String {
 
 #[test]
 fn agencies_text_is_escaped_and_never_runs() {
-    let site = Site::with_catalogue(&catalogue());
-    let browser = Browser::of(DESK);
-    let id = site.id_of("omvänt");
-    let agency = site.agency();
+    let site = Site::with_catalogue(&catalogue_with_markup_in_every_field());
+    let browser = Browser::launch(DESK);
+    let dataset_page = format!("/dataset/{}", site.first_hit_for("omvänt"));
 
     for path in [
-        "/".to_owned(),
-        "/search?q=script".to_owned(),
-        "/search?q=%3Cscript%3Ewindow.hit%3D1%3C%2Fscript%3E&theme=%22%3E%3Cscript%3E".to_owned(),
-        format!("/dataset/{id}"),
-        format!("/dataset/{id}?lang=en"),
-        "/agencies".to_owned(),
-        format!("/agency/{agency}"),
-        "/federation".to_owned(),
-        "/insight".to_owned(),
-        "/quality".to_owned(),
-        "/%3Cscript%3E".to_owned(),
+        "/",
+        "/search?q=script",
+        "/search?q=%3Cscript%3Ewindow.hit%3D1%3C%2Fscript%3E&theme=%22%3E%3Cscript%3E",
+        &dataset_page,
+        &format!("{dataset_page}?lang=en"),
+        "/agencies",
+        &format!("/agency/{}", site.publisher.agency_id()),
+        "/federation",
+        "/insight",
+        "/quality",
+        "/%3Cscript%3E",
     ] {
-        browser.go(&format!("{}{path}", site.first()));
-        let hit = browser.run("return window.hit === undefined", &[]);
-        assert_eq!(hit, true, "{path}: something ran");
-
-        // Only the site's own script and its structured data may match.
-        let foreign = "return [...document.querySelectorAll('script, iframe, img, style, [onerror], \
-                       [onload], [style], a[href^=\"javascript:\" i]')].map(e => e.outerHTML)
-                       .filter(h => !/^<script (src=\"\\/script.js\\?|type=\"application\\/ld\\+json\")/.test(h))";
-        let foreign = browser.run(foreign, &[]);
-        assert_eq!(foreign.as_array().map(Vec::len), Some(0), "{path}: {foreign}");
-
-        let messages: Vec<String> = browser
-            .console()
-            .into_iter()
-            // The console reports an expected 404 page as an error.
-            .filter(|messages| !messages.contains("status of 404"))
-            .collect();
-        assert!(messages.is_empty(), "{path}: {messages:?}");
+        browser.open(&site.publisher, path);
+        assert_no_markup_was_injected(&browser, path);
     }
 
-    browser.go(&format!("{}/dataset/{id}", site.first()));
-    let seen = browser.text("main");
-    for text in
-        ["<script>window.hit=1</script>", "{{7*7}}", "&lt;b&gt;", "<iframe src=//x.example>"]
-    {
-        assert!(seen.contains(text), "{text} is not seen in {seen}");
-    }
-    // The range has the characters that override the direction of text.
-    let is_hidden = |c: char| c.is_control() && c != '\n' || ('\u{202a}'..='\u{202e}').contains(&c);
-    assert!(!seen.contains(is_hidden), "{seen:?}");
+    browser.open(&site.publisher, &dataset_page);
+    let shown = browser.text("main");
+    let markup =
+        ["<script>window.hit=1</script>", "{{7*7}}", "&lt;b&gt;", "<iframe src=//x.example>"];
+    assert_contains_all(&shown, &markup);
+    assert!(!shown.contains(is_control_or_direction_override), "{shown:?}");
+}
+
+fn assert_no_markup_was_injected(browser: &Browser, path: &str) {
+    assert_eq!(browser.run("return window.hit === undefined", &[]), true, "{path}: something ran");
+
+    // Only the site's own script and its structured data may match.
+    let foreign = "return [...document.querySelectorAll('script, iframe, img, style, [onerror], \
+                   [onload], [style], a[href^=\"javascript:\" i]')].map(e => e.outerHTML)
+                   .filter(h => !/^<script (src=\"\\/script.js\\?|type=\"application\\/ld\\+json\")/.test(h))";
+    let foreign = browser.run(foreign, &[]);
+    assert_eq!(foreign.as_array().map(Vec::len), Some(0), "{path}: {foreign}");
+
+    // The console reports an expected 404 page as an error.
+    let mut messages = browser.console();
+    messages.retain(|message| !message.contains("status of 404"));
+    assert!(messages.is_empty(), "{path}: {messages:?}");
+}
+
+fn is_control_or_direction_override(character: char) -> bool {
+    character.is_control() && character != '\n' || ('\u{202a}'..='\u{202e}').contains(&character)
 }

@@ -2,18 +2,18 @@
 
 use std::fs;
 
-use super::driver::{Browser, DESK, PHONE, Reader};
-use super::site::{Site, sign_in};
+use super::driver::{Browser, DESK, Device, PHONE, PHONE_WITHOUT_SCRIPTS};
+use super::site::Site;
 
 /// Searches, filters, opens a dataset, follows a distribution and goes back.
-fn find(reader: Reader) {
+fn find_a_dataset_on(device: Device) {
     let site = Site::with_catalogue(CATALOGUE);
-    let browser = Browser::of(reader);
+    let browser = Browser::launch(device);
 
     // Use the second node, which has replicated the first one's catalogue.
-    browser.go(&format!("{}/search?lang=sv", site.second()));
+    browser.open(&site.peer, "/search?lang=sv");
     browser.type_into("#q", "badplats");
-    if reader.scripts {
+    if device.scripts {
         browser.wait_until("document.querySelectorAll('.hit').length === 2");
         browser.wait_until("location.search.includes('q=badplats')");
     } else {
@@ -38,24 +38,24 @@ fn find(reader: Reader) {
     assert_eq!(browser.attribute("html", "lang"), "en");
     assert!(browser.text("main").contains("Technical details"));
     assert_eq!(browser.attribute(".distribution a.button", "rel"), "external noopener");
-    assert_eq!(browser.console(), [] as [&str; 0]);
+    browser.assert_console_is_empty();
 
     browser.follow(".distribution a.button");
-    assert_eq!(browser.address(), format!("{}/healthz", site.first()));
+    assert_eq!(browser.address(), format!("{}/healthz", site.publisher.url));
     assert_eq!(browser.text("body"), "ok");
 }
 
 /// Searches with natural-language questions on a node that published none of the data. A value must
 /// be visible after two clicks: one to search, and one on the first hit.
-fn reach_a_value(reader: Reader) {
-    let site = Site::with_files();
-    let browser = Browser::of(reader);
+fn reach_a_value_on(device: Device) {
+    let site = Site::with_all_sample_files();
+    let browser = Browser::launch(device);
     for (question, value) in [
         ("hur är badvattnet", "Norrviken"),
         ("var kan jag ladda elbilen", "Skolgatan"),
         ("hur många bor i havsvik", "Centrum"),
     ] {
-        browser.go(&format!("{}/?lang=sv", site.second()));
+        browser.open(&site.peer, "/?lang=sv");
         browser.type_into("main input[name=q]", question);
         browser.follow("main form.search button");
         browser.follow(".hit h3 a");
@@ -66,22 +66,22 @@ fn reach_a_value(reader: Reader) {
 
 #[test]
 fn from_the_start_page_to_a_value_in_two_clicks() {
-    reach_a_value(DESK);
-    reach_a_value(Reader { scripts: false, ..PHONE });
+    reach_a_value_on(DESK);
+    reach_a_value_on(PHONE_WITHOUT_SCRIPTS);
 }
 
 /// Signs in, fills in the form, previews and publishes the dataset, and finds it on the other node.
 /// Then withdraws it.
-fn share(reader: Reader) {
-    let mut site = Site::with_catalogue(CATALOGUE);
-    let browser = Browser::of(reader);
-    sign_in(&browser, &site);
-    browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
+fn share_a_dataset_on(device: Device) {
+    let site = Site::with_catalogue(CATALOGUE);
+    let browser = Browser::launch(device);
+    browser.sign_in(&site.publisher);
+    browser.open(&site.publisher, "/share/dataset?lang=sv");
     // An empty form shows its errors beside the fields and in a summary at the top.
     browser.follow(".dataset-form .buttons button");
-    assert!(browser.has("#errors a[href='#title_sv']"), "{}", browser.text("main"));
-    fill_in(&browser, &site);
-    if reader.scripts {
+    browser.assert_has("#errors a[href='#title_sv']");
+    fill_in_dataset_form(&browser, &site);
+    if device.scripts {
         // The quality check shows a score out of 405 points.
         browser.wait_until("document.querySelector('#check').textContent.includes('405')");
     }
@@ -90,25 +90,25 @@ fn share(reader: Reader) {
     assert!(preview.contains("Isläget på Storsjöns vikar"), "{preview}");
     assert!(preview.contains("Miljö") && preview.contains("405"), "{preview}");
     browser.follow("form[action^='/share/dataset/publish'] button");
-    assert!(browser.has("p.done"), "{}", browser.text("main"));
+    browser.assert_has("p.done");
 
     // The catalogue had two datasets before.
-    site.cluster.wait_for_agreement(3).unwrap();
-    browser.go(&format!("{}/search?lang=sv&q=isläget", site.second()));
+    site.publisher.wait_until_all_agree_on_datasets(3);
+    browser.open(&site.peer, "/search?lang=sv&q=isläget");
     assert_eq!(browser.text(".hit h3"), "Isläget på Storsjöns vikar");
     browser.follow(".hit h3 a");
     assert!(browser.text("main").contains("CC0"));
 
-    let id = site.id_of("isläget");
-    browser.go(&format!("{}/share/withdraw?lang=sv&id={id}", site.first()));
+    let id = site.first_hit_for("isläget");
+    browser.visit(&format!("{}/share/withdraw?lang=sv&id={id}", site.publisher.url));
     browser.follow("form[action^='/share/withdraw'] button");
-    assert!(browser.has("p.done"), "{}", browser.text("main"));
-    assert!(site.cluster.members[0].client.dataset(&id).is_err());
-    assert_eq!(browser.console(), [] as [&str; 0]);
+    browser.assert_has("p.done");
+    assert!(site.publisher.client.dataset(&id).is_err());
+    browser.assert_console_is_empty();
 }
 
 /// Fills in the form as a data steward would.
-pub(crate) fn fill_in(browser: &Browser, site: &Site) {
+pub(crate) fn fill_in_dataset_form(browser: &Browser, site: &Site) {
     browser.type_into("#title_sv", "Isläget på Storsjöns vikar");
     browser.type_into("#description_sv", "När isen lägger sig och när den går upp.");
     for section in ["about", "access", "when", "who", "issuer"] {
@@ -120,7 +120,7 @@ pub(crate) fn fill_in(browser: &Browser, site: &Site) {
     browser.click("input[name='themes'][value='ENVI']");
     browser.click("input[name='licence'][value='CC0-1.0']");
     browser.click("input[name='access_rights'][value='PUBLIC']");
-    browser.type_into("[id='d0.access_url']", &format!("{}/healthz", site.first()));
+    browser.type_into("[id='d0.access_url']", &format!("{}/healthz", site.publisher.url));
     browser.click("[id='d0.format'] option[value='CSV']");
     browser.click("#frequency option[value='ANNUAL']");
     browser.type_into("#contact_name", "Havsviks kommun");
@@ -130,14 +130,14 @@ pub(crate) fn fill_in(browser: &Browser, site: &Site) {
 
 /// Publishes a dataset from only a spreadsheet: drops the file, checks the preview and publishes.
 /// The rows must then be available on the other node.
-fn share_a_spreadsheet(reader: Reader) {
-    let mut site = Site::with_catalogue(CATALOGUE);
-    let browser = Browser::of(reader);
-    sign_in(&browser, &site);
-    let workbook = site.cluster.folder().join("badplatser.xlsx");
+fn share_a_spreadsheet_on(device: Device) {
+    let site = Site::with_catalogue(CATALOGUE);
+    let browser = Browser::launch(device);
+    browser.sign_in(&site.publisher);
+    let workbook = site.publisher.work_folder.join("badplatser.xlsx");
     fs::write(&workbook, include_bytes!("../../../node/tables/tests/fixtures/badplatser.xlsx"))
         .unwrap();
-    if reader.scripts {
+    if device.scripts {
         browser.drop_file(&workbook);
     } else {
         browser.choose_file(&workbook);
@@ -151,21 +151,21 @@ fn share_a_spreadsheet(reader: Reader) {
     let publish = "#publish";
     browser.follow(publish);
     // The hidden sheet needs a confirmation.
-    assert!(browser.has("#anyway-error"), "{}", browser.text("main"));
+    browser.assert_has("#anyway-error");
     browser.click("#anyway");
     browser.follow(publish);
-    assert!(browser.has("p.done"), "{}", browser.text("main"));
+    browser.assert_has("p.done");
 
-    site.cluster.wait_for_agreement(3).unwrap();
-    let path = format!("/dataset/{}?lang=sv", site.id_of("badplatser kommun dag"));
-    browser.go(&format!("{}{path}", site.second()));
+    site.publisher.wait_until_all_agree_on_datasets(3);
+    let path = format!("/dataset/{}?lang=sv", site.first_hit_for("badplatser kommun dag"));
+    browser.visit(&format!("{}{path}", site.peer.url));
     assert!(browser.text(".files .rows").contains("Kommun"), "{}", browser.text("main"));
 
     // Drop another file on the dataset's own page, and then discard it.
-    browser.go(&format!("{}{path}", site.first()));
-    let list = site.cluster.folder().join("lista.csv");
+    browser.visit(&format!("{}{path}", site.publisher.url));
+    let list = site.publisher.work_folder.join("lista.csv");
     fs::write(&list, "Namn;Djup\nAlsjön;12\n").unwrap();
-    if reader.scripts {
+    if device.scripts {
         browser.drop_file(&list);
     } else {
         browser.click(".offer summary");
@@ -174,27 +174,27 @@ fn share_a_spreadsheet(reader: Reader) {
     assert!(browser.text("#sheet").contains("Alsjön"), "{}", browser.text("main"));
     browser.follow("#cancel");
     assert!(!browser.has("#sheet") && !browser.text("main").contains("lista.csv"));
-    assert_eq!(browser.console(), [] as [&str; 0]);
+    browser.assert_console_is_empty();
 }
 
 #[test]
 fn a_colleague_with_a_spreadsheet_and_no_web_server_shares_it() {
-    share_a_spreadsheet(DESK);
+    share_a_spreadsheet_on(DESK);
 }
 
 #[test]
 fn a_colleague_shares_a_spreadsheet_with_a_phone_and_without_scripts() {
-    share_a_spreadsheet(Reader { scripts: false, ..PHONE });
+    share_a_spreadsheet_on(PHONE_WITHOUT_SCRIPTS);
 }
 
 #[test]
 fn a_steward_shares_a_dataset_at_a_desk() {
-    share(DESK);
+    share_a_dataset_on(DESK);
 }
 
 #[test]
 fn a_steward_shares_a_dataset_with_a_phone_and_without_scripts() {
-    share(Reader { scripts: false, ..PHONE });
+    share_a_dataset_on(PHONE_WITHOUT_SCRIPTS);
 }
 
 /// Two datasets that match the same search but differ in format.
@@ -212,16 +212,16 @@ const CATALOGUE: &str = r#"
 
 #[test]
 fn somebody_finds_a_dataset_at_a_desk() {
-    find(DESK);
+    find_a_dataset_on(DESK);
 }
 
 #[test]
 fn somebody_finds_a_dataset_with_a_phone() {
-    find(PHONE);
+    find_a_dataset_on(PHONE);
 }
 
 #[test]
 fn somebody_finds_a_dataset_without_scripts() {
-    find(Reader { scripts: false, ..DESK });
-    find(Reader { scripts: false, ..PHONE });
+    find_a_dataset_on(Device { scripts: false, ..DESK });
+    find_a_dataset_on(PHONE_WITHOUT_SCRIPTS);
 }

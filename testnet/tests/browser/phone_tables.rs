@@ -1,17 +1,14 @@
 //! The geometry of data tables on a phone and on a laptop, with and without JavaScript.
 
-use dela_testnet::sample::{self, SampleFile};
-use dela_testnet::up;
 use serde_json::Value;
 
-use super::accessibility::{axe, violations};
-use super::driver::{Browser, DESK, PHONE, Reader};
+use super::driver::{Browser, DESK, Device, PHONE, PHONE_WITHOUT_SCRIPTS};
 use super::site::Site;
 
-const LAPTOP: Reader = Reader { window: (1366, 768), ..DESK };
+const LAPTOP: Device = Device { window: (1366, 768), ..DESK };
 
 /// A table that fits no window, with a long text and a URL among its numbers.
-const WIDE: &str = "Badplats;Kommunkod;Provdatum;Besökare;Kostnad (kr);Vattentemperatur;Siktdjup;\
+const THIRTEEN_COLUMNS: &str = "Badplats;Kommunkod;Provdatum;Besökare;Kostnad (kr);Vattentemperatur;Siktdjup;\
     Beskrivning;Webbplats;Tillgänglighetsanpassning;Parkeringsplatser;Enterokocker;Bedömning\n\
     Norrviken;0114;2025-06-02;137;1234567,50;18,5;2,1;Långgrund sandstrand med två bryggor och ett \
     hopptorn. Toaletter och omklädningsrum är öppna från juni till augusti, och bussen stannar vid \
@@ -45,16 +42,6 @@ const FAULTS: &str = "
     }
     return faults";
 
-/// Starts a site whose bathing samples also have [`WIDE`]. Returns it with the dataset's URL.
-fn start() -> (Site, String) {
-    let site = Site::start();
-    let samples = &sample::agencies(1)[0].files[0];
-    let wide = SampleFile { name: "bred.csv", bytes: WIDE.as_bytes(), ..*samples };
-    up::share(&site.cluster.members[0].client, &wide).unwrap();
-    let dataset = format!("{}/dataset/{}", site.first(), site.bathing_samples());
-    (site, dataset)
-}
-
 fn scrolls_sideways(browser: &Browser) -> bool {
     let script = "const region = document.querySelector('.rows');
         return region.scrollWidth > region.clientWidth";
@@ -62,13 +49,13 @@ fn scrolls_sideways(browser: &Browser) -> bool {
 }
 
 /// Checks that the page has a table, and that `FAULTS` finds nothing in it.
-fn assert_whole(browser: &Browser) {
+fn assert_table_layout_is_sound(browser: &Browser) {
     assert!(browser.has(".rows tbody td"), "{}", browser.address());
     assert_eq!(browser.run(FAULTS, &[]), Value::Array(Vec::new()), "{}", browser.address());
 }
 
 /// Checks that the page has scrolled, so that the rows begin in the upper half of the window.
-fn assert_at_the_rows(browser: &Browser) {
+fn assert_page_has_scrolled_to_the_rows(browser: &Browser) {
     let script = "const top = document.getElementById('rows').getBoundingClientRect().top;
         return scrollY > 0 && top >= 0 && top < innerHeight / 2";
     assert_eq!(browser.run(script, &[]), true, "{}", browser.address());
@@ -76,69 +63,91 @@ fn assert_at_the_rows(browser: &Browser) {
 
 #[test]
 fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
-    let (_site, dataset) = start();
-    let browser = Browser::of(Reader { scripts: false, ..PHONE });
-    browser.go(&format!("{dataset}?lang=sv"));
-    // The title, the description and the main action all begin on the first screen.
-    let lowest = "return Math.max(...['h1', '.description', '.toolbar a.main']
-        .map((part) => document.querySelector(part).getBoundingClientRect().top))";
-    assert!(browser.run(lowest, &[]).as_f64().unwrap() < f64::from(PHONE.window.1 - 50));
+    let site = Site::with_samples();
+    let dataset = site.share_file("bred.csv", THIRTEEN_COLUMNS);
+    let narrow_table = format!("{dataset}/table?lang=sv&_file=badvattenprover.csv");
+    let wide_table = format!("{dataset}/table?lang=sv&_file=bred.csv");
+    let browser = Browser::launch(PHONE_WITHOUT_SCRIPTS);
+    browser.open(&site.publisher, &format!("{dataset}?lang=sv"));
+    assert_title_description_and_action_begin_on_the_first_screen(&browser);
 
-    let samples = "/table?lang=sv&_file=badvattenprover.csv";
-    for (path, scrolls) in [
-        ("?lang=sv".to_owned(), true),
-        (format!("{samples}&Badplats__groupby&__count"), false),
-        (samples.to_owned(), false),
-        ("/table?lang=sv&_file=bred.csv".to_owned(), false),
-        ("/table?lang=sv&_file=bred.csv&_wide=on".to_owned(), true),
+    for (path, should_scroll) in [
+        (format!("{dataset}?lang=sv"), true),
+        (format!("{narrow_table}&Badplats__groupby&__count"), false),
+        (narrow_table, false),
+        (wide_table.clone(), false),
+        (format!("{wide_table}&_wide=on"), true),
     ] {
-        browser.go(&format!("{dataset}{path}"));
-        assert_whole(&browser);
-        assert_eq!(scrolls_sideways(&browser), scrolls, "{path}");
+        browser.open(&site.publisher, &path);
+        assert_table_layout_is_sound(&browser);
+        assert_eq!(scrolls_sideways(&browser), should_scroll, "{path}");
     }
 
+    let with_most_visitors = "Klippan";
+    sort_by_visitors_descending(&browser);
+    assert_eq!(browser.text("#rows tbody td"), with_most_visitors);
+    assert_page_has_scrolled_to_the_sorted_column(&browser);
+
+    choose_columns(&browser, &["Badplats", "Besökare"]);
+    assert!(!scrolls_sideways(&browser));
+    assert_table_layout_is_sound(&browser);
+    assert_eq!(browser.text("#rows tbody td"), with_most_visitors);
+}
+
+fn assert_title_description_and_action_begin_on_the_first_screen(browser: &Browser) {
+    for part in ["h1", ".description", ".toolbar a.main"] {
+        assert!(browser.box_of(part).top < f64::from(PHONE.window.1 - 50), "{part}");
+    }
+}
+
+fn sort_by_visitors_descending(browser: &Browser) {
     for _ascending_then_descending in 0..2 {
         browser.follow("#rows thead th:nth-child(4) a");
     }
-    // Klippan has the most visitors.
-    assert_eq!(browser.text("#rows tbody td"), "Klippan");
-    let sorted =
+}
+
+fn assert_page_has_scrolled_to_the_sorted_column(browser: &Browser) {
+    let script =
         "const { top, left, right } = document.getElementById('sorted').getBoundingClientRect();
         return scrollY > 0 && top >= 0 && top < innerHeight && left >= 0 && right <= innerWidth";
-    assert_eq!(browser.run(sorted, &[]), true);
+    assert_eq!(browser.run(script, &[]), true);
+}
 
+fn choose_columns(browser: &Browser, columns: &[&str]) {
     browser.click(".extras summary");
     browser.click(".column-choice summary");
-    browser.click(".column-choice input[name=_col][value=Badplats]");
-    browser.click(".column-choice input[name=_col][value='Besökare']");
+    for column in columns {
+        browser.click(&format!(".column-choice input[name=_col][value='{column}']"));
+    }
     browser.follow(".column-choice button");
-    assert!(!scrolls_sideways(&browser));
-    assert_whole(&browser);
-    assert_eq!(browser.text("#rows tbody td"), "Klippan");
 }
 
 #[test]
 fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
-    let (_site, dataset) = start();
-    let axe = axe();
-    let browser = Browser::of(LAPTOP);
-    browser.go(&format!("{dataset}?lang=en"));
-    assert_whole(&browser);
-    browser.go(&format!("{dataset}/table?lang=en&_file=badvattenprover.csv"));
+    let site = Site::with_samples();
+    let dataset = site.share_file("bred.csv", THIRTEEN_COLUMNS);
+    let browser = Browser::launch(LAPTOP);
+    browser.open(&site.publisher, &format!("{dataset}?lang=en"));
+    assert_table_layout_is_sound(&browser);
+
+    browser.open(&site.publisher, &format!("{dataset}/table?lang=en&_file=badvattenprover.csv"));
     browser.follow("a[rel=next]");
     assert!(!scrolls_sideways(&browser));
-    assert_whole(&browser);
-    assert_at_the_rows(&browser);
+    assert_table_layout_is_sound(&browser);
+    assert_page_has_scrolled_to_the_rows(&browser);
 
-    browser.go(&format!("{dataset}/table?lang=en&_file=bred.csv"));
+    browser.open(&site.publisher, &format!("{dataset}/table?lang=en&_file=bred.csv"));
     assert!(!scrolls_sideways(&browser));
-    browser.follow(".on-laptop a");
+    let show_all_columns = ".on-laptop a";
+    browser.follow(show_all_columns);
     assert!(scrolls_sideways(&browser));
-    assert_whole(&browser);
-    browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
-    assert_eq!(violations(&browser, &axe), [] as [&str; 0]);
+    assert_table_layout_is_sound(&browser);
+    browser.expand_disclosures();
+    browser.assert_accessible();
+    assert_partly_hidden_number_is_marked_as_cut(&browser);
+}
 
-    // A number that is partly scrolled out of view is marked as cut.
+fn assert_partly_hidden_number_is_marked_as_cut(browser: &Browser) {
     let cell = "document.querySelector('#rows td:nth-child(5)')";
     let scroll = |beyond_edge: i32| {
         let script = format!(
@@ -149,6 +158,7 @@ fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
         );
         browser.run(&script, &[]);
     };
+
     scroll(10);
     browser.wait_until(&format!("{cell}.dataset.cut === 'left'"));
     scroll(-10);

@@ -6,33 +6,37 @@ use std::net::TcpListener;
 use dela_testnet::{sample, up};
 use serde_json::json;
 
-use super::accessibility::{axe, check_expanded};
-use super::driver::{Browser, PHONE, Reader};
-use super::site::Site;
+use super::driver::{Browser, ENTER, LEFT, PHONE, PHONE_WITHOUT_SCRIPTS};
+use super::site::{CombinedTables, Site};
+use crate::nodes::Node;
 
-/// The `WebDriver` codes of keys.
-const ENTER: &str = "\u{e007}";
-const LEFT: &str = "\u{e012}";
+/// The paths of pages with a figure, at one node.
+struct Figures {
+    node: Node,
+    population: String,
+    /// A map with a value for each municipality.
+    ice_map: String,
+    bathing_places: String,
+    ledger: String,
+}
 
-/// Starts the samples. Returns the URLs of the population, the values by municipality, and the
-/// combined bathing places and ledger.
-fn start() -> (Site, [String; 4]) {
-    let mut site = Site::with_files();
-    up::confirm_schemas(&site.cluster, &[0]).unwrap();
-    let client = &site.cluster.members[0].client;
+fn start_node_with_sample_figures() -> Figures {
+    let site = Site::with_all_sample_files();
+    site.confirm_sample_schemas();
+    let client = &site.publisher.client;
     let agencies = sample::agencies(3);
-    let population = agencies[0].files[4].dataset;
+    let iri = agencies[0].files[4].dataset;
     // The population's dataset also gets a file with a value for each municipality.
-    up::share(client, &sample::SampleFile { dataset: population, ..agencies[2].files[1] }).unwrap();
-    let population = format!("/dataset/{}", client.dataset(population).unwrap().value.summary.id);
-    let ice = format!("{population}/table?_file=isdygn-per-kommun.csv&_view=map");
-    let [places, ledger] = site.combine();
-    let urls = [population, ice, places, ledger].map(|path| format!("{}{path}", site.first()));
-    (site, urls)
+    up::share(client, &sample::SampleFile { dataset: iri, ..agencies[2].files[1] }).unwrap();
+
+    let population = format!("/dataset/{}", client.dataset(iri).unwrap().value.summary.id);
+    let ice_map = format!("{population}/table?_file=isdygn-per-kommun.csv&_view=map");
+    let CombinedTables { bathing_places, ledger } = site.publish_combined_tables();
+    Figures { node: site.publisher, population, ice_map, bathing_places, ledger }
 }
 
 /// Serves a page from another origin until the test ends, and returns its URL.
-pub(crate) fn newspaper(body: &str) -> String {
+pub(crate) fn serve_page_from_another_origin(body: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://localhost:{}/", listener.local_addr().unwrap().port());
     let response =
@@ -48,107 +52,128 @@ pub(crate) fn newspaper(body: &str) -> String {
 
 #[test]
 fn data_comes_first_and_one_line_is_embedded_in_five_taps() {
-    let (site, urls) = start();
-    let ledger = urls[3].strip_prefix(site.first()).unwrap();
-    for scripts in [true, false] {
-        let browser = Browser::of(Reader { scripts, ..PHONE });
-        let tables = [format!("{}/table", urls[0]), format!("{}/table?_view=table", urls[0])];
-        for url in urls.iter().chain(&tables) {
-            browser.go(url);
-            let top = browser.run("return document.querySelector('.plot, .map-box, .rows').getBoundingClientRect().top", &[]);
-            // At least 200 pixels of the data are within the phone's height of 844.
-            assert!(top.as_f64().unwrap() + 200.0 < 844.0, "{url}: {top}");
+    let Figures { node, population, ice_map, bathing_places, ledger } =
+        start_node_with_sample_figures();
+    let (chart, table) = (format!("{population}/table"), format!("{population}/table?_view=table"));
+
+    for device in [PHONE, PHONE_WITHOUT_SCRIPTS] {
+        let browser = Browser::launch(device);
+        for path in [&population, &ice_map, &bathing_places, &ledger, &chart, &table] {
+            browser.open(&node, path);
+            assert_200_pixels_of_data_are_on_the_first_screen(&browser);
         }
 
-        browser.go(&format!("{}/?lang=sv", site.first()));
-        assert!(browser.has(".previews .plot") && browser.has(".previews .map"));
+        browser.open(&node, "/?lang=sv");
+        browser.assert_has(".previews .plot");
+        browser.assert_has(".previews .map");
         browser.follow(&format!(".previews a[href^='{ledger}']"));
         browser.click(".picker summary");
         browser.click(".picker [value='Ejderö kommun']");
         browser.follow(".picker button");
         browser.follow("#quote");
-        let code = browser.run("return document.getElementById('latest').value", &[]);
+        let embed_code = browser.embed_code();
         browser.follow("#report button");
-        assert!(browser.text("main").contains("Ejderö kommun"));
+        browser.assert_shows("main", "Ejderö kommun");
 
-        // The copied code is embedded in another site, and shows only the chosen line.
-        browser.go(&newspaper(&code.as_str().unwrap().replace("lazy", "eager")));
-        browser.post("/frame", &json!({ "id": 0 }));
-        assert!(browser.has(".plot .s1") && !browser.has(".plot .s2"));
+        browser.visit(&serve_page_from_another_origin(&embed_code));
+        browser.switch_to_first_frame();
+        assert_chart_has_one_line(&browser);
         assert!(browser.text("main > .credit").starts_with("Källa: Ejderö kommun. "));
     }
 }
 
+fn assert_200_pixels_of_data_are_on_the_first_screen(browser: &Browser) {
+    let data = browser.box_of(".plot, .map-box, .rows");
+    assert!(data.top + 200.0 < f64::from(PHONE.window.1), "{}: {data:?}", browser.address());
+}
+
+fn assert_chart_has_one_line(browser: &Browser) {
+    assert!(browser.has(".plot .s1"));
+    assert!(!browser.has(".plot .s2"));
+}
+
 #[test]
 fn bars_fit_a_narrow_embed_and_a_map_fills_a_wide_page() {
-    let (_site, [_, _, places, ledger]) = start();
-    let browser = Browser::of(PHONE);
-    let width = |selector: &str| {
-        let script =
-            format!("return document.querySelector('{selector}').getBoundingClientRect().width");
-        browser.run(&script, &[]).as_f64().unwrap()
-    };
-    browser.go(&format!("{ledger}/compare/embed?_view=chart"));
-    assert!(width(".bars rect") >= 100.0, "{}", width(".bars rect"));
+    let Figures { node, bathing_places, ledger, .. } = start_node_with_sample_figures();
+    let browser = Browser::launch(PHONE);
+
+    browser.open(&node, &format!("{ledger}/compare/embed?_view=chart"));
+    let first_bar = browser.box_of(".bars rect");
+    assert!(first_bar.width >= 100.0, "{first_bar:?}");
+
     browser.resize((1280, 800));
-    browser.go(&places);
-    assert!(width(".map-box") >= 1000.0, "{}", width(".map-box"));
-    check_expanded(&browser, &axe());
+    browser.open(&node, &bathing_places);
+    let map = browser.box_of(".map-box");
+    assert!(map.width >= 1000.0, "{map:?}");
+    browser.audit_page();
 }
 
 #[test]
 fn figures_are_accessible_and_follow_keys_and_fingers() {
-    let (_site, [population, ice, places, ledger]) = start();
-    let axe = axe();
-    let browser = Browser::of(PHONE);
-    for url in [
-        &ice,
+    let Figures { node, population, ice_map, bathing_places, ledger } =
+        start_node_with_sample_figures();
+    let browser = Browser::launch(PHONE);
+
+    for path in [
+        &ice_map,
         &ledger,
         &format!("{population}/quote"),
-        &format!("{places}/embed"),
+        &format!("{bathing_places}/embed"),
         &format!("{ledger}/compare/embed"),
         &format!("{ledger}/compare/quote"),
     ] {
-        browser.go(url);
-        assert!(browser.has("figure"), "{url}");
-        check_expanded(&browser, &axe);
+        browser.open(&node, path);
+        browser.assert_has("figure");
+        browser.audit_page();
     }
 
-    // With the keyboard alone, a line is chosen and one of its values is read.
-    browser.go(&format!("{population}/table?lang=en"));
+    browser.open(&node, &format!("{population}/table?lang=en"));
+    assert_keyboard_chooses_a_line_and_reads_a_value(&browser);
+
+    browser.open(&node, &format!("{ice_map}&_map=5,60,15"));
+    assert_fingers_drag_and_zoom_the_map(&browser);
+}
+
+fn assert_keyboard_chooses_a_line_and_reads_a_value(browser: &Browser) {
     browser.type_into(".picker summary", ENTER);
     browser.type_into(".picker [value=Centrum]", " ");
     browser.leave(|| browser.type_into(".picker button", ENTER));
     browser.type_into(".plot .drawing", LEFT);
+
     let listed = browser.run("return document.querySelectorAll('.numbers td')[1].textContent", &[]);
     assert_eq!(
         browser.text(".readout"),
         format!("2024\nSum of Antal: {}", listed.as_str().unwrap())
     );
+}
 
-    // `_map` is the zoom, the latitude and the longitude. A gesture returns the new three.
-    browser.go(&format!("{ice}&_map=5,60,15"));
-    let gesture = |from: &[(u32, u32)], to: &[(u32, u32)]| -> Vec<f64> {
-        let before = browser.address();
-        for (kind, points) in [("touchStart", from), ("touchMove", to), ("touchEnd", &[])] {
-            let points: Vec<_> = points
-                .iter()
-                .zip(0..)
-                .map(|((x, y), id)| json!({ "x": x, "y": y, "id": id }))
-                .collect();
-            browser.devtools(
-                "Input.dispatchTouchEvent",
-                &json!({ "type": kind, "touchPoints": points }),
-            );
-        }
-        browser.wait_until(&format!("location.href !== '{before}'"));
-        let view = browser.run("return new URL(location).searchParams.get('_map')", &[]);
-        view.as_str().unwrap().split(',').map(|it| it.parse().unwrap()).collect()
-    };
-    let dragged = gesture(&[(150, 600)], &[(250, 650)]);
-    assert!(dragged[1] > 60.5 && dragged[2] < 12.0, "{dragged:?}");
+/// The map starts at zoom 5, latitude 60 and longitude 15.
+fn assert_fingers_drag_and_zoom_the_map(browser: &Browser) {
+    let [_, latitude, longitude] = move_fingers(browser, &[(150, 600)], &[(250, 650)]);
+    assert!(latitude > 60.5, "{latitude}");
+    assert!(longitude < 12.0, "{longitude}");
+
     // Doubling the distance between the fingers zooms in by one level.
-    let pinched = gesture(&[(150, 600), (250, 600)], &[(100, 600), (300, 600)]);
-    assert!((pinched[0] - 6.0).abs() < 0.05, "{pinched:?}");
+    let [zoom, ..] = move_fingers(browser, &[(150, 600), (250, 600)], &[(100, 600), (300, 600)]);
+    assert!((zoom - 6.0).abs() < 0.05, "{zoom}");
     assert!(browser.attribute("#quote", "href").contains("_map=6"));
+}
+
+/// Makes a gesture, and returns the map's new zoom, latitude and longitude.
+fn move_fingers(browser: &Browser, from: &[(u32, u32)], to: &[(u32, u32)]) -> [f64; 3] {
+    let before = browser.address();
+    for (kind, points) in [("touchStart", from), ("touchMove", to), ("touchEnd", &[])] {
+        let points: Vec<_> = points
+            .iter()
+            .zip(0..)
+            .map(|((x, y), id)| json!({ "x": x, "y": y, "id": id }))
+            .collect();
+        browser
+            .devtools("Input.dispatchTouchEvent", &json!({ "type": kind, "touchPoints": points }));
+    }
+    browser.wait_until(&format!("location.href !== '{before}'"));
+
+    let view = browser.run("return new URL(location).searchParams.get('_map')", &[]);
+    let numbers = view.as_str().unwrap().split(',').map(|number| number.parse().unwrap());
+    numbers.collect::<Vec<f64>>().try_into().unwrap()
 }

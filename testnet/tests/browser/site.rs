@@ -1,112 +1,118 @@
 //! Test fixture: a two-node federation for the browser to visit.
 
 use std::fs;
-use std::path::Path;
 
-use dela_cli::SearchQuery;
-use dela_testnet::cluster::{Cluster, Member};
 use dela_testnet::sample::joined::{BATHING_PLACES, LEDGER};
 use dela_testnet::sample::{self, SampleFile};
 use dela_testnet::up;
 
 use super::driver::Browser;
+use crate::nodes::{Node, start_open_federation};
 
-/// Two nodes that both have the first one's catalogue.
+/// Two nodes that both have the publisher's catalogue.
 pub(crate) struct Site {
-    pub(crate) cluster: Cluster,
+    pub(crate) publisher: Node,
+    pub(crate) peer: Node,
     /// The id of the dataset that has a shared file.
     shared: Option<String>,
 }
 
+/// The paths of the samples' combined tables.
+pub(crate) struct CombinedTables {
+    pub(crate) bathing_places: String,
+    pub(crate) ledger: String,
+}
+
 impl Site {
-    /// Starts the nodes with the catalogue of a sample agency, and a file.
-    pub(crate) fn start() -> Self {
-        let agency = &sample::agencies(1)[0];
-        let mut site = Self::with_catalogue(agency.catalogue.unwrap());
-        let client = &site.cluster.members[0].client;
-        let file = &agency.files[0];
+    /// Starts the nodes with the catalogue of a sample agency, a file and some notes.
+    pub(crate) fn with_samples() -> Self {
+        let mut site = Self::with_sample_catalogue();
+        let client = &site.publisher.client;
+        let file = &sample::agencies(1)[0].files[0];
         // An earlier edition without the last row gives the page of changes something to list.
         let end = file.bytes.trim_ascii_end().iter().rposition(|byte| *byte == b'\n').unwrap();
         up::share(client, &SampleFile { bytes: &file.bytes[..=end], ..*file }).unwrap();
         up::share(client, file).unwrap();
         site.shared = Some(site.bathing_samples());
-        up::write_notes(&site.cluster, &[0, 1]).unwrap();
+        site.write_sample_notes();
         site
     }
 
     /// Starts the nodes with the catalogue of a sample agency, and all its files.
-    pub(crate) fn with_files() -> Self {
-        let agency = &sample::agencies(1)[0];
-        let mut site = Self::with_catalogue(agency.catalogue.unwrap());
-        for file in agency.files {
-            up::share(&site.cluster.members[0].client, file).unwrap();
+    pub(crate) fn with_all_sample_files() -> Self {
+        let site = Self::with_sample_catalogue();
+        for file in sample::agencies(1)[0].files {
+            up::share(&site.publisher.client, file).unwrap();
         }
         // The last file's edition replicates like any other record.
-        site.cluster.wait_for_agreement(0).unwrap();
+        site.publisher.wait_until_all_agree();
         site
     }
 
-    /// Publishes the sample specifications and the datasets that follow them, and returns the paths
-    /// of the combined bathing places and ledger.
-    pub(crate) fn combine(&mut self) -> [String; 2] {
-        let author = &self.cluster.members[0];
-        let paths = [BATHING_PLACES, LEDGER].map(|specification| {
-            format!("/specification/{}", up::add_specification(author, &specification).unwrap())
-        });
-        let added = up::publish_specifications(&self.cluster, &[0, 1]).unwrap();
-        self.cluster.wait_for_agreement(added).unwrap();
-        paths
+    pub(crate) fn with_sample_catalogue() -> Self {
+        Self::with_catalogue(sample::agencies(1)[0].catalogue.unwrap())
     }
 
-    /// Starts the nodes with a Turtle catalogue. `https://node.example` is replaced with the first
-    /// node's URL, because a test has no other server that a link could lead to.
+    /// Starts the nodes with a Turtle catalogue. `https://node.example` is replaced with the
+    /// publisher's URL, because a test has no other server that a link could lead to.
     pub(crate) fn with_catalogue(turtle: &str) -> Self {
-        let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-        let mut cluster = Cluster::start(program, sample::agencies(2), None).unwrap();
-        let turtle = turtle.replace("https://node.example", &cluster.members[0].http);
-        let imported = up::import(&cluster.members[0].client, &turtle).unwrap();
-        cluster.wait_for_agreement(imported.datasets).unwrap();
-        Self::of(cluster)
+        let [publisher, peer] = start_open_federation();
+        let turtle = turtle.replace("https://node.example", &publisher.url);
+        let imported = up::import(&publisher.client, &turtle).unwrap();
+        publisher.wait_until_all_agree_on_datasets(imported.datasets);
+        Self { publisher, peer, shared: None }
     }
 
-    pub(crate) const fn of(cluster: Cluster) -> Self {
-        Self { cluster, shared: None }
+    /// Publishes the sample specifications and the datasets that follow them.
+    pub(crate) fn publish_combined_tables(&self) -> CombinedTables {
+        let [bathing_places, ledger] = [BATHING_PLACES, LEDGER].map(|specification| {
+            let id = up::add_specification(&self.publisher.member(), &specification).unwrap();
+            format!("/specification/{id}")
+        });
+        let added = up::publish_specifications(&self.publisher.cluster(), &[0, 1]).unwrap();
+        self.publisher.wait_until_all_agree_on_datasets(added);
+        CombinedTables { bathing_places, ledger }
     }
 
-    /// Returns the URL of the first node.
-    pub(crate) fn first(&self) -> &str {
-        &self.cluster.members[0].http
+    pub(crate) fn write_sample_notes(&self) {
+        up::write_notes(&self.publisher.cluster(), &[0, 1]).unwrap();
     }
 
-    /// Returns the URL of the second node.
-    pub(crate) fn second(&self) -> &str {
-        &self.cluster.members[1].http
+    pub(crate) fn confirm_sample_schemas(&self) {
+        up::confirm_schemas(&self.publisher.cluster(), &[0]).unwrap();
+    }
+
+    /// Adds a file to the dataset of bathing samples, and returns the dataset's path.
+    pub(crate) fn share_file(&self, name: &'static str, content: impl Into<String>) -> String {
+        let bytes = content.into().leak().as_bytes();
+        let file = SampleFile { name, bytes, ..sample::agencies(1)[0].files[0] };
+        up::share(&self.publisher.client, &file).unwrap();
+        format!("/dataset/{}", self.bathing_samples())
     }
 
     /// Returns the id of the first hit for some words.
-    pub(crate) fn id_of(&self, words: &str) -> String {
-        let query = SearchQuery { words: words.to_owned(), ..SearchQuery::default() };
-        let found = self.cluster.members[0].client.search(&query).unwrap().value;
-        found.datasets[0].id.to_string()
+    pub(crate) fn first_hit_for(&self, words: &str) -> String {
+        self.publisher.search(words).datasets[0].id.to_string()
+    }
+
+    pub(crate) fn any_dataset(&self) -> String {
+        self.first_hit_for("")
+    }
+
+    pub(crate) fn dataset_with_iri(&self, iri: &str) -> String {
+        self.publisher.client.datasets_with_iri(iri).unwrap().value.datasets[0].id.to_string()
     }
 
     /// Returns the id of the dataset with the first sample file.
     pub(crate) fn bathing_samples(&self) -> String {
         let iri = sample::agencies(1)[0].files[0].dataset;
-        self.cluster.members[0].client.dataset(iri).unwrap().value.summary.id.to_string()
-    }
-
-    /// Returns the id of the agency that has datasets.
-    pub(crate) fn agency(&self) -> String {
-        let query = SearchQuery::default();
-        let found = self.cluster.members[0].client.search(&query).unwrap().value;
-        found.datasets[0].agency.to_string()
+        self.publisher.client.dataset(iri).unwrap().value.summary.id.to_string()
     }
 
     /// Returns the paths of the public pages.
-    pub(crate) fn open_pages(&self) -> Vec<String> {
-        let dataset = self.id_of("");
-        let agency = self.agency();
+    pub(crate) fn public_pages(&self) -> Vec<String> {
+        let dataset = self.any_dataset();
+        let agency = self.publisher.agency_id();
         let shared = self.shared.iter().flat_map(|id| {
             [
                 format!("/dataset/{id}"),
@@ -147,7 +153,7 @@ impl Site {
             "/search?sort=best".to_owned(),
         ];
 
-        let notes = self.cluster.members[0].client.notes(&[("limit", "1")]).unwrap().value.notes;
+        let notes = self.publisher.client.notes(&[("limit", "1")]).unwrap().value.notes;
         let notes = notes.into_iter().map(|one| format!("/note/{}", one.id));
         pages.into_iter().chain(shared).chain(notes).collect()
     }
@@ -184,39 +190,48 @@ const TASKS: [&str; 25] = [
 
 /// Signs in, and returns the paths of the signed-in pages. It starts some tasks, so that their
 /// intermediate pages are included.
-pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
-    sign_in(browser, site);
+pub(crate) fn sign_in_and_prepare_staff_pages(browser: &Browser, site: &Site) -> Vec<String> {
+    browser.sign_in(&site.publisher);
     let mut paths: Vec<String> = TASKS.map(str::to_owned).into();
-    paths.push(format!("/share/withdraw?id={}", site.id_of("")));
+    paths.push(format!("/share/withdraw?id={}", site.any_dataset()));
 
     // Only the agency's own notes can be edited.
-    let notes =
-        site.cluster.members[0].client.notes(&[("agency", &site.agency())]).unwrap().value.notes;
+    let notes = site
+        .publisher
+        .client
+        .notes(&[("agency", &site.publisher.agency_id())])
+        .unwrap()
+        .value
+        .notes;
     paths.push(format!("/share/note/edit?id={}", notes[0].id));
-    paths.push(format!("/share/files?dataset={}", site.id_of("")));
+    paths.push(format!("/share/files?dataset={}", site.any_dataset()));
 
-    browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
-    super::journey::fill_in(browser, site);
+    browser.open(&site.publisher, "/share/dataset?lang=sv");
+    super::journey::fill_in_dataset_form(browser, site);
     browser.follow(".dataset-form .buttons button");
     paths.push(path_of(browser, site, "/share/dataset/preview"));
 
-    let file = site.cluster.folder().join("badplatser.xlsx");
+    let file = site.publisher.work_folder.join("badplatser.xlsx");
     fs::write(&file, include_bytes!("../../../node/tables/tests/fixtures/badplatser.xlsx"))
         .unwrap();
-    browser.go(&format!("{}/share?lang=sv", site.first()));
+    browser.open(&site.publisher, "/share?lang=sv");
     browser.choose_file(&file);
     let review = path_of(browser, site, "/share/files/review");
     paths.extend(
         ["layout", "redaction", "column-0", "chart"].map(|it| format!("{review}&view={it}")),
     );
 
-    browser.go(&format!("{}/share/files?lang=sv&dataset={}", site.first(), site.id_of("")));
+    browser.visit(&format!(
+        "{}/share/files?lang=sv&dataset={}",
+        site.publisher.url,
+        site.any_dataset()
+    ));
     browser.choose_file(&file);
-    paths.push(format!("/share/files/review?dataset={}", site.id_of("")));
+    paths.push(format!("/share/files/review?dataset={}", site.any_dataset()));
 
-    let file = site.cluster.folder().join("katalog.ttl");
+    let file = site.publisher.work_folder.join("katalog.ttl");
     fs::write(&file, sample::agencies(2)[1].catalogue.unwrap()).unwrap();
-    browser.go(&format!("{}/share/import?lang=sv", site.first()));
+    browser.open(&site.publisher, "/share/import?lang=sv");
     browser.type_into("input[type=file]", file.to_str().unwrap());
     browser.follow("form[action^='/share/import/file'] button[type=submit]");
     paths.push(path_of(browser, site, "/share/import/difference"));
@@ -226,26 +241,9 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
 /// Returns the path of the current page, without its language parameter.
 fn path_of(browser: &Browser, site: &Site, expected: &str) -> String {
     let address = browser.address();
-    let path = address.strip_prefix(site.first()).unwrap();
+    let path = address.strip_prefix(&site.publisher.url).unwrap();
     assert!(path.starts_with(expected), "{path}: {}", browser.text("main"));
     let (path, query) = path.split_once('?').unwrap_or((path, ""));
     let query: Vec<&str> = query.split('&').filter(|part| !part.starts_with("lang=")).collect();
     if query.join("").is_empty() { path.to_owned() } else { format!("{path}?{}", query.join("&")) }
-}
-
-/// Signs in at the first node.
-pub(crate) fn sign_in(browser: &Browser, site: &Site) {
-    sign_in_at(browser, &site.cluster.members[0]);
-}
-
-/// Signs in at a node, unless the browser is signed in there already.
-pub(crate) fn sign_in_at(browser: &Browser, node: &Member) {
-    let token = fs::read_to_string(node.data.join("token")).unwrap();
-    browser.go(&format!("{}/share?lang=sv", node.http));
-    if !browser.has("input[type=password]") {
-        return;
-    }
-    browser.type_into("input[type=password]", token.trim());
-    browser.follow("main form button[type=submit]");
-    assert!(!browser.has("input[type=password]"), "{}", browser.text("main"));
 }

@@ -1,13 +1,11 @@
 //! The released HTTP API is still described, and has not grown where that breaks old clients.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
 use serde_json::{Value, json};
 
-use super::{PROGRAM, RELEASES, assert_unbroken, snapshot};
+use super::{RELEASES, assert_unbroken, snapshot};
+use crate::nodes::start_single_node;
 
 /// Keywords that hold prose, limits or permissions, all of which may change.
 const FREE_TO_CHANGE: [&str; 12] = [
@@ -181,7 +179,7 @@ const NEVER_EMPTY: [&str; 7] = [
 ];
 
 /// Returns a released document, without its duplicate operation ids and its wrong schemas.
-fn released(release: &str, name: &str) -> Value {
+fn released_document(release: &str, name: &str) -> Value {
     let document = serde_json::from_str(&snapshot(release, name));
     let mut document: Value = document.expect("the snapshot is JSON");
     if name == "openapi.json" {
@@ -197,61 +195,88 @@ fn released(release: &str, name: &str) -> Value {
 
 #[test]
 fn the_api_has_no_breaking_change() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
-    cluster.start_all().unwrap();
-    cluster.wait_for(0, "the node to answer", |_| true).unwrap();
-    for (version, name) in [("v1", "openapi.json"), ("3", "ckan-openapi.json")] {
-        let url = format!("{}/api/{version}/openapi.json", cluster.members[0].http);
-        let current: Value = ureq::get(url).call().unwrap().body_mut().read_json().unwrap();
+    let node = start_single_node();
+
+    for (path, snapshot) in
+        [("/api/v1/openapi.json", "openapi.json"), ("/api/3/openapi.json", "ckan-openapi.json")]
+    {
+        let current = node.get_json(path);
         for release in RELEASES {
-            assert_unbroken(&breaking_changes(&released(release, name), &current));
+            assert_unbroken(&breaking_changes(&released_document(release, snapshot), &current));
         }
     }
 }
 
-#[test]
-fn breaking_changes_are_noticed_and_additions_are_not() {
-    let released = released(RELEASES[0], "openapi.json");
-    let first_change = |pointer: &str, edit: &dyn Fn(&mut Value)| {
-        let mut current = released.clone();
-        edit(current.pointer_mut(pointer).unwrap());
-        breaking_changes(&released, &current).into_iter().next().unwrap_or_default()
-    };
+/// The JSON pointer to the parameters of a search. In a pointer, `~1` is a slash.
+const SEARCH_PARAMETERS: &str = "/paths/~1api~1v1~1datasets/get/parameters";
 
+/// Edits one place in the first release's document, and returns the first breaking change.
+fn breaking_change_after(pointer: &str, edit: impl FnOnce(&mut Value)) -> Option<String> {
+    let released = released_document(RELEASES[0], "openapi.json");
+    let mut current = released.clone();
+    edit(current.pointer_mut(pointer).expect("the place exists"));
+    breaking_changes(&released, &current).into_iter().next()
+}
+
+fn breaking_change_after_appending(pointer: &str, added: Value) -> Option<String> {
+    breaking_change_after(pointer, |list| list.as_array_mut().expect("it is a list").push(added))
+}
+
+fn breaking_change_after_new_field_in(schema: &str) -> Option<String> {
+    let fields = format!("/components/schemas/{schema}/properties");
+    breaking_change_after(&fields, |fields| fields["later"] = json!({"type": "string"}))
+}
+
+#[test]
+fn a_removed_path_parameter_field_or_value_is_a_breaking_change() {
     // In a JSON pointer, `~1` is a slash.
-    let search = "/paths/~1api~1v1~1datasets/get/parameters";
     for pointer in [
         "/paths/~1api~1v1~1status",
         "/paths/~1api~1v1~1datasets/post",
-        &format!("{search}/0"),
+        &format!("{SEARCH_PARAMETERS}/0"),
         "/components/schemas/DatasetSummary/properties/title",
         "/components/schemas/Status/required/0",
         "/components/schemas/Sort/enum/0",
     ] {
-        let change = first_change(pointer, &|value| *value = json!({}));
+        let change = breaking_change_after(pointer, |value| *value = json!({})).expect(pointer);
+
         assert!(change.starts_with("removed"), "{pointer}: {change}");
     }
+}
 
-    // The first two schemas allow no further fields. An empty text means no breaking change.
-    for (schema, expected) in
-        [("NodePolicy", "new field"), ("HiddenList", "new field"), ("Status", "")]
+#[test]
+fn a_new_field_breaks_only_a_response_that_allows_no_further_fields() {
+    for closed_schema in ["NodePolicy", "HiddenList"] {
+        let change = breaking_change_after_new_field_in(closed_schema).expect(closed_schema);
+        assert!(change.starts_with("new field in "), "{closed_schema}: {change}");
+    }
+
+    assert_eq!(breaking_change_after_new_field_in("Status"), None);
+}
+
+#[test]
+fn a_new_enum_value_breaks_only_a_response() {
+    for in_response in ["/components/schemas/NodeState/enum", "/components/schemas/HealthPart/enum"]
     {
-        let pointer = format!("/components/schemas/{schema}/properties");
-        let change = first_change(&pointer, &|fields| fields["later"] = json!({"type": "string"}));
-        assert_eq!(change.split(" in ").next(), Some(expected), "{schema}: {change}");
+        let change =
+            breaking_change_after_appending(in_response, json!("later")).expect(in_response);
+        assert!(change.starts_with("new value"), "{in_response}: {change}");
     }
 
-    for (pointer, added, expected) in [
-        ("/components/schemas/NodeState/enum", json!("later"), "new value"),
-        ("/components/schemas/HealthPart/enum", json!("later"), "new value"),
-        ("/components/schemas/NewDataset/required", json!("iri"), "newly required field"),
-        (search, json!({"name": "later", "required": true}), "newly required parameter"),
-        (search, json!({"name": "later", "required": false}), ""),
-        ("/components/schemas/Sort/enum", json!("later"), ""),
-    ] {
-        let change =
-            first_change(pointer, &|list| list.as_array_mut().unwrap().push(added.clone()));
-        assert!(change.starts_with(expected), "{pointer}: {change}");
-        assert_eq!(change.is_empty(), expected.is_empty(), "{pointer}: {change}");
-    }
+    let in_request = "/components/schemas/Sort/enum";
+    assert_eq!(breaking_change_after_appending(in_request, json!("later")), None);
+}
+
+#[test]
+fn a_request_may_gain_only_optional_input() {
+    let required_fields = "/components/schemas/NewDataset/required";
+    let required = json!({"name": "later", "required": true});
+    let optional = json!({"name": "later", "required": false});
+
+    let by_field = breaking_change_after_appending(required_fields, json!("iri")).unwrap();
+    let by_parameter = breaking_change_after_appending(SEARCH_PARAMETERS, required).unwrap();
+
+    assert!(by_field.starts_with("newly required field"), "{by_field}");
+    assert!(by_parameter.starts_with("newly required parameter"), "{by_parameter}");
+    assert_eq!(breaking_change_after_appending(SEARCH_PARAMETERS, optional), None);
 }

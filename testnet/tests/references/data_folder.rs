@@ -1,8 +1,6 @@
 //! Generates `docs/reference/data-folder.md` from the registry of state.
 
-use std::fmt::Write as _;
-
-use dela_os::data_folder::{Backup, Cells, OnDamage, REGISTRY};
+use dela_os::data_folder::{Backup, Cells, Declaration, OnDamage, REGISTRY};
 
 use super::assert_current;
 
@@ -29,32 +27,33 @@ owned by root may be group-readable, because systemd provides credentials that w
 | --- | --- | --- | --- | --- | --- | --- |
 ";
 
+fn table_row(entry: &Declaration) -> String {
+    let backup = match entry.backup {
+        Backup::Included => "yes",
+        Backup::Waits => "waits",
+        Backup::LeftOut => "no",
+    };
+    let moves = if entry.moves { "archived" } else { "stays" };
+    let cells = match entry.cells {
+        Cells::None => "no",
+        Cells::Erased => "erased",
+        Cells::Deleted => "deleted",
+    };
+    let damage = match entry.on_damage {
+        OnDamage::Rebuild => "rebuilt",
+        OnDamage::Report { is_urgent: true, .. } => "urgent problem",
+        OnDamage::Report { is_urgent: false, .. } => "problem",
+        OnDamage::Refuse => "no start",
+    };
+    format!(
+        "| `{}` | {} | {backup} | {moves} | {cells} | {damage} | {} |\n",
+        entry.pattern, entry.content, entry.loss
+    )
+}
+
 #[test]
 fn the_page_about_the_data_folder_follows_the_registry() {
-    let mut page = INTRODUCTION.to_owned();
-    for entry in REGISTRY {
-        let backup = match entry.backup {
-            Backup::Included => "yes",
-            Backup::Waits => "waits",
-            Backup::LeftOut => "no",
-        };
-        let moves = if entry.moves { "archived" } else { "stays" };
-        let cells = match entry.cells {
-            Cells::None => "no",
-            Cells::Erased => "erased",
-            Cells::Deleted => "deleted",
-        };
-        let damage = match entry.on_damage {
-            OnDamage::Rebuild => "rebuilt",
-            OnDamage::Report { is_urgent: true, .. } => "urgent problem",
-            OnDamage::Report { is_urgent: false, .. } => "problem",
-            OnDamage::Refuse => "no start",
-        };
-        let _ = writeln!(
-            page,
-            "| `{}` | {} | {backup} | {moves} | {cells} | {damage} | {} |",
-            entry.pattern, entry.content, entry.loss
-        );
-    }
-    assert_current("docs/reference/data-folder.md", &page);
+    let table: String = REGISTRY.iter().map(table_row).collect();
+
+    assert_current("docs/reference/data-folder.md", &format!("{INTRODUCTION}{table}"));
 }

@@ -24,7 +24,7 @@ struct Help {
 }
 
 /// Returns the help of a command, followed by that of its subcommands, depth first.
-fn walk(words: &[&str]) -> Vec<Help> {
+fn help_of_command_and_subcommands(words: &[&str]) -> Vec<Help> {
     let mut delad = Command::new(PROGRAM);
     // The environment would otherwise decide the width and the colours.
     delad.env_clear().env("COLUMNS", "100").args(["node", "--"]).args(words).arg("--help");
@@ -36,7 +36,7 @@ fn walk(words: &[&str]) -> Vec<Help> {
 
     let mut found = vec![Help { command, text: text.clone() }];
     for name in subcommands(&text) {
-        found.extend(walk(&[words, &[name]].concat()));
+        found.extend(help_of_command_and_subcommands(&[words, &[name]].concat()));
     }
     found
 }
@@ -78,13 +78,8 @@ fn without_options(help: &str, omitted: &BTreeSet<&str>) -> String {
     lines.join("\n").trim_end().trim_end_matches("\n\nOptions:").to_owned()
 }
 
-#[test]
-fn the_delad_page_is_current() {
-    let helps = walk(&[]);
-    let global = global_options(&helps);
-    assert!(helps.iter().any(|help| help.command == "delad recovery sign"), "no nested command");
-    assert!(global.contains("--data"), "the global options were not found: {global:?}");
-
+/// Returns the page, which describes the global options only under `delad` itself.
+fn page_about(helps: &[Help], global: &BTreeSet<&str>) -> String {
     let names: Vec<_> = global.iter().map(|name| format!("`{name}`")).collect();
     let mut page = format!(
         "{INTRODUCTION}\nEvery command accepts these options, which are described once, under \
@@ -92,9 +87,20 @@ fn the_delad_page_is_current() {
         names.join(", ")
     );
     let none = BTreeSet::new();
-    for Help { command, text } in &helps {
-        let text = without_options(text, if command == "delad" { &none } else { &global });
-        writeln!(page, "\n## {command}\n\n```text\n{text}\n```").unwrap();
+    for Help { command, text } in helps {
+        let text = without_options(text, if command == "delad" { &none } else { global });
+        writeln!(page, "\n## {command}\n\n```text\n{text}\n```")
+            .expect("writing to a string works");
     }
-    assert_current("docs/reference/delad.md", &page);
+    page
+}
+
+#[test]
+fn the_delad_page_is_current() {
+    let helps = help_of_command_and_subcommands(&[]);
+    let global = global_options(&helps);
+    assert!(helps.iter().any(|help| help.command == "delad recovery sign"), "no nested command");
+    assert!(global.contains("--data"), "the global options were not found: {global:?}");
+
+    assert_current("docs/reference/delad.md", &page_about(&helps, &global));
 }

@@ -11,7 +11,7 @@ const PAGE: &str = "docs/reference/http-api.md";
 const SOURCE: &str = "node/http/src/error.rs";
 
 /// Maps the pattern of each match arm whose value starts with `prefix` to the word after it.
-fn arms<'a>(source: &'a str, prefix: &str) -> BTreeMap<&'a str, &'a str> {
+fn match_arms_with_value<'a>(source: &'a str, prefix: &str) -> BTreeMap<&'a str, &'a str> {
     let mut found = BTreeMap::new();
     for (before, after) in source.split("=>").zip(source.split("=>").skip(1)) {
         let value = after.trim_start_matches([' ', '\n', '{', '(']);
@@ -33,26 +33,35 @@ fn status_number(name: &str) -> u16 {
     status.unwrap_or_else(|| panic!("{SOURCE}: unknown status {name}")).as_u16()
 }
 
-#[test]
-fn the_errors_page_lists_every_problem_type_with_its_status() {
-    let source = read(SOURCE);
-    let slugs = arms(&source, "\"/problems/");
-    let statuses = arms(&source, "StatusCode::");
+/// Returns the slug and the status of each problem type in the server's source.
+fn implemented_problems(source: &str) -> BTreeSet<(&str, u16)> {
+    let slugs = match_arms_with_value(source, "\"/problems/");
+    let statuses = match_arms_with_value(source, "StatusCode::");
     assert!(slugs.len() > 20, "{SOURCE}: only {} problem types were found", slugs.len());
-    let implemented = slugs.iter().map(|(variant, slug)| {
+    let problems = slugs.iter().map(|(variant, slug)| {
         let status = statuses.get(variant).unwrap_or_else(|| panic!("{slug} has no status"));
         (*slug, status_number(status))
     });
-    let implemented: BTreeSet<_> = implemented.collect();
+    problems.collect()
+}
 
-    let page = read(PAGE);
-    let documented = page.lines().filter_map(|row| {
+fn documented_problems(page: &str) -> BTreeSet<(&str, u16)> {
+    let problems = page.lines().filter_map(|row| {
         let (slug, rest) = row.strip_prefix("| `/problems/")?.split_once("` | ")?;
-        Some((slug, rest.split(' ').next()?.parse::<u16>().ok()?))
+        Some((slug, rest.split(' ').next()?.parse().ok()?))
     });
-    let documented: BTreeSet<_> = documented.collect();
+    problems.collect()
+}
+
+#[test]
+fn the_errors_page_lists_every_problem_type_with_its_status() {
+    let (source, page) = (read(SOURCE), read(PAGE));
+
+    let implemented = implemented_problems(&source);
+    let documented = documented_problems(&page);
 
     let missing: Vec<_> = implemented.difference(&documented).collect();
+    assert!(missing.is_empty(), "{PAGE}: add {missing:?}");
     let stale: Vec<_> = documented.difference(&implemented).collect();
-    assert!(missing.is_empty() && stale.is_empty(), "{PAGE}: add {missing:?}, remove {stale:?}");
+    assert!(stale.is_empty(), "{PAGE}: remove {stale:?}");
 }

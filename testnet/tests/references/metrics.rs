@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
-use std::path::Path;
 
 use dela_protocol::api::NewSource;
-use dela_testnet::cluster::Cluster;
-use dela_testnet::sample;
 
-use super::{PROGRAM, assert_current, in_repository};
+use super::assert_current;
+use crate::upgrade::{RELEASE_0_1_0, prepare_node_from_data_folder};
 
 const INTRODUCTION: &str = "\
 # Metrics
@@ -55,26 +53,29 @@ fn rows(exported: &str) -> BTreeSet<String> {
     types.map(row).collect()
 }
 
+/// Starts a node and returns its metrics. Some appear only once there is a source, or once a table
+/// was queried.
+pub(crate) fn export_every_metric() -> String {
+    let node = prepare_node_from_data_folder(RELEASE_0_1_0);
+    node.set_environment(&[r#"DELA_SOURCE_NETWORKS=["127.0.0.1"]"#]);
+    node.launch();
+    node.wait_until_all_agree_on_datasets(3);
+
+    let server = TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    let address = format!("http://{}/katalog.ttl", server.local_addr().expect("it is bound"));
+    node.client
+        .add_source(&NewSource { address, ..NewSource::default() })
+        .expect("the source is added");
+    let playgrounds = "70fa419aa1eb543bb7a7ff6d048babeb";
+    node.row_count(playgrounds);
+
+    node.get_text("/metrics")
+}
+
 #[test]
 fn the_metrics_page_is_current() {
-    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
-    let data = in_repository("testnet/tests/fixtures/7a183b7/data.tar.gz");
-    crate::upgrade::unpack(&data, &cluster.members[0].data);
-    cluster.members[0].wrapper = vec!["env".into(), r#"DELA_SOURCE_NETWORKS=["127.0.0.1"]"#.into()];
-    cluster.start_all().unwrap();
-    // The data folder of release 0.1.0 has three datasets.
-    cluster.wait_for_agreement(3).unwrap();
+    let rows = rows(&export_every_metric());
 
-    // Some metrics appear only once there is a source, or once a table was queried.
-    let member = &cluster.members[0];
-    let server = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = format!("http://{}/katalog.ttl", server.local_addr().unwrap());
-    member.client.add_source(&NewSource { address, ..NewSource::default() }).unwrap();
-    // This is the fixture's dataset "Lekplatser", which has a table.
-    member.client.rows("70fa419aa1eb543bb7a7ff6d048babeb", &[]).unwrap();
-
-    let mut response = ureq::get(format!("{}/metrics", member.http)).call().unwrap();
-    let rows = rows(&response.body_mut().read_to_string().unwrap());
     assert!(rows.len() > 30, "only {} metrics were found", rows.len());
     let table: String = rows.into_iter().collect();
     assert_current("docs/reference/metrics.md", &format!("{INTRODUCTION}{table}"));
