@@ -10,6 +10,7 @@ publisher() {
   on env DELA_DATA=/var/lib/dela-agencies/havsvik dela --node https://data.havsvik.example "$@"
 }
 holder() { on dela-agency tallmark dela "$@"; }
+fetch_from_holder() { on curl --silent --show-error --fail-with-body "https://data.tallmark.example$1"; }
 stop_publisher() { on systemctl stop dela@havsvik; }
 
 # status_of CURL-ARGUMENTS...
@@ -265,7 +266,7 @@ try_several_agencies() {
   say "two agencies federate over WebSocket, and publish, replicate and query a file"
   federate
   prints /ws on dela-agency havsvik dela --json peers || fail "no peer came through nginx"
-  share_series "$3" /try/series
+  share_series "$3" /try/series "$4"
   share_and_query "$1" "$2"
   sum_series "$3" "$4"
   [ "$(status_of 'https://data.havsvik.example/share/sign-in/link?code=unused')" = 502 ] ||

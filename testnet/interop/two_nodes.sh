@@ -5,6 +5,7 @@
 # The caller defines say, fail and these functions:
 #   publisher ARGUMENTS...   runs dela for the first node, whose agency invites the other
 #   holder ARGUMENTS...      runs dela for the second node, whose agency is Tallmarks kommun
+#   fetch_from_holder PATH   prints the second node's response to a GET request
 #   stop_publisher           stops the first node
 
 # eventually COMMAND...: polls for at most two minutes.
@@ -47,31 +48,53 @@ copy_series() {
   fi
 }
 
-# share_series FOLDER PUBLISHERS_PATH: shares the files in FOLDER as one table, and waits until the
-# holder has them. The publisher reads the same folder under the second path.
+# share_series FOLDER PUBLISHERS_PATH COLUMN: shares the files in FOLDER as one table, and waits until
+# the holder has them. The publisher reads the same folder under the second path. Before the last
+# file, it sets `citation` to the path and query that cite the column's sum.
 share_series() {
-  local file target=(--new --title 'Monthly series@en' --description 'One file a month.@en')
-  for file in "$1"/*.csv; do
+  local files=("$1"/*.csv) file
+  local target=(--new --title 'Monthly series@en' --description 'One file a month.@en')
+  [ ${#files[@]} -ge 3 ] || fail "a series needs at least three CSV files"
+  for file in "${files[@]::${#files[@]}-1}"; do
     publisher put --quiet "$2/${file##*/}" "${target[@]}" >/dev/null
     target=(--dataset 'Monthly series')
   done
   publisher table 'Monthly series' --add '*.csv' >/dev/null
-  for file in "$1"/*.csv; do eventually prints "${file##*/}" holder replicas copies; done
+
+  citation=$(publisher --json rows 'Monthly series' --sum "$3" | grep -o '"citation_url":"[^"]*' |
+    grep -o '/api/v1/.*') || fail "the publisher's sum has no citation"
+
+  publisher put --quiet "$2/${files[-1]##*/}" "${target[@]}" >/dev/null
+  for file in "${files[@]}"; do eventually prints "${file##*/}" holder replicas copies; done
   eventually prints '*.csv' holder table 'Monthly series'
 }
 
-# sum_series FOLDER COLUMN: the holder's sum of the column is that of the files in FOLDER.
-sum_series() {
-  local files=("$1"/*.csv) sum
-  sum=$(holder rows 'Monthly series' --sum "$2" --csv | tail -n 1 | tr -d '\r')
-  python3 - "$sum" "$2" "${files[@]}" <<'PYTHON' || fail "the holder's sum of the series is $sum"
+# last_line: prints the last line of CSV.
+last_line() { tail -n 1 | tr -d '\r'; }
+
+# is_sum_of SUM COLUMN FILES...: the column adds up to SUM in these files.
+is_sum_of() {
+  python3 - "$@" <<'PYTHON'
 import csv, sys
 from decimal import Decimal
 rows = (row for path in sys.argv[3:] for row in csv.DictReader(open(path, encoding="utf-8-sig")))
 expected = sum(Decimal(row[sys.argv[2]] or 0) for row in rows)
 sys.exit(None if Decimal(sys.argv[1]) == expected else f"the files add up to {expected}")
 PYTHON
+}
+
+# sum_series FOLDER COLUMN: the holder's sum of the column is that of the files in FOLDER, and the
+# citation gives the sum without the last file.
+sum_series() {
+  local files=("$1"/*.csv) sum
+  sum=$(holder rows 'Monthly series' --sum "$2" --csv | last_line)
+  is_sum_of "$sum" "$2" "${files[@]}" || fail "the holder's sum of the series is $sum"
   say "with the publisher stopped, the holder sums ${#files[@]} files to $sum"
+
+  unset 'files[-1]'
+  sum=$(fetch_from_holder "$citation&_format=csv" | last_line)
+  is_sum_of "$sum" "$2" "${files[@]}" || fail "the citation $citation gives $sum"
+  say "a citation from before the last file gives $sum there"
 }
 
 # share_and_query FILE SHA256: the publisher must be able to read FILE.
@@ -91,7 +114,7 @@ share_and_query() {
     fail "the holder returns other bytes than were shared"
   [ "$(holder rows "$dataset" --jsonl --limit 100000)" = "$rows" ] ||
     fail "the two nodes return different rows"
-  count=$(holder rows "$dataset" --count --csv | tail -n 1 | tr -d '\r')
+  count=$(holder rows "$dataset" --count --csv | last_line)
   [ "$((count < 100000 ? count : 100000))" = "$(wc -l <<<"$rows")" ] ||
     fail "the holder counts $count rows, but lists $(wc -l <<<"$rows")"
   say "with the publisher stopped, the holder serves $(basename "$1") and its $count rows"
