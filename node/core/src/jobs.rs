@@ -162,8 +162,8 @@ impl Jobs {
     pub fn has_file(&self, dataset: EntityId, name: &str) -> bool {
         let files = self.known_files(dataset);
         let entries = self.0.entries.lock();
-        let mut own = entries.values().filter(|job| job.dataset == dataset);
-        own.any(|job| match job.series {
+        let mut dataset_jobs = entries.values().filter(|job| job.dataset == dataset);
+        dataset_jobs.any(|job| match job.series {
             Some(_) => job.definition.file == name,
             None => job.publishes(&files, name),
         })
@@ -210,13 +210,13 @@ impl Jobs {
         self.check_in_place_of(new, dataset, None).map(drop)
     }
 
-    /// Validates a new job whose file replaces the file `former`. Returns the id of that file's job.
+    /// Validates a new job whose file replaces `former_name`. Returns the id of that file's job.
     #[doc(hidden)]
     pub fn check_in_place_of(
         &self,
         new: &NewJob,
         dataset: Option<EntityId>,
-        former: Option<&str>,
+        former_name: Option<&str>,
     ) -> Result<Option<String>, JobError> {
         let files = dataset.map(|dataset| self.known_files(dataset));
         let publishes = |job: &JobEntry, name: &str| {
@@ -224,7 +224,7 @@ impl Jobs {
                 && files.as_ref().is_some_and(|files| job.publishes(files, name))
         };
         let is_replaced = |job: &JobEntry| {
-            job.series.is_none() && former.is_some_and(|name| publishes(job, name))
+            job.series.is_none() && former_name.is_some_and(|name| publishes(job, name))
         };
 
         // A job may have the only copy of its query.
@@ -234,10 +234,10 @@ impl Jobs {
         Source::parse(new, &self.0.access)?;
         if let Some(dataset) = dataset {
             self.refuse_rival(|other| {
-                let is_twin = other.dataset == dataset
+                let is_same_job = other.dataset == dataset
                     && other.definition.file == new.file
                     && other.definition.from == new.from;
-                !is_replaced(other) && (is_twin || publishes(other, &new.file))
+                !is_replaced(other) && (is_same_job || publishes(other, &new.file))
             })?;
         }
 
@@ -277,30 +277,35 @@ impl Jobs {
         }
 
         let jobs = self.clone();
-        blocking(move || {
-            let _saving = jobs.0.saving.lock();
-            let publisher = &jobs.0.publisher;
-            let replaced = jobs.check_in_place_of(&new, Some(dataset), former.as_deref())?;
+        blocking(move || jobs.save_new(new, dataset, is_published, former.as_deref())).await
+    }
 
-            let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
-            entry.id = replaced.unwrap_or(entry.id);
-            entry.next_at = now();
-            let name = entry.only_target().map(|target| target.name);
-            if is_published && name.is_some() {
-                entry.next_at = entry.next_regular(now());
-            }
-            jobs.note(&entry, JobEvent::Add { name, is_published })?;
+    /// Validates and stores a new job, in place of any job of the file `former`. Writes to the disk.
+    fn save_new(
+        &self,
+        new: NewJob,
+        dataset: EntityId,
+        is_published: bool,
+        former: Option<&str>,
+    ) -> Result<Job, JobError> {
+        let _saving = self.0.saving.lock();
+        let replaced_id = self.check_in_place_of(&new, Some(dataset), former)?;
 
-            let path = jobs.0.folder.join(&entry.id);
-            JOB.write(&path, &entry)?;
-            let job = jobs.insert(entry);
-            if former.is_some() {
-                jobs.cancel(&job.id);
-                went_back::release(&jobs.0.access.data, &state_name(&job.id))?;
-            }
-            Ok(job)
-        })
-        .await
+        let mut entry = JobEntry::new(new, dataset, self.0.publisher.dataset_title(dataset))?;
+        entry.id = replaced_id.unwrap_or(entry.id);
+        let name = entry.only_target().map(|target| target.name);
+        // A job whose only file has just been published has nothing to fetch yet.
+        let is_up_to_date = is_published && name.is_some();
+        entry.next_at = if is_up_to_date { entry.next_regular(now()) } else { now() };
+        self.note(&entry, JobEvent::Add { name, is_published })?;
+
+        JOB.write(&self.0.folder.join(&entry.id), &entry)?;
+        let job = self.insert(entry);
+        if former.is_some() {
+            self.cancel(&job.id);
+            went_back::release(&self.0.access.data, &state_name(&job.id))?;
+        }
+        Ok(job)
     }
 
     /// Tells a job's dataset of a change to the job. Writes to the disk.
@@ -324,7 +329,7 @@ impl Jobs {
     ) -> Result<Job, JobError> {
         let _saving = self.0.saving.lock();
         let mut entry = self.read(id, Clone::clone)?;
-        let is_outdated = change(&mut entry)?;
+        let cancels_run = change(&mut entry)?;
 
         let path = self.0.folder.join(id);
         // A pause must be saved even if the disk is full, so it may use the reserved space.
@@ -338,7 +343,7 @@ impl Jobs {
         }
 
         let job = self.insert(entry);
-        if is_outdated {
+        if cancels_run {
             self.cancel(id);
         }
         Ok(job)
@@ -349,7 +354,7 @@ impl Jobs {
         self.update(id, |entry| {
             let is_resumed = change.is_paused == Some(false);
             let before = entry.definition.clone();
-            let is_outdated = entry.apply(change, now());
+            let cancels_run = entry.apply(change, now());
             if entry.definition != before {
                 Source::parse(&entry.definition, &self.0.access)?;
             }
@@ -360,18 +365,23 @@ impl Jobs {
                 self.note(entry, JobEvent::ChangeSource { name: target.name })?;
             }
             if is_resumed {
-                let files = self.known_files(entry.dataset);
-                let mut targets = entry.targets();
-                targets.retain(|target| {
-                    let is_used =
-                        target.source.last_fetch.is_some() || files.file_of(target).is_known;
-                    is_used && entry.has_source_for(&target.name)
-                });
-                let names = targets.into_iter().map(|target| target.name).collect();
+                let names = self.resumable_files(entry);
                 self.note(entry, JobEvent::Resume { names })?;
             }
-            Ok(is_outdated)
+            Ok(cancels_run)
         })
+    }
+
+    /// Returns the names of the files that a job has fetched or published, and that its source
+    /// still has.
+    fn resumable_files(&self, entry: &JobEntry) -> Vec<String> {
+        let files = self.known_files(entry.dataset);
+        let mut targets = entry.targets();
+        targets.retain(|target| {
+            let is_used = target.source.last_fetch.is_some() || files.file_of(target).is_known;
+            is_used && entry.has_source_for(&target.name)
+        });
+        targets.into_iter().map(|target| target.name).collect()
     }
 
     /// Lets the jobs run that wait because the node went back in time. A job that is paused, or that

@@ -37,6 +37,8 @@ use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinError;
 
+use self::descriptions::plan::ImportPlan;
+use self::descriptions::shares::SourceEntities;
 use self::descriptions::{identity_numbers, losses, messages};
 use self::editions::file_warnings;
 use crate::control::command::{Command, PublishRefused};
@@ -253,6 +255,34 @@ impl ImportRequest {
         let is_whole = self.allow_shrink || self.adds_only;
         Place::File { form: self.format, base: self.base.clone(), is_whole }
     }
+
+    /// Selects the published entries that are withdrawn if `reading` lacks them.
+    fn withdrawal_scope(&self, reading: &Reading, published: &PublishedEntries) -> Withdraw {
+        if self.adds_only {
+            Withdraw::These(BTreeSet::new())
+        } else if has_rows(reading) {
+            // An inventory has no rows for catalogues, services and series.
+            Withdraw::These(published.datasets())
+        } else {
+            Withdraw::Missing
+        }
+    }
+
+    /// Refuses a plan that shrinks the catalogue suspiciously, unless this request allows it.
+    fn check_shrink(&self, plan: &mut ImportPlan) -> Result<(), PublishError> {
+        let Err(refusal) = plan.refuse_shrink() else { return Ok(()) };
+        if self.allow_shrink || self.adds_only {
+            return Ok(());
+        }
+        if !self.dry_run {
+            return Err(refusal);
+        }
+
+        // A dry run reports the refusal as its first warning.
+        plan.report.warnings.extend(messages::shrink_refusal(&refusal, self.check.language));
+        plan.report.warnings.rotate_right(1);
+        Ok(())
+    }
 }
 
 /// The write side of the node. Clones share their state.
@@ -378,11 +408,13 @@ impl Publisher {
     ) -> Result<ImportOutcome, PublishError> {
         // The lock is taken before parsing, so that only one file is in memory at a time.
         let locked = self.lock_for_publishing().await?;
-        let check = request.strict.then_some(request.check.profile);
-        let task = self.task(request.place(), request.check.language, check);
-        let reading = self.readers.file(task, bytes).await?;
+
+        let strict_profile = request.strict.then_some(request.check.profile);
+        let parse_task = self.task(request.place(), request.check.language, strict_profile);
+        let reading = self.readers.file(parse_task, bytes).await?;
         refuse_errors(reading.account.findings(), request.check.profile)?;
-        self.import_in(locked, reading.into(), &request, uploads).await
+
+        self.import_under_lock(locked, reading.into(), &request, uploads).await
     }
 
     /// Returns the sandbox task that parses a catalogue for publication, and validates it if a
@@ -410,10 +442,11 @@ impl Publisher {
         request: &ImportRequest,
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
-        self.import_in(self.lock_for_publishing().await?, reading.into(), request, uploads).await
+        self.import_under_lock(self.lock_for_publishing().await?, reading.into(), request, uploads)
+            .await
     }
 
-    async fn import_in(
+    async fn import_under_lock(
         &self,
         locked: PublishGuard,
         reading: Arc<Reading>,
@@ -422,24 +455,14 @@ impl Publisher {
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
         let published = Arc::new(locked.published_entries().await?);
-        let withdraw = if request.adds_only {
-            Withdraw::These(BTreeSet::new())
-        } else if has_rows(&reading) {
-            // An inventory has no rows for catalogues, services and series.
-            Withdraw::These(published.datasets())
-        } else {
-            Withdraw::Missing
-        };
+        let withdraw = request.withdrawal_scope(&reading, &published);
 
         let reading = self.merge_inventory(reading, request.check).await?;
         if request.strict {
             refuse_errors(reading.account.findings(), request.check.profile)?;
         }
 
-        // Listed entries are not the agency's to import, even if their source is gone.
-        let marks = self.blocking(|this| Ok(this.index.own_marks()?)).await?;
-        let listed = marks.entries().map(|(mark, _)| mark.entry).collect();
-        let left = self.shares.all().and(listed);
+        let left = self.entries_managed_by_sources().await?;
         let scope = ImportScope { left, withdraw, hold_new: false, uploads };
         let mut planned =
             locked.plan(published, Arc::clone(&reading), scope, request.dry_run).await?;
@@ -449,24 +472,8 @@ impl Publisher {
             spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
 
         let plan_warning_count = planned.report.warnings.len();
-        let mut about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
-        let trashed = planned.files.trashed_files.iter().map(|dataset| dataset.id).collect();
-        about_files.extend(self.missing_warnings(trashed, language).await?);
-        about_files.extend(losses::warnings(&planned.files.reduced, language));
-        planned.report.warnings.splice(..0, about_files);
-        if planned.left > 0 {
-            planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
-        }
-
-        match planned.refuse_shrink() {
-            Err(_) if request.allow_shrink || request.adds_only => {}
-            // A dry run reports the refusal as its first warning.
-            Err(shrink) if request.dry_run => {
-                planned.report.warnings.extend(messages::shrink(&shrink, language));
-                planned.report.warnings.rotate_right(1);
-            }
-            other => other?,
-        }
+        self.prepend_import_warnings(&mut planned, request).await?;
+        request.check_shrink(&mut planned)?;
 
         let mut outcome = locked.carry_out(planned).await?;
 
@@ -475,6 +482,37 @@ impl Publisher {
         let identity_warnings = identity_warnings.await.map_err(|_| PublishError::Stopped)?;
         outcome.base.warnings.splice(position..position, identity_warnings);
         Ok(outcome)
+    }
+
+    /// Returns the entries that an import leaves unchanged.
+    async fn entries_managed_by_sources(&self) -> Result<SourceEntities, PublishError> {
+        // Listed entries are not the agency's to import, even if their source is gone.
+        let marks = self.blocking(|this| Ok(this.index.own_marks()?)).await?;
+        let listed = marks.entries().map(|(mark, _)| mark.entry).collect();
+        Ok(self.shares.all().and(listed))
+    }
+
+    /// Puts the warnings about skipped entries, files and lost values first in a plan's report.
+    async fn prepend_import_warnings(
+        &self,
+        plan: &mut ImportPlan,
+        request: &ImportRequest,
+    ) -> Result<(), PublishError> {
+        let language = request.check.language;
+        let trashed = plan.files.trashed_files.iter().map(|dataset| dataset.id).collect();
+
+        let mut warnings = file_warnings::of_import(&plan.files, request.dry_run, language);
+        warnings.extend(self.missing_warnings(trashed, language).await?);
+        warnings.extend(losses::warnings(&plan.files.reduced, language));
+        plan.report.warnings.splice(..0, warnings);
+
+        let skipped_count = plan.left;
+        if skipped_count > 0 {
+            plan.report
+                .warnings
+                .insert(0, messages::skipped_source_entries(skipped_count, language));
+        }
+        Ok(())
     }
 
     /// Parses a file that describes one entry. With `strict`, a validation error refuses it.
@@ -486,9 +524,9 @@ impl Publisher {
         options: CheckOptions,
         strict: bool,
     ) -> Result<EntryChange, PublishError> {
-        let check = strict.then_some(options.profile);
-        let task = self.task(place, options.language, check);
-        let reading = self.readers.file(task, bytes).await?;
+        let strict_profile = strict.then_some(options.profile);
+        let parse_task = self.task(place, options.language, strict_profile);
+        let reading = self.readers.file(parse_task, bytes).await?;
         if has_rows(&reading) {
             return Err(refused(
                 "the file is an inventory, and not the description of one entry",
@@ -498,10 +536,10 @@ impl Publisher {
 
         let Reading { statements, account } = reading;
         refuse_errors(account.findings(), options.profile)?;
-        let [only] = statements.as_slice() else {
+        let [entry] = statements.as_slice() else {
             return Err(PublishError::NotOne { found: statements.len() });
         };
-        Ok(EntryChange::Replace(only.kind, description_of(only)))
+        Ok(EntryChange::Replace(entry.kind, description_of(entry)))
     }
 
     /// Publishes one entry, together with a planned edition of a file.
@@ -525,7 +563,7 @@ impl Publisher {
         reason: String,
         language: Language,
     ) -> Result<PublishReport, PublishError> {
-        self.withdraw_in(self.lock_for_publishing().await?, name, reason, language).await
+        self.withdraw_under_lock(self.lock_for_publishing().await?, name, reason, language).await
     }
 
     /// Like [`Self::withdraw`], if the entry meets a precondition.
@@ -539,38 +577,41 @@ impl Publisher {
     ) -> Result<PublishReport, CommitError> {
         let locked = self.lock_for_publishing().await?;
         locked.require(precondition, &name, None).await?;
-        Ok(self.withdraw_in(locked, name, reason, language).await?)
+        Ok(self.withdraw_under_lock(locked, name, reason, language).await?)
     }
 
-    async fn withdraw_in(
+    async fn withdraw_under_lock(
         &self,
         locked: PublishGuard,
         name: DatasetName,
         reason: String,
         language: Language,
     ) -> Result<PublishReport, PublishError> {
-        let find = |Self { index, .. }: &Self| Ok(index.described(&index.own_first(name)?)?);
-        let described = self.blocking(find).await?;
+        let find_entry = |Self { index, .. }: &Self| Ok(index.described(&index.own_first(name)?)?);
+        let described = self.blocking(find_entry).await?;
         let id = described.record.entity();
         if described.record.agency() != self.index.own() {
             return Err(PublishError::NotOwn(id));
         }
 
         let iri = described.description.iri();
-        let trashed = self.trash_warnings(id, &described.description, false, language).await?;
+        let trash_warnings =
+            self.trash_warnings(id, &described.description, false, language).await?;
 
-        let is_listed = move |this: &Self| Ok(this.index.own_marks()?.publisher(&id).is_some());
         // A listed dataset is excluded from later harvests, so its source does not bring it back.
-        let keeper = if self.blocking(is_listed).await? { None } else { self.shares.keeper(&id) };
+        let is_listed =
+            self.blocking(move |this| Ok(this.index.own_marks()?.publisher(&id).is_some())).await?;
+        let harvest_source = if is_listed { None } else { self.shares.keeper(&id) };
 
         let published = locked.send(vec![Statement::withdraw(iri, &reason)]).await?;
-        let kept = keeper.map(|source| messages::kept(&source, iri, language));
+        let source_warning =
+            harvest_source.map(|source| messages::overwritten_by_source(&source, iri, language));
         Ok(PublishReport {
             id,
             iri: iri.to_owned(),
             title: title_of(&described.description),
             change: Some(ChangeKind::Withdrawn),
-            warnings: kept.into_iter().chain(trashed).collect(),
+            warnings: source_warning.into_iter().chain(trash_warnings).collect(),
             position: published.position,
         })
     }
@@ -709,6 +750,6 @@ pub async fn blocking<T: Send + 'static>(
 }
 
 /// Returns the API's kind for an entry in a plan.
-fn kind_of(kind: RecordKind) -> DatasetKind {
+fn api_kind(kind: RecordKind) -> DatasetKind {
     crate::query::dataset_kind(kind).unwrap_or(DatasetKind::Dataset)
 }

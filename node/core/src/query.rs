@@ -358,15 +358,13 @@ impl Index {
 
     /// Returns the hidden entry with this name. Fails unless there is exactly one.
     pub fn hidden_as(&self, name: &DatasetName) -> Result<HiddenEntry, IndexError> {
-        let mut found = self.hidden().named(name);
-        match (found.pop(), found.is_empty()) {
-            (Some(entry), true) => Ok(entry),
-            (Some(entry), false) => {
-                let ids = found.iter().chain([&entry]).map(|entry| entry.id).collect();
-                Err(IndexError::Ambiguous { name: entry.iri, ids })
-            }
-            (None, _) => Err(IndexError::NotHidden),
+        let mut matching = self.hidden().named(name);
+        let entry = matching.pop().ok_or(IndexError::NotHidden)?;
+        if matching.is_empty() {
+            return Ok(entry);
         }
+        let ids = matching.iter().chain([&entry]).map(|entry| entry.id).collect();
+        Err(IndexError::Ambiguous { name: entry.iri, ids })
     }
 
     /// Returns a receiver of the driver's status.
@@ -402,16 +400,18 @@ impl Index {
     /// behind later changes does not count. If the index is rebuilt, this is `false` again until it
     /// has caught up with the store as it was at the start of the rebuild.
     pub fn is_ready(&self) -> Result<bool, IndexError> {
-        let mut seen = self.caches.progress.lock();
+        let mut progress = self.caches.progress.lock();
         let indexed = self.parts.indexer.indexed().change;
-        let fell_back = indexed < seen.indexed;
-        seen.indexed = indexed;
-        let wanted = match seen.wanted {
-            Some(wanted) if !fell_back => wanted,
+        let is_rebuilt = indexed < progress.indexed;
+        progress.indexed = indexed;
+
+        // The target is the store's last change at the first check, or at the start of a rebuild.
+        let target_change = match progress.wanted {
+            Some(target_change) if !is_rebuilt => target_change,
             _ => self.parts.reader.last_change()?,
         };
-        seen.wanted = Some(wanted);
-        Ok(indexed >= wanted)
+        progress.wanted = Some(target_change);
+        Ok(indexed >= target_change)
     }
 
     /// Fails while the node is recovering lost data from peers, or the search index is being
@@ -466,9 +466,9 @@ impl Index {
     pub fn status(&self) -> Result<Status, IndexError> {
         let live = self.parts.live.borrow().clone();
         let catalogues = self.catalogues();
-        let own = catalogues.iter().find(|catalogue| catalogue.id() == self.parts.own);
+        let own_catalogue = catalogues.iter().find(|catalogue| catalogue.id() == self.parts.own);
         let search_behind = self.search_behind()?;
-        let (state, reason) = self.state(&live, search_behind)?;
+        let (state, reason) = self.state_and_reason(&live, search_behind)?;
         Ok(Status {
             version: dela_os::VERSION.to_owned(),
             state,
@@ -493,14 +493,16 @@ impl Index {
             peers: live.peers.len() as u64,
             behind: live.behind,
             search_behind,
-            position: own.and_then(|own| own.head.as_ref()).map(Head::position),
+            position: own_catalogue
+                .and_then(|catalogue| catalogue.head.as_ref())
+                .map(Head::position),
             sources: SourcesStatus::default(),
             started_at: self.parts.started_at,
             backed_up_at: None,
         })
     }
 
-    fn state(
+    fn state_and_reason(
         &self,
         live: &DriverStatus,
         search_behind: u64,

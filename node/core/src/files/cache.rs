@@ -206,10 +206,10 @@ impl FileCache {
     ) -> Result<(), CacheError> {
         let cache = self.clone();
         let name = name.to_owned();
-        let wanted = edition.clone();
+        let owned_edition = edition.clone();
         let job = self.parses.join_or_start(&self.tasks, named, edition, |_| async move {
-            cache.store(named, &wanted).finished().await?;
-            cache.parse(named, &name, &wanted).await
+            cache.store(named, &owned_edition).finished().await?;
+            cache.parse(named, &name, &owned_edition).await
         });
         timeout(WAIT_MAX, job.finished()).await.map_err(|_| CacheError::Coming)?
     }
@@ -224,7 +224,8 @@ impl FileCache {
     ) -> Result<Option<ArrivingFile>, CacheError> {
         let mut job = self.store(named, edition);
         let verified = timeout(WAIT_MAX, job.verified_beyond(offset)).await;
-        let part = verified.map_err(|_| CacheError::Coming)??.and_then(|_| job.part());
+        let is_still_arriving = verified.map_err(|_| CacheError::Coming)??.is_some();
+        let part = if is_still_arriving { job.part() } else { None };
         let withdrawal = WithdrawalWatch::new(&self.index, named, edition.file);
         Ok(part.map(|part| ArrivingFile { job, part, withdrawal }))
     }

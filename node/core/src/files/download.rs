@@ -108,12 +108,15 @@ struct Shared {
 
 impl Downloader {
     pub(super) fn new(index: Index, commands: mpsc::Sender<Command>) -> Self {
+        let (catalogues, _) = index.reader().catalogues_through();
+        let knows_other_agencies = catalogues.len() > 1;
+        let (liars, _) = broadcast::channel(LIARS_QUEUED_MAX);
         Self(Erased::new(Shared {
-            restarted_at: (index.reader().catalogues_through().0.len() > 1).then(Instant::now),
+            restarted_at: knows_other_agencies.then(Instant::now),
             index,
             commands,
             offers: Mutex::default(),
-            liars: broadcast::channel(LIARS_QUEUED_MAX).0,
+            liars,
             load: PeerLoad::default(),
             throttle: Throttle::default(),
             slots: KeyedLimit::new(IN_FLIGHT_MAX),
@@ -181,10 +184,14 @@ impl Downloader {
     ) -> Result<Leaves, DownloadError> {
         let _visit = self.0.throttle.visit();
         loop {
-            let is_early = self.0.restarted_at.is_some_and(|at| at.elapsed() < RECONNECTED_WITHIN);
+            // Just after a restart, the node may not have connected to any source yet.
+            let is_just_restarted =
+                self.0.restarted_at.is_some_and(|at| at.elapsed() < RECONNECTED_WITHIN);
             let runner = Runner::new(self, key, bytes, Arc::clone(&part), Priority::Visitor);
             match runner.run(&on_progress).await {
-                Err(DownloadError::NoSource) if is_early && part.metadata()?.len() == 0 => {
+                Err(DownloadError::NoSource)
+                    if is_just_restarted && part.metadata()?.len() == 0 =>
+                {
                     sleep(RECONNECTING_PAUSE).await;
                 }
                 result => return result,

@@ -56,8 +56,9 @@ pub(crate) fn signed_tables(
 
     // Only the newest edition has signed its numbers of rows. They only weigh one type against another.
     let newest = file.newest().unwrap_or(edition);
-    let scaled = |rows: u64| rows.saturating_mul(edition.bytes) / newest.bytes.max(1);
-    let rows = newest.tables.iter().map(|table| scaled(table.rows)).chain(core::iter::repeat(0));
+    let estimate_rows = |rows: u64| rows.saturating_mul(edition.bytes) / newest.bytes.max(1);
+    let rows =
+        newest.tables.iter().map(|table| estimate_rows(table.rows)).chain(core::iter::repeat(0));
     schemas.into_iter().zip(rows).map(|(schema, rows)| SignedTable::new(schema, rows)).collect()
 }
 

@@ -95,7 +95,9 @@ pub(crate) fn usable_editions<'f>(
     let hides_no_more = |newer: &Edition, older: &Edition| {
         !has_rules(newer) || (newer.bytes > older.bytes && has_rules(older))
     };
-    Ok(file.editions.chunk_by(hides_no_more).next().unwrap_or_default())
+    let mut runs = file.editions.chunk_by(hides_no_more);
+    let from_newest = runs.next().unwrap_or_default();
+    Ok(from_newest)
 }
 
 /// Returns how a signed edition is read.
@@ -143,15 +145,15 @@ impl TableReader {
         let work = async move {
             let _turn = turn;
             let key = how.key();
-            let stored = files.clone();
-            let wanted = key.clone();
-            match blocking(move || stored.table(&file, &wanted, index)).await? {
+            let folder = files.clone();
+            let wanted_key = key.clone();
+            match blocking(move || folder.table(&file, &wanted_key, index)).await? {
                 StoredTable::Outdated => {}
                 current => return Ok(current),
             }
 
-            let stored = files.clone();
-            let plain = blocking(move || stored.plain(&file)).await?;
+            let folder = files.clone();
+            let plain = blocking(move || folder.plain(&file)).await?;
             let tables = files.draft();
             let read =
                 sandbox.contents_by(plain.path(), (&name, &media_type), &how, tables.path()).await;

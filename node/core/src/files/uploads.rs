@@ -170,14 +170,14 @@ impl Uploads {
         self.begin_within(FOR_PROGRAMS, file, bytes, false)
     }
 
-    /// Starts an upload within a quota. `is_read` means that the file and its tables are already on
-    /// the disk, so free space is not checked for them.
+    /// Starts an upload within a quota. `is_on_disk` means that the file and its tables are already
+    /// on the disk, so free space is not checked for them.
     fn begin_within(
         &self,
-        room: UploadQuota,
+        quota: UploadQuota,
         file: Option<FileId>,
         bytes: u64,
-        is_read: bool,
+        is_on_disk: bool,
     ) -> Result<UploadId, UploadError> {
         if bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge);
@@ -196,12 +196,16 @@ impl Uploads {
 
         // If the quota is full, the second pass deletes idle uploads sooner.
         for idle_max in [KEPT_FOR, KEPT_IF_FULL] {
-            let others = self.retain(idle_max)?;
+            let others = self.delete_idle(idle_max)?;
             let total_bytes = others.iter().map(|(other, _)| other.bytes).sum::<u64>() + bytes;
-            if others.len() < room.files && total_bytes <= room.bytes {
-                let missing = others.iter().map(|(other, arrived)| other.bytes - arrived);
-                self.files.demand_room(if is_read { 0 } else { missing.sum::<u64>() + bytes })?;
-                File::create(self.place(&id))?;
+            if others.len() < quota.files && total_bytes <= quota.bytes {
+                let bytes_to_come = if is_on_disk {
+                    0
+                } else {
+                    others.iter().map(|(other, arrived)| other.bytes - arrived).sum::<u64>() + bytes
+                };
+                self.files.demand_room(bytes_to_come)?;
+                File::create(self.upload_path(&id))?;
                 return Ok(id);
             }
         }
@@ -211,13 +215,14 @@ impl Uploads {
     /// Stores a file from the web UI as a complete upload, until the user confirms it.
     pub fn hold(&self, received: &Received) -> Result<UploadId, UploadError> {
         let id = self.begin_within(ALL, Some(received.file), received.bytes, true)?;
-        fs::rename(received.draft.path(), self.place(&id))?;
+        fs::rename(received.draft.path(), self.upload_path(&id))?;
         Ok(id)
     }
 
     /// Returns the number of bytes that have been received.
     pub fn arrived(&self, id: &UploadId) -> Result<u64, UploadError> {
-        let metadata = unless_missing(self.place(id).metadata())?.ok_or(UploadError::NotFound)?;
+        let metadata =
+            unless_missing(self.upload_path(id).metadata())?.ok_or(UploadError::NotFound)?;
         Ok(metadata.len().min(id.bytes))
     }
 
@@ -238,7 +243,7 @@ impl Uploads {
         if arrived != offset {
             return Err(UploadError::Elsewhere(arrived));
         }
-        let mut file = File::options().write(true).open(self.place(id))?;
+        let mut file = File::options().write(true).open(self.upload_path(id))?;
         io::Seek::seek(&mut file, io::SeekFrom::Start(offset))?;
         Ok(file)
     }
@@ -249,7 +254,7 @@ impl Uploads {
         if arrived < id.bytes {
             return Err(UploadError::NotWhole { arrived, bytes: id.bytes });
         }
-        let received = Files::received(Draft::waiting(self.place(id)))?;
+        let received = Files::received(Draft::waiting(self.upload_path(id)))?;
         if id.file().is_some_and(|file| file != received.file) {
             self.forget(id);
             return Err(UploadError::Others);
@@ -269,7 +274,7 @@ impl Uploads {
 
     /// Returns the edition that an upload may have become, unless it is still pending.
     pub(crate) fn shared_as(&self, id: &UploadId) -> Result<Option<FileId>, UploadError> {
-        if self.place(id).try_exists()? {
+        if self.upload_path(id).try_exists()? {
             return Ok(None);
         }
         let receipt = unless_missing(fs::read_to_string(self.receipt_path(id)))?;
@@ -283,7 +288,7 @@ impl Uploads {
     /// Deletes an upload, if it exists.
     pub fn forget(&self, id: &UploadId) {
         // If this fails, the upload is deleted when it expires.
-        fs::remove_file(self.place(id)).ok();
+        fs::remove_file(self.upload_path(id)).ok();
         fs::remove_file(self.metadata_path(id)).ok();
     }
 
@@ -291,55 +296,54 @@ impl Uploads {
         self.files.folder().join(format!("{id}{METADATA}"))
     }
 
-    fn place(&self, id: &UploadId) -> PathBuf {
+    fn upload_path(&self, id: &UploadId) -> PathBuf {
         self.files.folder().join(format!("{id}{UPLOAD}"))
     }
 
     /// Deletes the uploads that have been idle for longer than `idle_max`. Returns the others, each
     /// with its number of bytes received.
-    fn retain(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
-        let system = now();
-        let doubted = system.since(self.clock.bounds(system).earliest);
+    fn delete_idle(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
         // A clock that was set back, or has just jumped ahead, removes nothing.
-        let idle_time = |metadata: &fs::Metadata| {
-            io::Result::Ok(
-                metadata.modified()?.elapsed().unwrap_or_default().saturating_sub(doubted),
-            )
+        let system_time = now();
+        let clock_doubt = system_time.since(self.clock.bounds(system_time).earliest);
+        let idle_time = |metadata: &fs::Metadata| -> io::Result<Duration> {
+            let age = metadata.modified()?.elapsed().unwrap_or_default();
+            Ok(age.saturating_sub(clock_doubt))
         };
 
-        let mut kept = Vec::new();
+        let mut remaining = Vec::new();
         for entry in fs::read_dir(self.files.folder())? {
             let entry = entry?;
-            let name = entry.file_name();
-            let owner = name.to_string_lossy().strip_suffix(METADATA).map(UploadId::from_str);
-            if let Some(Ok(owner)) = owner
-                && !self.place(&owner).exists()
+            let file_name = entry.file_name();
+            let name = file_name.to_string_lossy();
+            let upload_with_suffix = |suffix| name.strip_suffix(suffix)?.parse::<UploadId>().ok();
+
+            if let Some(id) = upload_with_suffix(METADATA)
+                && !self.upload_path(&id).exists()
             {
                 // The upload has been shared. If this fails, the next pass tries again.
                 fs::remove_file(entry.path()).ok();
             }
-            if name.to_string_lossy().ends_with(RECEIPT)
-                && idle_time(&entry.metadata()?)? > KEPT_FOR
-            {
+            if name.ends_with(RECEIPT) && idle_time(&entry.metadata()?)? > KEPT_FOR {
                 unless_missing(fs::remove_file(entry.path()))?;
             }
 
-            let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
-            let Some(id): Option<UploadId> = id else { continue };
-            let is = entry.metadata()?;
-            if idle_time(&is)? > idle_max {
+            let Some(id) = upload_with_suffix(UPLOAD) else { continue };
+            let metadata = entry.metadata()?;
+            if idle_time(&metadata)? > idle_max {
                 fs::remove_file(entry.path())?;
                 fs::remove_file(self.metadata_path(&id)).ok();
             } else {
-                kept.push((id.clone(), is.len().min(id.bytes)));
+                let arrived = metadata.len().min(id.bytes);
+                remaining.push((id, arrived));
             }
         }
-        Ok(kept)
+        Ok(remaining)
     }
 
     /// Deletes expired uploads periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let step = move || self.retain(KEPT_FOR).map(|_| TIDIED_EVERY);
+        let step = move || self.delete_idle(KEPT_FOR).map(|_| TIDIED_EVERY);
         TIDYING.repeat(&stop, step).await;
     }
 }
@@ -425,7 +429,7 @@ mod tests {
         uploads.set_metadata(&id, b"filename YS5jc3Y=").unwrap();
 
         let restarted = reopen(&folder);
-        restarted.retain(KEPT_FOR).unwrap();
+        restarted.delete_idle(KEPT_FOR).unwrap();
 
         assert_eq!(restarted.metadata(&id).unwrap(), b"filename YS5jc3Y=");
     }
@@ -437,8 +441,8 @@ mod tests {
         uploads.set_metadata(&id, b"filename YS5jc3Y=").unwrap();
 
         // Sharing moves the file away.
-        fs::remove_file(uploads.place(&id)).unwrap();
-        uploads.retain(KEPT_FOR).unwrap();
+        fs::remove_file(uploads.upload_path(&id)).unwrap();
+        uploads.delete_idle(KEPT_FOR).unwrap();
 
         assert_eq!(stored_file_count(&folder), 0);
     }

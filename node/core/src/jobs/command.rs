@@ -3,6 +3,7 @@
 //! Invariant: its error output may repeat a secret, so that goes only to a file for the operator.
 
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::process::Stdio;
 
 use dela_files::Received;
@@ -36,6 +37,24 @@ pub(super) fn delete_leftovers(access: &JobAccess) -> io::Result<()> {
     Ok(())
 }
 
+/// Gives the confining program its arguments, an environment of its own and its pipes.
+fn configure(
+    process: &mut tokio::process::Command,
+    command: &Command,
+    access: &JobAccess,
+    home: &Path,
+) -> Result<(), JobError> {
+    // The paths that the command must not see come before the command itself.
+    process.args(access.hidden()?).arg("--").args(&command.run).current_dir(home);
+    process.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("LANG", "C.UTF-8");
+    process.env("HOME", home).env("TMPDIR", home).envs(&command.env);
+    for (variable, file) in &command.secret_files {
+        process.env(variable, &*access.secret(file)?);
+    }
+    process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    Ok(())
+}
+
 pub(super) async fn run(
     name: &str,
     command: &Command,
@@ -47,20 +66,14 @@ pub(super) async fn run(
 
     let home = tempfile::Builder::new().prefix(&home_prefix(access)).tempdir()?;
     let mut process = tokio::process::Command::from(program.command(Role::Command)?);
-    process.args(access.hidden()?).arg("--").args(&command.run).current_dir(&home);
-    process.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("LANG", "C.UTF-8");
-    process.env("HOME", home.path()).env("TMPDIR", home.path()).envs(&command.env);
-    for (variable, file) in &command.secret_files {
-        process.env(variable, &*access.secret(file)?);
-    }
-    process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    configure(&mut process, command, access, home.path())?;
 
     let mut child = process.process_group(0).spawn()?;
     let _group = child.id().map(ProcessGroup);
     let mut stdout =
         child.stdout.take().ok_or_else(|| io::Error::other("the command has no output"))?;
 
-    let copy = async {
+    let copy_stdout = async {
         let mut chunk = Vec::with_capacity(64 * 1024);
         while stdout.read_buf(&mut chunk).await? > 0 {
             spool.write_all(&chunk)?;
@@ -68,7 +81,7 @@ pub(super) async fn run(
         }
         io::Result::Ok(())
     };
-    let ((), errors) = tokio::try_join!(copy, async { Ok(said(&mut child).await) })?;
+    let ((), stderr_text) = tokio::try_join!(copy_stdout, async { Ok(said(&mut child).await) })?;
     let status = child.wait().await?;
 
     // A successful run deletes the error output that an earlier failure left.
@@ -79,8 +92,8 @@ pub(super) async fn run(
     }
 
     std::fs::create_dir_all(&folder)?;
-    atomic_file::replace_private(&folder.join(name), (errors + "\n").as_bytes())?;
-    let what =
+    atomic_file::replace_private(&folder.join(name), (stderr_text + "\n").as_bytes())?;
+    let failure =
         if status.code() == Some(NOT_STARTED.into()) { "could not be started" } else { "failed" };
-    Err(Reason::Command.because(format!("the command {name} {what} ({status})")))
+    Err(Reason::Command.because(format!("the command {name} {failure} ({status})")))
 }

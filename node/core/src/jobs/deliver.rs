@@ -1,5 +1,6 @@
 //! One run of a job: fetches its file, and submits it as an edition if it has changed.
 
+use dela_catalogue::fetch::Validators;
 use dela_catalogue::language::Language;
 use dela_dataset::{Event, Interruption, JobEvent, JobFile, Origin};
 use dela_os::clock::now;
@@ -41,6 +42,29 @@ pub(super) struct Attempt<'a> {
     pub(super) interruption: Option<Interruption>,
 }
 
+/// Returns whether a folder's file is older than the `last` that its job has delivered. It
+/// `is_earlier_edition` if the published file has had the same bytes.
+fn is_older_file(fetched: &Fetched, last: &Fetch, is_earlier_edition: bool) -> bool {
+    // Periods in the names decide first.
+    let period_in = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
+    if let (Some(new), Some(old)) = (period_in(&fetched.name), period_in(&last.name)) {
+        if new.is_before(&old) {
+            return true;
+        }
+        if old.is_before(&new) {
+            return false;
+        }
+    }
+
+    let is_other_file = last.name.is_some() && fetched.name != last.name;
+    let repeats_edition = is_earlier_edition && fetched.received.file != last.same_as;
+    let was_modified_earlier = match (fetched.modified_at, last.modified_at) {
+        (Some(new), Some(old)) => new < old,
+        _ => false,
+    };
+    (is_other_file && repeats_edition) || was_modified_earlier
+}
+
 impl Jobs {
     /// Fetches and submits a job's files, and updates their state.
     pub(super) async fn deliver(
@@ -49,7 +73,7 @@ impl Jobs {
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
-        self.begin(job).await?;
+        self.require_publishable(job).await?;
         let files = self.read_files(job.dataset).await?;
         job.rhythm.begin_with(&files.edition_times(&job.id), now());
 
@@ -109,8 +133,8 @@ impl Jobs {
         plan: EditionPlan,
         handle: &RunHandle,
     ) -> Result<EditionPlan, JobError> {
-        let mut idle = plan.idle_rules();
-        if idle.is_empty() || !job.is_every_file() || plan.replaced_edition().is_some() {
+        let mut idle_rules = plan.idle_rules();
+        if idle_rules.is_empty() || !job.is_every_file() || plan.replaced_edition().is_some() {
             return Ok(plan);
         }
 
@@ -122,19 +146,20 @@ impl Jobs {
             let Ok(Some(fetched)) = fetched else { continue };
             let options =
                 EditionOptions { name: other.name.clone(), dry_run: true, ..plan.options.clone() };
-            let tried = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
-            let Ok(tried) = tried.await else { continue };
+            let other_plan =
+                Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
+            let Ok(other_plan) = other_plan.await else { continue };
 
-            idle.retain(|rule| !tried.needs(rule));
-            if idle.is_empty() {
+            idle_rules.retain(|rule| !other_plan.needs(rule));
+            if idle_rules.is_empty() {
                 break;
             }
         }
-        Ok(publisher.with_idle_rules(plan, idle).await?)
+        Ok(publisher.with_idle_rules(plan, idle_rules).await?)
     }
 
     /// Fails if a job may not publish.
-    async fn begin(&self, job: &JobEntry) -> Result<(), JobError> {
+    async fn require_publishable(&self, job: &JobEntry) -> Result<(), JobError> {
         if job.is_restored {
             return Err(
                 Reason::Restored.because("the job waits, because the node has gone back in time")
@@ -166,17 +191,7 @@ impl Jobs {
         let delivered = target.delivered_fetch(file);
         let baseline = self.baseline(target, attempt, delivered.as_ref()).await?;
         let validators = baseline.validators(now()).cloned();
-        let definition = attempt.definition.clone();
-        let handle = attempt.handle.clone();
-        let fetched = if definition.is_every_file() {
-            let known = if attempt.is_requested { None } else { validators };
-            self.fetch_named(&definition, target.name.clone(), known, handle).await?
-        } else {
-            let columns = self.column_names(target, file).await?;
-            let keeps_nesting = self.keeps_nesting(&definition);
-            self.fetch(definition, Previous { validators, columns, keeps_nesting }, handle).await?
-        };
-        let Some(fetched) = fetched else {
+        let Some(fetched) = self.fetch_target(target, attempt, validators).await? else {
             target.source.confirm(now());
             return Ok(JobOutcome::Unchanged);
         };
@@ -197,10 +212,10 @@ impl Jobs {
             fetch.same_as = delivery;
             JobOutcome::Unchanged
         } else {
-            let is_known = file.feed.withheld == Some(fetch.file)
+            let was_seen_before = file.feed.withheld == Some(fetch.file)
                 || delivered.as_ref().is_some_and(|last| last.has_same_rows(&fetch));
             let outcome = Box::pin(self.submit(target, fetched, attempt, run)).await?;
-            if !is_known && outcome != JobOutcome::Unchanged {
+            if !was_seen_before && outcome != JobOutcome::Unchanged {
                 target.changed_at = Some(fetch.fetched_at);
             }
             outcome
@@ -215,6 +230,25 @@ impl Jobs {
         Ok(outcome)
     }
 
+    /// Fetches one of a job's files. Returns `None` if the `validators` show that it is unchanged.
+    async fn fetch_target(
+        &self,
+        target: &Target,
+        attempt: Attempt<'_>,
+        validators: Option<Validators>,
+    ) -> Result<Option<Fetched>, JobError> {
+        let definition = attempt.definition.clone();
+        let handle = attempt.handle.clone();
+        if definition.is_every_file() {
+            let known = if attempt.is_requested { None } else { validators };
+            return self.fetch_named(&definition, target.name.clone(), known, handle).await;
+        }
+
+        let columns = self.column_names(target, attempt.file).await?;
+        let keeps_nesting = self.keeps_nesting(&definition);
+        self.fetch(definition, Previous { validators, columns, keeps_nesting }, handle).await
+    }
+
     async fn baseline<'a>(
         &self,
         target: &Target,
@@ -227,21 +261,22 @@ impl Jobs {
         let dataset = target.dataset;
         let names = [Some(file.name.clone()), is_folder.then(|| NewJob::EVERY_FILE.to_owned())];
         let state = attempt.state.clone();
-        let times = blocking(move || {
+        let rule_times = blocking(move || {
             let redactor = publisher.redactor();
             let time_of = |name: &String| redactor.rules_changed_at(dataset, state.clone(), name);
             names.iter().flatten().map(time_of).collect::<Result<Vec<_>, _>>()
         });
-        let rules_changed_at = times.await?.into_iter().flatten().max();
+        let rules_changed_at = rule_times.await?.into_iter().flatten().max();
 
-        let public = file.newest().filter(|hash| self.0.publisher.files().find(hash).is_some());
+        let public_hash =
+            file.newest().filter(|hash| self.0.publisher.files().find(hash).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.
-        let is_meant = !is_folder || public.is_none();
+        let request_applies = !is_folder || public_hash.is_none();
         Ok(Baseline {
             delivered,
-            is_public: file.feed.delivered.is_some_and(|last| Some(last.edition) == public),
+            is_public: file.feed.delivered.is_some_and(|last| Some(last.edition) == public_hash),
             was_held: file.feed.withheld.is_some(),
-            is_requested: attempt.is_requested && is_meant,
+            is_requested: attempt.is_requested && request_applies,
             rules_changed_at,
         })
     }
@@ -249,10 +284,16 @@ impl Jobs {
     /// Returns the columns of a file's public edition.
     async fn column_names(&self, target: &Target, file: &JobFile) -> Result<Vec<String>, JobError> {
         let signed = self.signed_files(target.dataset).await?;
-        let newest =
-            signed.iter().find(|signed| signed.name == file.name).and_then(|it| it.newest());
+        let newest = signed
+            .iter()
+            .find(|signed| signed.name == file.name)
+            .and_then(|signed| signed.newest());
         let table = newest.and_then(|edition| edition.tables.first());
-        Ok(table.into_iter().flat_map(|table| &table.columns).map(|it| it.name.clone()).collect())
+        Ok(table
+            .into_iter()
+            .flat_map(|table| &table.columns)
+            .map(|column| column.name.clone())
+            .collect())
     }
 
     /// Discards the job's held file, which its source no longer has.
@@ -291,19 +332,7 @@ impl Jobs {
             return Some(concerns::more_pages());
         }
 
-        // Periods in the names decide which file is older. Otherwise it is older if it repeats an
-        // earlier edition under another name, or has an earlier modification time.
-        let period = |name: &Option<String>| NamedPeriod::of(name.as_ref()?);
-        let is_older = match (period(&fetched.name), period(&last.name)) {
-            (Some(new), Some(old)) if new.is_before(&old) => true,
-            (Some(new), Some(old)) if old.is_before(&new) => false,
-            _ => {
-                let is_other_file = last.name.is_some() && fetched.name != last.name;
-                let repeats_edition = is_other_file && hash != last.same_as && is_listed;
-                repeats_edition || fetched.modified_at? < last.modified_at?
-            }
-        };
-        is_older.then(concerns::older_file)
+        is_older_file(fetched, &last, is_listed).then(concerns::older_file)
     }
 
     async fn submit(
@@ -337,12 +366,12 @@ impl Jobs {
         // Removals take the same lock.
         let locked = publisher.lock_for_publishing().await?;
         publisher.own_dataset(DatasetName::Id(target.dataset)).await?;
-        let present = self.read_files(target.dataset).await?.file_of(target);
+        let file_now = self.read_files(target.dataset).await?.file_of(target);
         let is_removed =
-            present.feed.is_stopped || present.feed.interruption > file.feed.interruption;
+            file_now.feed.is_stopped || file_now.feed.interruption > file.feed.interruption;
         if handle.stop.is_cancelled() || is_removed {
             return Err(Reason::Removed.because("the file was removed during the run"));
-        } else if present.name != file.name {
+        } else if file_now.name != file.name {
             return Err(Reason::Node.because("the file was renamed during the run"));
         }
 

@@ -54,20 +54,43 @@ pub(super) struct JobEntry {
 
 /// Returns a job's interval and its time of day, in minutes.
 pub(super) fn schedule(job: &NewJob) -> Result<(u32, Option<u32>), JobError> {
-    let every = job.every_minutes.unwrap_or(DAY_MINUTES);
-    let minute_of_day = |at: &str| {
-        let (hour, minute) = at.trim().split_once([':', '.'])?;
-        let hour: u32 = hour.parse().ok()?;
-        let minute: u32 = minute.parse().ok()?;
-        (hour < 24 && minute < 60 && every.is_multiple_of(DAY_MINUTES)).then(|| hour * 60 + minute)
-    };
-
-    let at = job.at.as_deref().and_then(minute_of_day);
-    let has_invalid_time = job.at.is_some() && at.is_none();
-    if has_invalid_time || !(1..=366 * DAY_MINUTES).contains(&every) {
-        return Err(Reason::Schedule.because("the interval or the time of day is invalid"));
+    let invalid = || Reason::Schedule.because("the interval or the time of day is invalid");
+    let every_minutes = job.every_minutes.unwrap_or(DAY_MINUTES);
+    if !(1..=366 * DAY_MINUTES).contains(&every_minutes) {
+        return Err(invalid());
     }
-    Ok((every, at))
+
+    let Some(time_of_day) = &job.at else { return Ok((every_minutes, None)) };
+    // A time of day needs an interval of whole days.
+    if !every_minutes.is_multiple_of(DAY_MINUTES) {
+        return Err(invalid());
+    }
+    let minute_of_day = parse_time_of_day(time_of_day).ok_or_else(invalid)?;
+    Ok((every_minutes, Some(minute_of_day)))
+}
+
+/// Reads `05:30` or `05.30` as minutes after midnight.
+fn parse_time_of_day(text: &str) -> Option<u32> {
+    let (hour, minute) = text.trim().split_once([':', '.'])?;
+    let hour: u32 = hour.parse().ok()?;
+    let minute: u32 = minute.parse().ok()?;
+    (hour < 24 && minute < 60).then(|| hour * 60 + minute)
+}
+
+/// Sets the fields that a change gives. An empty query or time of day removes it.
+fn update_definition(job: &mut NewJob, change: JobChange) {
+    let is_stated = |text: &String| !text.trim().is_empty();
+    // A client may send back the masked URL that it was shown, which must not replace the real one.
+    if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
+        job.from = from;
+    }
+    job.query = change.query.or(job.query.take()).filter(is_stated);
+    job.every_minutes = change.every_minutes.or(job.every_minutes);
+
+    // A time of day is kept only while the interval is a whole number of days.
+    let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
+    let previous_time = if is_daily { job.at.take() } else { None };
+    job.at = change.at.or(previous_time).filter(is_stated);
 }
 
 impl JobEntry {
@@ -175,15 +198,21 @@ impl JobEntry {
     /// Returns the next run after a successful one. Whole days keep to their time of day.
     pub(super) fn next_regular(&self, now: Timestamp) -> Timestamp {
         const DAY: u64 = DAY_MINUTES as u64;
-        match schedule(&self.definition) {
-            Ok((every, at)) if every.is_multiple_of(DAY_MINUTES) => {
-                let minute = now.as_millis() / 60_000;
-                let time_of_day = at.map_or(3 * 60 + self.jitter() % 60, u64::from);
-                let minutes_late = (minute + DAY - time_of_day) % DAY;
-                Timestamp::from_millis((minute + u64::from(every) - minutes_late) * 60_000)
-            }
-            _ => now.after(self.every()),
-        }
+        const MINUTE_MILLIS: u64 = 60_000;
+
+        let (every_minutes, stated_time) = match schedule(&self.definition) {
+            Ok((every, at)) if every.is_multiple_of(DAY_MINUTES) => (every, at),
+            _ => return now.after(self.every()),
+        };
+
+        // Without a stated time, jobs are spread over the hour from 03:00 UTC.
+        let default_time = 3 * 60 + self.jitter() % 60;
+        let time_of_day = stated_time.map_or(default_time, u64::from);
+        let now_minutes = now.as_millis() / MINUTE_MILLIS;
+        let minutes_late = (now_minutes + DAY - time_of_day) % DAY;
+        Timestamp::from_millis(
+            (now_minutes + u64::from(every_minutes) - minutes_late) * MINUTE_MILLIS,
+        )
     }
 
     pub(super) const fn is_scheduled(&self) -> bool {
@@ -197,37 +226,29 @@ impl JobEntry {
     /// Applies a change, and returns whether a current run is no longer wanted.
     pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> bool {
         let before = self.definition.clone();
-        let job = &mut self.definition;
-        let stated = |text: &String| !text.trim().is_empty();
-        // A client may send back the masked URL that it was shown, which must not replace the real
-        // one.
-        if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
-            job.from = from;
-        }
-        job.query = change.query.or(job.query.take()).filter(stated);
-        job.every_minutes = change.every_minutes.or(job.every_minutes);
-        // A time of day is kept only while the interval is a whole number of days.
-        let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
-        let previous_time = if is_daily { job.at.take() } else { None };
-        job.at = change.at.or(previous_time).filter(stated);
+        let is_paused = change.is_paused;
+        update_definition(&mut self.definition, change);
 
-        let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
-        if has_new_source || change.is_paused == Some(false) {
+        let has_new_source =
+            self.definition.from != before.from || self.definition.query != before.query;
+        if has_new_source {
+            self.single.last_fetch = None;
+            self.rhythm = Rhythm::default();
+        }
+
+        let is_resumed = is_paused == Some(false);
+        if has_new_source || is_resumed {
             self.is_restored = false;
-            if has_new_source {
-                self.single.last_fetch = None;
-                self.rhythm = Rhythm::default();
-            }
             self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
         }
 
-        self.is_paused = change.is_paused.unwrap_or(self.is_paused);
-        if change.is_paused == Some(true) {
+        self.is_paused = is_paused.unwrap_or(self.is_paused);
+        if is_paused == Some(true) {
             self.requests = 0;
         }
-        has_new_source || change.is_paused.is_some()
+        has_new_source || is_paused.is_some()
     }
 
     /// Logs a run, and schedules the next.
@@ -243,9 +264,12 @@ impl JobEntry {
         if self.series.as_ref().is_some_and(Series::has_waiting_files) {
             self.next_at = self.next_at.min(now.after(WAITING_INTERVAL_MAX));
         }
-        if let Some(&JobError { retry_after, .. }) =
-            error.filter(|error| error.reason.is_transient())
+
+        // After a temporary failure, the job is retried before its next regular run.
+        if let Some(error) = error
+            && error.reason.is_transient()
         {
+            let retry_after = error.retry_after;
             let failures = self.runs.iter().take_while(|run| run.reason.is_some()).count();
             let failures = u32::try_from(failures).unwrap_or(u32::MAX);
             let ended = RunResult::Failure { failures, is_transient: true, retry_after };

@@ -24,14 +24,14 @@ impl Jobs {
     /// Follows the agency's removals, including those that peers return, until the node stops.
     pub(super) async fn follow_removals(self) {
         let stop = self.0.tasks.token();
-        let mut seen = None;
+        let mut erased_revision = None;
         let step = move || -> io::Result<Duration> {
             let revision = self.0.index.reader().removals().revision_of(&self.0.index.own());
-            if seen != Some(revision) {
+            if erased_revision != Some(revision) {
                 // A run that began before the removal has yet to add its message.
                 let is_idle = self.0.running.lock().is_empty();
                 self.erase_messages()?;
-                seen = is_idle.then_some(revision);
+                erased_revision = is_idle.then_some(revision);
             }
             Ok(CHECK_EVERY)
         };

@@ -140,8 +140,10 @@ impl Jobs {
         previous: Previous,
         run: RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
-        self.isolated(run, |jobs, run| async move { jobs.fetch_here(&job, &previous, &run).await })
-            .await
+        self.run_isolated(run, |jobs, run| async move {
+            jobs.fetch_on_this_thread(&job, &previous, &run).await
+        })
+        .await
     }
 
     /// Lists the files that match the pattern of a folder's job.
@@ -151,7 +153,7 @@ impl Jobs {
         run: RunHandle,
     ) -> Result<Listing, JobError> {
         let folder = self.folder_of(job)?;
-        self.isolated(run, |jobs, _| async move { folder.list(&jobs.0.access) }).await
+        self.run_isolated(run, |jobs, _| async move { folder.list(&jobs.0.access) }).await
     }
 
     /// Fetches one of those files. Returns `None` if it still has the `known` validators.
@@ -163,7 +165,7 @@ impl Jobs {
         run: RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
         let folder = self.folder_of(job)?;
-        self.isolated(run, |jobs, run| async move {
+        self.run_isolated(run, |jobs, run| async move {
             let spool = jobs.spool(&run)?;
             folder.copy(name.as_ref(), known.as_ref(), &jobs.0.access, spool).await
         })
@@ -178,7 +180,7 @@ impl Jobs {
     }
 
     /// Runs `work` on a thread of its own, within the time limit.
-    async fn isolated<T: Send + 'static, F: Future<Output = Result<T, JobError>>>(
+    async fn run_isolated<T: Send + 'static, F: Future<Output = Result<T, JobError>>>(
         &self,
         mut run: RunHandle,
         work: impl FnOnce(Self, RunHandle) -> F + Send + 'static,
@@ -189,8 +191,8 @@ impl Jobs {
 
         // The thread may be stuck in a read, so it is cancelled and not awaited.
         let jobs = self.clone();
-        let outer = run.stop;
-        run.stop = outer.child_token();
+        let caller_stop = run.stop;
+        run.stop = caller_stop.child_token();
         let _stop = run.stop.clone().drop_guard();
         let thread = on_thread(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -198,34 +200,25 @@ impl Jobs {
             runtime.block_on(fetching).ok_or_else(cancelled)?
         });
 
-        let ended = tokio::time::timeout(self.timeout(), outer.run_until_cancelled(thread)).await;
+        let result =
+            tokio::time::timeout(self.timeout(), caller_stop.run_until_cancelled(thread)).await;
         let seconds = self.timeout().as_secs();
-        let late = |_| {
+        let timeout_error = |_| {
             Reason::Unreachable
                 .because(format!("the run exceeded `jobs.timeout_seconds`, {seconds} s"))
         };
-        ended.map_err(late)?.flatten().ok_or_else(cancelled)?
+        let finished = result.map_err(timeout_error)?.flatten();
+        finished.ok_or_else(cancelled)?
     }
 
-    async fn fetch_here(
+    async fn fetch_on_this_thread(
         &self,
         job: &NewJob,
         previous: &Previous,
         run: &RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
         let access = &self.0.access;
-        let limits = Limits { document: self.timeout(), ..Limits::default() };
-        let deadline = Instant::now() + self.timeout();
-        let contact = access.contact.as_deref();
-        let web = Web::new(
-            url_of(&job.from),
-            access.networks.clone(),
-            limits,
-            deadline,
-            run.stop.clone(),
-            contact,
-        );
-        let web = web.with_outbound(&access.outbound_for(url_of(&job.from))?).for_source();
+        let web = self.web_client(url_of(&job.from), run)?;
 
         let mut spool = self.spool(run)?;
         let fetched = match Source::parse(job, access)? {
@@ -233,7 +226,7 @@ impl Jobs {
                 let task = flattened_if(!previous.keeps_nesting, task);
                 let table =
                     self.0.publisher.readers().collect(&task, &web, Duration::ZERO, &mut spool);
-                Some(Fetched::from_pages(spool, explained(table, &web)?, previous)?)
+                Some(Fetched::from_pages(spool, with_server_explanation(table, &web)?, previous)?)
             }
             Source::File(url) => self.download(&url, Some(&job.file), &web, previous, spool)?,
             Source::Download(url) => self.download(&url, None, &web, previous, spool)?,
@@ -257,6 +250,17 @@ impl Jobs {
         Ok(fetched)
     }
 
+    /// Returns the HTTP client for one run, with its deadline and the credentials for `url`.
+    fn web_client(&self, url: &str, run: &RunHandle) -> Result<Web, JobError> {
+        let access = &self.0.access;
+        let limits = Limits { document: self.timeout(), ..Limits::default() };
+        let deadline = Instant::now() + self.timeout();
+        let contact = access.contact.as_deref();
+        let web =
+            Web::new(url, access.networks.clone(), limits, deadline, run.stop.clone(), contact);
+        Ok(web.with_outbound(&access.outbound_for(url)?).for_source())
+    }
+
     fn spool(&self, run: &RunHandle) -> io::Result<Spool> {
         Spool::new(self.0.publisher.files(), SHARED_FILE_BYTES_MAX, run.progress.clone())
     }
@@ -270,14 +274,17 @@ impl Jobs {
         previous: &Previous,
         mut spool: Spool,
     ) -> Result<Option<Fetched>, JobError> {
-        let is_paged = is_paged(url);
-        let known = if is_paged { None } else { previous.validators.as_ref() };
+        let has_paging_url = is_paged(url);
+        let validators = if has_paging_url { None } else { previous.validators.as_ref() };
         let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
-        let request = Request { address: url, accept: "*/*", bytes_max, known };
+        let request = Request { address: url, accept: "*/*", bytes_max, known: validators };
         let answer = web.save_page(&request, PageQuery::default(), &mut spool);
         spool.flush()?;
-        let (Answer::Found(document), links) = explained(answer, web)? else { return Ok(None) };
+        let (Answer::Found(document), links) = with_server_explanation(answer, web)? else {
+            return Ok(None);
+        };
 
+        // The response may be the first page of a table, whose other pages are then fetched too.
         let mut ending = None;
         if let Some(name) = table_name {
             let download = Download {
@@ -293,10 +300,12 @@ impl Jobs {
             let mut rows =
                 Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, spool.progress.clone())?;
             let table = publisher.readers().complete(&download, web, Duration::ZERO, &mut rows);
-            ending = match explained(table, web)? {
+            ending = match with_server_explanation(table, web)? {
                 Some(table) if table.is_download => table.ending,
                 Some(table) => return Fetched::from_pages(rows, table, previous).map(Some),
-                None if is_paged || links.headers.range_unit.is_some() => Some(Ending::Unknown),
+                None if has_paging_url || links.headers.range_unit.is_some() => {
+                    Some(Ending::Unknown)
+                }
                 None => Some(Ending::Unpaged),
             };
         }
@@ -305,7 +314,9 @@ impl Jobs {
         // With `download:`, a person has chosen these rows. JSON shows by itself if there are more.
         let is_paged = match ending {
             Some(ending) => ending == Ending::Unknown,
-            None => is_paged && ContentKind::from_file(spool.draft.path())?.hides_other_pages(),
+            None => {
+                has_paging_url && ContentKind::from_file(spool.draft.path())?.hides_other_pages()
+            }
         };
         let mut fetched = Fetched { is_paged, ending, ..Fetched::new(spool.finish()?) };
         // A first page may stay the same while the table grows.
@@ -317,6 +328,9 @@ impl Jobs {
 }
 
 /// Adds the server's own words to an error.
-fn explained<T>(result: Result<T, impl Into<JobError>>, web: &Web) -> Result<T, JobError> {
+fn with_server_explanation<T>(
+    result: Result<T, impl Into<JobError>>,
+    web: &Web,
+) -> Result<T, JobError> {
     result.map_err(|error| error.into().quoting(web.explanation()))
 }

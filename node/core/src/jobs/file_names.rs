@@ -12,26 +12,27 @@ use crate::query::similar_files::{MONTHS, stem};
 /// Fails if a file is plainly not in the format that its name promises to readers.
 pub(super) fn require_fitting_name(name: &str, path: &Path) -> Result<(), JobError> {
     let extension = name.rsplit('.').next().unwrap_or_default().to_lowercase();
-    let start = read_prefix(path, 256)?;
-    let text: String =
-        String::from_utf8_lossy(&start).split(['\u{feff}', ' ', '\t', '\r', '\n']).collect();
+    let first_bytes = read_prefix(path, 256)?;
+    let compact_text: String =
+        String::from_utf8_lossy(&first_bytes).split(['\u{feff}', ' ', '\t', '\r', '\n']).collect();
 
-    let (format, extensions): (_, &[&str]) = match start.as_slice() {
+    let (format, extensions): (_, &[&str]) = match first_bytes.as_slice() {
+        // Each binary format is recognised by its magic number.
         [b'P', b'K', 3, 4, ..] => ("a workbook or a zip archive", &["xlsx", "ods"]),
         [0xd0, 0xcf, 0x11, 0xe0, ..] => ("an xls workbook", &[]),
         [b'P', b'A', b'R', b'1', 0x15, ..] => ("Parquet", &["parquet"]),
-        _ if ["{\"", "[{", "[["].iter().any(|json| text.starts_with(json)) => {
+        _ if ["{\"", "[{", "[["].iter().any(|json| compact_text.starts_with(json)) => {
             ("JSON", &["json", "geojson"])
         }
         _ => ("text", &["csv", "tsv"]),
     };
 
-    let is_promise =
+    let promises_format =
         ["csv", "tsv", "json", "geojson", "xlsx", "ods", "parquet"].contains(&&*extension);
-    let may_be_json = text.starts_with(['{', '[']) && extension.ends_with("json");
+    let may_be_json = compact_text.starts_with(['{', '[']) && extension.ends_with("json");
     let is_fitting = extensions.contains(&&*extension) || may_be_json;
     // A failed export is reported as that when it is reviewed.
-    if !is_promise || is_fitting || ContentKind::from_file(path)?.is_failure() {
+    if !promises_format || is_fitting || ContentKind::from_file(path)?.is_failure() {
         return Ok(());
     }
     Err(Reason::FileName
@@ -52,34 +53,31 @@ impl NamedPeriod {
             .split(|letter: char| !letter.is_ascii_digit())
             .filter(|digits| !digits.is_empty())
             .collect();
-        let year_of = |digits: &str| {
+
+        let leading_year = |digits: &str| {
             digits.get(..4)?.parse().ok().filter(|year| (1990..=year_max).contains(year))
         };
-        let (at, year) =
-            numbers.iter().enumerate().find_map(|(at, digits)| Some((at, year_of(digits)?)))?;
+        let year_position = numbers.iter().position(|digits| leading_year(digits).is_some())?;
+        let (before_year, from_year) = numbers.split_at(year_position);
+        let (year_digits, after_year) = from_year.split_first()?;
+        let mut parts = vec![leading_year(year_digits)?];
 
-        let mut parts = vec![year];
-        let (before, from_year) = numbers.split_at(at);
-        let (first, later) = from_year.split_first()?;
-        let month = name.split(|letter: char| !letter.is_alphabetic()).find_map(month_number);
+        // In `mars 2025` and `14-03-2025`, the numbers after the year are no part of the date.
+        let named_month = name.split(|letter: char| !letter.is_alphabetic()).find_map(month_number);
         let is_day_first =
-            first.len() == 4 && before.last().is_some_and(|digits| digits.len() <= 2);
-        if month.is_some() || is_day_first {
-            parts.extend(month);
+            year_digits.len() == 4 && before_year.last().is_some_and(|digits| digits.len() <= 2);
+        if named_month.is_some() || is_day_first {
+            parts.extend(named_month);
             return Some(Self(parts));
         }
 
-        for digits in [first.get(4..)?].into_iter().chain(later.iter().copied()) {
-            if digits.len() > 1 && digits.len() % 2 == 1 {
-                break;
-            }
-            let pairs = digits.as_bytes().chunks(2);
-            parts.extend(pairs.map(|pair| {
-                pair.iter().fold(0, |number, digit| number * 10 + u32::from(digit - b'0'))
-            }));
-        }
-        let is_date = first.len() < 8 || parts.get(1).is_some_and(|month| (1..=12).contains(month));
-        (is_date && first.len() % 2 == 0).then_some(Self(parts))
+        let later_digits = [year_digits.get(4..)?].into_iter().chain(after_year.iter().copied());
+        parts.extend(two_digit_parts(later_digits));
+
+        // A long number that begins like a year is a date only if it goes on with a month.
+        let has_valid_month = parts.get(1).is_some_and(|month| (1..=12).contains(month));
+        let is_date = year_digits.len() % 2 == 0 && (year_digits.len() < 8 || has_valid_month);
+        is_date.then_some(Self(parts))
     }
 
     /// Returns whether it ends before `other` begins.
@@ -87,6 +85,17 @@ impl NamedPeriod {
         let mut pairs = self.0.iter().zip(&other.0);
         pairs.find(|(own, others)| own != others).is_some_and(|(own, others)| own < others)
     }
+}
+
+/// Splits numbers such as `0314` into pairs of digits, until one cannot be split evenly. A single digit
+/// is a part too.
+fn two_digit_parts<'a>(numbers: impl Iterator<Item = &'a str>) -> impl Iterator<Item = u32> {
+    let value_of =
+        |pair: &[u8]| pair.iter().fold(0, |number, digit| number * 10 + u32::from(digit - b'0'));
+    numbers
+        .take_while(|digits| digits.len() == 1 || digits.len() % 2 == 0)
+        .flat_map(|digits| digits.as_bytes().chunks(2))
+        .map(value_of)
 }
 
 fn month_number(word: &str) -> Option<u32> {

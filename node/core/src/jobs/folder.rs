@@ -7,7 +7,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use dela_catalogue::fetch::Validators;
@@ -57,10 +57,9 @@ impl Listing {
     /// export may have been opened and saved again.
     pub(super) fn newest(&self) -> Result<&ListedFile, JobError> {
         let latest = self.files.iter().filter_map(|file| NamedPeriod::of(&file.name)).max();
-        let is_outdated = |file: &ListedFile| {
-            NamedPeriod::of(&file.name)
-                .zip(latest.as_ref())
-                .is_some_and(|(own, latest)| own.is_before(latest))
+        let is_outdated = |file: &ListedFile| match (NamedPeriod::of(&file.name), &latest) {
+            (Some(period), Some(latest)) => period.is_before(latest),
+            _ => false,
         };
         self.files.iter().rfind(|file| !is_outdated(file)).ok_or_else(|| self.no_match())
     }
@@ -79,17 +78,16 @@ pub(super) struct Folder {
 impl Folder {
     /// Returns the real root, and the real path below it of a name in the pattern's folder.
     fn resolve(&self, name: &OsStr, access: &JobAccess) -> Result<(PathBuf, PathBuf), JobError> {
-        let root = readable(self.root.canonicalize())?;
+        let root = or_unreadable(self.root.canonicalize())?;
         let folder = root.join(self.pattern.parent().unwrap_or(&self.pattern));
-        let real = readable(folder.join(name).canonicalize())?;
+        let real = or_unreadable(folder.join(name).canonicalize())?;
 
         let is_hidden = access.hidden()?.iter().any(|secret| real.starts_with(secret));
-        let inside = if is_hidden { None } else { real.strip_prefix(&root).ok() };
-        let inside = inside.map(Path::to_owned).ok_or_else(|| {
-            Reason::Forbidden
-                .because("the path leads out of the folder, or to the node's own files")
-        })?;
-        Ok((root, inside))
+        match real.strip_prefix(&root) {
+            Ok(inside) if !is_hidden => Ok((root, inside.to_owned())),
+            _ => Err(Reason::Forbidden
+                .because("the path leads out of the folder, or to the node's own files")),
+        }
     }
 
     /// Lists the matching files, oldest first. Those whose modification time is unknown come last.
@@ -99,8 +97,8 @@ impl Folder {
         let pattern = pattern.map_err(|error| Reason::Folder.because(error.to_string()))?;
 
         let mut listing = Listing { pattern, files: Vec::new() };
-        for entry in readable(root.join(inside).read_dir())? {
-            let entry = readable(entry)?;
+        for entry in or_unreadable(root.join(inside).read_dir())? {
+            let entry = or_unreadable(entry)?;
             let stored_name = entry.file_name();
             let name = stored_name.to_string_lossy().into_owned();
             if !listing.matches(&name) {
@@ -129,30 +127,26 @@ impl Folder {
         mut spool: Spool,
     ) -> Result<Option<Fetched>, JobError> {
         let (root, inside) = self.resolve(name, access)?;
-        let mut file = readable(open_beneath(&root, &inside))?;
+        let mut file = or_unreadable(open_beneath(&root, &inside))?;
         let name = name.to_string_lossy().into_owned();
         let before = file.metadata()?;
-        let validators = Validators { etag: Some(version(&before)), ..Validators::default() };
+        let validators = Validators { etag: Some(version_tag(&before)), ..Validators::default() };
         if known == Some(&validators) {
             return Ok(None);
         }
 
-        let is_settled = |file: &File| {
-            let error = || Reason::Folder.because(format!("{name} is still being written"));
-            (version(&file.metadata()?) == version(&before)).then_some(()).ok_or_else(error)
+        let require_unchanged = |file: &File| {
+            if version_tag(&file.metadata()?) == version_tag(&before) {
+                return Ok(());
+            }
+            Err(Reason::Folder.because(format!("{name} is still being written")))
         };
-        // A copy may keep an old modification time, but not an old change time.
-        let changed = Duration::new(
-            before.ctime().unsigned_abs(),
-            before.ctime_nsec().try_into().unwrap_or(0),
-        );
-        let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(changed);
-        let settle = Duration::from_secs(access.settings.settle_seconds.into());
-        tokio::time::sleep(settle.saturating_sub(age)).await;
+        let settle_time = Duration::from_secs(access.settings.settle_seconds.into());
+        tokio::time::sleep(settle_time.saturating_sub(time_since_change(&before))).await;
 
-        is_settled(&file)?;
+        require_unchanged(&file)?;
         io::copy(&mut file, &mut spool)?;
-        is_settled(&file)?;
+        require_unchanged(&file)?;
 
         let modified_at = Some(timestamp(before.modified()?));
         Ok(Some(Fetched {
@@ -165,15 +159,22 @@ impl Folder {
 }
 
 /// Returns a text that changes whenever a file is written or replaced.
-fn version(file: &Metadata) -> String {
+fn version_tag(file: &Metadata) -> String {
     format!("{}-{}-{}.{}", file.ino(), file.len(), file.ctime(), file.ctime_nsec())
+}
+
+/// Uses the change time, because a copy may keep an old modification time.
+fn time_since_change(file: &Metadata) -> Duration {
+    let changed_at =
+        Duration::new(file.ctime().unsigned_abs(), file.ctime_nsec().try_into().unwrap_or(0));
+    UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(changed_at)
 }
 
 fn timestamp(time: SystemTime) -> Timestamp {
     Timestamp::default().after(time.duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
-fn readable<T>(result: io::Result<T>) -> Result<T, JobError> {
+fn or_unreadable<T>(result: io::Result<T>) -> Result<T, JobError> {
     result.map_err(|error| {
         Reason::Folder.because(format!("the folder or file cannot be read: {error}"))
     })

@@ -8,7 +8,7 @@ mod url;
 
 use std::collections::BTreeSet;
 use std::error::Error as _;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use dela_tables::Kind;
@@ -16,7 +16,7 @@ use dela_tables::collect::{Cell, Collected, FileFormat, RowWriter};
 use dela_tables::schema::{ColumnSchema, Status, TableSchema};
 use futures::TryStreamExt as _;
 use tokio_postgres::config::{Host, SslMode};
-use tokio_postgres::{Client, Column};
+use tokio_postgres::{Client, Column, Config};
 
 use self::url::Connection;
 pub(super) use self::url::DatabaseUrl;
@@ -56,6 +56,7 @@ impl From<tokio_postgres::Error> for JobError {
             message
         };
 
+        // These classes of SQLSTATE codes blame the query, and not the server or the account.
         let is_query = ["0A", "21", "22", "25", "42"].iter().any(|class| code.starts_with(class));
         let reason = if is_query { Reason::Query } else { Reason::Database };
         reason.because(format!("PostgreSQL error {code}: {message}"))
@@ -65,40 +66,26 @@ impl From<tokio_postgres::Error> for JobError {
 /// Connects, and begins the transaction.
 pub(super) async fn connect(
     database: &Database,
-    is_defined: bool,
+    is_operator_defined: bool,
     access: &JobAccess,
 ) -> Result<Client, JobError> {
     let Connection { mut config, trust, has_mode } =
         database.url.parse().map_err(|error| Reason::Source.because(error))?;
-    let mut addresses: Vec<SocketAddr> = Vec::new();
-    if let Some(Host::Tcp(host)) = config.get_hosts().first() {
-        let resolved = tokio::net::lookup_host((&**host, 0)).await;
-        addresses.extend(resolved.map_err(|error| Reason::Database.because(error.to_string()))?);
-    }
+    let addresses = resolve_host(&config).await?;
 
-    if !is_defined {
+    // A URL from staff reaches only the networks that the operator has listed.
+    if !is_operator_defined {
         if trust.roots.is_some() {
             return Err(Reason::Forbidden.because("only the operator can give `sslrootcert`"));
         }
-        let listed = addresses
-            .iter()
-            .map(SocketAddr::ip)
-            .filter(|address| access.networks.contains(*address))
-            .min();
-        config.hostaddr(listed.ok_or_else(|| {
-            Reason::Forbidden
-                .because("the database is not in `link_networks`, or under `[jobs.databases]`")
-        })?);
+        config.hostaddr(allowed_address(&addresses, access)?);
     }
 
     if let Some(file) = &database.password_file {
         config.password(&*access.secret(file)?);
     }
     if !has_mode {
-        let remote =
-            if database.password_file.is_some() { SslMode::Require } else { SslMode::Prefer };
-        let is_local = addresses.iter().all(|address| address.ip().is_loopback());
-        config.ssl_mode(if is_local { SslMode::Disable } else { remote });
+        config.ssl_mode(default_ssl_mode(database, &addresses));
     }
 
     let connecting = config.application_name("dela").connect(tls::connector(&trust, access)?);
@@ -112,7 +99,38 @@ pub(super) async fn connect(
         {}
     });
 
-    let seconds = access.settings.timeout_seconds;
+    begin_read_only(&client, access.settings.timeout_seconds).await?;
+    Ok(client)
+}
+
+/// Returns the addresses of a database's host. A Unix socket has none.
+async fn resolve_host(config: &Config) -> Result<Vec<SocketAddr>, JobError> {
+    let Some(Host::Tcp(host)) = config.get_hosts().first() else { return Ok(Vec::new()) };
+    let resolved = tokio::net::lookup_host((&**host, 0)).await;
+    Ok(resolved.map_err(|error| Reason::Database.because(error.to_string()))?.collect())
+}
+
+/// Returns the lowest of the addresses that are in the operator's networks.
+fn allowed_address(addresses: &[SocketAddr], access: &JobAccess) -> Result<IpAddr, JobError> {
+    let allowed = addresses.iter().map(SocketAddr::ip).filter(|ip| access.networks.contains(*ip));
+    allowed.min().ok_or_else(|| {
+        Reason::Forbidden
+            .because("the database is not in `link_networks`, or under `[jobs.databases]`")
+    })
+}
+
+fn default_ssl_mode(database: &Database, addresses: &[SocketAddr]) -> SslMode {
+    if addresses.iter().all(|address| address.ip().is_loopback()) {
+        SslMode::Disable
+    } else if database.password_file.is_some() {
+        SslMode::Require
+    } else {
+        SslMode::Prefer
+    }
+}
+
+/// Begins the transaction, and refuses an account that could read the server's files.
+async fn begin_read_only(client: &Client, seconds: u32) -> Result<(), JobError> {
     let begin = format!(
         "BEGIN READ ONLY; SET LOCAL statement_timeout = '{seconds}s'; SET LOCAL DateStyle = ISO; \
          SET LOCAL extra_float_digits = 1; {SET_ZONE}"
@@ -123,7 +141,7 @@ pub(super) async fn connect(
             "the account is a superuser or can use the server's files; use one with only SELECT",
         ));
     }
-    Ok(client)
+    Ok(())
 }
 
 /// Returns the SQL for a column as text, and the type of that text.
@@ -172,23 +190,16 @@ pub(super) async fn copy(
     let query = without_terminator(query);
     let statement = client.prepare(query).await?;
     let names: Vec<&str> = statement.columns().iter().map(Column::name).collect();
-    if names.is_empty() || names.iter().collect::<BTreeSet<_>>().len() < names.len() {
+    let has_duplicate_names = names.iter().collect::<BTreeSet<_>>().len() < names.len();
+    if names.is_empty() || has_duplicate_names {
         return Err(
             Reason::Query.because("the query must return columns, each with a name of its own")
         );
     }
 
-    let aliases: Vec<String> = (0..names.len()).map(|index| format!("c{index}")).collect();
-    let columns = statement.columns().iter().zip(&aliases);
-    let (texts, kinds): (Vec<_>, Vec<_>) =
-        columns.map(|(column, alias)| as_text(column, alias, format)).unzip();
-    let texts = texts.join(", ");
-    let aliases = aliases.join(", ");
-    let wrapped = format!(
-        "SELECT CASE WHEN pg_column_size(cells) <= {ROW_BYTES_MAX} THEN cells END \
-         FROM (SELECT ARRAY[{texts}] AS cells FROM ({query}\n) AS q ({aliases}) OFFSET 0) AS r"
-    );
-    let mut rows = std::pin::pin!(client.query_raw(&wrapped, [0_i32; 0]).await?);
+    let (text_query, kinds) = query_as_text(query, statement.columns(), format);
+    let no_parameters: [i32; 0] = [];
+    let mut rows = std::pin::pin!(client.query_raw(&text_query, no_parameters).await?);
 
     let progress = spool.progress.clone();
     let mut writer = RowWriter::new(format, spool);
@@ -198,23 +209,48 @@ pub(super) async fn copy(
         let texts: Option<Vec<Option<&str>>> = row.try_get(0)?;
         let texts = texts
             .ok_or_else(|| Reason::Query.because(format!("a row exceeds {ROW_BYTES_MAX} bytes")))?;
-        let cells = texts.into_iter().zip(&kinds).map(|(text, kind)| match (text, kind) {
-            _ if format == FileFormat::Csv => Cell::Text(text.unwrap_or_default()),
-            (_, Kind::Geometry) => Cell::Geometry(text.unwrap_or("null"), None),
-            (Some(text), Kind::Text | Kind::Date) => Cell::Text(text),
-            _ => serde_json::from_str(text.unwrap_or("null"))
-                .map_or(Cell::Text(text.unwrap_or_default()), Cell::Json),
-        });
+        let cells = texts.into_iter().zip(&kinds).map(|(text, kind)| to_cell(text, *kind, format));
         writer.row(names.iter().copied().zip(cells))?;
         progress.lock().rows = writer.rows();
     }
 
     let table = writer.finish();
-    let schema = declared(&table, names.into_iter().zip(kinds).collect());
+    let schema = declared_schema(&table, names.into_iter().zip(kinds).collect());
     Ok((table, schema))
 }
 
-fn declared(table: &Collected, mut columns: Vec<(&str, Kind)>) -> TableSchema {
+/// Wraps a query so that each row is one array of texts, or NULL if it is too large. Also returns the
+/// type of each text.
+fn query_as_text(query: &str, columns: &[Column], format: FileFormat) -> (String, Vec<Kind>) {
+    let aliases: Vec<String> = (0..columns.len()).map(|index| format!("c{index}")).collect();
+    let (texts, kinds): (Vec<_>, Vec<_>) =
+        columns.iter().zip(&aliases).map(|(column, alias)| as_text(column, alias, format)).unzip();
+    let texts = texts.join(", ");
+    let aliases = aliases.join(", ");
+    let wrapped = format!(
+        "SELECT CASE WHEN pg_column_size(cells) <= {ROW_BYTES_MAX} THEN cells END \
+         FROM (SELECT ARRAY[{texts}] AS cells FROM ({query}\n) AS q ({aliases}) OFFSET 0) AS r"
+    );
+    (wrapped, kinds)
+}
+
+/// Converts a value, which is `None` for NULL, to a cell of the file.
+fn to_cell(text: Option<&str>, kind: Kind, format: FileFormat) -> Cell<'_> {
+    if format == FileFormat::Csv {
+        return Cell::Text(text.unwrap_or_default());
+    }
+    match (text, kind) {
+        (_, Kind::Geometry) => Cell::Geometry(text.unwrap_or("null"), None),
+        (Some(text), Kind::Text | Kind::Date) => Cell::Text(text),
+        // A number such as NaN is not valid JSON, and stays a text.
+        _ => match serde_json::from_str(text.unwrap_or("null")) {
+            Ok(value) => Cell::Json(value),
+            Err(_) => Cell::Text(text.unwrap_or_default()),
+        },
+    }
+}
+
+fn declared_schema(table: &Collected, mut columns: Vec<(&str, Kind)>) -> TableSchema {
     let mut schema = table.schema();
     schema.status = Status::Declared;
     // GeoJSON gives a feature's geometry no name of its own.

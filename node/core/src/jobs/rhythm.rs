@@ -120,6 +120,7 @@ impl Days {
         let longest = gaps.last().copied().unwrap_or_default();
         let median = gaps.get(gaps.len() / 2).copied().unwrap_or_default();
 
+        // The more the gaps vary, the further the next may exceed the longest so far.
         let interval = interval_min.max(2 * longest - median);
         UpdateDeadline::new(last, interval).is_missed(now).then_some(last)
     }
@@ -185,29 +186,31 @@ impl Rhythm {
 
     /// Finds that the source should have delivered by its last look.
     pub(super) fn standstill(&self, expected: Expectation) -> Option<Standstill> {
-        let stated = days_in(expected.stated);
-        let missing_since = |days: &Days, interval_min: u64| {
+        let stated_days = days_in(expected.stated);
+        let overdue_since = |days: &Days, interval_min: u64| {
             // A source that has not changed since it was set up may never change.
-            let is_expected = days.shows_rhythm() || (stated > 0 && days.0.len() > 1);
-            let interval = interval_min.max(stated).max(days_in(expected.every));
+            let is_expected = days.shows_rhythm() || (stated_days > 0 && days.0.len() > 1);
+            let interval = interval_min.max(stated_days).max(days_in(expected.every));
             if is_expected { days.missing_since(interval, self.looked_at) } else { None }
         };
 
-        let export = if expected.is_pattern && !self.exports.shows_rhythm() {
-            let assumed = if self.seems_yearly { YEAR_DAYS } else { UNKNOWN_INTERVAL_DAYS };
-            let interval = assumed.max(stated).max(days_in(expected.every));
+        let exports_missing_since = if expected.is_pattern && !self.exports.shows_rhythm() {
+            let assumed_days = if self.seems_yearly { YEAR_DAYS } else { UNKNOWN_INTERVAL_DAYS };
+            let interval = assumed_days.max(stated_days).max(days_in(expected.every));
             self.exports.missing_since(interval, self.looked_at)
         } else {
-            missing_since(&self.exports, EXPORT_INTERVAL_DAYS_MIN)
+            overdue_since(&self.exports, EXPORT_INTERVAL_DAYS_MIN)
         };
-        let change = missing_since(&self.changes, CHANGE_INTERVAL_DAYS_MIN);
-        export.map(Standstill::NoExport).or(change.map(Standstill::NoChange))
+        let changes_missing_since = overdue_since(&self.changes, CHANGE_INTERVAL_DAYS_MIN);
+        exports_missing_since
+            .map(Standstill::NoExport)
+            .or(changes_missing_since.map(Standstill::NoChange))
     }
 }
 
 /// Returns whether a source is the same as an earlier one, but for the following year.
 pub(super) fn is_next_year(earlier: &str, later: &str) -> bool {
-    fn pieces(text: &str) -> Vec<&[u8]> {
+    fn digit_and_text_runs(text: &str) -> Vec<&[u8]> {
         text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()).collect()
     }
     let year = |digits: &[u8]| {
@@ -215,12 +218,12 @@ pub(super) fn is_next_year(earlier: &str, later: &str) -> bool {
         (digits.len() == 4 && (1990..2100).contains(&year)).then_some(year)
     };
 
-    let old = pieces(earlier);
-    let new = pieces(later);
-    let follows = |(old, new): (&&[u8], &&[u8])| {
+    let old = digit_and_text_runs(earlier);
+    let new = digit_and_text_runs(later);
+    let is_same_or_next_year = |(old, new): (&&[u8], &&[u8])| {
         old == new || year(old).is_some_and(|old| Some(old + 1) == year(new))
     };
-    earlier != later && old.len() == new.len() && old.iter().zip(&new).all(follows)
+    earlier != later && old.len() == new.len() && old.iter().zip(&new).all(is_same_or_next_year)
 }
 
 #[cfg(test)]

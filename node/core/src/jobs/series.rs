@@ -89,14 +89,14 @@ impl Inventory {
         let files = self.files.state.files.iter();
         files
             .filter(move |file| file.job.as_ref().is_some_and(is_delivered))
-            .map(|it| it.name.as_str())
+            .map(|file| file.name.as_str())
     }
 
     /// Returns the held files of a series, other than `own`.
     fn other_holds(&self, series: &Series, own: &JobFile) -> Vec<&dela_dataset::File> {
         let is_member = |file: &&dela_dataset::File| {
             series.members.contains_key(&file.name)
-                || file.job.as_ref().is_some_and(|it| it.job == self.job)
+                || file.job.as_ref().is_some_and(|feed| feed.job == self.job)
         };
         let held = self.files.state.holds().map(|(file, _)| file);
         held.filter(|file| file.name != own.name).filter(is_member).collect()
@@ -138,14 +138,15 @@ impl Jobs {
             (file.editions.is_empty(), !file.has_hold)
         });
 
-        let mut parts = Vec::new();
+        let mut file_runs = Vec::new();
         for name in names {
             if handle.stop.is_cancelled() {
                 return Err(cancelled());
             }
-            let part = Box::pin(self.deliver_member(job, name, (listing, &inventory), run, handle))
-                .await?;
-            let outcome = part.as_ref().and_then(JobRun::known_outcome);
+            let file_run =
+                Box::pin(self.deliver_member(job, name, (listing, &inventory), run, handle))
+                    .await?;
+            let outcome = file_run.as_ref().and_then(JobRun::known_outcome);
             let is_unchanged = outcome.is_none_or(|outcome| outcome == JobOutcome::Unchanged);
             let had_hold = inventory.files.file(&job.id, name).has_hold;
             if !is_unchanged || had_hold || inventory.read_at.elapsed() > INVENTORY_AGE_MAX {
@@ -154,10 +155,10 @@ impl Jobs {
 
             let member =
                 job.series.get_or_insert_default().members.entry(name.to_owned()).or_default();
-            member.last_run.clone_from(&part);
-            parts.extend(part.map(|part| (name, part)));
+            member.last_run.clone_from(&file_run);
+            file_runs.extend(file_run.map(|file_run| (name, file_run)));
         }
-        summarise(&parts, job.series.as_ref().is_some_and(Series::has_waiting_files), run)
+        summarise_run(&file_runs, job.series.as_ref().is_some_and(Series::has_waiting_files), run)
     }
 
     async fn inventory(&self, job: &JobEntry) -> Result<Inventory, JobError> {
@@ -188,18 +189,19 @@ impl Jobs {
         // way.
         let has_begun = predecessor.is_some() && has_delivered;
         let is_other_held = !file.has_hold && !inventory.other_holds(series, &file).is_empty();
-        if is_new && !is_delivered && is_other_held && !has_begun {
+        let is_first_delivery = is_new && !is_delivered;
+        if is_first_delivery && is_other_held && !has_begun {
             return Ok(None);
         }
 
         let DatasetFiles { state, removals } = &inventory.files;
-        let is_by_hand = !is_new && !is_delivered;
+        let was_uploaded_by_hand = !is_new && !is_delivered;
         let is_all_removed = is_new && predecessor.is_none() && has_delivered;
         let names: Vec<&String> = series.members.keys().collect();
         let interruption = if state.is_folder_interrupted(&job.id, &names, removals) {
             Some(Interruption::PersonalData)
         } else {
-            (is_by_hand || is_all_removed).then_some(Interruption::Change)
+            (was_uploaded_by_hand || is_all_removed).then_some(Interruption::Change)
         };
         let attempt = Attempt {
             definition: &job.definition,
@@ -211,19 +213,19 @@ impl Jobs {
             interruption,
         };
 
-        let mut part = JobRun::default();
-        part.started_at = run.started_at;
-        let result = match self.admit(job, &target, &file, inventory) {
-            Ok(()) => self.deliver_file(&mut target, attempt, &mut part).await,
+        let mut file_run = JobRun::default();
+        file_run.started_at = run.started_at;
+        let result = match self.require_admissible(job, &target, &file, inventory) {
+            Ok(()) => self.deliver_file(&mut target, attempt, &mut file_run).await,
             Err(error) => Err(error),
         };
-        end_run(&mut part, &result);
+        end_run(&mut file_run, &result);
         job.store(target);
-        Ok(Some(part))
+        Ok(Some(file_run))
     }
 
     /// Checks that a job can publish one of its folder's files.
-    fn admit(
+    fn require_admissible(
         &self,
         job: &JobEntry,
         target: &Target,
@@ -234,17 +236,17 @@ impl Jobs {
         // The job is its own rival if a person has given this name to another of its files.
         self.refuse_rival(|other| {
             let is_other_source = other.id != job.id || !file.is_known;
-            let current = if other.id == job.id { job } else { other };
+            let up_to_date = if other.id == job.id { job } else { other };
             other.dataset == job.dataset
                 && is_other_source
-                && current.publishes(&inventory.files, &file.name)
+                && up_to_date.publishes(&inventory.files, &file.name)
         })?;
 
         // The held files need room too.
         let held = job.series.iter().flat_map(|series| inventory.other_holds(series, file));
-        let reserved = held.filter(|held| !held.is_public()).count();
+        let reserved_count = held.filter(|held| !held.is_public()).count();
         let is_added = file.editions.is_empty() && file.feed.delivered.is_none();
-        if is_added && inventory.signed.len() + reserved >= DATASET_FILES_MAX {
+        if is_added && inventory.signed.len() + reserved_count >= DATASET_FILES_MAX {
             return Err(PublishError::TooManyFiles.into());
         }
         Ok(())
@@ -280,39 +282,44 @@ fn follow_listing(
 }
 
 /// Describes a run by the files with its most serious outcome. A removed file does not fail it.
-fn summarise(
-    parts: &[(&str, JobRun)],
+fn summarise_run(
+    file_runs: &[(&str, JobRun)],
     has_waiting_files: bool,
     run: &mut JobRun,
 ) -> Result<JobOutcome, JobError> {
-    let having = |outcome: JobOutcome| {
-        parts.iter().filter(move |(_, part)| {
-            part.known_outcome() == Some(outcome) && Reason::of_run(part) != Some(Reason::Removed)
+    let with_outcome = |outcome: JobOutcome| {
+        file_runs.iter().filter(move |(_, file_run)| {
+            file_run.known_outcome() == Some(outcome)
+                && Reason::of_run(file_run) != Some(Reason::Removed)
         })
     };
     let describe = |outcome: JobOutcome| {
-        let named = having(outcome).take(FILES_LOGGED).map(|(name, part)| match &part.message {
-            Some(message) => format!("{name}: {message}"),
-            None => (*name).to_owned(),
-        });
+        let named =
+            with_outcome(outcome).take(FILES_LOGGED).map(|(name, file_run)| {
+                match &file_run.message {
+                    Some(message) => format!("{name}: {message}"),
+                    None => (*name).to_owned(),
+                }
+            });
         let mut texts: Vec<_> = named.collect();
-        let rest = having(outcome).count().saturating_sub(FILES_LOGGED);
-        if rest > 0 {
-            texts.push(format!("and {rest} more"));
+        let omitted_count = with_outcome(outcome).count().saturating_sub(FILES_LOGGED);
+        if omitted_count > 0 {
+            texts.push(format!("and {omitted_count} more"));
         }
         texts.join(if outcome == JobOutcome::Published { ", " } else { "; " })
     };
 
-    let rows = having(JobOutcome::Published).filter_map(|(_, part)| part.rows);
+    let rows = with_outcome(JobOutcome::Published).filter_map(|(_, file_run)| file_run.rows);
     run.rows = rows.reduce(u64::saturating_add);
     // A temporary failure decides, so that the run is retried soon.
-    let reasons = having(JobOutcome::Failed).filter_map(|(_, part)| Reason::of_run(part));
+    let reasons =
+        with_outcome(JobOutcome::Failed).filter_map(|(_, file_run)| Reason::of_run(file_run));
     if let Some(reason) = reasons.max_by_key(|reason| reason.is_transient()) {
         return Err(reason.because(describe(JobOutcome::Failed)));
     }
 
     for outcome in [JobOutcome::Held, JobOutcome::Published] {
-        if let Some((_, first)) = having(outcome).next() {
+        if let Some((_, first)) = with_outcome(outcome).next() {
             run.message = Some(describe(outcome));
             run.hint.clone_from(&first.hint);
             return Ok(outcome);

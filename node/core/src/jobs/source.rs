@@ -82,59 +82,66 @@ impl Source {
                 .because(format!("the source or the query exceeds {TEXT_BYTES_MAX} bytes")));
         }
 
-        let unknown = || {
-            let defined = access.names().join(", ");
-            let names =
-                if defined.is_empty() { "nothing under `[jobs]`" } else { defined.as_str() };
-            Reason::Source.because(format!(
-                "the source is no HTTP or PostgreSQL URL, and the operator has defined {names}"
-            ))
-        };
-        let database = |database, is_defined| {
-            let query = query.to_owned();
-            format_of(&job.file).map(|format| Self::Database {
-                database,
-                is_defined,
-                query,
-                format,
-            })
-        };
+        let source = Self::from_scheme(from, query, &job.file, access)?;
+        let is_database = matches!(source, Self::Database { .. });
+        if is_database && query.is_empty() {
+            return Err(Reason::Query.because("a database needs a query"));
+        }
+        if !is_database && !query.is_empty() {
+            return Err(Reason::Query.because("only a database takes a query"));
+        }
+        Ok(source)
+    }
 
-        let (scheme, rest) = from.split_once(':').ok_or_else(unknown)?;
-        let name = rest.trim_start_matches('/');
+    /// Resolves a URL, or the name of a source that the operator has defined.
+    fn from_scheme(
+        from: &str,
+        query: &str,
+        file: &str,
+        access: &JobAccess,
+    ) -> Result<Self, JobError> {
+        let unknown = || unknown_source(access);
+        let (scheme, after_scheme) = from.split_once(':').ok_or_else(unknown)?;
+        let name = after_scheme.trim_start_matches('/');
         let settings = &access.settings;
-        let source = match &*scheme.to_ascii_lowercase() {
-            "http" | "https" => Self::from_url(from, &job.file)?,
-            DOWNLOAD => Self::Download(checked_url(url_of(from))?),
-            "database" => {
-                database(settings.databases.get(name).ok_or_else(unknown)?.clone(), true)?
-            }
+
+        match &*scheme.to_ascii_lowercase() {
+            "http" | "https" => Self::from_url(from, file),
+            DOWNLOAD => Ok(Self::Download(checked_url(url_of(from))?)),
+            "database" => Ok(Self::Database {
+                database: settings.databases.get(name).ok_or_else(unknown)?.clone(),
+                is_defined: true,
+                query: query.to_owned(),
+                format: format_of(file)?,
+            }),
             "postgres" | "postgresql" => {
                 let url =
                     from.to_owned().try_into().map_err(|error| Reason::Source.because(error))?;
-                database(Database { url, password_file: None }, false)?
+                Ok(Self::Database {
+                    database: Database { url, password_file: None },
+                    is_defined: false,
+                    query: query.to_owned(),
+                    format: format_of(file)?,
+                })
             }
-            "command" => Self::Command(
-                name.to_owned(),
-                settings.commands.get(name).ok_or_else(unknown)?.clone(),
-            ),
-            "folder" => {
-                let (name, pattern) = name.split_once('/').unwrap_or((name, ""));
-                let pattern = PathBuf::from(if pattern.is_empty() { "*" } else { pattern });
-                if !pattern.components().all(|part| matches!(part, Component::Normal(_))) {
-                    return Err(Reason::Forbidden.because("the pattern leads out of the folder"));
-                }
-                let root = settings.folders.get(name).ok_or_else(unknown)?.clone();
-                Self::Folder(Folder { root, pattern })
+            "command" => {
+                let command = settings.commands.get(name).ok_or_else(unknown)?;
+                Ok(Self::Command(name.to_owned(), command.clone()))
             }
-            _ => return Err(unknown()),
-        };
-
-        match (matches!(source, Self::Database { .. }), query.is_empty()) {
-            (true, true) => Err(Reason::Query.because("a database needs a query")),
-            (false, false) => Err(Reason::Query.because("only a database takes a query")),
-            _ => Ok(source),
+            "folder" => Self::from_folder(name, access),
+            _ => Err(unknown()),
         }
+    }
+
+    /// Resolves `NAME` or `NAME/PATTERN`, where the name is that of one of the operator's folders.
+    fn from_folder(path: &str, access: &JobAccess) -> Result<Self, JobError> {
+        let (name, pattern) = path.split_once('/').unwrap_or((path, ""));
+        let pattern = PathBuf::from(if pattern.is_empty() { "*" } else { pattern });
+        if !pattern.components().all(|part| matches!(part, Component::Normal(_))) {
+            return Err(Reason::Forbidden.because("the pattern leads out of the folder"));
+        }
+        let root = access.settings.folders.get(name).ok_or_else(|| unknown_source(access))?;
+        Ok(Self::Folder(Folder { root: root.clone(), pattern }))
     }
 
     fn from_url(url: &str, file: &str) -> Result<Self, JobError> {
@@ -154,9 +161,21 @@ impl Source {
     }
 }
 
+fn unknown_source(access: &JobAccess) -> JobError {
+    let defined = access.names().join(", ");
+    let names = if defined.is_empty() { "nothing under `[jobs]`" } else { defined.as_str() };
+    Reason::Source.because(format!(
+        "the source is no HTTP or PostgreSQL URL, and the operator has defined {names}"
+    ))
+}
+
 fn checked_url(url: &str) -> Result<String, JobError> {
     check_address(url).map_err(|error| Reason::Source.because(error.to_string()))?;
-    if url.split(['?', '&']).skip(1).any(|pair| is_named(pair, &["password", "passwd", "pwd"])) {
+    if url
+        .split(['?', '&'])
+        .skip(1)
+        .any(|pair| is_parameter_named(pair, &["password", "passwd", "pwd"]))
+    {
         return Err(Reason::Source.because("the URL contains a password"));
     }
     Ok(url.to_owned())
@@ -169,7 +188,7 @@ pub(super) fn url_of(from: &str) -> &str {
     prefixed.map_or(from, |(_, url)| url).trim()
 }
 
-fn is_named(pair: &str, ends: &[&str]) -> bool {
+fn is_parameter_named(pair: &str, ends: &[&str]) -> bool {
     pair.split_once('=')
         .is_some_and(|(name, _)| ends.iter().any(|end| name.to_lowercase().ends_with(end)))
 }
@@ -179,7 +198,7 @@ pub(super) fn masked(from: &str) -> String {
     const KEYS: [&str; 6] = ["key", "token", "secret", "sig", "signature", "auth"];
     let Some((place, query)) = from.split_once('?') else { return from.to_owned() };
     let pairs = query.split('&').map(|pair| match pair.split_once('=') {
-        Some((name, _)) if is_named(pair, &KEYS) => format!("{name}=…"),
+        Some((name, _)) if is_parameter_named(pair, &KEYS) => format!("{name}=…"),
         _ => pair.to_owned(),
     });
     format!("{place}?{}", pairs.collect::<Vec<_>>().join("&"))
@@ -198,37 +217,43 @@ pub fn without_parameters(from: &str) -> String {
 
 /// Suggests a file name: that of the source's file, or of the table in the query.
 pub fn suggested_name(job: &NewJob) -> String {
-    let mut words = job
-        .query
-        .iter()
-        .flat_map(|query| query.split_whitespace())
-        .skip_while(|word| !word.eq_ignore_ascii_case("from"));
-    let place = job
-        .from
-        .split('?')
-        .next()
-        .unwrap_or_default()
-        .trim_end_matches('/')
-        .trim_end_matches("/items");
-
-    let encoded_name = match words.nth(1) {
-        Some(table) => table.rsplit('.').next(),
-        None => place.rsplit(['/', ':']).next(),
-    };
-    let (decoded_name, _) = form_urlencoded::parse(encoded_name.unwrap_or_default().as_bytes())
-        .next()
-        .unwrap_or_default();
+    let encoded_name = job.query.as_deref().and_then(table_in_query);
+    let encoded_name = encoded_name.unwrap_or_else(|| last_path_segment(&job.from));
+    let (decoded_name, _) =
+        form_urlencoded::parse(encoded_name.as_bytes()).next().unwrap_or_default();
     let name = decoded_name
         .replace(|character: char| !character.is_alphanumeric() && !"._- ".contains(character), "");
 
-    let is_extension = |end: &str| !end.is_empty() && !end.contains(' ');
-    let (stem, end) =
-        name.rsplit_once('.').filter(|(_, end)| is_extension(end)).unwrap_or((&name, "csv"));
-    let end =
-        if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };
+    let (stem, own_extension) = match name.rsplit_once('.') {
+        Some((stem, extension)) if !extension.is_empty() && !extension.contains(' ') => {
+            (stem, extension)
+        }
+        _ => (name.as_str(), "csv"),
+    };
+    let extension = if is_pxweb(&job.from) {
+        "px"
+    } else if Api::of_url(&job.from).is_some() {
+        "csv"
+    } else {
+        own_extension
+    };
 
     let stem = stem.trim_matches(['-', '_', '.', ' ']);
     // A file name has a limit in bytes, which 60 characters can exceed.
     let (stem, _) = stem.split_at(stem.floor_char_boundary(120));
-    format!("{:.60}.{end:.10}", if stem.is_empty() { "data" } else { stem })
+    format!("{:.60}.{extension:.10}", if stem.is_empty() { "data" } else { stem })
+}
+
+/// Returns the word after the first `FROM`, without its schema.
+fn table_in_query(query: &str) -> Option<&str> {
+    let mut from_clause =
+        query.split_whitespace().skip_while(|word| !word.eq_ignore_ascii_case("from"));
+    from_clause.nth(1)?.rsplit('.').next()
+}
+
+/// Returns the last part of a source's path. For an OGC API, that is the name of the collection.
+fn last_path_segment(source: &str) -> &str {
+    let without_query = source.split('?').next().unwrap_or_default();
+    let path = without_query.trim_end_matches('/').trim_end_matches("/items");
+    path.rsplit(['/', ':']).next().unwrap_or_default()
 }

@@ -157,9 +157,9 @@ impl Jobs {
         entries.iter().map(|entry| self.job_health(entry, &entries)).collect()
     }
 
-    fn job_health(&self, job: &JobEntry, all: &[JobEntry]) -> JobHealth {
+    fn job_health(&self, job: &JobEntry, all_jobs: &[JobEntry]) -> JobHealth {
         let error = self.files(job.dataset).err();
-        let known = self.known_files(job.dataset);
+        let dataset_files = self.known_files(job.dataset);
         let mut present = present_files(job);
         let is_explained_by_file = |run: &JobRun| {
             let mut parts = present.iter().filter_map(|(_, part)| *part);
@@ -169,15 +169,19 @@ impl Jobs {
             job.runs.first().filter(|run| !is_explained_by_file(run)).and_then(Fault::of_run);
 
         // The first export of a new year comes weeks after its job was added.
-        let is_early =
-            job.rhythm.awaits_first_export() && all.iter().any(|earlier| job.succeeds(earlier));
-        if is_early {
+        let awaits_new_year = job.rhythm.awaits_first_export()
+            && all_jobs.iter().any(|earlier| job.succeeds(earlier));
+        if awaits_new_year {
             failure.take_if(|fault| fault.reason == Reason::Folder);
             present.retain(|(_, run)| run.and_then(Reason::of_run) != Some(Reason::Folder));
         }
 
-        let files = present.into_iter().map(|(target, run)| file_health(&target, &known, run));
-        let missing = self.standstill(job, all);
+        let files =
+            present.into_iter().map(|(target, run)| file_health(&target, &dataset_files, run));
+        let (standstill, standstill_error) = match self.standstill(job, all_jobs) {
+            Ok(standstill) => (standstill, None),
+            Err(error) => (None, Some(PublishError::from(error))),
+        };
         JobHealth {
             id: job.id.clone(),
             dataset: job.dataset,
@@ -187,8 +191,8 @@ impl Jobs {
             fault: if job.is_restored { Some(Fault::new(Reason::Restored)) } else { failure },
             files: files.collect(),
             is_series: job.series.is_some(),
-            standstill: missing.as_ref().ok().copied().flatten(),
-            error: error.or(missing.err().map(PublishError::from)),
+            standstill,
+            error: error.or(standstill_error),
         }
     }
 
@@ -196,13 +200,13 @@ impl Jobs {
     fn standstill(
         &self,
         job: &JobEntry,
-        all: &[JobEntry],
+        all_jobs: &[JobEntry],
     ) -> Result<Option<Standstill>, IndexError> {
         let is_pattern =
             is_folder(&job.definition) && job.definition.from.contains(['*', '?', '[']);
         let mut rhythm = job.rhythm.clone();
         if job.rhythm.is_young()
-            && let Some(earlier) = all.iter().find(|earlier| job.succeeds(earlier))
+            && let Some(earlier) = all_jobs.iter().find(|earlier| job.succeeds(earlier))
         {
             rhythm.continue_from(&earlier.rhythm);
         }
@@ -210,7 +214,8 @@ impl Jobs {
         let expecting = |stated| Expectation { every: job.every(), stated, is_pattern };
         // No stated frequency is shorter than a day.
         let may_be_late = rhythm.standstill(expecting(Duration::from_secs(24 * 60 * 60))).is_some();
-        if !may_be_late || all.iter().any(|later| !later.is_paused && later.succeeds(job)) {
+        let has_successor = || all_jobs.iter().any(|later| !later.is_paused && later.succeeds(job));
+        if !may_be_late || has_successor() {
             return Ok(None);
         }
 

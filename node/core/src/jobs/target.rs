@@ -125,8 +125,8 @@ impl DatasetFiles {
         let is_own = |file: &&File| file.job.as_ref().is_some_and(|feed| feed.job == job);
         let editions = self.state.files.iter().filter(is_own).flat_map(|file| &file.editions);
         // A state that was rebuilt or imported does not know all its suppliers.
-        let supplied =
-            editions.filter(|it| matches!(it.supplier, Supplier::Job | Supplier::Unknown));
+        let supplied = editions
+            .filter(|edition| matches!(edition.supplier, Supplier::Job | Supplier::Unknown));
         supplied.map(|edition| edition.issued_at).collect()
     }
 

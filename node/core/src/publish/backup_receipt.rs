@@ -73,22 +73,22 @@ fn hours(count: u32) -> Duration {
 /// Returns the interval of the backups at these times, newest first. Two equal gaps show a schedule,
 /// whose interval is its longest gap.
 fn observed_interval(times: &[Timestamp]) -> Option<Duration> {
-    let gaps = times.iter().zip(times.iter().skip(1)).map(|(later, earlier)| later.since(*earlier));
+    let gaps = times.array_windows().map(|[later, earlier]| later.since(*earlier));
     let mut gaps: Vec<Duration> = gaps.filter(|gap| *gap >= INTERVAL_MIN).collect();
     gaps.sort_unstable();
 
-    let mut neighbours = gaps.iter().zip(gaps.iter().skip(1));
-    let is_regular = neighbours.any(|(short, long)| *long <= *short * 11 / 10);
+    // Two gaps count as equal if they differ by at most a tenth.
+    let is_regular = gaps.array_windows().any(|[shorter, longer]| *longer <= *shorter * 11 / 10);
     if is_regular { gaps.last().copied() } else { None }
 }
 
 impl BackupReceipt {
     /// Describes a backup of a data folder that has this agency's keys.
     pub fn new(folder: &Path, agency: &Agency, made_at: Timestamp) -> Self {
-        let home = CurrentFederation::of(folder).ok().flatten();
-        let federation = home.map(|home| home.federation.id());
+        let current = CurrentFederation::of(folder).ok().flatten();
+        let federation = current.map(|current| current.federation.id());
         let key = agency.current().key.to_string();
-        let before = Self::read(folder);
+        let previous = Self::read(folder);
 
         let mut receipt = Self {
             made_at,
@@ -100,14 +100,16 @@ impl BackupReceipt {
             ahead: Vec::new(),
         };
 
-        if let Some(before) = before {
-            let times = [before.made_at].into_iter().chain(before.earlier);
+        if let Some(previous) = previous {
+            let times = [previous.made_at].into_iter().chain(previous.earlier);
             receipt.earlier = times.take(EARLIER_MAX).collect();
             // A backup by hand does not end a schedule that is still being kept.
-            let is_kept = |every: &u32| made_at.since(before.made_at) <= grace(hours(*every));
-            receipt.every_hours = before.every_hours.filter(is_kept);
-            receipt.kept = before.kept;
-            receipt.ahead = before.ahead;
+            let is_on_schedule = |interval_hours: &u32| {
+                made_at.since(previous.made_at) <= grace(hours(*interval_hours))
+            };
+            receipt.every_hours = previous.every_hours.filter(is_on_schedule);
+            receipt.kept = previous.kept;
+            receipt.ahead = previous.ahead;
         }
         receipt
     }
@@ -174,28 +176,30 @@ fn insert(list: &mut Vec<KeptBackup>, path: &Path, made_at: Timestamp, until: Op
 
 /// Returns the agency's other dated backups in the folder of the latest known one. A node that has
 /// gone back in time has no record of the later ones.
-fn unrecorded(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
-    let (folder, agency) = known.iter().find_map(|backup| {
-        let path = Path::new(&backup.path);
-        let (agency, _) = path.file_name()?.to_str()?.strip_prefix("dela-")?.split_once('-')?;
-        Some((path.parent()?, agency))
-    })?;
-
+fn find_unrecorded_backups(known: &[KeptBackup]) -> Option<Vec<KeptBackup>> {
+    let (folder, agency) = known.iter().find_map(folder_and_agency)?;
     let prefix = format!("dela-{agency}-");
-    let describe = |entry: io::Result<fs::DirEntry>| {
-        let entry = entry.ok()?;
-        let path = entry.path();
-        let is_dated =
-            entry.file_name().to_str()?.starts_with(&prefix) && path.extension()? == "tar";
-        let is_known = known.iter().any(|backup| Path::new(&backup.path) == path);
-        if is_dated && !is_known { found_at(&path) } else { None }
+    let is_agency_archive = |path: &Path| {
+        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+        name.starts_with(&prefix) && path.extension().is_some_and(|extension| extension == "tar")
     };
-    let entries = fs::read_dir(folder).ok()?;
-    Some(entries.filter_map(describe).take(KEPT_MAX).collect())
+    let is_known = |path: &Path| known.iter().any(|backup| Path::new(&backup.path) == path);
+
+    let paths = fs::read_dir(folder).ok()?.flatten().map(|entry| entry.path());
+    let unrecorded = paths.filter(|path| is_agency_archive(path) && !is_known(path));
+    Some(unrecorded.filter_map(|path| backup_from_metadata(&path)).take(KEPT_MAX).collect())
+}
+
+/// Returns the folder and the agency of a backup that is named `dela-AGENCY-DATE.tar`.
+fn folder_and_agency(backup: &KeptBackup) -> Option<(&Path, &str)> {
+    let path = Path::new(&backup.path);
+    let name = path.file_name()?.to_str()?;
+    let (agency, _date) = name.strip_prefix("dela-")?.split_once('-')?;
+    Some((path.parent()?, agency))
 }
 
 /// Describes a copy of the agency's data that no receipt lists, by the time it was written.
-fn found_at(path: &Path) -> Option<KeptBackup> {
+fn backup_from_metadata(path: &Path) -> Option<KeptBackup> {
     let written = path.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
     Some(KeptBackup::new(path.display().to_string(), Timestamp::default().after(written), None))
 }
@@ -204,8 +208,10 @@ fn found_at(path: &Path) -> Option<KeptBackup> {
 /// contents that a restore has set aside.
 pub fn kept_since(folder: &Path, time: Timestamp) -> Vec<KeptBackup> {
     let mut kept = BackupReceipt::read(folder).map_or_default(|receipt| receipt.kept);
-    kept.extend(unrecorded(&kept).unwrap_or_default());
-    kept.extend(data_folder::replaced_contents(folder).iter().filter_map(|path| found_at(path)));
+    kept.extend(find_unrecorded_backups(&kept).unwrap_or_default());
+    kept.extend(
+        data_folder::replaced_contents(folder).iter().filter_map(|path| backup_from_metadata(path)),
+    );
     kept.retain(|backup| backup.made_at >= time);
     kept.sort_by_key(|backup| backup.made_at);
     kept
@@ -249,12 +255,16 @@ pub fn spool(
     for folder in folders {
         let Ok(mut file) = tempfile::tempfile_in(folder) else { continue };
         match write(&mut file) {
-            Err(error)
-                if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) => {}
-            written => return written.map(|()| file),
+            Ok(()) => return Ok(file),
+            Err(error) if is_out_of_space(&error) => {}
+            Err(error) => return Err(error),
         }
     }
     Err(io::Error::new(ErrorKind::StorageFull, "no disk has room for a temporary file"))
+}
+
+fn is_out_of_space(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
 }
 
 #[cfg(test)]

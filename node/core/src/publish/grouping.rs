@@ -65,7 +65,7 @@ pub async fn change(
     dataset: EntityId,
     change: TableChange,
 ) -> Result<(), PublishError> {
-    sign(publisher, dataset, move |editor| editor.apply(&change)).await
+    edit_and_sign(publisher, dataset, move |editor| editor.apply(&change)).await
 }
 
 /// Makes a job's present and future files parts of a table, and applies the `periods` and `snapshots`
@@ -77,12 +77,12 @@ pub async fn add_job(
     change: TableChange,
 ) -> Result<(), PublishError> {
     let pattern = pattern_of(job);
-    sign(publisher, dataset, move |editor| {
+    edit_and_sign(publisher, dataset, move |editor| {
         let files = editor.matching_pattern(&pattern)?;
-        let known = files.iter().find_map(|file| editor.index_of_file(&file.name));
-        let table = match (&change.table, known) {
-            (Some(name), _) => editor.find_or_add(name)?,
-            (None, Some(known)) => known,
+        let current_table = files.iter().find_map(|file| editor.table_index_of_file(&file.name));
+        let table = match (&change.table, current_table) {
+            (Some(name), _) => editor.find_or_add_table(name)?,
+            (None, Some(current_table)) => current_table,
             (None, None) => editor.add_unnamed_table()?,
         };
 
@@ -99,23 +99,28 @@ pub async fn table_of_job(
     job: &NewJob,
 ) -> Result<Option<String>, PublishError> {
     let pattern = pattern_of(job);
-    let find = move |this: &Publisher| {
+    let find_table = move |this: &Publisher| {
         let files = this.own_files.signed(&dataset)?;
         let key = DatasetKey { agency: this.index.own(), dataset };
         let groups = this.index.groups_among(key, &files)?;
 
         let glob = Pattern::new(&pattern).ok();
-        let is_of_job =
-            |name: &&String| glob.as_ref().is_some_and(|glob| glob.matches_with(name, MATCHING));
-        let has_job_files = |table: &&StatedTable| {
-            let mut job_files = files.iter().map(|file| &file.name).filter(is_of_job);
-            table.patterns.contains(&pattern)
-                || job_files
-                    .any(|name| groups.table(&table.name).is_some_and(|group| group.has(name)))
-        };
-        Ok(groups.grouping().tables.iter().find(has_job_files).map(|table| table.name.clone()))
+        let is_job_file =
+            |name: &str| glob.as_ref().is_some_and(|glob| glob.matches_with(name, MATCHING));
+        let job_files: Vec<_> = files.iter().filter(|file| is_job_file(&file.name)).collect();
+
+        for table in &groups.grouping().tables {
+            let has_job_file = || {
+                let group = groups.table(&table.name);
+                group.is_some_and(|group| job_files.iter().any(|file| group.has(&file.name)))
+            };
+            if table.patterns.contains(&pattern) || has_job_file() {
+                return Ok(Some(table.name.clone()));
+            }
+        }
+        Ok(None)
     };
-    publisher.blocking(find).await
+    publisher.blocking(find_table).await
 }
 
 fn pattern_of(job: &NewJob) -> String {
@@ -123,7 +128,7 @@ fn pattern_of(job: &NewJob) -> String {
 }
 
 /// Edits a dataset's grouping under the publishing lock, and signs any changes.
-async fn sign(
+async fn edit_and_sign(
     publisher: &Publisher,
     dataset: EntityId,
     edit: impl FnOnce(&mut Editor<'_>) -> Result<(), PublishError> + Send + 'static,
@@ -233,9 +238,10 @@ pub(super) fn place(
     let apart_from = match &table {
         Some(table) => {
             // The only file of a table may have got there by a misspelt name.
-            let mut like = groups.like(&table.files);
-            like.retain(|other| table.files.len() == 1 || !groups.grouping.is_decided(other));
-            like
+            let mut similar_files = groups.like(&table.files);
+            similar_files
+                .retain(|other| table.files.len() == 1 || !groups.grouping.is_decided(other));
+            similar_files
         }
         None if groups.undecided().contains(&&*file.name) => groups.like(&[&file.name]),
         None => Vec::new(),
@@ -246,6 +252,15 @@ pub(super) fn place(
         _ => None,
     };
     Ok(Placed { statements, table: table.map(|table| table.name), period, apart_from })
+}
+
+/// Adds a file to a list or removes it. A file that is already listed keeps its place.
+fn set_membership(files: &mut Vec<Digest>, file: Digest, is_member: bool) {
+    if !is_member {
+        files.retain(|other| *other != file);
+    } else if !files.contains(&file) {
+        files.push(file);
+    }
 }
 
 /// A statement that is being changed.
@@ -261,13 +276,13 @@ struct Editor<'a> {
     /// The file that is not published yet.
     new_file: Option<String>,
     /// The name of a table that this change has named after the dataset.
-    unnamed: Option<String>,
+    auto_named_table: Option<String>,
 }
 
 impl<'a> Editor<'a> {
     fn new(review: &'a Review, editions: &'a Editions) -> Result<Self, PublishError> {
-        let named = DatasetKey { agency: review.index.own(), dataset: editions.dataset };
-        let groups = review.index.groups_among(named, &editions.files)?;
+        let dataset_key = DatasetKey { agency: review.index.own(), dataset: editions.dataset };
+        let groups = review.index.groups_among(dataset_key, &editions.files)?;
         Ok(Self {
             review,
             signed: groups.grouping.clone(),
@@ -275,7 +290,7 @@ impl<'a> Editor<'a> {
             groups,
             arriving: Vec::new(),
             new_file: None,
-            unnamed: None,
+            auto_named_table: None,
         })
     }
 
@@ -288,7 +303,7 @@ impl<'a> Editor<'a> {
         self.new_file = file.is_new_file.then(|| file.name.clone());
         self.place(&file)?;
 
-        if let Some(table) = self.index_of_file(&file.name) {
+        if let Some(table) = self.table_index_of_file(&file.name) {
             for (known, heading) in &plan.options.same_columns {
                 self.add_heading(table, known, heading);
             }
@@ -301,27 +316,22 @@ impl<'a> Editor<'a> {
         &self.groups.grouping.tables
     }
 
-    fn index_of(&self, table: &str) -> Option<usize> {
+    fn table_index(&self, table: &str) -> Option<usize> {
         self.tables().iter().position(|stated| stated.name.to_lowercase() == table.to_lowercase())
     }
 
-    fn index_of_file(&self, file: &str) -> Option<usize> {
-        self.index_of(&self.groups.grouping.table_of(file)?.name)
+    fn table_index_of_file(&self, file: &str) -> Option<usize> {
+        self.table_index(&self.groups.grouping.table_of(file)?.name)
     }
 
     /// Makes a file a part of the table with this index, or else separate.
     fn assign(&mut self, file: &str, table: Option<usize>) {
         let hash = name_hash(file);
         let FileGrouping { tables, separate, .. } = &mut self.groups.grouping;
-        let parts =
-            tables.iter_mut().zip(0..).map(|(stated, index)| (&mut stated.parts, Some(index)));
-        for (list, index) in parts.chain([(separate, None)]) {
-            if index != table {
-                list.retain(|other| *other != hash);
-            } else if !list.contains(&hash) {
-                list.push(hash);
-            }
+        for (index, stated) in tables.iter_mut().enumerate() {
+            set_membership(&mut stated.parts, hash, table == Some(index));
         }
+        set_membership(separate, hash, table.is_none());
     }
 
     /// Assigns an arriving file to the table that its submitter chose. Without a choice, a new file
@@ -339,11 +349,12 @@ impl<'a> Editor<'a> {
         match &file.membership {
             Some(Membership::Separate) => self.assign(name, None),
             Some(Membership::PartOf(other)) => {
-                let table = self.find_or_add(other)?;
+                let table = self.find_or_add_table(other)?;
                 self.assign(name, Some(table));
             }
             None if file.is_new_file && !self.signed.is_decided(name) => {
-                if let Some(table) = self.tables().iter().position(|table| self.takes(table, name))
+                if let Some(table) =
+                    self.tables().iter().position(|table| self.pattern_adds_file(table, name))
                 {
                     self.assign(name, Some(table));
                 }
@@ -355,26 +366,30 @@ impl<'a> Editor<'a> {
 
     /// Returns whether a pattern adds a file. A document that matches it is no part, but a month that
     /// cannot be read is one, so that the table is marked as partial.
-    fn takes(&self, table: &StatedTable, name: &str) -> bool {
+    fn pattern_adds_file(&self, table: &StatedTable, name: &str) -> bool {
         let extension = |name: &str| name.rsplit_once('.').map(|(_, end)| end.to_lowercase());
         let parts = self.groups.table(&table.name).map_or_default(|table| table.files);
         let mut patterns = table.patterns.iter().filter_map(|pattern| Pattern::new(pattern).ok());
-        patterns.any(|pattern| pattern.matches_with(name, MATCHING))
-            && (self.groups.file(name).is_some_and(DataFile::has_table)
-                || parts.iter().any(|part| extension(part) == extension(name)))
+        if !patterns.any(|pattern| pattern.matches_with(name, MATCHING)) {
+            return false;
+        }
+
+        // A file that cannot be read is a part if it has the same format as the others.
+        let has_table = self.groups.file(name).is_some_and(DataFile::has_table);
+        has_table || parts.iter().any(|part| extension(part) == extension(name))
     }
 
     /// Returns the index of the table with this name, or of the table of the file with this name.
-    fn find_or_add(&mut self, name: &str) -> Result<usize, PublishError> {
+    fn find_or_add_table(&mut self, name: &str) -> Result<usize, PublishError> {
         if self.groups.file(name).is_none() {
-            return match self.index_of(name) {
+            return match self.table_index(name) {
                 Some(table) => Ok(table),
                 None => self.add_table(name.to_owned()),
             };
         }
 
         let files = self.groups.joined_with(name);
-        let table = match files.iter().find_map(|file| self.index_of_file(file)) {
+        let table = match files.iter().find_map(|file| self.table_index_of_file(file)) {
             Some(table) => table,
             None => self.add_unnamed_table()?,
         };
@@ -396,11 +411,11 @@ impl<'a> Editor<'a> {
         let base = name_from_title(&title);
         let mut name = base.clone();
         let mut number = 1;
-        while self.index_of(&name).is_some() || self.groups.file(&name).is_some() {
+        while self.table_index(&name).is_some() || self.groups.file(&name).is_some() {
             number += 1;
             name = format!("{base}-{number}");
         }
-        self.unnamed = Some(name.clone());
+        self.auto_named_table = Some(name.clone());
         self.add_table(name)
     }
 
@@ -441,11 +456,11 @@ impl<'a> Editor<'a> {
             let table = self.table_to_change(change)?;
             self.groups.grouping.tables.remove(table);
         } else if is_edited {
-            self.edit(change)?;
+            self.edit_table(change)?;
         }
 
         for entry in &change.separate {
-            let files = self.matching(entry)?;
+            let files = self.files_named_or_matching(entry)?;
             if files.is_empty() {
                 return Err(PublishError::NoFile(entry.clone()));
             }
@@ -462,25 +477,28 @@ impl<'a> Editor<'a> {
         let may_add = !change.add.is_empty();
         let names: Vec<_> = self.groups.listed_tables().map(|table| table.name.clone()).collect();
         let found = match (change.table.as_deref(), names.as_slice()) {
-            (Some(name), _) if may_add => return self.find_or_add(name),
-            (Some(name), _) => self.index_of(name).or_else(|| self.index_of_file(name)),
+            (Some(name), _) if may_add => return self.find_or_add_table(name),
+            (Some(name), _) => self.table_index(name).or_else(|| self.table_index_of_file(name)),
             (None, []) if may_add => return self.add_unnamed_table(),
-            (None, [only]) => self.index_of(only),
+            (None, [only]) => self.table_index(only),
             (None, _) => None,
         };
 
-        found.ok_or_else(|| match names.join(", ") {
-            names if names.is_empty() => {
-                refused("the dataset has no multi-file table", "add files to one first")
-            }
-            names => refused(
-                "the change names none of the dataset's tables",
-                format!("name one of: {names}"),
-            ),
-        })
+        if let Some(table) = found {
+            return Ok(table);
+        }
+
+        let names = names.join(", ");
+        if names.is_empty() {
+            return Err(refused("the dataset has no multi-file table", "add files to one first"));
+        }
+        Err(refused(
+            "the change names none of the dataset's tables",
+            format!("name one of: {names}"),
+        ))
     }
 
-    fn edit(&mut self, change: &TableChange) -> Result<(), PublishError> {
+    fn edit_table(&mut self, change: &TableChange) -> Result<(), PublishError> {
         let table = self.table_to_change(change)?;
         for pattern in &change.drop_patterns {
             let patterns = &mut self.groups.grouping.tables[table].patterns;
@@ -494,59 +512,67 @@ impl<'a> Editor<'a> {
         }
 
         for entry in &change.add {
-            self.add(table, entry)?;
+            self.add_file_or_pattern(table, entry)?;
         }
         for (old, new) in &change.rename {
-            self.rename(table, old.trim(), new.trim())?;
+            self.rename_column(table, old.trim(), new.trim())?;
         }
         self.change_periods(table, change)
     }
 
-    /// Adds a file to a table, or adds `entry` as a pattern if no file has that name.
-    fn add(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
-        if let Some(file) = self.groups.file(entry) {
-            if !file.has_table() && self.index_of_file(entry) != Some(table) {
+    /// Adds a file to a table, or adds `name_or_pattern` as a pattern if no file has that name.
+    fn add_file_or_pattern(
+        &mut self,
+        table: usize,
+        name_or_pattern: &str,
+    ) -> Result<(), PublishError> {
+        if let Some(file) = self.groups.file(name_or_pattern) {
+            if !file.has_table() && self.table_index_of_file(name_or_pattern) != Some(table) {
                 return Err(refused(
-                    format!("\"{entry}\" has no table"),
+                    format!("\"{name_or_pattern}\" has no table"),
                     "leave it out, or upload it as CSV or Excel",
                 ));
             }
-            self.assign(entry, Some(table));
+            self.assign(name_or_pattern, Some(table));
             return Ok(());
         }
 
-        self.matching(entry)?;
-        self.add_pattern(table, entry)
+        // This refuses an entry that is neither a file nor a pattern.
+        self.files_named_or_matching(name_or_pattern)?;
+        self.add_pattern(table, name_or_pattern)
     }
 
-    fn add_pattern(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
-        for file in self.matching_pattern(entry)? {
+    fn add_pattern(&mut self, table: usize, pattern: &str) -> Result<(), PublishError> {
+        for file in self.matching_pattern(pattern)? {
             self.assign(&file.name, Some(table));
         }
         let patterns = &mut self.groups.grouping.tables[table].patterns;
-        if !patterns.iter().any(|known| known == entry) {
-            patterns.push(entry.to_owned());
+        if !patterns.iter().any(|known| known == pattern) {
+            patterns.push(pattern.to_owned());
         }
         Ok(())
     }
 
     /// Returns the file with this name, or the files with tables that match a pattern.
-    fn matching(&self, entry: &str) -> Result<Vec<&'a DataFile>, PublishError> {
-        if let Some(file) = self.groups.file(entry) {
+    fn files_named_or_matching(
+        &self,
+        name_or_pattern: &str,
+    ) -> Result<Vec<&'a DataFile>, PublishError> {
+        if let Some(file) = self.groups.file(name_or_pattern) {
             return Ok(vec![file]);
         }
-        if !entry.contains(['*', '?', '[']) {
-            return Err(PublishError::NoFile(entry.to_owned()));
+        if !name_or_pattern.contains(['*', '?', '[']) {
+            return Err(PublishError::NoFile(name_or_pattern.to_owned()));
         }
-        self.matching_pattern(entry)
+        self.matching_pattern(name_or_pattern)
     }
 
-    fn matching_pattern(&self, entry: &str) -> Result<Vec<&'a DataFile>, PublishError> {
-        let pattern = match Pattern::new(entry) {
-            Ok(pattern) if !entry.contains('/') => pattern,
+    fn matching_pattern(&self, text: &str) -> Result<Vec<&'a DataFile>, PublishError> {
+        let pattern = match Pattern::new(text) {
+            Ok(pattern) if !text.contains('/') => pattern,
             _ => {
                 return Err(refused(
-                    format!("{entry} is not a pattern for names of files"),
+                    format!("{text} is not a pattern for names of files"),
                     "write one such as 2025-*.csv",
                 ));
             }
@@ -558,12 +584,13 @@ impl<'a> Editor<'a> {
             .collect())
     }
 
-    fn rename(&mut self, table: usize, old: &str, new: &str) -> Result<(), PublishError> {
-        let key = column_key(old);
-        let is_known = self.columns(table)?.iter().any(|name| column_key(name) == key);
-        let renamed = &mut self.groups.grouping.tables[table].renamed;
-        let is_renamed =
-            renamed.iter().any(|(from, to)| column_key(from) == key || column_key(to) == key);
+    fn rename_column(&mut self, table: usize, old: &str, new: &str) -> Result<(), PublishError> {
+        let old_key = column_key(old);
+        let is_known = self.column_names(table)?.iter().any(|name| column_key(name) == old_key);
+        let renamings = &mut self.groups.grouping.tables[table].renamed;
+        let is_renamed = renamings
+            .iter()
+            .any(|(from, to)| column_key(from) == old_key || column_key(to) == old_key);
         if !is_known && !is_renamed {
             let reason = format!("no file of the table has a column \"{old}\"");
             return Err(refused(reason, "write the name as `dela rows` shows it"));
@@ -571,10 +598,10 @@ impl<'a> Editor<'a> {
 
         // The opposite renaming would only swap the two columns.
         let is_opposite =
-            |from: &str, to: &str| column_key(from) == column_key(new) && column_key(to) == key;
-        renamed.retain(|(from, to)| column_key(from) != key && !is_opposite(from, to));
+            |from: &str, to: &str| column_key(from) == column_key(new) && column_key(to) == old_key;
+        renamings.retain(|(from, to)| column_key(from) != old_key && !is_opposite(from, to));
         if !new.is_empty() {
-            renamed.push((old.to_owned(), new.to_owned()));
+            renamings.push((old.to_owned(), new.to_owned()));
         }
         Ok(())
     }
@@ -590,17 +617,20 @@ impl<'a> Editor<'a> {
     }
 
     /// Returns the names of the columns in all of a table's files.
-    fn columns(&self, table: usize) -> Result<Vec<String>, PublishError> {
+    fn column_names(&self, table: usize) -> Result<Vec<String>, PublishError> {
         let index = &self.review.index;
-        let named = DatasetRef { agency: index.own(), dataset: self.signed.dataset };
-        let parts =
-            self.groups.files().iter().filter(|file| self.index_of_file(&file.name) == Some(table));
+        let dataset_ref = DatasetRef { agency: index.own(), dataset: self.signed.dataset };
+        let parts = self
+            .groups
+            .files()
+            .iter()
+            .filter(|file| self.table_index_of_file(&file.name) == Some(table));
 
         let mut names = Vec::new();
         for file in parts {
             let Some(edition) = file.newest() else { continue };
             let schema =
-                edition_schema(index, named, &file.name, &edition.file)?.unwrap_or_default();
+                edition_schema(index, dataset_ref, &file.name, &edition.file)?.unwrap_or_default();
             let in_schemas = schema.tables.into_iter().flat_map(|table| table.columns);
             names.extend(in_schemas.map(|column| column.name));
             let in_outlines = edition.tables.iter().flat_map(|table| &table.columns);
@@ -617,10 +647,10 @@ impl<'a> Editor<'a> {
         self.prune_details();
 
         let (grouping, details) = self.groups.records();
-        let grouped = grouping.statement();
-        let detailed = details.statement();
-        if FileGrouping::decode(&grouped.body).is_err()
-            || TableDetails::decode(&detailed.body).is_err()
+        let grouping_statement = grouping.statement();
+        let details_statement = details.statement();
+        if FileGrouping::decode(&grouping_statement.body).is_err()
+            || TableDetails::decode(&details_statement.body).is_err()
         {
             let reason = "the dataset would have too many tables, patterns or renamed columns";
             return Err(refused(reason, "nothing was changed; remove some, or use shorter names"));
@@ -630,10 +660,10 @@ impl<'a> Editor<'a> {
         let (signed_grouping, signed_details) = &self.records;
         let mut statements = Vec::new();
         if details != *signed_details {
-            statements.push(detailed);
+            statements.push(details_statement);
         }
         if grouping != *signed_grouping {
-            statements.push(grouped);
+            statements.push(grouping_statement);
         }
         Ok(statements)
     }
@@ -644,16 +674,14 @@ impl<'a> Editor<'a> {
             self.groups.files().iter().map(|file| name_hash(&file.name)).collect();
         let FileGrouping { tables, separate, .. } = &mut self.groups.grouping;
 
-        let parts: usize = tables.iter().map(|table| table.parts.len()).sum();
-        if parts + separate.len() > REMEMBERED_MAX || tables.len() > FILES_PER_DATASET_MAX {
+        let part_count: usize = tables.iter().map(|table| table.parts.len()).sum();
+        if part_count + separate.len() > REMEMBERED_MAX || tables.len() > FILES_PER_DATASET_MAX {
             separate.retain(|file| present.contains(file));
             for table in tables.iter_mut() {
                 // The first part may have been alone, and links to it still lead to the table.
-                let first = table.parts.first().copied();
                 let has_files = table.parts.iter().any(|file| present.contains(file));
-                table
-                    .parts
-                    .retain(|file| present.contains(file) || has_files && Some(*file) == first);
+                let linked_part = if has_files { table.parts.first().copied() } else { None };
+                table.parts.retain(|file| present.contains(file) || Some(*file) == linked_part);
             }
         }
         tables.retain(|table| !(table.parts.is_empty() && table.patterns.is_empty()));

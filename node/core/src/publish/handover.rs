@@ -40,13 +40,13 @@ struct Entry {
 
 impl Entry {
     fn read(index: &Index, agency: AgencyId, iri: &str) -> Result<Option<Self>, IndexError> {
-        let named = DatasetRef { agency, dataset: EntityId::of(&agency, iri) };
-        let record = index.reader().newest_of(&agency, &named.dataset)?;
+        let dataset_ref = DatasetRef { agency, dataset: EntityId::of(&agency, iri) };
+        let record = index.reader().newest_of(&agency, &dataset_ref.dataset)?;
         let Some(record) = record.filter(|record| KINDS.contains(&record.kind())) else {
             return Ok(None);
         };
         let Some(description) = description(&record)? else { return Ok(None) };
-        let editions = index.signed_editions(&agency, &named.dataset)?;
+        let editions = index.signed_editions(&agency, &dataset_ref.dataset)?;
         let files = match editions {
             Some(editions) if !dela_catalogue::vocabulary::is_restricted(&description) => {
                 editions.files
@@ -56,11 +56,11 @@ impl Entry {
 
         let mut schemas = Vec::new();
         for file in &files {
-            if let Some(signed) = file_schemas(index, named, &file.name)? {
+            if let Some(signed) = file_schemas(index, dataset_ref, &file.name)? {
                 schemas.push(signed);
             }
         }
-        Ok(Some(Self { named, kind: record.kind(), description, files, schemas }))
+        Ok(Some(Self { named: dataset_ref, kind: record.kind(), description, files, schemas }))
     }
 
     /// Returns a digest of its content. Signing the same content again does not change it.
@@ -94,7 +94,7 @@ fn new_report(iri: &str, former: &AgencyId, successor: &AgencyId) -> HandoverEnt
 }
 
 /// Returns the text of a failure for the report about one entry.
-fn explained(error: &PublishError) -> String {
+fn failure_text(error: &PublishError) -> String {
     match error {
         PublishError::Dataset { message, hint } => format!("{message}; {hint}"),
         other => other.to_string(),
@@ -109,44 +109,32 @@ impl Publisher {
         if other == self.index.own() {
             return Err(refused("an agency cannot be its own successor", "name the other agency"));
         }
-        self.ensure_whole(&other)?;
+        self.require_whole_catalogue(&other)?;
         Ok(other)
     }
 
-    fn ensure_whole(&self, agency: &AgencyId) -> Result<(), IndexError> {
+    fn require_whole_catalogue(&self, agency: &AgencyId) -> Result<(), IndexError> {
         let catalogue = self.index.whole_catalogue(agency)?;
         let is_whole = catalogue.is_checked()
-            && catalogue.head.as_ref().is_some_and(|it| it.position() >= catalogue.cursor);
+            && catalogue.head.as_ref().is_some_and(|head| head.position() >= catalogue.cursor);
         if is_whole { Ok(()) } else { Err(IndexError::Incomplete(*agency)) }
     }
 
     /// Returns the IRIs of the former publisher's entries that a request selects.
-    fn selected(
+    fn selected_iris(
         &self,
         request: &NewHandover,
         former: &AgencyId,
     ) -> Result<BTreeSet<String>, PublishError> {
-        if request.all != request.datasets.is_empty() {
+        let names_datasets = !request.datasets.is_empty();
+        if request.all == names_datasets {
             return Err(refused(
                 "a handover needs either some datasets or all",
                 "set `datasets` or `all`",
             ));
         }
 
-        let mut iris = BTreeSet::new();
-        if request.all {
-            for kind in KINDS {
-                for record in self.index.reader().records_of_kind(former, kind) {
-                    if let Some(entry) = description(&record?)? {
-                        iris.insert(entry.iri().to_owned());
-                    }
-                }
-            }
-            let specifications = self.index.specifications()?;
-            let authored =
-                specifications.iter().filter(|specification| specification.agency == *former);
-            iris.extend(authored.map(|specification| specification.entity_iri().to_owned()));
-        }
+        let mut iris = if request.all { self.all_iris_of(former)? } else { BTreeSet::new() };
         for text in &request.datasets {
             iris.insert(match self.specification_named(text, former)? {
                 Some(iri) => iri,
@@ -167,6 +155,24 @@ impl Publisher {
         Ok(iris)
     }
 
+    /// Returns the IRIs of all of an agency's entries and specifications.
+    fn all_iris_of(&self, agency: &AgencyId) -> Result<BTreeSet<String>, PublishError> {
+        let mut iris = BTreeSet::new();
+        for kind in KINDS {
+            for record in self.index.reader().records_of_kind(agency, kind) {
+                if let Some(entry) = description(&record?)? {
+                    iris.insert(entry.iri().to_owned());
+                }
+            }
+        }
+
+        let specifications = self.index.specifications()?;
+        let authored =
+            specifications.iter().filter(|specification| specification.agency == *agency);
+        iris.extend(authored.map(|specification| specification.entity_iri().to_owned()));
+        Ok(iris)
+    }
+
     /// Returns the entity IRI of an author's specification with this id or IRI, even after its handover.
     fn specification_named(
         &self,
@@ -175,9 +181,9 @@ impl Publisher {
     ) -> Result<Option<String>, IndexError> {
         let parsed = name.parse::<DatasetName>()?;
         for specification in self.index.specifications()? {
-            let inherited = specification.inherited_iris().filter(|(former, _)| former == author);
-            let own = (specification.agency == *author).then(|| specification.entity_iri());
-            for iri in own.into_iter().chain(inherited.map(|(_, iri)| iri)) {
+            let handed_over = specification.inherited_iris().filter(|(former, _)| former == author);
+            let current_iri = (specification.agency == *author).then(|| specification.entity_iri());
+            for iri in current_iri.into_iter().chain(handed_over.map(|(_, iri)| iri)) {
                 let id = EntityId::of(author, iri);
                 let is_named = match &parsed {
                     DatasetName::Id(wanted) => id == *wanted,

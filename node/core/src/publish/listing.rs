@@ -27,12 +27,14 @@ impl Publisher {
     /// Returns how many more records the agency may sign for listed entries, and its whole quota.
     pub(crate) fn listing_quota(&self) -> (u64, u64) {
         let own = self.index.own();
-        let council = self.index.live_federation();
+        let federation = self.index.live_federation();
         let quota =
-            council.member(&own).map_or(RECORDS_PER_AGENCY_MAX, |member| member.records_max);
+            federation.member(&own).map_or(RECORDS_PER_AGENCY_MAX, |member| member.records_max);
         let catalogue = self.index.reader().catalogue(&own);
-        let used = catalogue.map_or(0, |it| it.live_count.saturating_add(it.withdrawal_count));
-        ((quota.saturating_mul(LISTED_QUOTA_PERCENT) / 100).saturating_sub(used), quota)
+        let used = catalogue
+            .map_or(0, |catalogue| catalogue.live_count.saturating_add(catalogue.withdrawal_count));
+        let listing_limit = quota.saturating_mul(LISTED_QUOTA_PERCENT) / 100;
+        (listing_limit.saturating_sub(used), quota)
     }
 
     /// Returns whether the agency only lists one of its entries. May read the disk.

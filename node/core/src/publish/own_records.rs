@@ -48,7 +48,7 @@ pub fn export(
     federation: FederationId,
     mut out: impl Write + Seek,
 ) -> io::Result<()> {
-    let head = || reader.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
+    let current_head = || reader.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
     let had_peers = reader.catalogues().iter().any(|catalogue| catalogue.id() != own);
     let label = serde_json::to_vec(&BackupMetadata { federation: Some(federation), had_peers })?;
 
@@ -57,14 +57,15 @@ pub fn export(
         out.rewind()?;
         write_frame(&mut out, format::LABEL, &label)?;
 
-        let before = head();
-        if let Some(head) = &before {
+        let head_before = current_head();
+        if let Some(head) = &head_before {
             write_frame(&mut out, format::HEAD, head.bytes())?;
         }
         for record in reader.records(&own) {
             write_frame(&mut out, format::RECORD, record.map_err(io::Error::other)?.bytes())?;
         }
-        if head() == before {
+        // The records belong to the head only if nothing was published meanwhile.
+        if current_head() == head_before {
             write_frame(&mut out, format::END, &[])?;
             return out.flush();
         }
@@ -103,18 +104,18 @@ impl BackupRecords {
     /// Like [`Self::read`], from the present position of any reader.
     #[doc(hidden)]
     pub fn from_reader(mut input: impl io::BufRead, agency: &Agency) -> io::Result<Self> {
-        let mut read = Self::default();
+        let mut backup = Self::default();
         while let Some((tag, content)) = read_frame(&mut input)? {
             if tag == format::END {
-                return Ok(read);
+                return Ok(backup);
             }
-            read.is_damaged |= read.take(tag, content, agency).is_none();
+            backup.is_damaged |= backup.add_frame(tag, content, agency).is_none();
         }
-        Ok(Self { is_damaged: true, ..read })
+        Ok(Self { is_damaged: true, ..backup })
     }
 
     /// Adds one item of an export. Returns `None` if it is malformed or its signature is invalid.
-    fn take(&mut self, tag: u8, content: Vec<u8>, agency: &Agency) -> Option<()> {
+    fn add_frame(&mut self, tag: u8, content: Vec<u8>, agency: &Agency) -> Option<()> {
         match tag {
             format::LABEL => self.label = serde_json::from_slice(&content).ok()?,
             format::HEAD => {
@@ -147,7 +148,7 @@ impl BackupRecords {
     pub fn count(&self, kind: RecordKind) -> usize {
         let signed = self.records.iter().map(Record::kind);
         signed
-            .chain(self.unsigned.iter().map(|one| one.kind))
+            .chain(self.unsigned.iter().map(|statement| statement.kind))
             .filter(|found| *found == kind)
             .count()
     }
@@ -249,29 +250,35 @@ impl Restored {
     /// store has nothing of the agency. Otherwise `statements` signs them again.
     pub fn load(&self, store: &mut SledStore) -> Result<(), StoreError> {
         let stored = store.reader().catalogue(&self.agency.id());
-        let is_empty = stored.is_none_or(|catalogue| {
+        let is_store_empty = stored.is_none_or(|catalogue| {
             catalogue.cursor == Position::START && catalogue.claimed.is_none()
         });
-        let is_valid = |head: &&Head| head.key_index() == self.agency.key_index();
-        let Some(head) = self.backup.head.as_ref().filter(is_valid) else { return Ok(()) };
+        let Some(head) = &self.backup.head else { return Ok(()) };
+        if head.key_index() != self.agency.key_index() {
+            return Ok(());
+        }
+
         let mut catalogue = Catalogue::new(self.agency.clone());
-        self.backup.records.iter().for_each(|record| catalogue.add(record));
-        if !(is_empty && self.is_signed_here() && catalogue.fulfils(head)) {
+        for record in &self.backup.records {
+            catalogue.add(record);
+        }
+        let can_load_unchanged = is_store_empty && self.is_signed_here() && catalogue.fulfils(head);
+        if !can_load_unchanged {
             return Ok(());
         }
 
         // Positions after the head may have been used since the backup, so a new epoch begins.
-        let mark = store.high_water()?;
-        let used = mark.reserved.max(head.position());
-        let epoch = used.epoch.saturating_add(1);
-        let seq = used.seq.saturating_add(EPOCH_GAP);
-        store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })?;
+        let high_water = store.high_water()?;
+        let last_used = high_water.reserved.max(head.position());
+        let epoch = last_used.epoch.saturating_add(1);
+        let seq = last_used.seq.saturating_add(EPOCH_GAP);
+        store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..high_water })?;
 
         catalogue.advance(head.position(), true);
         catalogue.head = Some(head.clone());
-        let put =
+        let records =
             self.backup.records.iter().map(|record| (record.clone(), Standing::Verified)).collect();
-        store.commit(Batch { put, ..Batch::of(catalogue, now()) })?;
+        store.commit(Batch { put: records, ..Batch::of(catalogue, now()) })?;
         store.flush()
     }
 
@@ -281,10 +288,10 @@ impl Restored {
         store: &Reader,
         now: Timestamp,
     ) -> Result<Vec<Statement>, StoreError> {
-        let own = self.agency.id();
-        let head = store.catalogue(&own).and_then(|catalogue| catalogue.head.clone());
+        let agency = self.agency.id();
+        let head = store.catalogue(&agency).and_then(|catalogue| catalogue.head.clone());
         let order = RecordOrder::new(self.agency.key_index(), now);
-        let removals = store.removals().of(&own);
+        let removals = store.removals().of(&agency);
         // Peers drop a record that has removed cells, and leave no withdrawal in its place.
         let is_erased = |record: &Record| {
             head.is_some()
@@ -293,14 +300,14 @@ impl Restored {
 
         let mut statements = Vec::new();
         for record in &self.backup.records {
-            let held = store.newest_of(&own, &record.entity())?;
+            let stored = store.newest_of(&agency, &record.entity())?;
             let is_missing = if !self.is_signed_here() {
                 // Positions in different federations cannot be compared.
-                held.is_none()
-            } else if held.is_none() && is_erased(record) {
+                stored.is_none()
+            } else if stored.is_none() && is_erased(record) {
                 false
             } else {
-                order.is_missing(record, held.as_ref(), head.as_ref())
+                order.is_missing(record, stored.as_ref(), head.as_ref())
             };
 
             if is_missing && let Ok(Some(iri)) = record.iri() {
@@ -312,7 +319,7 @@ impl Restored {
         // Unsigned entries have no position, so any complete catalogue counts as newer.
         if head.is_none() {
             for statement in &self.backup.unsigned {
-                if store.newest_of(&own, &statement.entity(&own))?.is_none() {
+                if store.newest_of(&agency, &statement.entity(&agency))?.is_none() {
                     statements.push(statement.clone());
                 }
             }

@@ -102,9 +102,9 @@ impl<'a> Dater<'a> {
         others: &Calendar,
         period: DayRange,
     ) -> Result<Vec<(DayRange, Evidence)>, PublishError> {
-        let mut whole: Vec<_> = others.parts.iter().filter(|part| !part.is_short()).collect();
-        whole.sort_by_key(|part| (part.period.first - period.first).abs());
-        let nearest = whole.into_iter().take(NEIGHBOURS);
+        let mut whole_parts: Vec<_> = others.parts.iter().filter(|part| !part.is_short()).collect();
+        whole_parts.sort_by_key(|part| (part.period.first - period.first).abs());
+        let nearest = whole_parts.into_iter().take(NEIGHBOURS);
         nearest.map(|part| Ok((part.period, self.evidence(&part.file)?))).collect()
     }
 

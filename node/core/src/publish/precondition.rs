@@ -54,14 +54,14 @@ impl Publisher {
 
         let files = self.index.public_files(&record.agency(), id)?;
         let mut versions = vec![dataset_version(&record.id(), &files)];
-        let own_version = match file {
+        let target_version = match file {
             Some(name) => {
                 let file = files.iter().find(|file| file.name == name);
                 file.and_then(DataFile::newest).map(|edition| edition.file.to_string())
             }
             None => Some(record.id().to_string()),
         };
-        if let Some(version) = own_version {
+        if let Some(version) = target_version {
             versions.extend([version, ANY.to_owned()]);
         }
         Ok(versions)
@@ -83,21 +83,23 @@ impl PublishGuard {
         let target = if file.is_some() { "file" } else { "dataset" };
         let entry = entry.clone();
         let file = file.map(str::to_owned);
-        let current = self.blocking(move |this| {
+        let current_versions = self.blocking(move |this| {
             let id = match this.index.own_first(entry)? {
                 DatasetName::Id(id) => id,
                 other => this.index.record(&other)?.entity(),
             };
             this.versions(&id, file.as_deref())
         });
-        let current = current.await?;
+        let current_versions = current_versions.await?;
 
-        let has_any =
-            |versions: &[String]| versions.iter().any(|version| current.contains(version));
-        if precondition.one_of.as_deref().is_some_and(|versions| !has_any(versions)) {
+        let has_any_of =
+            |versions: &[String]| versions.iter().any(|version| current_versions.contains(version));
+        if let Some(required) = &precondition.one_of
+            && !has_any_of(required)
+        {
             return Err(CommitError::Changed(target));
         }
-        if has_any(&precondition.none_of) {
+        if has_any_of(&precondition.none_of) {
             return Err(CommitError::Exists(target));
         }
         Ok(())

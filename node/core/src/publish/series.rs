@@ -80,21 +80,25 @@ pub(crate) fn series_of<'a>(
     let is_other = |file: &&DataFile| file.name != candidate.name;
 
     // A dataset lists its files in the order of their addition.
-    let stated = BTreeSet::from_iter(candidate.stated_table(&groups));
-    let parts = files.iter().rev().filter(|file| stated.contains(&file.name) && file.has_table());
+    let table_files = BTreeSet::from_iter(candidate.stated_table(&groups));
+    let parts =
+        files.iter().rev().filter(|file| table_files.contains(&file.name) && file.has_table());
     let mut series: Vec<_> = parts.filter(is_other).collect();
     if !series.is_empty() {
         return Ok(series);
     }
 
-    let follows = candidate.follows.as_ref().and_then(|name| groups.file(name));
-    let mut like = Vec::new();
-    if let Some(new) = &candidate.appearance {
-        let comparable = index.with_headings(dataset, files.to_vec(), new)?;
-        like.extend(like_files(new, &comparable).iter().filter_map(|file| groups.file(&file.name)));
+    // Without a table, the series is the previous file of its folder and the files like it.
+    let predecessor = candidate.follows.as_ref().and_then(|name| groups.file(name));
+    let mut similar = Vec::new();
+    if let Some(appearance) = &candidate.appearance {
+        let comparable = index.with_headings(dataset, files.to_vec(), appearance)?;
+        similar.extend(
+            like_files(appearance, &comparable).iter().filter_map(|file| groups.file(&file.name)),
+        );
     }
-    like.retain(|file| follows.is_none_or(|follows| follows.name != file.name));
-    series.extend(follows.into_iter().chain(like).filter(is_other));
+    similar.retain(|file| predecessor.is_none_or(|predecessor| predecessor.name != file.name));
+    series.extend(predecessor.into_iter().chain(similar).filter(is_other));
     Ok(series)
 }
 
@@ -141,6 +145,21 @@ pub async fn scope(
     publisher.blocking(resolve).await
 }
 
+/// Joins the sets of names that have a name in common.
+fn merge_overlapping(sets: Vec<Vec<String>>) -> Vec<BTreeSet<String>> {
+    let mut groups: Vec<BTreeSet<String>> = Vec::new();
+    for set in sets {
+        let mut joined = BTreeSet::from_iter(set);
+        let overlapping: Vec<_> =
+            groups.extract_if(.., |group| !group.is_disjoint(&joined)).collect();
+        for group in overlapping {
+            joined.extend(group);
+        }
+        groups.push(joined);
+    }
+    groups
+}
+
 /// Divides a dataset's tables into series.
 #[derive(Debug)]
 pub struct SeriesFinder<'a> {
@@ -179,9 +198,9 @@ impl<'a> SeriesFinder<'a> {
     /// Returns the dataset's only file, or else its only series of several files.
     fn only_scope(&self) -> Result<Scope, PublishError> {
         let files = self.groups.files();
-        let mut all = self.all();
-        all.retain(|series| series.files.len() > 1);
-        match (files, all.as_slice()) {
+        let mut multi_file_series = self.all();
+        multi_file_series.retain(|series| series.files.len() > 1);
+        match (files, multi_file_series.as_slice()) {
             ([], _) => Err(refused(
                 "the dataset has no files",
                 "share a file first; for the rules of a job, name its file, or '*' for a folder",
@@ -202,16 +221,7 @@ impl<'a> SeriesFinder<'a> {
 
     /// Returns every series. A table that is like no other is a series of one file.
     pub fn all(&self) -> Vec<Series> {
-        let mut groups: Vec<BTreeSet<String>> = Vec::new();
-        for related in self.related() {
-            let mut joined = BTreeSet::from_iter(related);
-            let overlapping: Vec<_> =
-                groups.extract_if(.., |group| !group.is_disjoint(&joined)).collect();
-            for group in overlapping {
-                joined.extend(group);
-            }
-            groups.push(joined);
-        }
+        let groups = merge_overlapping(self.related());
 
         let positions: BTreeMap<_, _> =
             self.groups.files().iter().map(|file| &file.name).zip(0..).collect();
@@ -229,13 +239,13 @@ impl<'a> SeriesFinder<'a> {
         // Hundreds of months have only a few looks, and those are compared with each other.
         let files = self.groups.files().iter();
         let looks = by_look(files.filter_map(|file| Some((Appearance::of(file)?, &file.name))));
-        for (own, names) in &looks {
-            let like = looks.iter().filter(|(other, _)| own.resembles(other));
-            let like: Vec<&String> = like.flat_map(|(_, names)| names).copied().collect();
-            if like.is_empty() {
+        for (look, names) in &looks {
+            let similar = looks.iter().filter(|(other, _)| look.resembles(other));
+            let similar: Vec<&String> = similar.flat_map(|(_, names)| names).copied().collect();
+            if similar.is_empty() {
                 related.extend(names.iter().map(|name| vec![(*name).clone()]));
             } else {
-                related.push(like.into_iter().chain(names.iter().copied()).cloned().collect());
+                related.push(similar.into_iter().chain(names.iter().copied()).cloned().collect());
             }
         }
         related

@@ -12,7 +12,7 @@ use dela_dataset::{Event, State, TrashReason};
 use dela_os::panics::OnPanic;
 use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::listing::{Attachment, ListingBody as _, MarkBatch};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::OwnedMutexGuard;
@@ -25,6 +25,9 @@ use super::storage::removal::whole_dataset::ReplacedLists;
 use super::{ImportOutcome, PublishError, Publisher};
 use crate::control::command::{Command, PublishRefused, Published, request};
 use crate::query::IndexError;
+
+/// A publication with more statements than this is taken to be an import.
+const SMALL_PUBLICATION_MAX: usize = 100;
 
 /// Holds the publishing lock until it is dropped.
 #[derive(Debug)]
@@ -91,15 +94,16 @@ impl PublishGuard {
     /// withdraws nothing.
     pub(crate) async fn plan(
         &self,
-        held: Arc<PublishedEntries>,
+        published: Arc<PublishedEntries>,
         reading: Arc<Reading>,
-        mut part: ImportScope,
+        mut scope: ImportScope,
         dry_run: bool,
     ) -> Result<ImportPlan, PublishError> {
         if reading.account.is_incomplete() {
-            part.withdraw = Withdraw::These(BTreeSet::new());
+            scope.withdraw = Withdraw::These(BTreeSet::new());
         }
-        self.blocking(move |this| ImportPlan::new(&held, &reading, &part, this, dry_run)).await
+        self.blocking(move |this| ImportPlan::new(&published, &reading, &scope, this, dry_run))
+            .await
     }
 
     /// Signs a planned publication, unless it is a dry run, and returns its report.
@@ -130,22 +134,22 @@ impl PublishGuard {
 
     /// Signs statements that add no edition. Uploaded files that lose their record move to the trash.
     pub(super) async fn send(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
-        let followed =
-            self.blocking(move |this| Ok((this.follow_before(&statements)?, statements)));
-        let (datasets, statements) = followed.await?;
+        let states_saved =
+            self.blocking(move |this| Ok((this.save_affected_states(&statements)?, statements)));
+        let (affected_datasets, statements) = states_saved.await?;
         let published = Box::pin(self.sign(statements)).await?;
-        if datasets.is_empty() {
+        if affected_datasets.is_empty() {
             return Ok(published);
         }
 
         let update = self.blocking(move |this| {
-            for (dataset, ending) in &datasets {
-                if let Some(reason) = ending {
+            for (dataset, trash_reason) in &affected_datasets {
+                if let Some(reason) = trash_reason {
                     this.own_files.note_in_memory(*dataset, Event::Withdraw(*reason))?;
                 }
                 this.own_files.follow(*dataset)?;
             }
-            let changed: Vec<_> = datasets.into_keys().collect();
+            let changed: Vec<_> = affected_datasets.into_keys().collect();
             this.finish_or_wait(&changed)
         });
         // The records are already signed, so the node must not go on with half of this done.
@@ -156,7 +160,7 @@ impl PublishGuard {
     /// Signs statements, together with those that must accompany them. The caller updates the states.
     pub(super) async fn sign(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
         let prepared = self.blocking(move |this| PreparedPublication::new(this, statements));
-        let PreparedPublication { statements, lists, is_redescribed } = prepared.await?;
+        let PreparedPublication { statements, lists, may_change_links } = prepared.await?;
 
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
@@ -164,7 +168,7 @@ impl PublishGuard {
         self.publisher.index.record_own_write()?;
 
         self.retract_lists(lists).await?;
-        if is_redescribed {
+        if may_change_links {
             self.publisher.index.links().refresh();
         }
         Ok(published)
@@ -179,28 +183,18 @@ impl PublishGuard {
 impl Publisher {
     /// Stores the states of the datasets that some statements concern, before their records change.
     /// Returns the datasets that have a state, each with the reason if it is about to lose its files.
-    fn follow_before(
+    fn save_affected_states(
         &self,
         statements: &[Statement],
     ) -> Result<BTreeMap<EntityId, Option<TrashReason>>, PublishError> {
         let own = self.index.own();
         let mut datasets = BTreeMap::new();
         for statement in statements {
-            let (dataset, ending) = match (Editions::dataset_of(&statement.iri), statement.kind) {
-                (Some(dataset), _) => (dataset, None),
-                (None, RecordKind::Dataset) => (
-                    statement.entity(&own),
-                    ends_files(statement).then_some(TrashReason::Restricted),
-                ),
-                (
-                    None,
-                    RecordKind::Withdrawal | RecordKind::DatasetSeries | RecordKind::DataService,
-                ) => (statement.entity(&own), Some(TrashReason::Withdrawn)),
-                _ => continue,
-            };
-            if *self.own_files.follow(dataset)? != State::default() {
-                let known: &mut Option<TrashReason> = datasets.entry(dataset).or_default();
-                *known = known.or(ending);
+            let Some((dataset, trash_reason)) = effect_on_files(statement, &own) else { continue };
+            let has_state = *self.own_files.follow(dataset)? != State::default();
+            if has_state {
+                let first_reason: &mut Option<TrashReason> = datasets.entry(dataset).or_default();
+                *first_reason = first_reason.or(trash_reason);
             }
         }
 
@@ -212,12 +206,30 @@ impl Publisher {
     }
 }
 
+/// Returns the dataset whose files a statement concerns, with the reason if it takes them away.
+fn effect_on_files(
+    statement: &Statement,
+    agency: &AgencyId,
+) -> Option<(EntityId, Option<TrashReason>)> {
+    if let Some(dataset) = Editions::dataset_of(&statement.iri) {
+        return Some((dataset, None));
+    }
+    let trash_reason = match statement.kind {
+        RecordKind::Dataset => ends_files(statement).then_some(TrashReason::Restricted),
+        RecordKind::Withdrawal | RecordKind::DatasetSeries | RecordKind::DataService => {
+            Some(TrashReason::Withdrawn)
+        }
+        _ => return None,
+    };
+    Some((statement.entity(agency), trash_reason))
+}
+
 /// A publication, completed with its effects on files.
 struct PreparedPublication {
     statements: Vec<Statement>,
     lists: ReplacedLists,
     /// Whether the description of a dataset with files, or of an entry that holds links, changes.
-    is_redescribed: bool,
+    may_change_links: bool,
 }
 
 impl PreparedPublication {
@@ -234,7 +246,8 @@ impl PreparedPublication {
             [MarkBatch::KIND, Attachment::KIND].contains(&statement.kind) || is_marked(statement)
         };
         // After an import the links are listed anyway, which spares decoding every description.
-        let mut is_redescribed = statements.len() > 100 || statements.iter().any(concerns_listings);
+        let is_import = statements.len() > SMALL_PUBLICATION_MAX;
+        let mut may_change_links = is_import || statements.iter().any(concerns_listings);
 
         let mut withdrawals = Vec::new();
         let entries =
@@ -244,20 +257,20 @@ impl PreparedPublication {
             if own_files.signed(&dataset)?.is_empty() {
                 continue;
             }
-            is_redescribed = true;
+            may_change_links = true;
             if ends_files(statement) {
                 own_files.refuse_while_fetching(&dataset)?;
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }
 
-        publisher.follow_files(&mut statements)?;
+        publisher.update_filled_in_descriptions(&mut statements)?;
         statements.extend(withdrawals);
         statements.extend(schemas::removals(publisher, &statements)?);
 
         let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
         let lists = own_files.replaced_lists(listed)?;
-        Ok(Self { statements, lists, is_redescribed })
+        Ok(Self { statements, lists, may_change_links })
     }
 }
 

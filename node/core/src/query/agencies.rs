@@ -78,6 +78,14 @@ pub struct Overview {
     pub recovering: bool,
 }
 
+/// An agency in a list that is being sorted.
+struct AgencyRow {
+    id: AgencyId,
+    profile: Profile,
+    catalogue: Arc<Catalogue>,
+    state: AgencyState,
+}
+
 impl Index {
     /// Returns an agency's present name, those that the council has known it by, and its aliases.
     pub(crate) fn renaming(&self, agency: &AgencyId) -> Result<Renaming, IndexError> {
@@ -135,7 +143,7 @@ impl Index {
         let Some(record) = self.parts.reader.newest(&EntityId::of(agency, &iri))? else {
             return Ok(None);
         };
-        let identifiers = description(&record)?.map(|it| Resource::of(&it).identifier);
+        let identifiers = description(&record)?.map(|profile| Resource::of(&profile).identifier);
         Ok(identifiers.iter().flatten().find_map(|text| card::organisation_number(text)))
     }
 
@@ -148,32 +156,31 @@ impl Index {
     /// Returns a page of the agencies that match the request.
     pub fn agencies(&self, request: &AgencyRequest) -> Result<AgencyList, IndexError> {
         self.demand_searchable()?;
-        let mut matching = Vec::new();
+        let mut rows = Vec::new();
         for catalogue in self.catalogues() {
             let state = self.state_of(&catalogue);
             if request.state.is_empty() || request.state.contains(&state) {
-                matching.push((catalogue.id(), self.profile_of(&catalogue)?, catalogue, state));
+                let profile = self.profile_of(&catalogue)?;
+                rows.push(AgencyRow { id: catalogue.id(), profile, catalogue, state });
             }
         }
-        matching.sort_by_cached_key(|(id, profile, ..)| (profile.name.to_lowercase(), *id));
+        rows.sort_by_cached_key(|row| (row.profile.name.to_lowercase(), row.id));
 
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
-        let datasets = |id: &AgencyId| tallies.of(Some(id)).map_or(0, |tally| tally.datasets);
+        let dataset_count = |id: &AgencyId| tallies.of(Some(id)).map_or(0, |tally| tally.datasets);
         let confirmed_at =
             |catalogue: &Catalogue| catalogue.head.as_ref().map(|head| head.commitment().issued_at);
+        // The sort is stable, so equal agencies stay in the order of their names.
         match request.sort {
             AgencySort::Name => {}
-            AgencySort::Datasets => matching.sort_by_key(|(id, ..)| Reverse(datasets(id))),
-            AgencySort::Confirmed => {
-                matching.sort_by_key(|(_, _, catalogue, _)| Reverse(confirmed_at(catalogue)));
-            }
-            AgencySort::State => matching.sort_by_key(|(.., state)| Reverse(*state)),
+            AgencySort::Datasets => rows.sort_by_key(|row| Reverse(dataset_count(&row.id))),
+            AgencySort::Confirmed => rows.sort_by_key(|row| Reverse(confirmed_at(&row.catalogue))),
+            AgencySort::State => rows.sort_by_key(|row| Reverse(row.state)),
         }
 
-        let (page, next) =
-            page_of_agencies(matching, |(id, ..)| *id, request.after, request.limit)?;
-        let agencies = page.into_iter().map(|(id, profile, catalogue, state)| {
-            self.summary_of(profile, &catalogue, state, datasets(&id))
+        let (page, next) = page_of_agencies(rows, |row| row.id, request.after, request.limit)?;
+        let agencies = page.into_iter().map(|AgencyRow { id, profile, catalogue, state }| {
+            self.summary_of(profile, &catalogue, state, dataset_count(&id))
         });
         Ok(AgencyList { agencies: agencies.collect(), next })
     }
@@ -190,12 +197,12 @@ impl Index {
         self.demand_searchable()?;
         let catalogue = self.catalogue(agency)?;
         let profile = self.profile_of(&catalogue)?;
-        let about = self.full_profile(agency, &profile)?;
+        let full_profile = self.full_profile(agency, &profile)?;
         let state = self.state_of(&catalogue);
         let summary =
             self.summary_of(profile, &catalogue, state, self.tally(Some(agency))?.datasets);
         let keys = Some(keys_of(&catalogue));
-        Ok(AgencySummary { profile: Some(about), keys, ..summary })
+        Ok(AgencySummary { profile: Some(full_profile), keys, ..summary })
     }
 
     /// Combines an agency's profile with the details in the first of its catalogue entries by
@@ -205,7 +212,35 @@ impl Index {
         agency: &AgencyId,
         profile: &Profile,
     ) -> Result<AgencyProfile, IndexError> {
-        let catalogue = self.search(&SearchRequest {
+        let resource = self.first_catalogue_entry(agency)?;
+        let mut contact_point = resource.contact_point;
+        if let Some(email) = self.contact_of(agency)? {
+            let mut addresses = contact_point.iter().flat_map(|contact| &contact.email);
+            let is_listed = addresses.any(|text| address_in(text).as_ref() == Some(&email));
+            if !is_listed {
+                let email = vec![format!("mailto:{email}")];
+                contact_point.insert(0, Contact { email, ..Contact::default() });
+            }
+        }
+
+        let publisher = resource.publisher.first();
+        let publisher_iri = publisher.and_then(|publisher| publisher.iri.as_deref());
+        let agent_type = publisher.and_then(|publisher| publisher.agent_type.first());
+        Ok(AgencyProfile {
+            names: profile.names.clone(),
+            agent_type: profile.agent_type.clone().or_else(|| agent_type.cloned()),
+            organisation_number: self
+                .profile_number(agency)?
+                .or(publisher_iri.and_then(organisation_number)),
+            description: resource.description,
+            contact_point,
+            landing_page: resource.landing_page.into_iter().next(),
+        })
+    }
+
+    /// Returns the agency's first entry of the kind catalogue, by title, or else an empty one.
+    fn first_catalogue_entry(&self, agency: &AgencyId) -> Result<Resource, IndexError> {
+        let page = self.search(&SearchRequest {
             filters: Filters::default()
                 .with(Term::Agency, [agency.to_string()])
                 .with(Term::Kind, [kind_name(DatasetKind::Catalogue)]),
@@ -213,35 +248,14 @@ impl Index {
             limit: 1,
             ..SearchRequest::default()
         })?;
-        let resource = match catalogue.datasets.first() {
-            None => Resource::default(),
-            Some(found) => match self.described(&DatasetName::Id(found.id)) {
-                Ok(Described { description, .. }) => Resource::of(&description),
-                // It was withdrawn after the search.
-                Err(IndexError::Withdrawn { .. } | IndexError::NotFound(_)) => Resource::default(),
-                Err(error) => return Err(error),
-            },
-        };
-        let mut contact_point = resource.contact_point;
-        if let Some(email) = self.contact_of(agency)? {
-            let mut known = contact_point.iter().flat_map(|contact| &contact.email);
-            if !known.any(|text| address_in(text).as_ref() == Some(&email)) {
-                let email = vec![format!("mailto:{email}")];
-                contact_point.insert(0, Contact { email, ..Contact::default() });
-            }
-        }
+        let Some(first) = page.datasets.first() else { return Ok(Resource::default()) };
 
-        let publisher = resource.publisher.first();
-        let iri = publisher.and_then(|publisher| publisher.iri.as_deref());
-        let agent_type = publisher.and_then(|publisher| publisher.agent_type.first());
-        Ok(AgencyProfile {
-            names: profile.names.clone(),
-            agent_type: profile.agent_type.clone().or_else(|| agent_type.cloned()),
-            organisation_number: self.profile_number(agency)?.or(iri.and_then(organisation_number)),
-            description: resource.description,
-            contact_point,
-            landing_page: resource.landing_page.into_iter().next(),
-        })
+        match self.described(&DatasetName::Id(first.id)) {
+            Ok(Described { description, .. }) => Ok(Resource::of(&description)),
+            // It was withdrawn after the search.
+            Err(IndexError::Withdrawn { .. } | IndexError::NotFound(_)) => Ok(Resource::default()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Returns an agency's catalogue. Fails if the agency is unknown or not shown on this node.
@@ -318,14 +332,14 @@ impl Index {
     pub fn descriptions(&self, agency: &AgencyId) -> Result<Vec<Description>, IndexError> {
         self.whole_catalogue(agency)?;
         let marks = self.marks(agency)?;
-        let mut found = Vec::new();
+        let mut descriptions = Vec::new();
         for record in self.parts.reader.records(agency) {
             let record = record?;
             if record.kind() != RecordKind::Profile && !marks.is_listed(&record.entity()) {
-                found.extend(description(&record)?);
+                descriptions.extend(description(&record)?);
             }
         }
-        Ok(found)
+        Ok(descriptions)
     }
 }
 
@@ -408,13 +422,17 @@ fn organisation_number(iri: &str) -> Option<String> {
 /// Returns an agency's current keys and its key statements.
 fn keys_of(catalogue: &Catalogue) -> AgencyKeys {
     let agency = &catalogue.agency;
-    let now = agency.current();
+    let current = agency.current();
     AgencyKeys {
         key_index: agency.key_index(),
-        key: now.key.to_string(),
-        recovery_threshold: now.recovery_threshold,
-        recovery_keys: now.recovery_keys.iter().map(ToString::to_string).collect(),
-        statements: agency.statements().iter().map(|it| HEXLOWER.encode(it)).collect(),
+        key: current.key.to_string(),
+        recovery_threshold: current.recovery_threshold,
+        recovery_keys: current.recovery_keys.iter().map(ToString::to_string).collect(),
+        statements: agency
+            .statements()
+            .iter()
+            .map(|statement| HEXLOWER.encode(statement))
+            .collect(),
     }
 }
 

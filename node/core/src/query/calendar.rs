@@ -134,10 +134,11 @@ impl Calendar {
         ranges.sort_unstable();
 
         let mut doubled = Vec::new();
-        let mut reached = i64::MIN;
+        // In this order, the days of a range are doubled up to the last day of any earlier one.
+        let mut last_covered_day = i64::MIN;
         for range in ranges {
-            doubled.push(DayRange::new(range.first, range.last.min(reached)));
-            reached = reached.max(range.last);
+            doubled.push(DayRange::new(range.first, range.last.min(last_covered_day)));
+            last_covered_day = last_covered_day.max(range.last);
         }
         doubled.into_iter().filter(|range| range.first <= range.last).collect()
     }
@@ -146,14 +147,14 @@ impl Calendar {
     pub fn periods(&self) -> Vec<CalendarPeriod<'_>> {
         let covered = self.covered_days();
         let doubled = self.doubled_days();
-        let period = |days: DayRange| {
-            let own = DaySet::from(days);
-            let lacking = own.without(&covered);
-            let state = if !own.intersection(&doubled).is_empty() {
+        let describe_period = |days: DayRange| {
+            let period_days = DaySet::from(days);
+            let lacking = period_days.without(&covered);
+            let state = if !period_days.intersection(&doubled).is_empty() {
                 PeriodState::Doubled
             } else if lacking.is_empty() {
                 PeriodState::Whole
-            } else if lacking == own {
+            } else if lacking == period_days {
                 PeriodState::Missing
             } else {
                 PeriodState::Partial
@@ -161,7 +162,7 @@ impl Calendar {
             let parts = self.parts.iter().filter(|part| part.period.overlap(days).is_some());
             CalendarPeriod { days, state, parts: parts.collect() }
         };
-        self.period_days().into_iter().map(period).collect()
+        self.period_days().into_iter().map(describe_period).collect()
     }
 
     /// Returns the period of the table's usual length that has a day.
@@ -180,11 +181,15 @@ impl Calendar {
         let Some(extent) = extent else { return Vec::new() };
 
         let mut periods = vec![self.period_of(extent.last)];
-        while let Some(&earliest) = periods.last().filter(|days| days.first > extent.first) {
-            periods.push(if periods.len() + 1 < PERIODS_MAX {
-                period_around(self.length, Some(earliest.first), earliest.first - 1)
+        while let Some(&earliest) = periods.last()
+            && earliest.first > extent.first
+        {
+            let day_before = earliest.first - 1;
+            let has_room = periods.len() + 1 < PERIODS_MAX;
+            periods.push(if has_room {
+                period_around(self.length, Some(earliest.first), day_before)
             } else {
-                DayRange::new(extent.first, earliest.first - 1)
+                DayRange::new(extent.first, day_before)
             });
         }
         periods.reverse();
@@ -214,12 +219,14 @@ pub fn period_around(length: PeriodLength, start: Option<i64>, day: i64) -> DayR
     const MONDAY: i64 = 4;
 
     if let Some(months) = months_in(length) {
-        let offset = start.map_or(0, DayRange::month_of);
-        let first = DayRange::month_of(day) - (DayRange::month_of(day) - offset).rem_euclid(months);
-        return DayRange::of_months(first, months);
+        let start_month = start.map_or(0, DayRange::month_of);
+        let month = DayRange::month_of(day);
+        let months_into_period = (month - start_month).rem_euclid(months);
+        return DayRange::of_months(month - months_into_period, months);
     }
     let days = if length == PeriodLength::Week { 7 } else { 1 };
-    let first = day - (day - start.unwrap_or(MONDAY)).rem_euclid(days);
+    let days_into_period = (day - start.unwrap_or(MONDAY)).rem_euclid(days);
+    let first = day - days_into_period;
     DayRange::new(first, first + days - 1)
 }
 
@@ -227,11 +234,15 @@ pub fn period_around(length: PeriodLength, start: Option<i64>, day: i64) -> DayR
 /// and last month or day with a slash between them.
 pub fn period_label(days: DayRange) -> String {
     let [first, last] = days.ends();
-    let start = DayRange::new(days.first, days.first);
-    if days == start.widened(12) {
-        format!("{first:.4}")
-    } else if days == start.widened(3) {
-        format!("{first:.4}-Q{}", DayRange::month_of(days.first) % 12 / 3 + 1)
+    let first_day = DayRange::new(days.first, days.first);
+    let is_year = days == first_day.widened(12);
+    let is_quarter = days == first_day.widened(3);
+    let year = format!("{first:.4}");
+    if is_year {
+        year
+    } else if is_quarter {
+        let quarter = DayRange::month_of(days.first) % 12 / 3 + 1;
+        format!("{year}-Q{quarter}")
     } else if first == last {
         first
     } else {
@@ -241,15 +252,17 @@ pub fn period_label(days: DayRange) -> String {
 
 /// Reads a period as [`period_label`] writes it, or a week or a school year.
 pub fn parse_period(text: &str) -> Option<DayRange> {
-    let between = || {
-        let (first, last) = text.split_once('/').or_else(|| text.split_once(".."))?;
-        let days =
-            DayRange::new(DayRange::parse(first, false)?.first, DayRange::parse(last, false)?.last);
-        (days.length() > 0).then_some(days)
-    };
-    let days = DayRange::parse(text, false).or_else(between)?;
+    let days = DayRange::parse(text, false).or_else(|| parse_span(text))?;
     let allowed = dela_protocol::table_details::DAYS;
     (allowed.contains(&days.first) && allowed.contains(&days.last)).then_some(days)
+}
+
+/// Reads the days from one period to another, as in `2025-03/2025-05` or `2025-03..2025-05`.
+fn parse_span(text: &str) -> Option<DayRange> {
+    let (start, end) = text.split_once('/').or_else(|| text.split_once(".."))?;
+    let days =
+        DayRange::new(DayRange::parse(start, false)?.first, DayRange::parse(end, false)?.last);
+    (days.length() > 0).then_some(days)
 }
 
 #[cfg(test)]

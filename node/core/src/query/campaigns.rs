@@ -25,6 +25,7 @@ use parking_lot::Mutex;
 use super::agencies::{CatalogueVersion, version_of};
 use super::dataset_cache::DatasetCache;
 use super::datasets::public_editions;
+use super::listings::ListedPublisher;
 use super::record_cache::{Extract, RecordCache};
 use super::specifications::{DatasetKey, Participant, Specification, SpecificationError};
 use super::statistics::members::Member;
@@ -76,33 +77,24 @@ impl Index {
     pub fn campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
         // This maps a campaign's specification to the one that is shown now, which may be a
         // successor.
-        let mut current: BTreeMap<EntityId, EntityId> =
+        let mut shown_specifications: BTreeMap<EntityId, EntityId> =
             self.specifications()?.iter().map(|shown| (shown.id, shown.id)).collect();
         let mut labels = self.caches.campaigns.labels.lock();
         labels.update(self.reader())?;
         let mut all_labels = labels.records.values().flat_map(BTreeMap::values);
-        if all_labels.any(|label| !current.contains_key(&label.specification)) {
+        if all_labels.any(|label| !shown_specifications.contains_key(&label.specification)) {
             let successions = self.specification_successors()?;
             for (former, succession) in &successions {
-                current.insert(*former, succession.successor.id);
+                shown_specifications.insert(*former, succession.successor.id);
             }
         }
 
         let mut summaries = Vec::new();
-        for (agency, of_agency) in &labels.records {
+        for (agency, agency_labels) in &labels.records {
             if self.shown_catalogue(agency).is_none() {
                 continue;
             }
-            let mut newest: Vec<_> = of_agency
-                .iter()
-                .filter_map(|(id, label)| {
-                    Some((id, label.position, *current.get(&label.specification)?))
-                })
-                .collect();
-            newest.sort_by_key(|(_, position, _)| Reverse(*position));
-            newest.truncate(CAMPAIGNS_PER_AGENCY_MAX);
-
-            for (id, _, specification) in newest {
+            for (id, specification) in newest_campaigns(agency_labels, &shown_specifications) {
                 let record = self.reader().newest_of(agency, id)?;
                 if let Some(body) = record.as_ref().and_then(CampaignBody::of)
                     && !self.hidden().hides(id)
@@ -146,7 +138,7 @@ impl Index {
         Ok(self
             .campaigns()?
             .into_iter()
-            .filter(|campaign| campaign.deadline >= today && concerns(campaign, &own))
+            .filter(|campaign| campaign.deadline >= today && is_addressed_to(campaign, &own))
             .collect())
     }
 
@@ -164,6 +156,7 @@ impl Index {
             return Ok(is_unique.then(|| first.clone()));
         }
 
+        // The name may be that of a campaign from before a handover, which leads to its successor.
         for (former, succession) in self.specification_successors()? {
             let id = EntityId::of(&succession.former_author, &CampaignBody::iri_for(&former));
             if id.to_string().starts_with(name) && !self.hidden().hides(&id) {
@@ -204,8 +197,8 @@ impl Index {
         let shown = self.campaigns()?;
         let today = Day::of(now()).to_string();
         let mut stranded = Vec::new();
-        for id in ids.iter().filter(|id| shown.iter().all(|campaign| campaign.id != id.to_string()))
-        {
+        let is_shown = |id: &EntityId| shown.iter().any(|campaign| campaign.id == id.to_string());
+        for id in ids.iter().filter(|id| !is_shown(id)) {
             let record = self.reader().newest_of(&own, id)?;
             let Some(body) = record.as_ref().and_then(CampaignBody::of) else { continue };
             let is_own_choice = self.reader().newest_of(&own, &body.specification)?.is_some()
@@ -239,7 +232,7 @@ impl Index {
             return Ok(false);
         }
         let reader = self.reader();
-        let read = || {
+        let has_fitting_table = || {
             let files = public_editions(reader, &agency, &dataset)?.map(|editions| editions.files);
             for file in files.iter().flatten().filter(|file| file.has_table()) {
                 if !self.has_other_columns((&agency, &dataset), file, &specification.definition)? {
@@ -254,11 +247,11 @@ impl Index {
             Some(catalogue) if reader.agency_of(&file_list).is_some() => {
                 let removals = reader.removals().revision_of(&agency);
                 let version = (version_of(&catalogue), removals, specification.digest);
-                let pair = EntityId::of(&agency, &format!("{dataset} {}", specification.id));
-                self.caches.campaigns.has_rows.get(version, pair, read)
+                let cache_key = EntityId::of(&agency, &format!("{dataset} {}", specification.id));
+                self.caches.campaigns.has_rows.get(version, cache_key, has_fitting_table)
             }
             // The remainder of an erased list can change while the catalogue stays the same.
-            _ => read(),
+            _ => has_fitting_table(),
         }
     }
 
@@ -267,15 +260,15 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
-        let mut found = Vec::new();
+        let mut datasets = Vec::new();
         for (agency, dataset) in self.conforming(&specification.keys)? {
             if !self.marks(&agency)?.is_listed(&dataset)
                 && self.shares_rows(specification, DatasetKey { agency, dataset })?
             {
-                found.push((agency, dataset));
+                datasets.push((agency, dataset));
             }
         }
-        Ok(found)
+        Ok(datasets)
     }
 
     /// Returns a dataset of this agency's own that names a specification, but shares no rows.
@@ -307,15 +300,15 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<Vec<DatasetKey>, IndexError> {
-        let signer = self.organisation(&self.own())?;
+        let own_organisation = self.organisation(&self.own())?;
         let members = self.current_members(now())?;
         let participants = self.participants(specification)?.into_iter();
-        let own = participants.filter(|participant| {
+        let own_datasets = participants.filter(|participant| {
             participant.named.agency == self.own()
                 && !participant.is_listed
-                && !is_hosted(participant, &signer, &members)
+                && !is_hosted(participant, &own_organisation, &members)
         });
-        Ok(own.map(|participant| participant.named).collect())
+        Ok(own_datasets.map(|participant| participant.named).collect())
     }
 
     /// Returns the organisations that have rows for a specification in an agency's datasets, each with
@@ -347,9 +340,9 @@ impl Index {
             let named = participant.named;
             let party = self.joined_party(&participant, specification.id, &members)?;
             if self.shares_rows(specification, named)? {
-                let side =
+                let group =
                     if participant.is_listed { &mut parties.listed } else { &mut parties.joined };
-                side.extend(party);
+                group.extend(party);
             } else if !participant.is_listed && !self.has_left(&named.agency) {
                 parties.describing.extend(party);
             }
@@ -364,7 +357,9 @@ impl Index {
     ) -> Result<CampaignProgress, IndexError> {
         let Parties { mut joined, mut describing, listed: only_listed } =
             self.parties(specification)?;
-        describing.retain(|(_, organisation)| concerns(&campaign, organisation));
+
+        // An organisation that only describes datasets is named once, and not if it has joined.
+        describing.retain(|(_, organisation)| is_addressed_to(&campaign, organisation));
         let mut seen: BTreeSet<_> =
             joined.iter().map(|(_, organisation)| organisation.key.clone()).collect();
         describing.retain(|(_, organisation)| seen.insert(organisation.key.clone()));
@@ -372,9 +367,11 @@ impl Index {
         joined.sort_by_key(|(party, _)| (party.via.is_some(), party.since.clone()));
 
         // Each organisation is listed once: as joined, else as missing, else as listed or outside.
-        let mut listed = BTreeSet::new();
+        let mut placed_keys = BTreeSet::new();
         let mut list_once = |(party, organisation): (CampaignParty, Organisation)| {
-            (concerns(&campaign, &organisation) && listed.insert(organisation.key)).then_some(party)
+            let is_new =
+                is_addressed_to(&campaign, &organisation) && placed_keys.insert(organisation.key);
+            is_new.then_some(party)
         };
         let mut joined: Vec<_> = joined.into_iter().filter_map(&mut list_once).collect();
         joined.sort_by_cached_key(|party| (Reverse(party.since.clone()), party.name.clone()));
@@ -387,7 +384,7 @@ impl Index {
         }
         for member in self.current_members(now())? {
             let organisation = self.organisation(&member.id)?;
-            let mut missing = party(&member.name, organisation.municipal_code());
+            let mut missing = new_party(&member.name, organisation.municipal_code());
             missing.agency = Some(member.id.to_string());
             missing.email = self.contact_of(&member.id)?;
             progress.missing.extend(list_once((missing, organisation)));
@@ -396,8 +393,8 @@ impl Index {
         if campaign.municipalities {
             progress.outside = municipalities::all()
                 .iter()
-                .filter(|municipality| !listed.contains(municipality.code))
-                .map(|municipality| party(municipality.name, Some(municipality.code)))
+                .filter(|municipality| !placed_keys.contains(municipality.code))
+                .map(|municipality| new_party(municipality.name, Some(municipality.code)))
                 .collect();
         }
         progress.campaign = campaign;
@@ -415,42 +412,80 @@ impl Index {
             return Ok(None);
         };
         if let Some(listed) = &candidate.listed {
-            let (name, organisation) = listed.top();
-            let organisation = match self.member_behind(listed, &self.member_identities()?) {
-                Some(member) => self.organisation(&member)?,
-                None => organisation.clone(),
-            };
-            let mut party = party(name, organisation.municipal_code());
-            party.dataset = Some(participant.named.dataset.to_string());
-            party.via = Some(participant.agency_name.clone());
-            return Ok(Some((party, organisation)));
+            return self.listed_party(participant, listed).map(Some);
         }
 
-        let signer = self.organisation(&participant.named.agency)?;
+        let agency = participant.named.agency;
+        let signer = self.organisation(&agency)?;
         let is_hosted = is_hosted(participant, &signer, members);
+
         let mut since = Month::of(candidate.signed_at.min(now()));
-        if !is_hosted {
-            // An edit replaces the record, so the signed summaries may show an earlier month.
-            let summaries = self.signed_totals(&participant.named.agency)?;
-            let first = summaries
-                .into_iter()
-                .find(|(_, totals)| totals.follows(&specification) == Some(true));
-            if let Some((month, _)) = first {
-                since = since.min(month);
-            }
+        // An edit replaces the record, so the signed summaries may show an earlier month.
+        if !is_hosted && let Some(month) = self.first_month_following(&agency, specification)? {
+            since = since.min(month);
         }
+
         let name = if is_hosted { &participant.publisher } else { &participant.agency_name };
-        let organisation = match members.iter().find(|member| member.name == *name) {
-            _ if !is_hosted => signer,
-            Some(member) => self.organisation(&member.id)?,
-            None => participant.organisation.clone(),
+        let organisation = if !is_hosted {
+            signer
+        } else if let Some(member) = members.iter().find(|member| member.name == *name) {
+            self.organisation(&member.id)?
+        } else {
+            participant.organisation.clone()
         };
-        let mut joined = party(name, organisation.municipal_code());
+
+        let mut joined = new_party(name, organisation.municipal_code());
         joined.since = Some(since.to_string());
         joined.dataset = Some(participant.named.dataset.to_string());
         joined.via = is_hosted.then(|| participant.agency_name.clone());
         Ok(Some((joined, organisation)))
     }
+
+    /// Returns the organisation whose dataset a member only lists.
+    fn listed_party(
+        &self,
+        participant: &Participant,
+        publisher: &ListedPublisher,
+    ) -> Result<(CampaignParty, Organisation), IndexError> {
+        let (name, organisation) = publisher.top();
+        let organisation = match self.member_behind(publisher, &self.member_identities()?) {
+            Some(member) => self.organisation(&member)?,
+            None => organisation.clone(),
+        };
+
+        let mut party = new_party(name, organisation.municipal_code());
+        party.dataset = Some(participant.named.dataset.to_string());
+        party.via = Some(participant.agency_name.clone());
+        Ok((party, organisation))
+    }
+
+    /// Returns the first month for which an agency's signed summary has a specification.
+    fn first_month_following(
+        &self,
+        agency: &AgencyId,
+        specification: EntityId,
+    ) -> Result<Option<Month>, IndexError> {
+        let mut summaries = self.signed_totals(agency)?.into_iter();
+        let first = summaries.find(|(_, totals)| totals.follows(&specification) == Some(true));
+        Ok(first.map(|(month, _)| month))
+    }
+}
+
+/// Returns an agency's latest campaigns whose specifications are shown, each with the id that its
+/// specification has now.
+fn newest_campaigns<'a>(
+    labels: &'a BTreeMap<EntityId, Label>,
+    shown_specifications: &BTreeMap<EntityId, EntityId>,
+) -> impl Iterator<Item = (&'a EntityId, EntityId)> + use<'a> {
+    let mut campaigns = Vec::new();
+    for (id, label) in labels {
+        if let Some(specification) = shown_specifications.get(&label.specification) {
+            campaigns.push((id, label.position, *specification));
+        }
+    }
+    campaigns.sort_by_key(|(_, position, _)| Reverse(*position));
+    campaigns.truncate(CAMPAIGNS_PER_AGENCY_MAX);
+    campaigns.into_iter().map(|(id, _, specification)| (id, specification))
 }
 
 /// Returns whether a member publishes this dataset for another organisation. A publisher about which
@@ -463,11 +498,11 @@ fn is_hosted(participant: &Participant, signer: &Organisation, members: &[Member
     is_known && !organisation.is(signer)
 }
 
-fn concerns(campaign: &CampaignSummary, organisation: &Organisation) -> bool {
+fn is_addressed_to(campaign: &CampaignSummary, organisation: &Organisation) -> bool {
     !campaign.municipalities || organisation.is_municipality()
 }
 
-fn party(name: &str, municipal_code: Option<&str>) -> CampaignParty {
+fn new_party(name: &str, municipal_code: Option<&str>) -> CampaignParty {
     let mut party = CampaignParty::default();
     party.name = printable(name, 200);
     party.municipality = municipal_code.map(str::to_owned);

@@ -29,17 +29,17 @@ pub(super) fn dataset_changed_at(
     resource: &Resource,
     files: &[DataFile],
 ) -> Result<Timestamp, IndexError> {
-    let mut last = changed_at(described_at, resource, files);
+    let mut latest = changed_at(described_at, resource, files);
     // The first copy of a link is no change to the data.
     if !files.is_empty() && last_change(resource, files).is_none() {
-        return Ok(last);
+        return Ok(latest);
     }
 
-    let schemas = files.iter().map(|file| FileSchemas::iri(dataset, &file.name));
-    for iri in schemas.chain([Editions::iri(dataset)]) {
-        last = last.max(signed_at(reader, agency, &iri)?.unwrap_or(last));
+    let schema_iris = files.iter().map(|file| FileSchemas::iri(dataset, &file.name));
+    for iri in schema_iris.chain([Editions::iri(dataset)]) {
+        latest = latest.max(signed_at(reader, agency, &iri)?.unwrap_or(latest));
     }
-    Ok(last)
+    Ok(latest)
 }
 
 impl Index {

@@ -93,26 +93,28 @@ pub struct StateHash {
 impl StateHash {
     /// Hashes a file that is read on its own.
     pub(crate) fn of_file(edition: FileId, instructions: &Instructions) -> Self {
-        let contents = short_hash(&(edition, reading(instructions)));
+        let contents = short_hash(&(edition, schema_hashes(instructions)));
         Self { editions: EditionSum::of_file(edition), contents, contents_and_names: contents }
     }
 
     /// Hashes the parts of a multi-file table. Their order does not count.
     pub(crate) fn of_parts(parts: &[CitedPart<'_>]) -> Self {
-        let hash = |part: &CitedPart<'_>| {
+        let hash_of_part = |part: &CitedPart<'_>| {
             let sheets: Vec<_> =
-                part.sheets.iter().map(|sheet| sheet.part().map(columns)).collect();
+                part.sheets.iter().map(|sheet| sheet.part().map(column_hashes)).collect();
             let period = part.period.map(|days| (days.first, days.last));
-            short_hash(&(part.edition, reading(part.instructions), sheets, period))
+            short_hash(&(part.edition, schema_hashes(part.instructions), sheets, period))
         };
-        let mut named: Vec<_> = parts.iter().map(|part| (hash(part), part.name)).collect();
-        named.sort_unstable();
-        let unnamed: Vec<_> = named.iter().map(|(hash, _)| hash).collect();
+        let mut hashes_and_names: Vec<_> =
+            parts.iter().map(|part| (hash_of_part(part), part.name)).collect();
+        hashes_and_names.sort_unstable();
+        let hashes: Vec<_> =
+            hashes_and_names.iter().map(|(hash_of_part, _)| hash_of_part).collect();
 
         Self {
             editions: EditionSum::of_parts(parts.iter().map(|part| part.edition)),
-            contents: short_hash(&unnamed),
-            contents_and_names: short_hash(&named),
+            contents: short_hash(&hashes),
+            contents_and_names: short_hash(&hashes_and_names),
         }
     }
 
@@ -129,25 +131,25 @@ impl StateHash {
 }
 
 /// Returns the parts of a file's signed schemas that decide the names and values of its cells.
-fn reading(instructions: &Instructions) -> Vec<u128> {
-    let column = |column: &ColumnSchema| {
+fn schema_hashes(instructions: &Instructions) -> Vec<u128> {
+    let hash_column = |column: &ColumnSchema| {
         let ColumnSchema { name, header, kind, unit, missing_values, meaning, .. } = column;
         let notation = (column.decimal_comma, column.month_first, missing_values);
         let units = (unit, &meaning.units, &meaning.crs, &meaning.convention);
         short_hash(&(name, header, kind, notation, units))
     };
-    let table = |table: &TableSchema| {
-        let columns: Vec<_> = table.columns.iter().map(column).collect();
+    let hash_table = |table: &TableSchema| {
+        let columns: Vec<_> = table.columns.iter().map(hash_column).collect();
         short_hash(&(&table.source, &table.dialect, columns))
     };
     match instructions {
-        Instructions::Signed(tables) => tables.iter().map(table).collect(),
+        Instructions::Signed(tables) => tables.iter().map(hash_table).collect(),
         _ => Vec::new(),
     }
 }
 
 /// Returns the names and types that a part's columns have in the table.
-fn columns(alignment: &Alignment) -> Vec<u128> {
+fn column_hashes(alignment: &Alignment) -> Vec<u128> {
     let column = |term: &Term| {
         short_hash(&(&term.name, term.kind, &term.unit, term.decimal_comma, term.month_first))
     };
@@ -186,19 +188,20 @@ impl Citation {
     fn parse(text: &str) -> Option<Self> {
         // A citation is a time without separators, a hyphen and 48 hexadecimal digits. The first 16
         // digits identify the editions, and the rest the contents.
-        let plain = text.strip_suffix(NAMES_SUFFIX);
-        let (time, hash) = plain.unwrap_or(text).split_once('-')?;
+        let without_suffix = text.strip_suffix(NAMES_SUFFIX);
+        let (time, hash) = without_suffix.unwrap_or(text).split_once('-')?;
         if hash.len() != 48 || !hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return None;
         }
 
+        // The time is written as 20250314T093000Z, and gets its separators back.
         let date = format!("{}-{}-{}", time.get(..4)?, time.get(4..6)?, time.get(6..8)?);
         let clock = format!("{}:{}:{}", time.get(8..11)?, time.get(11..13)?, time.get(13..)?);
         Some(Self {
             at: Timestamp::parse_rfc3339(&(date + &clock))?.min(TIME_MAX),
             editions: EditionSum(u64::from_str_radix(&hash[..16], 16).ok()?),
             contents: u128::from_str_radix(&hash[16..], 16).ok()?,
-            uses_file_names: plain.is_some(),
+            uses_file_names: without_suffix.is_some(),
         })
     }
 }

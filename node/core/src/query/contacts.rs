@@ -43,7 +43,7 @@ impl Index {
     #[doc(hidden)]
     pub fn member_contacts(&self) -> Result<Vec<MemberContact>, IndexError> {
         self.demand_searchable()?;
-        let council = self.live_federation();
+        let federation = self.live_federation();
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
 
         let mut contacts = Vec::new();
@@ -54,7 +54,7 @@ impl Index {
                 email: self.contact_of(&id)?,
                 organisation_number: self.profile_number(&id)?,
                 since: member.member_since().map_or_default(|month| month.to_string()),
-                is_suspended: council
+                is_suspended: federation
                     .member(&id)
                     .is_some_and(|membership| membership.standing == Standing::Suspended),
                 state: self.shown_catalogue(&id).map(|catalogue| self.state_of(&catalogue)),

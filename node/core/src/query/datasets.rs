@@ -152,7 +152,7 @@ impl Index {
         // Catalogue entries are left out unless the filters name them.
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
         let Findings { hits, values, words, .. } =
-            self.parts.search.find(&query).map_err(refused)?;
+            self.parts.search.find(&query).map_err(search_error)?;
 
         let datasets = self.summaries_of(&hits.ids)?;
         let facets = self.named_facets(hits.facets)?;
@@ -174,6 +174,7 @@ impl Index {
         self.demand_searchable()?;
         let after = request.after.as_deref().map(str::parse::<EntityId>).transpose();
         let after = after.map_err(|_| IndexError::BadCursor)?;
+        // The first page must have all that has been published, so it waits for the index.
         if after.is_none() && !self.await_search()? {
             return Err(IndexError::Rebuilding { behind: self.search_behind()? });
         }
@@ -188,13 +189,13 @@ impl Index {
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
 
         let part = Part { after, limit: query.limit, ..Part::default() };
-        let found = self.parts.search.list(&query, part).map_err(refused)?;
+        let listing = self.parts.search.list(&query, part).map_err(search_error)?;
         Ok(SearchPage {
-            total: found.total,
+            total: listing.total,
             with_all_words: None,
-            datasets: self.summaries_of(&found.ids)?,
+            datasets: self.summaries_of(&listing.ids)?,
             facets: Vec::new(),
-            next: if found.more { found.ids.last().map(ToString::to_string) } else { None },
+            next: if listing.more { listing.ids.last().map(ToString::to_string) } else { None },
             corrected: None,
         })
     }
@@ -205,7 +206,7 @@ impl Index {
         for id in ids {
             // The search index may still have an entry that was just withdrawn.
             let Some(record) = self.parts.reader.newest(id)? else { continue };
-            datasets.extend(self.hit(&record, &mut contexts)?);
+            datasets.extend(self.search_hit(&record, &mut contexts)?);
         }
         Ok(datasets)
     }
@@ -214,7 +215,7 @@ impl Index {
     /// dataset or on a distribution. A key is an `iri_key`. The result may lag behind the store.
     pub fn conforming(&self, keys: &[String]) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
         self.demand_ready()?;
-        let ids = self.parts.search.conforming(keys).map_err(refused)?.into_iter();
+        let ids = self.parts.search.conforming(keys).map_err(search_error)?.into_iter();
         let visible = ids.filter(|id| !self.hidden().hides(id));
         Ok(visible.filter_map(|id| Some((self.reader().agency_of(&id)?, id))).collect())
     }
@@ -228,7 +229,7 @@ impl Index {
     pub(crate) fn datasets_with_tables(&self, limit: usize) -> Result<Vec<EntityId>, IndexError> {
         let query = Query { filters: Filters::default().with_table(true), ..Query::default() };
         let part = Part { limit, ..Part::default() };
-        Ok(self.parts.search.list(&query, part).map_err(refused)?.ids)
+        Ok(self.parts.search.list(&query, part).map_err(search_error)?.ids)
     }
 
     /// Builds the query for the search index.
@@ -247,7 +248,7 @@ impl Index {
     /// Returns the total number of datasets.
     pub(super) fn dataset_count(&self) -> Result<u64, IndexError> {
         let datasets = Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]);
-        self.parts.search.count(&datasets).map_err(refused)
+        self.parts.search.count(&datasets).map_err(search_error)
     }
 
     /// Returns every agency's entry for one IRI.
@@ -256,7 +257,7 @@ impl Index {
         let mut contexts = BTreeMap::new();
         let mut datasets = Vec::new();
         for record in self.records_about(iri)? {
-            datasets.extend(self.hit(&record, &mut contexts)?);
+            datasets.extend(self.search_hit(&record, &mut contexts)?);
         }
         let total = datasets.len() as u64;
         Ok(SearchPage {
@@ -280,12 +281,12 @@ impl Index {
         name: &DatasetName,
         Described { record, description }: &Described,
     ) -> Result<DatasetView, IndexError> {
-        let context = self.context(&record.agency())?;
+        let context = self.agency_context(&record.agency())?;
         let resource = self.resource(&record.agency(), description)?;
         let editions = self.editions(&record.agency(), &record.entity())?;
         let Some(summary) = self.entry_summary(record, &resource, &context, editions.as_ref())?
         else {
-            return Err(IndexError::NotFound(shown(name)));
+            return Err(IndexError::NotFound(printable_name(name)));
         };
 
         let triples = description.triples().count() as u64;
@@ -317,8 +318,12 @@ impl Index {
         let federation = self.live_federation();
         let standing = federation.member(agency).map(|member| &member.standing);
         if *agency != self.own() && matches!(standing, Some(Standing::Revoked { .. })) {
-            let all = editions.files.iter_mut().flat_map(|file| &mut file.editions);
-            all.flat_map(|edition| &mut edition.tables).for_each(|table| table.first_rows.clear());
+            // A revoked agency's files are not served, and so neither are their first rows.
+            for edition in editions.files.iter_mut().flat_map(|file| &mut file.editions) {
+                for table in &mut edition.tables {
+                    table.first_rows.clear();
+                }
+            }
         }
         Ok(Some(editions))
     }
@@ -357,47 +362,53 @@ impl Index {
         let is_entry = dataset_kind(record.kind()).is_some();
         match description(&record)? {
             Some(description) if is_entry => Ok(Described { record, description }),
-            _ => Err(IndexError::NotFound(shown(name))),
+            _ => Err(IndexError::NotFound(printable_name(name))),
         }
     }
 
     /// Returns the newest record of a live entry, as it was signed.
     pub fn record(&self, name: &DatasetName) -> Result<Record, IndexError> {
-        let mut found = self.records_named(name)?;
-        if found.len() > 1 && matches!(name, DatasetName::Iri(_)) {
-            found = self.without_duplicates(found)?;
+        let mut records = self.records_named(name)?;
+        if records.len() > 1 && matches!(name, DatasetName::Iri(_)) {
+            records = self.without_duplicates(records)?;
         }
-        let Some(record) = only(name, found)? else {
+        let Some(record) = single_live_record(name, records)? else {
             self.ensure_visible(name)?;
             self.ensure_recovered()?;
-            return Err(IndexError::NotFound(shown(name)));
+            return Err(IndexError::NotFound(printable_name(name)));
         };
         if record.kind() == RecordKind::Withdrawal {
             let Withdrawal { iri, reason } = decoded(&record, Withdrawal::decode(record.body()))?;
             return Err(IndexError::Withdrawn { iri, at: record.issued_at(), reason });
         }
 
+        if self.reveals_private_files(&record)? || self.reader().is_covered(&record)? {
+            return Err(IndexError::NotFound(printable_name(name)));
+        }
+        Ok(record)
+    }
+
+    /// Returns whether a record is about the files of a dataset that has no public ones.
+    fn reveals_private_files(&self, record: &Record) -> Result<bool, IndexError> {
+        let agency = record.agency();
         // The signed editions of a restricted or hidden dataset have the first rows of its files.
         if record.kind() == RecordKind::Editions
             && let Ok(editions) = Editions::decode(record.body())
-            && self.editions(&record.agency(), &editions.dataset)?.is_none()
+            && self.editions(&agency, &editions.dataset)?.is_none()
         {
-            return Err(IndexError::NotFound(shown(name)));
+            return Ok(true);
         }
 
         // Their schemas have column names and the values of a chart, and a grouping has names too.
-        let described = record.file_schemas().map(|schemas| schemas.dataset);
-        let described = described.or_else(|| Some(FileGrouping::of(&record)?.dataset));
-        if let Some(dataset) = described.or_else(|| Some(TableDetails::of(&record)?.dataset))
-            && self.editions(&record.agency(), &dataset)?.is_none()
-        {
-            return Err(IndexError::NotFound(shown(name)));
+        let dataset = record
+            .file_schemas()
+            .map(|schemas| schemas.dataset)
+            .or_else(|| FileGrouping::of(record).map(|grouping| grouping.dataset))
+            .or_else(|| TableDetails::of(record).map(|details| details.dataset));
+        match dataset {
+            Some(dataset) => Ok(self.editions(&agency, &dataset)?.is_none()),
+            None => Ok(false),
         }
-
-        if self.reader().is_covered(&record)? {
-            return Err(IndexError::NotFound(shown(name)));
-        }
-        Ok(record)
     }
 
     /// Returns the data needed to verify the signature of an entry's record without Dela.
@@ -442,7 +453,8 @@ impl Index {
 
     /// Returns the newest records of all agencies about `iri`.
     pub(crate) fn records_about(&self, iri: &str) -> Result<Vec<Record>, IndexError> {
-        let entities = self.catalogues().into_iter().map(|it| EntityId::of(&it.id(), iri));
+        let entities =
+            self.catalogues().into_iter().map(|catalogue| EntityId::of(&catalogue.id(), iri));
         Ok(self.parts.reader.newest_of_each(entities)?)
     }
 
@@ -458,18 +470,18 @@ impl Index {
         Ok(self.parts.reader.newest_of_each(entities)?)
     }
 
-    fn context(&self, agency: &AgencyId) -> Result<AgencyContext, IndexError> {
+    fn agency_context(&self, agency: &AgencyId) -> Result<AgencyContext, IndexError> {
         Ok(AgencyContext { catalogue: self.catalogue(agency)?, name: self.profile(agency)?.name })
     }
 
-    fn hit(
+    fn search_hit(
         &self,
         record: &Record,
         contexts: &mut BTreeMap<AgencyId, AgencyContext>,
     ) -> Result<Option<DatasetSummary>, IndexError> {
         let Some(description) = description(record)? else { return Ok(None) };
         let agency = record.agency();
-        let context = get_or_try_insert(contexts, agency, || self.context(&agency))?;
+        let context = get_or_try_insert(contexts, agency, || self.agency_context(&agency))?;
         let editions = self.editions(&agency, &record.entity())?;
         let resource = self.resource(&record.agency(), &description)?;
         let summary = self.entry_summary(record, &resource, context, editions.as_ref())?;
@@ -499,10 +511,11 @@ impl Index {
         context: &AgencyContext,
         editions: Option<&Editions>,
     ) -> Result<Option<DatasetSummary>, IndexError> {
-        let Some(mut summary) = summary(record, resource, context, editions) else {
+        let Some(mut summary) = summarise(record, resource, context, editions) else {
             return Ok(None);
         };
         let attribution = self.attribution(&record.agency(), resource)?;
+        // The attribution stands for the first publisher.
         let others = publishers_of(resource).into_iter().skip(1).map(str::to_owned);
         if !attribution.is_agency {
             summary.publisher.push(attribution.name);
@@ -529,21 +542,28 @@ impl Index {
             if let Ok(agency) = value.value.parse() {
                 value.label = self.profile(&agency)?.name;
             }
-            if is_listed { &mut listers } else { &mut *agencies }.values.push(value);
+            let facet = if is_listed { &mut listers } else { &mut *agencies };
+            facet.values.push(value);
         }
-        facets.extend(Some(listers).filter(|listers| !listers.values.is_empty()));
+
+        if !listers.values.is_empty() {
+            facets.push(listers);
+        }
         Ok(facets)
     }
 }
 
 /// Returns the only live entry in `found`, or else one of the other records, such as a withdrawal.
 /// Fails if several are live.
-fn only(name: &DatasetName, found: Vec<Record>) -> Result<Option<Record>, IndexError> {
+fn single_live_record(
+    name: &DatasetName,
+    found: Vec<Record>,
+) -> Result<Option<Record>, IndexError> {
     let (mut live, mut withdrawn): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|record| dataset_kind(record.kind()).is_some());
     if live.len() > 1 {
         let ids = live.iter().take(AMBIGUOUS_SHOWN_MAX).map(Record::entity).collect();
-        return Err(IndexError::Ambiguous { name: shown(name), ids });
+        return Err(IndexError::Ambiguous { name: printable_name(name), ids });
     }
     Ok(live.pop().or_else(|| withdrawn.pop()))
 }
@@ -564,7 +584,7 @@ pub(super) fn with_harvested_kinds(filters: Filters) -> Filters {
     with_default_kinds(filters, &ENTRIES)
 }
 
-pub(super) fn refused(error: SearchError) -> IndexError {
+pub(super) fn search_error(error: SearchError) -> IndexError {
     match error {
         SearchError::BadCursor => IndexError::BadCursor,
         long @ (SearchError::TooLong { .. }
@@ -659,7 +679,7 @@ fn columns_of(editions: &Editions) -> Vec<String> {
     names
 }
 
-fn summary(
+fn summarise(
     record: &Record,
     resource: &Resource,
     context: &AgencyContext,
@@ -708,7 +728,7 @@ pub(super) fn shorten(text: &mut Text) {
     }
 }
 
-fn shown(name: &DatasetName) -> String {
+fn printable_name(name: &DatasetName) -> String {
     match name {
         DatasetName::Id(id) => id.to_string(),
         DatasetName::Prefix(text) | DatasetName::Iri(text) => printable(text, 200),

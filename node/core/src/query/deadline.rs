@@ -98,18 +98,23 @@ fn interval_days(frequency: &str) -> Option<u64> {
 /// Returns the latest change of the dataset, its distributions and its files. If none is stated, a
 /// linked file is known to be unchanged since it was first fetched.
 fn last_change(resource: &Resource, files: &[DataFile]) -> Option<Timestamp> {
+    const YEAR_CHARS: usize = "2025".len();
+    const MONTH_CHARS: usize = "2025-03".len();
+
     let resource = with_files(resource, files);
     let distribution_dates =
         resource.distribution.iter().map(|distribution| &distribution.modified);
     let dates = distribution_dates.chain([&resource.modified]);
-    let stated = dates.flatten().filter_map(|date| {
+    let stated_times = dates.flatten().filter_map(|date| {
         // A year or a month alone may mean its last day.
-        let span = match date.trim().len() {
-            4 => 365,
-            7 => 30,
+        let extra_days = match date.trim().len() {
+            YEAR_CHARS => 365,
+            MONTH_CHARS => 30,
             _ => 0,
         };
-        Some(vocabulary::moment(date)?.after(days(span)))
+        Some(vocabulary::moment(date)?.after(days(extra_days)))
     });
-    stated.max().or_else(|| files.iter().filter_map(|file| Some(file.newest()?.issued_at)).max())
+    stated_times
+        .max()
+        .or_else(|| files.iter().filter_map(|file| Some(file.newest()?.issued_at)).max())
 }

@@ -27,25 +27,27 @@ impl Index {
         let mut sentences = Vec::new();
         for specification in self.specifications()? {
             if specification.agency == *agency {
-                sentences.extend(self.specification_in_use(&specification, &campaigns)?);
+                sentences.extend(self.specification_sentence(&specification, &campaigns)?);
             } else if self.population_publisher(&specification)? == Some(*agency) {
-                sentences.push(population_table(&specification));
+                sentences.push(population_sentence(&specification));
             }
         }
-        sentences.extend(campaigns.iter().filter(|it| it.agency == author).map(running_campaign));
-        sentences.extend(self.listed_by(agency)?);
+        sentences.extend(
+            campaigns.iter().filter(|campaign| campaign.agency == author).map(campaign_sentence),
+        );
+        sentences.extend(self.listings_sentence(agency)?);
 
         if sentences.len() > SENTENCES_MAX {
-            let more = sentences.drain(SENTENCES_MAX..).count();
+            let omitted_count = sentences.drain(SENTENCES_MAX..).count();
             sentences.push(Sentence {
-                swedish: format!("Därtill kommer {more} till."),
-                english: format!("There are {more} more."),
+                swedish: format!("Därtill kommer {omitted_count} till."),
+                english: format!("There are {omitted_count} more."),
             });
         }
         Ok(sentences)
     }
 
-    fn specification_in_use(
+    fn specification_sentence(
         &self,
         specification: &Specification,
         campaigns: &[CampaignSummary],
@@ -75,10 +77,11 @@ impl Index {
         }))
     }
 
-    fn listed_by(&self, agency: &AgencyId) -> Result<Option<Sentence>, IndexError> {
+    fn listings_sentence(&self, agency: &AgencyId) -> Result<Option<Sentence>, IndexError> {
         let publishers = self.listed_publishers()?;
-        let only_here = publishers.iter().filter(|publisher| publisher.datasets.len() == 1);
-        let datasets: u64 = only_here.filter_map(|publisher| publisher.datasets.get(agency)).sum();
+        let with_one_lister = publishers.iter().filter(|publisher| publisher.datasets.len() == 1);
+        let datasets: u64 =
+            with_one_lister.filter_map(|publisher| publisher.datasets.get(agency)).sum();
         Ok((datasets > 0).then(|| Sentence {
             swedish: format!(
                 "Listade datamängder som försvinner, om ingen annan medlem listar deras kataloger: \
@@ -92,7 +95,7 @@ impl Index {
     }
 }
 
-fn population_table(specification: &Specification) -> Sentence {
+fn population_sentence(specification: &Specification) -> Sentence {
     let title = printable(&specification.title, TITLE_CHARS_MAX);
     Sentence {
         swedish: format!(
@@ -106,7 +109,7 @@ fn population_table(specification: &Specification) -> Sentence {
     }
 }
 
-fn running_campaign(campaign: &CampaignSummary) -> Sentence {
+fn campaign_sentence(campaign: &CampaignSummary) -> Sentence {
     let title = printable(&campaign.title, TITLE_CHARS_MAX);
     Sentence {
         swedish: format!("Kampanjen ”{title}” upphör, om ingen annan medlem fortsätter den."),

@@ -24,9 +24,10 @@ impl Index {
         };
 
         let mut hashes: BTreeSet<FileId> = tables.iter().map(|table| table.edition).collect();
-        let named = name.and_then(|name| groups.find_file(name));
+        let named_file = name.and_then(|name| groups.find_file(name));
         for file in groups.files() {
-            let is_named = name.is_none() || named.is_some_and(|named| named.name == file.name);
+            let is_named =
+                name.is_none() || named_file.is_some_and(|named_file| named_file.name == file.name);
             if is_named || tables.iter().any(|table| table.has(&file.name)) {
                 hashes.extend(file.editions.iter().map(|edition| edition.file));
             }

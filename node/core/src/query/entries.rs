@@ -16,7 +16,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Refinement, Selected, Selection, Term};
 
 use super::agencies::description;
-use super::datasets::{refused, with_harvested_kinds};
+use super::datasets::{search_error, with_harvested_kinds};
 use super::{
     DatasetName, Index, IndexError, Profile, SearchRequest, dataset_kind, get_or_try_insert,
     printable,
@@ -89,7 +89,7 @@ impl Index {
     ) -> Result<Visited, E> {
         self.demand_searchable()?;
         let Selected { total, ids, counts } =
-            self.parts.search.select_refined(selection, refinement).map_err(refused)?;
+            self.parts.search.select_refined(selection, refinement).map_err(search_error)?;
         let mut agencies = BTreeMap::new();
         for id in &ids {
             // The search index may still have an entry that was just withdrawn.
@@ -105,17 +105,17 @@ impl Index {
 
     /// Converts a search's words and filters to a condition. Its order and page are ignored.
     pub fn condition(&self, request: &SearchRequest) -> Result<Condition, IndexError> {
-        let mut all = vec![Condition::Everything];
+        let mut conditions = vec![Condition::Everything];
         // A query without letters or digits matches everything.
         if request.words.contains(char::is_alphanumeric) {
-            all.push(Condition::Words(request.words.clone()));
+            conditions.push(Condition::Words(request.words.clone()));
         }
         for (term, values) in with_harvested_kinds(self.resolve_filters(&request.filters)?).terms()
         {
-            let any = values.iter().map(|value| Condition::Is(term, value.clone()));
-            all.push(Condition::Any(any.collect()));
+            let alternatives = values.iter().map(|value| Condition::Is(term, value.clone()));
+            conditions.push(Condition::Any(alternatives.collect()));
         }
-        Ok(Condition::All(all))
+        Ok(Condition::All(conditions))
     }
 
     /// Returns one entry by its id, its UUID, its name in CKAN or its IRI.
@@ -133,7 +133,7 @@ impl Index {
         limit: usize,
     ) -> Result<Vec<String>, IndexError> {
         self.demand_searchable()?;
-        self.parts.search.package_names(condition, offset, limit).map_err(refused)
+        self.parts.search.package_names(condition, offset, limit).map_err(search_error)
     }
 
     /// Returns the values of a term among the entries that satisfy a condition, each with its
@@ -146,7 +146,7 @@ impl Index {
         self.demand_searchable()?;
         let selection =
             Selection { condition, order: Vec::new(), offset: 0, limit: 0, counted: vec![term] };
-        let counts = self.parts.search.select(&selection).map_err(refused)?.counts;
+        let counts = self.parts.search.select(&selection).map_err(search_error)?.counts;
         let mut values = counts.into_iter().next().unwrap_or_default();
         values.truncate(VALUES_MAX);
         Ok(values)

@@ -64,7 +64,7 @@ impl Index {
         let through = changes.last().map_or(after, |change| change.number);
         let more = changes.len() == limit;
         let mut events = Vec::with_capacity(changes.len());
-        for (change, created) in self.by_entry(changes)? {
+        for (change, created) in self.merge_by_entry(changes)? {
             events.extend(self.event(&change, created)?);
         }
         Ok(Events { events, through, more })
@@ -74,8 +74,8 @@ impl Index {
     /// oldest change in the log. Without `after`, it returns only the current position.
     #[doc(hidden)]
     pub fn numbered_events(&self, after: Option<u64>, limit: usize) -> Result<Events, IndexError> {
-        let number = |change| self.reader().event_number(change);
-        let newest = number(self.last_change()?);
+        let event_number = |change| self.reader().event_number(change);
+        let newest = event_number(self.last_change()?);
         let change = match after {
             None => return Ok(Events { events: Vec::new(), through: newest, more: false }),
             Some(0) => self.first_change()?.saturating_sub(1),
@@ -85,9 +85,10 @@ impl Index {
             }
         };
         let mut batch = self.events_after(change, limit).map_err(|error| match error {
-            IndexError::CursorTooOld { after, oldest } => {
-                IndexError::CursorTooOld { after: number(after), oldest: number(oldest) }
-            }
+            IndexError::CursorTooOld { after, oldest } => IndexError::CursorTooOld {
+                after: event_number(after),
+                oldest: event_number(oldest),
+            },
             other => other,
         })?;
         self.renumber(&mut batch.events, &mut batch.through);
@@ -113,15 +114,16 @@ impl Index {
     }
 
     /// Returns one change for each entry and publication, in order, and whether it created the entry.
-    fn by_entry(&self, changes: Vec<Change>) -> Result<Vec<(Change, bool)>, IndexError> {
+    fn merge_by_entry(&self, changes: Vec<Change>) -> Result<Vec<(Change, bool)>, IndexError> {
         let creations = self.creations(&changes)?;
         let mut merged: BTreeMap<_, (Change, bool)> = BTreeMap::new();
         for change in changes {
             let Some(entity) = self.entry_of(&change)? else { continue };
-            let key = (entity, change.at);
-            let created = (entity == change.entity && creations.contains(&change.number))
-                || merged.get(&key).is_some_and(|(_, created)| *created);
-            merged.insert(key, (Change { entity, ..change }, created));
+            let entry_and_time = (entity, change.at);
+            let creates_entry = entity == change.entity && creations.contains(&change.number);
+            let was_created = merged.get(&entry_and_time).is_some_and(|(_, created)| *created);
+            let created = creates_entry || was_created;
+            merged.insert(entry_and_time, (Change { entity, ..change }, created));
         }
         let mut merged: Vec<_> = merged.into_values().collect();
         merged.sort_by_key(|(change, _)| change.number);
@@ -155,24 +157,25 @@ impl Index {
     ) -> Result<EventList, IndexError> {
         self.demand_ready()?;
         let through = self.last_change()?;
-        let end = through.saturating_sub(SCANNED_BACK_MAX);
+        let scan_floor = through.saturating_sub(SCANNED_BACK_MAX);
 
-        let mut before = through;
+        // The log is read backwards, in batches.
+        let mut batch_last = through;
         let mut seen = BTreeSet::new();
         let mut events = Vec::new();
-        while before > end && events.len() < limit {
-            let after = before.saturating_sub(CHANGES_PER_STEP).max(end);
-            let count = usize::try_from(before - after).unwrap_or(usize::MAX);
-            let mut changes = self.parts.reader.changes_after(after, count)?;
+        while batch_last > scan_floor && events.len() < limit {
+            let batch_floor = batch_last.saturating_sub(CHANGES_PER_STEP).max(scan_floor);
+            let count = usize::try_from(batch_last - batch_floor).unwrap_or(usize::MAX);
+            let mut changes = self.parts.reader.changes_after(batch_floor, count)?;
             changes.retain(|change| {
-                change.number <= before && agency.is_none_or(|agency| *agency == change.agency)
+                change.number <= batch_last && agency.is_none_or(|agency| *agency == change.agency)
             });
-            for (change, created) in self.by_entry(changes)?.iter().rev() {
+            for (change, created) in self.merge_by_entry(changes)?.iter().rev() {
                 if events.len() < limit && seen.insert(change.entity) {
                     events.extend(self.event(change, *created)?);
                 }
             }
-            before = after;
+            batch_last = batch_floor;
         }
         Ok(EventList { events, through })
     }
@@ -195,7 +198,8 @@ impl Index {
 
     fn event(&self, change: &Change, created: bool) -> Result<Option<Event>, IndexError> {
         let record = self.parts.reader.newest(&change.entity)?;
-        if self.hidden().of(&change.entity).is_some_and(|it| is_outside_catalogue(&it.iri)) {
+        if self.hidden().of(&change.entity).is_some_and(|hidden| is_outside_catalogue(&hidden.iri))
+        {
             return Ok(None);
         }
 

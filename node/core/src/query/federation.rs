@@ -86,13 +86,13 @@ impl Index {
         let catalogues = self.catalogues();
         let mut states = AgencyStates::default();
         for catalogue in &catalogues {
-            *match self.state_of(catalogue) {
-                AgencyState::Complete => &mut states.complete,
-                AgencyState::CatchingUp => &mut states.catching_up,
-                AgencyState::Stale => &mut states.stale,
-                AgencyState::Withheld => &mut states.withheld,
-                AgencyState::Conflicting => &mut states.conflicting,
-            } += 1;
+            match self.state_of(catalogue) {
+                AgencyState::Complete => states.complete += 1,
+                AgencyState::CatchingUp => states.catching_up += 1,
+                AgencyState::Stale => states.stale += 1,
+                AgencyState::Withheld => states.withheld += 1,
+                AgencyState::Conflicting => states.conflicting += 1,
+            }
         }
 
         let nodes = self.parts.known.borrow().len() as u64;

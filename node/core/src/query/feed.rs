@@ -140,35 +140,36 @@ impl Index {
     ) -> Result<(Vec<Activity>, Option<EntityId>), IndexError> {
         self.ensure_recovered()?;
         let reader = &self.parts.reader;
-        let first = reader.first_change()?;
+        let first_change = reader.first_change()?;
         // A log that begins with the first change has never been pruned.
-        if first <= 1 {
+        if first_change <= 1 {
             return Ok((Vec::new(), None));
         }
 
-        let before = self.change_at(first)?.unwrap_or_default();
+        let log_begins_at = self.change_at(first_change)?.unwrap_or_default();
         let entities = reader.entities_after(after).take(ENTITIES_PER_PAGE_MAX);
         let entities: Vec<EntityId> = entities.collect();
-        let is_last = entities.len() < ENTITIES_PER_PAGE_MAX;
-        let end = if is_last { None } else { entities.last().copied() };
+        let is_last_page = entities.len() < ENTITIES_PER_PAGE_MAX;
+        let cursor_after_scan = if is_last_page { None } else { entities.last().copied() };
         let marks = self.change_marks(entities.iter().copied())?;
         let is_in_the_log =
-            |entity: &EntityId| marks.get(entity).is_some_and(|mark| mark.number >= first);
+            |entity: &EntityId| marks.get(entity).is_some_and(|mark| mark.number >= first_change);
 
         let mut activities = Vec::new();
-        let mut last = None;
+        let mut last_examined = None;
         for entity in entities.into_iter().filter(|entity| !is_in_the_log(entity)) {
             if activities.len() >= limit {
-                return Ok((activities, last));
+                return Ok((activities, last_examined));
             }
-            last = Some(entity);
+            last_examined = Some(entity);
             let Some(record) = reader.newest(&entity)? else { continue };
-            if let Some((iri, done)) = self.effect_of(&record, true)? {
-                let at = record.issued_at().min(before);
+            let is_first = true;
+            if let Some((iri, done)) = self.effect_of(&record, is_first)? {
+                let at = record.issued_at().min(log_begins_at);
                 activities.push(Activity { number: None, at, entity, iri, done });
             }
         }
-        Ok((activities, end))
+        Ok((activities, cursor_after_scan))
     }
 
     /// Returns the numbers of the changes that created their entities, which are those with no

@@ -111,11 +111,11 @@ impl Index {
     pub fn file_groups<'a>(&self, view: &'a DatasetView) -> Result<FileGroups<'a>, IndexError> {
         let named = DatasetKey { agency: view.summary.agency, dataset: view.summary.id };
         // A restricted dataset does not even show the names of its tables and columns.
-        if view.files.is_empty()
+        let is_private = view.files.is_empty()
             && self
                 .visible_dataset(&named.agency, &named.dataset)?
-                .is_none_or(|description| is_restricted(&description))
-        {
+                .is_none_or(|description| is_restricted(&description));
+        if is_private {
             return Ok(FileGroups::new(named, &[], None, None));
         }
         self.groups_among(named, &view.files)
@@ -205,18 +205,20 @@ impl<'a> FileGroups<'a> {
 
     /// Returns the stated tables that have a file. The first answers a query that names none.
     pub fn tables(&self) -> impl Iterator<Item = MultiFileTable> {
-        self.grouping.tables.iter().filter_map(|table| self.stated(table))
+        self.grouping.tables.iter().filter_map(|table| self.stated_table(table))
     }
 
     /// Returns the stated table that a file is a part of.
     pub fn table_of(&self, file: &str) -> Option<MultiFileTable> {
-        self.stated(self.grouping.table_of(file)?)
+        self.stated_table(self.grouping.table_of(file)?)
     }
 
     /// Returns the table with this name, which may begin with [`TOGETHER`].
     pub fn table(&self, name: &str) -> Option<MultiFileTable> {
         match name.strip_prefix(TOGETHER) {
-            None => self.stated(self.grouping.tables.iter().find(|table| table.name == name)?),
+            None => {
+                self.stated_table(self.grouping.tables.iter().find(|table| table.name == name)?)
+            }
             Some("") => self.together(&self.first_table_file()?.name),
             Some(file) => self.together(file),
         }
@@ -235,6 +237,7 @@ impl<'a> FileGroups<'a> {
         }
         let files: Vec<_> = self.files.iter().filter(|file| group.contains(&&*file.name)).collect();
 
+        // The group of the first table file needs no suffix in its name.
         let first = &files.first()?.name;
         let suffix = if *first == self.first_table_file()?.name { "" } else { first };
         let stated = files.iter().find_map(|file| self.grouping.table_of(&file.name));
@@ -250,7 +253,7 @@ impl<'a> FileGroups<'a> {
         let appearances = self.appearances.get_or_init(|| {
             self.files.iter().filter_map(|file| Some((file, Appearance::of(file)?))).collect()
         });
-        let (named, mut others): (Vec<_>, Vec<_>) = appearances
+        let (given, mut others): (Vec<_>, Vec<_>) = appearances
             .iter()
             .partition(|(file, _)| names.iter().any(|name| name.as_ref() == file.name));
 
@@ -261,12 +264,12 @@ impl<'a> FileGroups<'a> {
         };
         others.retain(|(other_file, other)| {
             // Another format of the same rows does not count as a similar file.
-            let has_same_rows = named.iter().any(|(file, appearance)| {
+            let has_same_rows = given.iter().any(|(file, appearance)| {
                 appearance.is_other_format_of(other)
                     || is_made_from(file, other_file)
                     || is_made_from(other_file, file)
             });
-            !has_same_rows && named.iter().any(|(_, appearance)| appearance.resembles(other))
+            !has_same_rows && given.iter().any(|(_, appearance)| appearance.resembles(other))
         });
         others.into_iter().map(|(file, _)| file.name.as_str()).collect()
     }
@@ -280,21 +283,21 @@ impl<'a> FileGroups<'a> {
     /// Returns the files that resemble another, and that the publisher has not decided on.
     pub fn undecided(&self) -> Vec<&'a str> {
         let names = || self.files.iter().map(|file| file.name.as_str());
-        let (decided, open): (Vec<_>, Vec<_>) =
+        let (decided, undecided): (Vec<_>, Vec<_>) =
             names().partition(|name| self.grouping.is_decided(name));
         let like_decided = self.like(&decided);
 
         // Staff who have called several like files separate are not asked about each later one.
-        let is_open = |name: &&str| {
-            let like = self.like(&[name]);
-            if like.iter().any(|other| self.grouping.table_of(other).is_some()) {
-                like_decided.contains(name)
-            } else {
-                let separate = like.iter().filter(|other| self.grouping.is_separate(other)).count();
-                separate < like.len().min(2)
+        let needs_decision = |name: &&str| {
+            let similar = self.like(&[name]);
+            if similar.iter().any(|other| self.grouping.table_of(other).is_some()) {
+                return like_decided.contains(name);
             }
+            let separate_count =
+                similar.iter().filter(|other| self.grouping.is_separate(other)).count();
+            separate_count < similar.len().min(2)
         };
-        open.into_iter().filter(is_open).collect()
+        undecided.into_iter().filter(needs_decision).collect()
     }
 
     /// Returns the files of the table that an upload joins, if it belongs with the file `name`. A new
@@ -303,13 +306,13 @@ impl<'a> FileGroups<'a> {
         if let Some(table) = self.table_of(name) {
             return table.files;
         }
-        let like = self.like(&[name]);
-        let mut files = match like.iter().rev().find_map(|other| self.table_of(other)) {
+        let similar = self.like(&[name]);
+        let mut files = match similar.iter().rev().find_map(|other| self.table_of(other)) {
             Some(table) if !self.grouping.is_separate(name) => table.files,
             _ => Vec::new(),
         };
-        let open = like.into_iter().filter(|other| !self.grouping.is_decided(other));
-        files.extend(open.chain([name]).map(str::to_owned));
+        let undecided = similar.into_iter().filter(|other| !self.grouping.is_decided(other));
+        files.extend(undecided.chain([name]).map(str::to_owned));
         files
     }
 
@@ -318,17 +321,20 @@ impl<'a> FileGroups<'a> {
         self.grouping
             .tables
             .iter()
-            .filter(|table| !table.patterns.is_empty() || self.stated(table).is_some())
+            .filter(|table| !table.patterns.is_empty() || self.stated_table(table).is_some())
     }
 
     /// Returns whether the publisher has stated a table's periods, or that it has none.
     pub fn has_decided_periods(&self, table: &str) -> bool {
-        self.details.table(table).is_some_and(|it| it.calendar.is_some() || it.has_no_periods)
+        self.details
+            .table(table)
+            .is_some_and(|details| details.calendar.is_some() || details.has_no_periods)
     }
 
     /// Returns whether a file is a part of a table with stated periods.
     pub fn has_calendar_for(&self, file: &str) -> bool {
-        let table = self.grouping.table_of(file).and_then(|it| self.details.table(&it.name));
+        let table =
+            self.grouping.table_of(file).and_then(|stated| self.details.table(&stated.name));
         table.is_some_and(|table| table.calendar.is_some())
     }
 
@@ -336,7 +342,7 @@ impl<'a> FileGroups<'a> {
         self.files.iter().find(|file| file.has_table())
     }
 
-    fn stated(&self, table: &StatedTable) -> Option<MultiFileTable> {
+    fn stated_table(&self, table: &StatedTable) -> Option<MultiFileTable> {
         let is_part = |file: &&DataFile| table.parts.contains(&name_hash(&file.name));
         let files: Vec<_> = self.files.iter().filter(is_part).collect();
         let mut stated = self.table_with(table.name.clone(), &files, table.renamed.clone())?;

@@ -137,20 +137,26 @@ impl Arrivals {
     /// has. Returns those to report.
     fn update(
         &mut self,
-        found: &[(Gap, Option<Position>)],
+        gaps: &[(Gap, Option<Position>)],
         comparison: Comparison,
         now: Instant,
     ) -> Vec<Gap> {
-        let before = core::mem::take(&mut self.waiting);
-        for (gap, held) in found.iter().filter(|(gap, _)| gap.reason == GapReason::CatchingUp) {
-            let unchanged = before.get(&gap.agency).filter(|(position, _)| position == held);
-            self.waiting.insert(gap.agency, unchanged.copied().unwrap_or((*held, now)));
+        // The wait for an agency starts again whenever a newer catalogue of it has arrived.
+        let waiting_before = core::mem::take(&mut self.waiting);
+        for (gap, position) in gaps.iter().filter(|(gap, _)| gap.reason == GapReason::CatchingUp) {
+            let waiting_since = match waiting_before.get(&gap.agency) {
+                Some((position_before, since)) if position_before == position => *since,
+                _ => now,
+            };
+            self.waiting.insert(gap.agency, (*position, waiting_since));
         }
+
         if comparison != Comparison::NotMade {
             // After a difference, the peer's heads take a moment to arrive.
-            let has_heads = now - *self.compared_at.get_or_insert(now) >= IN_FLIGHT_MAX;
-            let is_level = has_heads || comparison == Comparison::Same;
-            self.has_caught_up |= is_level && self.waiting.is_empty();
+            let compared_at = *self.compared_at.get_or_insert(now);
+            let knows_all_heads =
+                comparison == Comparison::Same || now - compared_at >= IN_FLIGHT_MAX;
+            self.has_caught_up |= knows_all_heads && self.waiting.is_empty();
         }
         let is_late = |gap: &Gap| {
             self.waiting.get(&gap.agency).is_some_and(|(_, since)| now - *since >= IN_FLIGHT_MAX)
@@ -161,8 +167,18 @@ impl Arrivals {
             GapReason::NotReceived => !self.has_caught_up,
             _ => true,
         };
-        found.iter().map(|(gap, _)| *gap).filter(is_reported).collect()
+        gaps.iter().map(|(gap, _)| *gap).filter(is_reported).collect()
     }
+}
+
+/// Returns whether the driver fetches more agencies than can be named. The store learns of a head only
+/// with its first records, so only the driver counts the others.
+fn is_behind_on_unknown_agency(live: &DriverStatus, catalogues: &[Arc<Catalogue>]) -> bool {
+    let announced = catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
+    let mut known: BTreeSet<AgencyId> =
+        announced.map(|catalogue| catalogue.id()).chain(live.throttled.keys().copied()).collect();
+    known.retain(|agency| !live.withheld.contains(agency));
+    live.behind > known.len() as u64
 }
 
 impl Index {
@@ -171,20 +187,17 @@ impl Index {
         let indexed = self.parts.indexer.indexed();
         let catalogues = self.catalogues();
         let live = self.driver_status();
-        let mut found = self.gaps_of_agencies(&live, &catalogues);
+        let mut gaps = self.gaps_of_agencies(&live, &catalogues);
 
-        let claimed = catalogues.iter().filter(|held| held.claimed.is_some()).map(|held| held.id());
-        let mut named: BTreeSet<AgencyId> = claimed.chain(live.throttled.keys().copied()).collect();
-        named.retain(|agency| !live.withheld.contains(agency));
-        let general = [
-            // The store learns of a head only with its first records, so only the driver counts these.
-            (live.behind > named.len() as u64, GapReason::CatchingUp),
+        let is_index_behind = indexed.failure.is_some() && indexed.change < live.last_change;
+        let general_gaps = [
+            (is_behind_on_unknown_agency(&live, &catalogues), GapReason::CatchingUp),
             (live.is_out_of_step, GapReason::Clock),
-            (indexed.failure.is_some() && indexed.change < live.last_change, GapReason::NotIndexed),
+            (is_index_behind, GapReason::NotIndexed),
         ];
-        for (applies, reason) in general {
+        for (applies, reason) in general_gaps {
             if applies {
-                found.push((Gap { agency: None, reason }, None));
+                gaps.push((Gap { agency: None, reason }, None));
             }
         }
 
@@ -196,14 +209,14 @@ impl Index {
         let is_other_member = |agency: &AgencyId| {
             *agency != self.own() && live.council.admittance(agency) == Admittance::Full
         };
-        let is_isolated =
-            live.peers.is_empty() && catalogues.iter().any(|held| is_other_member(&held.id()));
+        let is_isolated = live.peers.is_empty()
+            && catalogues.iter().any(|catalogue| is_other_member(&catalogue.id()));
         drop(live);
 
         let mut arrivals = self.caches.arrivals.lock();
         arrivals.isolated_since =
             is_isolated.then(|| arrivals.isolated_since.unwrap_or_else(Instant::now));
-        arrivals.update(&found, comparison, Instant::now())
+        arrivals.update(&gaps, comparison, Instant::now())
     }
 
     /// Returns for how long the node has had no peer, if it holds catalogues of other members.
@@ -234,7 +247,7 @@ impl Index {
             .filter(|gap| matches!(gap.reason, GapReason::CatchingUp | GapReason::NotReceived));
         let is_absent = |agency: &AgencyId| {
             let catalogue = self.reader().catalogue(agency);
-            catalogue.is_none_or(|held| held.head.is_none() || !held.is_checked())
+            catalogue.is_none_or(|catalogue| catalogue.head.is_none() || !catalogue.is_checked())
         };
         let absent = expected.filter_map(|gap| gap.agency).find(is_absent);
         match absent {
@@ -267,15 +280,16 @@ impl Index {
         let members = live.council.members().map(|(agency, _)| agency);
         let known = members.chain(live.throttled.keys()).chain(&live.withheld);
         agencies.extend(known.map(|agency| (*agency, None)));
-        agencies.extend(catalogues.iter().map(|held| (held.id(), Some(&**held))));
+        agencies.extend(catalogues.iter().map(|catalogue| (catalogue.id(), Some(&**catalogue))));
 
-        let gaps = agencies.into_iter().filter_map(|(agency, held)| {
+        let gaps = agencies.into_iter().filter_map(|(agency, catalogue)| {
             let reason = if agency == self.own() {
                 live.is_recovering().then_some(GapReason::CatchingUp)
             } else {
-                reason(live, &agency, held)
+                gap_reason(live, &agency, catalogue)
             };
-            let position = held.and_then(|held| held.head.as_ref()).map(Head::position);
+            let position =
+                catalogue.and_then(|catalogue| catalogue.head.as_ref()).map(Head::position);
             Some((Gap { agency: Some(agency), reason: reason? }, position))
         });
         gaps.collect()
@@ -300,7 +314,8 @@ impl Index {
             swedish.push(format!("{} ({in_swedish})", name.unwrap_or("vissa organisationer")));
             english.push(format!("{} ({in_english})", name.unwrap_or("some agencies")));
         }
-        if let more @ 1.. = gaps.len().saturating_sub(NAMED_MAX) {
+        let more = gaps.len().saturating_sub(NAMED_MAX);
+        if more > 0 {
             swedish.push(format!("och {more} till"));
             english.push(format!("and {more} more"));
         }
@@ -331,12 +346,16 @@ impl Index {
 }
 
 /// Returns the reason why the node lacks records of another agency, if it does.
-fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> Option<GapReason> {
+fn gap_reason(
+    live: &DriverStatus,
+    agency: &AgencyId,
+    catalogue: Option<&Catalogue>,
+) -> Option<GapReason> {
     let admittance = live.council.admittance(agency);
     if live.policy.blocks(agency) || matches!(admittance, Admittance::Hidden | Admittance::None) {
         return None;
     }
-    let is_complete = held.is_some_and(Catalogue::is_complete);
+    let is_complete = catalogue.is_some_and(Catalogue::is_complete);
     if admittance == Admittance::Frozen && !is_complete {
         // An agency that was revoked without a head had no records to keep.
         let member = live.council.member(agency)?;
@@ -355,13 +374,15 @@ fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> O
     if live.withheld.contains(agency) {
         return Some(GapReason::Withheld);
     }
-    let Some(held) = held.filter(|held| held.head.is_some() || held.claimed.is_some()) else {
+    let Some(catalogue) =
+        catalogue.filter(|catalogue| catalogue.head.is_some() || catalogue.claimed.is_some())
+    else {
         return Some(GapReason::NotReceived);
     };
-    if !is_complete || !held.is_checked() {
+    if !is_complete || !catalogue.is_checked() {
         return Some(GapReason::CatchingUp);
     }
-    super::agencies::lacks_erased_records(held).then_some(GapReason::FileLists)
+    super::agencies::lacks_erased_records(catalogue).then_some(GapReason::FileLists)
 }
 
 #[cfg(test)]

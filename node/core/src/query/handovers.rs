@@ -18,7 +18,8 @@ impl Index {
     /// Returns an agency's statements of copies, and its consents. Reads all its records.
     pub(crate) fn handovers(&self, agency: &AgencyId) -> Result<Vec<Handover>, IndexError> {
         let records = self.reader().records_of_kind(agency, Handover::KIND);
-        let bodies = records.filter_map(|record| record.map(|it| Handover::of(&it)).transpose());
+        let bodies =
+            records.filter_map(|record| record.map(|record| Handover::of(&record)).transpose());
         Ok(bodies.collect::<Result<_, _>>()?)
     }
 
@@ -62,11 +63,11 @@ impl Index {
     /// Returns the named successor of a revoked agency, if it has copied an entry. It may have withdrawn
     /// its copy or handed it on since.
     fn inheritor(&self, former: &AgencyId, iri: &str) -> Result<Option<AgencyId>, IndexError> {
-        let Some(named) = self.named_successor(former) else { return Ok(None) };
-        let entry = EntityId::of(&named, iri);
-        let has_copied = self.copy_statement(&named, &entry)?.is_some()
-            || self.successor(&named, &entry)?.is_some_and(|next| next != *former);
-        Ok(has_copied.then_some(named))
+        let Some(heir) = self.named_successor(former) else { return Ok(None) };
+        let entry = EntityId::of(&heir, iri);
+        let has_copied = self.copy_statement(&heir, &entry)?.is_some()
+            || self.successor(&heir, &entry)?.is_some_and(|next| next != *former);
+        Ok(has_copied.then_some(heir))
     }
 
     /// Returns whether an agency's copy has not taken the place of its original.
@@ -80,9 +81,9 @@ impl Index {
         let is_published = self.is_published(&original)?;
         if let Some(consent) = self.handover(former, &Handover::consent_iri(&original))? {
             // The dataset may have returned since an earlier consent.
-            let is_earlier =
-                is_published && consent.accepts != copy.copy.map(|(_, published)| published);
-            return Ok(consent.other != *agency || is_earlier);
+            let copy_digest = copy.copy.map(|(_, digest)| digest);
+            let is_for_earlier_copy = is_published && consent.accepts != copy_digest;
+            return Ok(consent.other != *agency || is_for_earlier_copy);
         }
 
         // Nobody can consent if the former publisher's records are gone.
@@ -117,7 +118,7 @@ impl Index {
         if self.copy_statement(agency, entry)?.is_some() {
             return Ok(None);
         }
-        Ok(self.follow(consent.other_entry())?.filter(|found| found != entry))
+        Ok(self.follow_consents(consent.other_entry())?.filter(|found| found != entry))
     }
 
     /// Returns whether an entry is left out of sums and portal exports: a copy without a consent, or an
@@ -150,21 +151,21 @@ impl Index {
     /// withdrawal has expired, if the name is a whole id.
     #[doc(hidden)]
     pub fn moved_to(&self, name: &DatasetName) -> Result<Option<EntityId>, IndexError> {
-        let first = match (name, self.records_named(name)?.as_slice()) {
+        let requested = match (name, self.records_named(name)?.as_slice()) {
             (DatasetName::Id(id), _) => *id,
             (_, [only]) => only.entity(),
             _ => return Ok(None),
         };
-        if !self.is_published(&first)?
-            && let Some(entry) = self.in_place_of_listing(&first)?
+        if !self.is_published(&requested)?
+            && let Some(entry) = self.in_place_of_listing(&requested)?
         {
-            return Ok(self.follow(entry)?.or(Some(entry)));
+            return Ok(self.follow_consents(entry)?.or(Some(entry)));
         }
-        Ok(self.follow(first)?.filter(|found| *found != first))
+        Ok(self.follow_consents(requested)?.filter(|found| *found != requested))
     }
 
     /// Follows consents to the first entry that is published.
-    fn follow(&self, mut entry: EntityId) -> Result<Option<EntityId>, IndexError> {
+    fn follow_consents(&self, mut entry: EntityId) -> Result<Option<EntityId>, IndexError> {
         for _ in 0..=MOVES_MAX {
             if self.is_published(&entry)? {
                 return Ok(Some(entry));

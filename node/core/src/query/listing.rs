@@ -13,7 +13,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Part, Query};
 
 use super::agencies::description;
-use super::datasets::{dataset_kind, refused, with_harvested_kinds};
+use super::datasets::{dataset_kind, search_error, with_harvested_kinds};
 use super::{Index, IndexError, SearchRequest};
 
 /// The maximum number of changes that are scanned for a `since` filter. Sweden has 630 a day. A
@@ -121,18 +121,18 @@ impl Index {
             skip: request.skip,
             limit: query.limit,
         };
-        let found = self.parts.search.list(&query, part).map_err(refused)?;
+        let matches = self.parts.search.list(&query, part).map_err(search_error)?;
 
-        let mut entries = Vec::with_capacity(found.ids.len());
+        let mut entries = Vec::with_capacity(matches.ids.len());
         let mut bytes = 0_usize;
-        let mut last = None;
-        let mut more = found.more;
-        for id in found.ids {
+        let mut last_id = None;
+        let mut has_more = matches.more;
+        for id in matches.ids {
             if bytes > PART_BYTES_MAX {
-                more = true;
+                has_more = true;
                 break;
             }
-            last = Some(id);
+            last_id = Some(id);
             // The search index may still have an entry that was just withdrawn.
             let Some(record) = self.parts.reader.newest(&id)? else { continue };
             let Some(kind) = dataset_kind(record.kind()) else { continue };
@@ -143,8 +143,8 @@ impl Index {
             entries.push(Listed { id, kind, agency, signed_at, description });
         }
 
-        let next = if more { last } else { None };
-        Ok(Listing { total: found.total, entries, next })
+        let next = if has_more { last_id } else { None };
+        Ok(Listing { total: matches.total, entries, next })
     }
 
     /// Returns the same as [`Self::signed_at`], with the time of an entry's newest edition if that
@@ -158,9 +158,8 @@ impl Index {
             let files = self.public_files(&record.agency(), &record.entity())?;
             // Most entries have no files, and their descriptions need not be decoded.
             let description = if files.is_empty() { None } else { description(record)? };
-            Ok(description.map_or(record.issued_at(), |description| {
-                shared_files::changed_at(record.issued_at(), &Resource::of(&description), &files)
-            }))
+            let Some(description) = description else { return Ok(record.issued_at()) };
+            Ok(shared_files::changed_at(record.issued_at(), &Resource::of(&description), &files))
         })
     }
 
@@ -172,14 +171,14 @@ impl Index {
     ) -> Result<(u64, Vec<SignedEntry>), IndexError> {
         self.demand_searchable()?;
         let part = Part { among: None, after: None, skip, limit };
-        let found = self.parts.search.list(&Query::default(), part).map_err(refused)?;
-        let mut signed = Vec::with_capacity(found.ids.len());
-        for id in found.ids {
+        let matches = self.parts.search.list(&Query::default(), part).map_err(search_error)?;
+        let mut entries = Vec::with_capacity(matches.ids.len());
+        for id in matches.ids {
             let Some(record) = self.parts.reader.newest(&id)? else { continue };
             let Some(kind) = dataset_kind(record.kind()) else { continue };
-            signed.push((id, kind, time_of(&record)?));
+            entries.push((id, kind, time_of(&record)?));
         }
-        Ok((found.total, signed))
+        Ok((matches.total, entries))
     }
 
     /// Returns the sorted ids of the entities that changed since a time. Returns `None` if the log
@@ -187,7 +186,8 @@ impl Index {
     fn changed_since(&self, since: Timestamp) -> Result<Option<Vec<EntityId>>, IndexError> {
         let reader = &self.parts.reader;
         let first = reader.first_change_since(since)?;
-        if first > 1 && first <= reader.first_change()? {
+        let may_be_pruned = first > 1 && first <= reader.first_change()?;
+        if may_be_pruned {
             return Ok(None);
         }
 

@@ -189,13 +189,14 @@ impl Index {
 
     /// Returns this agency's attachments to any specification, each with the time when it was signed.
     pub(crate) fn own_attachments(&self) -> Result<Vec<(Timestamp, Attachment)>, IndexError> {
-        let mut found = Vec::new();
+        let mut attachments = Vec::new();
         for record in self.reader().records_of_kind(&self.parts.own, Attachment::KIND) {
             let record = record?;
-            let attachment = Attachment::of(&record).filter(|it| !it.specifications.is_empty());
-            found.extend(attachment.map(|attachment| (record.issued_at(), attachment)));
+            let attachment =
+                Attachment::of(&record).filter(|attachment| !attachment.specifications.is_empty());
+            attachments.extend(attachment.map(|attachment| (record.issued_at(), attachment)));
         }
-        Ok(found)
+        Ok(attachments)
     }
 
     /// Returns the IRIs of the specifications that a dataset names, or that it is attached to.
@@ -239,7 +240,8 @@ impl Index {
     ) -> Result<impl Iterator<Item = Result<Record, StoreError>>, IndexError> {
         let marks = self.own_marks()?;
         let records = self.reader().records_of_kind(&self.parts.own, RecordKind::Dataset);
-        Ok(records
-            .filter(move |record| !record.as_ref().is_ok_and(|it| marks.is_listed(&it.entity()))))
+        Ok(records.filter(move |record| {
+            !record.as_ref().is_ok_and(|record| marks.is_listed(&record.entity()))
+        }))
     }
 }

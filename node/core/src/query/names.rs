@@ -8,7 +8,7 @@ use dela_catalogue::vocabulary::names;
 use dela_protocol::id::AgencyId;
 use dela_search::{Condition, Filters, LISTED_BY, Term, Unmatched};
 
-use super::datasets::refused;
+use super::datasets::search_error;
 use super::{Index, IndexError, printable};
 
 /// How much of a name an error message repeats.
@@ -24,7 +24,7 @@ impl Index {
         };
         let agencies: Vec<String> =
             filters.of(Term::Agency).iter().map(resolve).collect::<Result<_, _>>()?;
-        let filters = self.parts.search.resolve(filters).map_err(refused)?;
+        let filters = self.parts.search.resolve(filters).map_err(search_error)?;
         Ok(filters.with(Term::Agency, agencies))
     }
 
@@ -37,35 +37,39 @@ impl Index {
     ) -> Result<Vec<Unmatched>, IndexError> {
         // If there are results, a filter's only value has matched.
         let matched = filters.terms().filter(|(_, values)| total > 0 && values.len() == 1);
-        let open = matched.map(|(term, _)| term).fold(filters.clone(), Filters::without);
-        let search = &self.parts.search;
-        search.resolve(&open).and_then(|open| search.unmatched(&open)).map_err(refused)
+        let in_doubt = matched.map(|(term, _)| term).fold(filters.clone(), Filters::without);
+        let resolved = self.parts.search.resolve(&in_doubt).map_err(search_error)?;
+        self.parts.search.unmatched(&resolved).map_err(search_error)
     }
 
     /// Finds the one agency with this name or organisation number.
     pub(super) fn agency_by_name(&self, typed: &str) -> Result<AgencyId, IndexError> {
-        let mut known = Vec::new();
+        let mut names_and_ids = Vec::new();
         for catalogue in self.catalogues() {
             let profile = self.profile_of(&catalogue)?;
-            known.extend(profile.names.into_iter().map(|name| (name.text, catalogue.id())));
+            names_and_ids.extend(profile.names.into_iter().map(|name| (name.text, catalogue.id())));
         }
-        let wanted = names::fold(typed);
-        let mut found: Vec<AgencyId> = if let Some(number) = names::organisation_number(typed) {
+        let folded = names::fold(typed);
+        let mut matching: Vec<AgencyId> = if let Some(number) = names::organisation_number(typed) {
             self.agencies_with_number(&number)?
-        } else if wanted.is_empty() {
+        } else if folded.is_empty() {
             Vec::new()
         } else {
-            let same = known.iter().filter(|(name, _)| names::fold(name) == wanted);
+            let same = names_and_ids.iter().filter(|(name, _)| names::fold(name) == folded);
             same.map(|(_, id)| *id).collect()
         };
-        found.dedup();
-        let remark = match found.as_slice() {
+        matching.dedup();
+        let remark = match matching.as_slice() {
             [only] => return Ok(*only),
-            [] => names::similar(typed, known.iter().map(|(name, _)| (name.clone(), name)))
-                .first()
-                .map_or_default(|name| {
+            [] => {
+                let closest = names::similar(
+                    typed,
+                    names_and_ids.iter().map(|(name, _)| (name.clone(), name)),
+                );
+                closest.first().map_or_default(|name| {
                     format!("; did you mean {}?", printable(name, SHOWN_CHARS_MAX))
-                }),
+                })
+            }
             several => format!(" that is unique: {} agencies match, so use an id", several.len()),
         };
         Err(IndexError::NoAgency(format!("{}{remark}", printable(typed, SHOWN_CHARS_MAX))))
@@ -74,14 +78,15 @@ impl Index {
     /// Returns the agencies whose own catalogue is published under an organisation number.
     fn agencies_with_number(&self, number: &str) -> Result<Vec<AgencyId>, IndexError> {
         let publishes = Condition::Is(Term::Publisher, number.to_owned());
-        let mut found = Vec::new();
+        let mut agencies = Vec::new();
         for (id, _) in self.values(publishes, Term::Agency)? {
             let Ok(id) = id.parse::<AgencyId>() else { continue };
-            let own = self.agency(&id)?.profile.and_then(|profile| profile.organisation_number);
-            if own.as_deref() == Some(number) {
-                found.push(id);
+            let own_number =
+                self.agency(&id)?.profile.and_then(|profile| profile.organisation_number);
+            if own_number.as_deref() == Some(number) {
+                agencies.push(id);
             }
         }
-        Ok(found)
+        Ok(agencies)
     }
 }

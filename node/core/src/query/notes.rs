@@ -19,7 +19,7 @@ use dela_protocol::time::Timestamp;
 use dela_search::{Filters, LIMIT_MAX, Matching, Query, Term, kind_name};
 
 use super::agencies::description;
-use super::datasets::{refused, shorten};
+use super::datasets::{search_error, shorten};
 use super::{DatasetName, Index, IndexError, SearchRequest, dataset_kind};
 
 /// How many of a note's subjects are resolved. A note with more is just a list.
@@ -116,14 +116,14 @@ impl NotesRequest {
 
 /// Selects the answers of the agencies that a request is addressed to, or all if it names none.
 fn answers_of_addressees(request: &NoteSummary, limit: usize) -> Query {
-    let mut query = about(&request.note.iri, NoteKind::Answer, limit);
+    let mut query = query_about(&request.note.iri, NoteKind::Answer, limit);
     let agencies = addressees(&request.subjects);
     query.filters = query.filters.with(Term::Agency, agencies.iter().map(ToString::to_string));
     query
 }
 
 /// Returns whether a request supports another request.
-fn has_joined(summary: &NoteSummary) -> bool {
+fn supports_other_request(summary: &NoteSummary) -> bool {
     summary.subjects.iter().any(|subject| subject.kind == SubjectKind::Note)
 }
 
@@ -143,32 +143,34 @@ impl Index {
             let kinds = request.kinds().iter().map(|kind| kind.name());
             query.filters = query.filters.with(Term::Note, kinds);
         }
-        let is_chosen = request.state.is_some() || request.is_unanswered;
+
+        // The index does not know a note's status, so such a page may need several searches.
+        let filters_by_status = request.state.is_some() || request.is_unanswered;
         let mut notes = Vec::new();
         let mut total = None;
-        let mut looked_at = 0;
+        let mut scanned_count = 0;
         loop {
             query.limit = limit - notes.len();
-            let hits = self.parts.search.query(&query).map_err(refused)?;
+            let hits = self.parts.search.query(&query).map_err(search_error)?;
             total = total.or(Some(hits.total));
-            looked_at += hits.ids.len();
+            scanned_count += hits.ids.len();
             for id in &hits.ids {
                 // The search index may still have a note that was just withdrawn.
                 let Some(record) = self.parts.reader.newest(id)? else { continue };
-                if let Some(found) = self.summary(&record)?
-                    && request.wants(self, &found)?
+                if let Some(summary) = self.summary(&record)?
+                    && request.wants(self, &summary)?
                 {
-                    notes.push(shortened(found));
+                    notes.push(shortened(summary));
                 }
             }
             query.after = hits.next;
-            let is_full = notes.len() >= limit || looked_at >= SCANNED_MAX;
-            if query.after.is_none() || is_full || !is_chosen {
+            let is_full = notes.len() >= limit || scanned_count >= SCANNED_MAX;
+            if query.after.is_none() || is_full || !filters_by_status {
                 break;
             }
         }
 
-        let total = if is_chosen { None } else { total };
+        let total = if filters_by_status { None } else { total };
         Ok(NoteList { total, notes, next: query.after })
     }
 
@@ -186,12 +188,12 @@ impl Index {
     }
 
     fn find_unanswered(&self, agency: &AgencyId) -> Result<Vec<Timestamp>, IndexError> {
-        let mut query = about(&profile_iri(agency), NoteKind::Request, LIMIT_MAX);
+        let mut query = query_about(&profile_iri(agency), NoteKind::Request, LIMIT_MAX);
         let kinds = [NoteKind::Request, NoteKind::Question].map(NoteKind::name);
         query.filters = query.filters.with(Term::Note, kinds);
         let mut times = Vec::new();
         for _ in 0..COUNTED_MAX / LIMIT_MAX {
-            let hits = self.parts.search.query(&query).map_err(refused)?;
+            let hits = self.parts.search.query(&query).map_err(search_error)?;
             for id in &hits.ids {
                 let Some(record) = self.parts.reader.newest(id)? else { continue };
                 if let Some(note) = self.summary(&record)?
@@ -211,7 +213,7 @@ impl Index {
     /// Returns whether a request is waiting for an answer, unless it only supports another.
     pub(super) fn is_waiting(&self, request: &EntityId) -> Result<Option<bool>, IndexError> {
         let Some(record) = self.parts.reader.newest(request)? else { return Ok(None) };
-        let request = self.summary(&record)?.filter(|request| !has_joined(request));
+        let request = self.summary(&record)?.filter(|request| !supports_other_request(request));
         request.map(|request| self.is_unanswered(&request)).transpose()
     }
 
@@ -220,10 +222,12 @@ impl Index {
     pub(crate) fn is_unanswered(&self, summary: &NoteSummary) -> Result<bool, IndexError> {
         Ok(match summary.note.kind {
             // A request that supports another is answered through that one.
-            NoteKind::Request if summary.state.is_some() || has_joined(summary) => false,
+            NoteKind::Request if summary.state.is_some() || supports_other_request(summary) => {
+                false
+            }
             NoteKind::Request if summary.answer_count > 0 => {
                 // A status that has not taken effect is a refusal on behalf of others.
-                let answers = self.summaries(&answers_of_addressees(summary, REPLIES_MAX))?.1;
+                let answers = self.matching_notes(&answers_of_addressees(summary, REPLIES_MAX))?;
                 answers.iter().all(|answer| answer.note.state.is_some())
             }
             NoteKind::Request | NoteKind::Question => summary.answer_count == 0,
@@ -237,8 +241,8 @@ impl Index {
         let summary = self.summary(&record)?;
         let summary = summary.ok_or_else(|| IndexError::NoNote(record.entity().to_string()))?;
         let replies = |kind| -> Result<Vec<NoteSummary>, IndexError> {
-            let query = about(&summary.note.iri, kind, REPLIES_MAX);
-            let mut replies = self.summaries(&query)?.1;
+            let query = query_about(&summary.note.iri, kind, REPLIES_MAX);
+            let mut replies = self.matching_notes(&query)?;
             replies.reverse();
             Ok(replies)
         };
@@ -282,7 +286,7 @@ impl Index {
             return Ok(iris);
         }
 
-        let mut beside = Vec::new();
+        let mut implied_iris = Vec::new();
         for iri in &iris {
             for record in self.resolve_reference(&self.parts.own, iri)? {
                 let is_data =
@@ -293,14 +297,14 @@ impl Index {
                 }
                 // A lister cannot answer for another organisation's data.
                 if !self.marks(&record.agency())?.is_listed(&record.entity()) {
-                    beside.push(profile_iri(&record.agency()));
+                    implied_iris.push(profile_iri(&record.agency()));
                 }
                 let themes = Resource::of(&described).theme.into_iter();
-                beside.extend(themes.filter(|theme| vocabulary::theme(theme).is_some()));
+                implied_iris.extend(themes.filter(|theme| vocabulary::theme(theme).is_some()));
             }
         }
 
-        for iri in beside {
+        for iri in implied_iris {
             if iris.len() < SUBJECTS_MAX && !iris.contains(&iri) {
                 iris.push(iri);
             }
@@ -342,19 +346,32 @@ impl Index {
         Ok((notes, datasets))
     }
 
+    /// Returns the notes on a query's page, newest first.
+    fn matching_notes(&self, query: &Query) -> Result<Vec<NoteSummary>, IndexError> {
+        let (_, notes) = self.search_notes(query)?;
+        Ok(notes)
+    }
+
+    fn count_notes_about(&self, iri: &str, kind: NoteKind) -> Result<u64, IndexError> {
+        let (total, _) = self.search_notes(&query_about(iri, kind, 0))?;
+        Ok(total)
+    }
+
     /// Returns the total number of notes that match a query, and those on its page, newest first.
-    fn summaries(&self, query: &Query) -> Result<(u64, Vec<NoteSummary>), IndexError> {
+    fn search_notes(&self, query: &Query) -> Result<(u64, Vec<NoteSummary>), IndexError> {
         self.await_own_writes();
-        let hits = self.parts.search.query(query).map_err(refused)?;
-        let mut found = Vec::with_capacity(hits.ids.len());
+        let hits = self.parts.search.query(query).map_err(search_error)?;
+        let mut notes = Vec::with_capacity(hits.ids.len());
         for id in &hits.ids {
             let Some(record) = self.parts.reader.newest(id)? else { continue };
-            let signed = (record.issued_at(), record.position());
-            found.extend(self.summary_without_replies(&record)?.map(|summary| (signed, summary)));
+            let signing_order = (record.issued_at(), record.position());
+            notes.extend(
+                self.summary_without_replies(&record)?.map(|summary| (signing_order, summary)),
+            );
         }
         // The position orders the notes that an agency signed at the same time.
-        found.sort_by_key(|(signed, _)| core::cmp::Reverse(*signed));
-        Ok((hits.total, found.into_iter().map(|(_, summary)| summary).collect()))
+        notes.sort_by_key(|(signing_order, _)| core::cmp::Reverse(*signing_order));
+        Ok((hits.total, notes.into_iter().map(|(_, summary)| summary).collect()))
     }
 
     /// Returns a note with its status and reply counts, or `None` if the record is not a note.
@@ -363,10 +380,10 @@ impl Index {
         let kind = summary.note.kind;
         let iri = summary.note.iri.clone();
         if matches!(kind, NoteKind::Request | NoteKind::Question) {
-            summary.answer_count = self.summaries(&about(&iri, NoteKind::Answer, 0))?.0;
+            summary.answer_count = self.count_notes_about(&iri, NoteKind::Answer)?;
         }
         if kind == NoteKind::Request {
-            summary.joined_count = self.summaries(&about(&iri, NoteKind::Request, 0))?.0;
+            summary.joined_count = self.count_notes_about(&iri, NoteKind::Request)?;
             if summary.answer_count > 0 {
                 summary.state = self.state_of_request(&summary)?;
             }
@@ -379,30 +396,19 @@ impl Index {
         if dataset_kind(record.kind()) != Some(DatasetKind::Note) {
             return Ok(None);
         }
-        let Some(note) = description(record)?.and_then(|it| Note::of(&it)) else {
+        let Some(note) = description(record)?.and_then(|description| Note::of(&description)) else {
             return Ok(None);
         };
 
         let agency = record.agency();
-        let named = |iris: &[String]| -> Result<Vec<Subject>, IndexError> {
-            let named = iris.iter().take(SUBJECTS_MAX).map(|iri| self.subject(&agency, iri));
-            let mut named: Vec<Subject> = named.collect::<Result<_, _>>()?;
-            // Datasets come before their agencies and themes.
-            named.sort_by_key(|subject| match subject.kind {
-                SubjectKind::Dataset | SubjectKind::Note => 0,
-                SubjectKind::Agency => 1,
-                SubjectKind::Theme | SubjectKind::Unknown => 2,
-            });
-            Ok(named)
-        };
 
         Ok(Some(NoteSummary {
             id: record.entity(),
             agency,
             agency_name: self.profile(&agency)?.name,
             signed_at: record.issued_at(),
-            subjects: named(&note.about)?,
-            answered_with: named(&note.dataset)?,
+            subjects: self.sorted_subjects(&agency, &note.about)?,
+            answered_with: self.sorted_subjects(&agency, &note.dataset)?,
             note,
             answer_count: 0,
             joined_count: 0,
@@ -410,11 +416,27 @@ impl Index {
         }))
     }
 
+    /// Resolves the IRIs in a note that `author` signed. Datasets come before their agencies and themes.
+    fn sorted_subjects(
+        &self,
+        author: &AgencyId,
+        iris: &[String],
+    ) -> Result<Vec<Subject>, IndexError> {
+        let subjects = iris.iter().take(SUBJECTS_MAX).map(|iri| self.subject(author, iri));
+        let mut subjects: Vec<Subject> = subjects.collect::<Result<_, _>>()?;
+        subjects.sort_by_key(|subject| match subject.kind {
+            SubjectKind::Dataset | SubjectKind::Note => 0,
+            SubjectKind::Agency => 1,
+            SubjectKind::Theme | SubjectKind::Unknown => 2,
+        });
+        Ok(subjects)
+    }
+
     /// Derives the status of a request from its answers. If it is addressed to agencies, their
     /// latest answer decides. Otherwise [`STATE_PRECEDENCE`] does, and only the author can decline it.
     fn state_of_request(&self, request: &NoteSummary) -> Result<Option<RequestState>, IndexError> {
         let addressees = addressees(&request.subjects);
-        let answers = self.summaries(&answers_of_addressees(request, REPLIES_MAX))?.1;
+        let answers = self.matching_notes(&answers_of_addressees(request, REPLIES_MAX))?;
         let mut states =
             answers.iter().filter_map(|answer| Some((answer.note.state?, answer.agency)));
         if !addressees.is_empty() {
@@ -422,8 +444,10 @@ impl Index {
         }
         let states: Vec<_> = states.collect();
         let is_stated = |wanted: &RequestState| {
-            states.iter().any(|(state, by)| {
-                state == wanted && (*state != RequestState::Declined || *by == request.agency)
+            states.iter().any(|(state, author)| {
+                // Only the request's own author can decline a request to nobody in particular.
+                let may_state_it = *state != RequestState::Declined || *author == request.agency;
+                state == wanted && may_state_it
             })
         };
         Ok(STATE_PRECEDENCE.into_iter().find(is_stated))
@@ -434,8 +458,8 @@ impl Index {
         self.subject(&self.parts.own, iri)
     }
 
-    /// Resolves an IRI in a note that the agency `by` signed, preferring that agency's entries.
-    fn subject(&self, by: &AgencyId, iri: &str) -> Result<Subject, IndexError> {
+    /// Resolves an IRI in a note that the agency `author` signed, preferring that agency's entries.
+    fn subject(&self, author: &AgencyId, iri: &str) -> Result<Subject, IndexError> {
         let subject =
             |kind, id, title, agency| Subject { iri: iri.to_owned(), kind, id, title, agency };
         if let Some(theme) = vocabulary::theme(iri) {
@@ -446,8 +470,10 @@ impl Index {
             return Ok(subject(SubjectKind::Theme, code, title.to_vec(), None));
         }
 
-        let named = agency_of_profile(iri);
-        if let Some(agency) = named.filter(|agency| self.parts.reader.catalogue(agency).is_some()) {
+        let profile_owner = agency_of_profile(iri);
+        if let Some(agency) =
+            profile_owner.filter(|agency| self.parts.reader.catalogue(agency).is_some())
+        {
             let profile = self.profile(&agency)?;
             let title = if profile.names.is_empty() {
                 vec![Text { text: profile.name, language: None }]
@@ -457,7 +483,7 @@ impl Index {
             return Ok(subject(SubjectKind::Agency, Some(agency.to_string()), title, Some(agency)));
         }
 
-        for record in self.resolve_reference(by, iri)? {
+        for record in self.resolve_reference(author, iri)? {
             let Some(kind) = dataset_kind(record.kind()) else { continue };
             let Some(described) = description(&record)? else { continue };
             let kind = match kind {
@@ -486,16 +512,16 @@ fn id_in_url(address: &str) -> Option<&str> {
 /// Returns the agencies that a request is addressed to: those that it names, or else those whose
 /// datasets it is about.
 fn addressees(subjects: &[Subject]) -> Vec<AgencyId> {
-    let of = |kind: SubjectKind| -> Vec<AgencyId> {
+    let agencies_of = |kind: SubjectKind| -> Vec<AgencyId> {
         let found = subjects.iter().filter(|subject| subject.kind == kind);
         found.filter_map(|subject| subject.agency).collect()
     };
-    let named = of(SubjectKind::Agency);
-    if named.is_empty() { of(SubjectKind::Dataset) } else { named }
+    let named = agencies_of(SubjectKind::Agency);
+    if named.is_empty() { agencies_of(SubjectKind::Dataset) } else { named }
 }
 
 /// Builds a query for the notes of one kind about an IRI, newest first.
-fn about(iri: &str, kind: NoteKind, limit: usize) -> Query {
+fn query_about(iri: &str, kind: NoteKind, limit: usize) -> Query {
     Query {
         filters: Filters::default()
             .with(Term::Kind, [kind_name(DatasetKind::Note)])

@@ -37,10 +37,11 @@ impl Index {
         days.update(self.reader())?;
 
         let mut notices = Vec::new();
-        for (agency, of_agency) in days.records.iter().filter(|(agency, _)| self.is_present(agency))
-        {
-            let mut coming: Vec<_> = of_agency.iter().filter(|(_, day)| day.0 >= today).collect();
-            coming.sort_by_key(|(_, day)| &day.0);
+        let of_members = days.records.iter().filter(|(agency, _)| self.is_present(agency));
+        for (agency, days_by_id) in of_members {
+            let mut coming: Vec<_> =
+                days_by_id.iter().filter(|(_, NoticeDay(day))| *day >= today).collect();
+            coming.sort_by_key(|(_, NoticeDay(day))| day);
             coming.truncate(NOTICES_PER_AGENCY_MAX);
 
             for (id, _) in coming.into_iter().filter(|(id, _)| !self.hidden().hides(id)) {

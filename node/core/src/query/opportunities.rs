@@ -72,8 +72,9 @@ impl Index {
         let mut in_themes =
             if themes.is_empty() { Vec::new() } else { self.open_requests(themes)? };
         in_themes.retain(|note| {
-            note.agency != own
-                && note.subjects.iter().all(|subject| subject.kind == SubjectKind::Theme)
+            let is_unaddressed =
+                note.subjects.iter().all(|subject| subject.kind == SubjectKind::Theme);
+            is_unaddressed && note.agency != own
         });
 
         let group = self.peer_group(&own)?;
@@ -102,10 +103,11 @@ impl Index {
             let mut members: BTreeSet<_> =
                 self.sharing_rows(&specification)?.into_iter().map(|(agency, ..)| agency).collect();
             // Rows that it shares for others are not its own.
-            if members.remove(&self.own())
+            let shares_rows = members.remove(&self.own());
+            let is_followed = shares_rows
                 && self.has_own_rows(&specification)?
-                && self.own_without_rows(&specification)?.is_none()
-            {
+                && self.own_without_rows(&specification)?.is_none();
+            if is_followed {
                 continue;
             }
             members.retain(|member| self.shown_catalogue(member).is_some());

@@ -30,13 +30,13 @@ impl Index {
         self.demand_searchable()?;
         let agency_name = agency.map(|id| self.agency_name(id)).transpose()?;
         let tally = self.tally(agency)?;
-        let mut indicators = shares(&tally, language);
+        let mut indicators = indicator_shares(&tally, language);
         if agency == Some(&self.own()) {
             apply_link_totals(&mut indicators, self.parts.links.tested());
         }
 
         let dimensions = dimensions(&indicators);
-        let (points, points_unchecked) = sums(&indicators);
+        let (points, points_unchecked) = confirmed_and_possible_points(&indicators);
         let [excellent, good, sufficient, bad] = tally.ratings;
         Ok(QualityReport {
             agency: agency.copied(),
@@ -59,15 +59,16 @@ impl Index {
     pub(crate) fn own_missing(&self, indicator: &str) -> Result<Vec<EntityId>, IndexError> {
         let Some(bit) = Indicator::bit(indicator) else { return Ok(Vec::new()) };
         let own = self.own();
-        let mut found = Vec::new();
+        let mut missing = Vec::new();
         let visited = self.parts.search.visit_facts(&mut |entry| {
-            if entry.agency == own && entry.note.is_none() && entry.marks >> bit & 1 == 0 {
-                found.push((entry.signed_at, entry.id));
+            let meets_indicator = (entry.marks >> bit) & 1 == 1;
+            if entry.agency == own && entry.note.is_none() && !meets_indicator {
+                missing.push((entry.signed_at, entry.id));
             }
         });
         visited.map_err(IndexError::Search)?;
-        found.sort_unstable();
-        Ok(found.into_iter().rev().map(|(_, id)| id).collect())
+        missing.sort_unstable();
+        Ok(missing.into_iter().rev().map(|(_, id)| id).collect())
     }
 
     /// Returns the score of one dataset. Services, series and catalogues are not scored.
@@ -151,9 +152,9 @@ fn score(record: &Record, marks: &Marks, language: Language) -> DatasetQuality {
 
 /// Selects the URLs of a distribution that a link indicator applies to.
 type Addresses = fn(&Distribution) -> &[String];
-const STATUSES: [(&str, Addresses); 2] = [
-    ("access_url_status", |one| &one.access_url),
-    ("download_url_status", |one| &one.download_url),
+const LINK_INDICATORS: [(&str, Addresses); 2] = [
+    ("access_url_status", |distribution| &distribution.access_url),
+    ("download_url_status", |distribution| &distribution.download_url),
 ];
 
 /// Applies link checks to a dataset's score. An indicator is met if any of its URLs works, missed
@@ -161,25 +162,25 @@ const STATUSES: [(&str, Addresses); 2] = [
 fn apply_link_checks(
     quality: &mut DatasetQuality,
     resource: &Resource,
-    answers: &dyn Fn(&str) -> Option<bool>,
+    url_works: &dyn Fn(&str) -> Option<bool>,
 ) {
-    for (name, addresses) in STATUSES {
-        let mut urls =
-            resource.distribution.iter().map(addresses).filter(|links| !links.is_empty());
-        let answer = |raw: &String| answers(&vocabulary::web_address(raw)?);
-        let outcomes: Vec<Option<bool>> =
-            urls.by_ref().map(|links| links.iter().find_map(answer)).collect();
-        let outcome = if outcomes.contains(&Some(true)) {
+    for (name, addresses) in LINK_INDICATORS {
+        let url_lists = resource.distribution.iter().map(addresses).filter(|urls| !urls.is_empty());
+        let check_result = |url: &String| url_works(&vocabulary::web_address(url)?);
+        // There is one result for each distribution, which is `None` if no URL has been checked.
+        let results: Vec<Option<bool>> =
+            url_lists.map(|urls| urls.iter().find_map(check_result)).collect();
+        let outcome = if results.contains(&Some(true)) {
             IndicatorOutcome::Met
-        } else if outcomes.iter().all(|answers| *answers == Some(false)) {
+        } else if results.iter().all(|works| *works == Some(false)) {
             IndicatorOutcome::Missed
         } else {
             continue;
         };
-        let unchecked = |indicator: &&mut DatasetIndicator| {
+        let is_unchecked = |indicator: &&mut DatasetIndicator| {
             indicator.name == name && indicator.outcome == IndicatorOutcome::Unchecked
         };
-        if let Some(indicator) = quality.indicators.iter_mut().find(unchecked) {
+        if let Some(indicator) = quality.indicators.iter_mut().find(is_unchecked) {
             indicator.outcome = outcome;
             quality.points_unchecked -= indicator.points;
             quality.points += if outcome == IndicatorOutcome::Met { indicator.points } else { 0 };
@@ -190,23 +191,27 @@ fn apply_link_checks(
 
 /// Applies the totals of link checks to an agency's link indicators.
 fn apply_link_totals(indicators: &mut [IndicatorShare], tested: CheckedCounts) {
-    for ((name, _), (met, missed)) in STATUSES.into_iter().zip([tested.access, tested.download]) {
-        let checked = indicators.iter_mut().filter(|one| one.name == name && met + missed > 0);
-        for one in checked {
+    for ((name, _), (met, missed)) in
+        LINK_INDICATORS.into_iter().zip([tested.access, tested.download])
+    {
+        let checked =
+            indicators.iter_mut().filter(|indicator| indicator.name == name && met + missed > 0);
+        for indicator in checked {
             // `met` has so far counted the distributions that have a URL.
-            one.untested = one.met.saturating_sub(met + missed);
-            one.checked = true;
-            one.met = met;
-            one.points = rounded(f64::from(one.points_max) * ratio(met, one.total));
+            indicator.untested = indicator.met.saturating_sub(met + missed);
+            indicator.checked = true;
+            indicator.met = met;
+            indicator.points =
+                rounded(f64::from(indicator.points_max) * ratio(met, indicator.total));
         }
     }
 }
 
 /// Returns each indicator with the share of datasets or distributions that meet it.
-fn shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
-    let share = |(place, indicator): (usize, &Indicator)| {
-        let count = |counts: &[u64]| counts.get(place).copied().unwrap_or_default();
-        let (of, met, total) = match indicator.of {
+fn indicator_shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
+    let share = |(position, indicator): (usize, &Indicator)| {
+        let count = |counts: &[u64]| counts.get(position).copied().unwrap_or_default();
+        let (unit, met, total) = match indicator.of {
             Of::Dataset | Of::BestDistribution => {
                 ("dataset", count(&tally.of_datasets), tally.datasets)
             }
@@ -218,7 +223,7 @@ fn shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
             name: indicator.name.to_owned(),
             dimension: indicator.dimension.name().to_owned(),
             label: indicator.label.text(language).to_owned(),
-            of: of.to_owned(),
+            of: unit.to_owned(),
             met,
             total,
             checked: indicator.checked,
@@ -233,28 +238,30 @@ fn shares(tally: &Tally, language: Language) -> Vec<IndicatorShare> {
 
 fn dimensions(indicators: &[IndicatorShare]) -> Vec<DimensionScore> {
     let score = |dimension: Dimension| {
-        let own: Vec<IndicatorShare> = indicators
+        let in_dimension: Vec<IndicatorShare> = indicators
             .iter()
             .filter(|indicator| indicator.dimension == dimension.name())
             .cloned()
             .collect();
-        let (points, points_unchecked) = sums(&own);
+        let (points, points_unchecked) = confirmed_and_possible_points(&in_dimension);
         DimensionScore {
             name: dimension.name().to_owned(),
             points,
             points_unchecked,
-            points_max: own.iter().map(|indicator| indicator.points_max).sum(),
+            points_max: in_dimension.iter().map(|indicator| indicator.points_max).sum(),
         }
     };
     Dimension::ALL.into_iter().map(score).collect()
 }
 
 /// Returns the confirmed points, and the further points that unchecked indicators could add.
-fn sums(indicators: &[IndicatorShare]) -> (f64, f64) {
-    let certain = indicators.iter().filter(|one| one.checked).map(|one| one.points);
-    let beside =
-        indicators.iter().map(|one| if one.checked { one.points_untested() } else { one.points });
-    (rounded(certain.sum()), rounded(beside.sum()))
+fn confirmed_and_possible_points(indicators: &[IndicatorShare]) -> (f64, f64) {
+    let confirmed =
+        indicators.iter().filter(|indicator| indicator.checked).map(|indicator| indicator.points);
+    let possible = indicators.iter().map(|indicator| {
+        if indicator.checked { indicator.points_untested() } else { indicator.points }
+    });
+    (rounded(confirmed.sum()), rounded(possible.sum()))
 }
 
 pub(super) fn high_value(tally: &Tally, language: Language) -> HighValueReport {
@@ -281,7 +288,7 @@ pub(super) fn high_value(tally: &Tally, language: Language) -> HighValueReport {
 
 /// Returns the confirmed points.
 pub(super) fn confirmed_points(tally: &Tally) -> f64 {
-    sums(&shares(tally, Language::English)).0
+    confirmed_and_possible_points(&indicator_shares(tally, Language::English)).0
 }
 
 /// Converts a tally to a day in the history, without counts of changes.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind};
-use dela_store::Reader;
+use dela_store::{Change, Reader};
 
 use super::IndexError;
 
@@ -46,39 +46,50 @@ impl<T: Extract> RecordCache<T> {
 
     /// Brings `records` up to date with the store.
     pub(super) fn update(&mut self, reader: &Reader) -> Result<(), IndexError> {
-        let last = reader.last_change()?;
-        let behind = self.through.and_then(|through| last.checked_sub(through));
-        if behind == Some(0) {
+        let last_change = reader.last_change()?;
+        if self.through == Some(last_change) {
             return Ok(());
         }
 
-        let behind = behind.and_then(|count| usize::try_from(count).ok());
-        let changes = match (self.through, behind) {
-            (Some(through), Some(count)) if count <= FOLLOWED_MAX => {
-                let changes = reader.changes_after(through, count)?;
-                // The log may have dropped the oldest of them.
-                let first = changes.first().map(|change| change.number);
-                (first == Some(through + 1)).then_some(changes)
-            }
-            _ => None,
-        };
-
-        match changes {
-            Some(changes) => {
-                for change in changes {
-                    let record = reader.newest_of(&change.agency, &change.entity)?;
-                    let of_agency = self.records.entry(change.agency).or_default();
-                    let relevant = record.filter(|record| record.kind() == T::KIND);
-                    match relevant.as_ref().and_then(T::of) {
-                        Some(extract) => of_agency.insert(change.entity, extract),
-                        None => of_agency.remove(&change.entity),
-                    };
-                }
-            }
+        match self.missed_changes(reader, last_change)? {
+            Some(changes) => self.apply(reader, &changes)?,
             None => self.scan(reader)?,
         }
-        self.records.retain(|_, of_agency| !of_agency.is_empty());
-        self.through = Some(last);
+        self.records.retain(|_, extracts| !extracts.is_empty());
+        self.through = Some(last_change);
+        Ok(())
+    }
+
+    /// Returns the changes since the last update, unless they are too many or no longer in the log.
+    fn missed_changes(
+        &self,
+        reader: &Reader,
+        last_change: u64,
+    ) -> Result<Option<Vec<Change>>, IndexError> {
+        let Some(through) = self.through else { return Ok(None) };
+        let missed_count =
+            last_change.checked_sub(through).and_then(|count| usize::try_from(count).ok());
+        let Some(missed_count) = missed_count.filter(|count| *count <= FOLLOWED_MAX) else {
+            return Ok(None);
+        };
+
+        let changes = reader.changes_after(through, missed_count)?;
+        // The log may have dropped the oldest of them.
+        let is_complete = changes.first().is_some_and(|first| first.number == through + 1);
+        Ok(is_complete.then_some(changes))
+    }
+
+    /// Reads the records that these changes concern.
+    fn apply(&mut self, reader: &Reader, changes: &[Change]) -> Result<(), IndexError> {
+        for change in changes {
+            let record = reader.newest_of(&change.agency, &change.entity)?;
+            let extracts = self.records.entry(change.agency).or_default();
+            let relevant = record.filter(|record| record.kind() == T::KIND);
+            match relevant.as_ref().and_then(T::of) {
+                Some(extract) => extracts.insert(change.entity, extract),
+                None => extracts.remove(&change.entity),
+            };
+        }
         Ok(())
     }
 
@@ -89,14 +100,14 @@ impl<T: Extract> RecordCache<T> {
             if self.scanned.get(&agency).is_some_and(|known| Arc::ptr_eq(known, &catalogue)) {
                 continue;
             }
-            let mut of_agency = BTreeMap::new();
+            let mut extracts = BTreeMap::new();
             for record in reader.records_of_kind(&agency, T::KIND) {
                 let record = record?;
                 if let Some(extract) = T::of(&record) {
-                    of_agency.insert(record.entity(), extract);
+                    extracts.insert(record.entity(), extract);
                 }
             }
-            self.records.insert(agency, of_agency);
+            self.records.insert(agency, extracts);
             self.scanned.insert(agency, catalogue);
         }
         Ok(())

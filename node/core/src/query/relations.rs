@@ -13,7 +13,7 @@ use dela_protocol::record::Record;
 use dela_search::{Condition, Key, Order, Selection, Term};
 
 use super::agencies::description;
-use super::datasets::{dataset_kind, refused};
+use super::datasets::{dataset_kind, search_error};
 use super::{Index, IndexError};
 
 /// The maximum number of entries for each relation, which is as many as fit on a page. A longer
@@ -27,8 +27,9 @@ impl Index {
         record: &Record,
         resource: &Resource,
     ) -> Result<Vec<Related>, IndexError> {
-        let services = resource.distribution.iter().flat_map(|form| &form.access_service);
-        let named = [
+        let services =
+            resource.distribution.iter().flat_map(|distribution| &distribution.access_service);
+        let references = [
             (Relation::Series, resource.in_series.iter().collect::<BTreeSet<_>>()),
             (Relation::Served, resource.serves_dataset.iter().collect()),
             (Relation::Service, services.collect()),
@@ -36,30 +37,30 @@ impl Index {
 
         let mut seen = BTreeSet::from([record.entity()]);
         let mut related = Vec::new();
-        for (relation, iris) in named {
+        for (relation, iris) in references {
             for iri in iris.into_iter().take(EACH_MAX) {
-                for found in self.resolve_reference(&record.agency(), iri)? {
-                    if seen.insert(found.entity()) {
-                        related.extend(entry(&found, relation)?);
+                for other in self.resolve_reference(&record.agency(), iri)? {
+                    if seen.insert(other.entity()) {
+                        related.extend(link_to(&other, relation)?);
                     }
                 }
             }
         }
 
-        for found in self.records_referring_to(&resource.iri)? {
-            let Some(described) = description(&found)? else { continue };
+        for other in self.records_referring_to(&resource.iri)? {
+            let Some(described) = description(&other)? else { continue };
             let described = Resource::of(&described);
             let relation = if described.in_series.contains(&resource.iri) {
                 Relation::Member
             } else {
                 Relation::Service
             };
-            if seen.insert(found.entity()) {
-                related.extend(entry(&found, relation)?);
+            if seen.insert(other.entity()) {
+                related.extend(link_to(&other, relation)?);
             }
         }
 
-        related.sort_by_key(|one| one.relation);
+        related.sort_by_key(|link| link.relation);
         Ok(related)
     }
 
@@ -86,13 +87,13 @@ impl Index {
             limit: EACH_MAX,
             counted: Vec::new(),
         };
-        let ids = self.parts.search.select(&selection).map_err(refused)?.ids;
+        let ids = self.parts.search.select(&selection).map_err(search_error)?.ids;
         Ok(self.parts.reader.newest_of_each(ids)?)
     }
 }
 
 /// Returns the link to a related entry, or `None` if it has been withdrawn.
-fn entry(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
+fn link_to(record: &Record, relation: Relation) -> Result<Option<Related>, IndexError> {
     let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
     let described = description(record)?;
     let title = described.map_or_default(|described| Resource::of(&described).title);

@@ -37,38 +37,44 @@ impl Index {
     /// Returns whether a seat's agency is known to have replaced the seat's key.
     pub(crate) fn has_lost_key(&self, seat: &Seat) -> bool {
         let catalogue = self.reader().catalogue(&seat.agency);
-        self.live_federation().has_lost_key(seat, catalogue.as_ref().map(|it| &it.agency))
+        self.live_federation()
+            .has_lost_key(seat, catalogue.as_ref().map(|catalogue| &catalogue.agency))
     }
 
     pub(crate) fn topology(&self) -> Arc<Topology> {
-        self.caches.topology.get().map_or_default(|it| Arc::clone(&it.borrow()))
+        self.caches.topology.get().map_or_default(|receiver| Arc::clone(&receiver.borrow()))
     }
 
     /// Returns the nodes that claim to be a member's, including this one, each with its name.
     pub(crate) fn member_nodes(&self) -> Vec<(NodeId, String, NodeView)> {
         let council = self.live_federation();
         let topology = self.topology();
-        let named = topology.nodes.iter().filter_map(|(node, view)| {
-            // A node that was dialled at a forwarded port may have no record here.
-            let Some(agency) = view.agency else {
-                return view.is_proven.then(|| (*node, node.short(), view.clone()));
-            };
-            let name = council.member(&agency).map(|member| member.card.statement().name.clone());
-            let is_admitted = council.admittance(&agency) == Admittance::Full;
-            is_admitted.then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
-        });
-        let mut named: Vec<_> = named.collect();
+        let mut nodes = Vec::new();
+        for (node, view) in &topology.nodes {
+            match view.agency {
+                Some(agency) if council.admittance(&agency) == Admittance::Full => {
+                    let name = match council.member(&agency) {
+                        Some(member) => member.card.statement().name.clone(),
+                        None => agency.short(),
+                    };
+                    nodes.push((*node, name, view.clone()));
+                }
+                // A node that was dialled at a forwarded port may have no record here.
+                None if view.is_proven => nodes.push((*node, node.short(), view.clone())),
+                _ => {}
+            }
+        }
 
         // A node that was rebuilt from its agency's keys has a new id.
-        let running_hubs = named.iter().filter(|(.., view)| !view.is_down && view.host.is_some());
-        let running: BTreeSet<AgencyId> =
+        let running_hubs = nodes.iter().filter(|(.., view)| !view.is_down && view.host.is_some());
+        let agencies_with_hub: BTreeSet<AgencyId> =
             running_hubs.filter_map(|(.., view)| view.agency).collect();
-        named.retain(|(.., view)| {
-            let is_replaced =
-                view.is_down && view.agency.is_some_and(|agency| running.contains(&agency));
+        nodes.retain(|(.., view)| {
+            let is_replaced = view.is_down
+                && view.agency.is_some_and(|agency| agencies_with_hub.contains(&agency));
             !is_replaced
         });
-        named
+        nodes
     }
 
     /// Returns the names of the connected or recently connected members with an earlier release.

@@ -8,7 +8,7 @@
 //! This agency's own datasets take precedence over those of other agencies.
 
 use dela_protocol::dcat::{Distribution, Text, term};
-use dela_protocol::description::{Node, Object};
+use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_search::{Condition, Key, Order, Selection, Term};
@@ -38,27 +38,28 @@ pub enum ResolveError {
     Index(#[from] IndexError),
 }
 
-/// Resolves an id to a dataset and a file name. If `named` is given, it is used as the file name.
+/// Resolves an id to a dataset and a file name. If `file_name` is given, it is used as the file name.
 pub fn resolve(
     index: &Index,
     id: &str,
-    named: Option<String>,
+    file_name: Option<String>,
 ) -> Result<(EntityId, Option<String>), ResolveError> {
-    let own = id.parse::<DatasetName>().and_then(|name| index.record(&name));
-    match own {
-        Ok(record) => return Ok((record.entity(), named)),
+    let dataset = id.parse::<DatasetName>().and_then(|name| index.record(&name));
+    match dataset {
+        Ok(record) => return Ok((record.entity(), file_name)),
         Err(IndexError::NotFound(_) | IndexError::BadName(_)) => {}
         Err(error) => return Err(error.into()),
     }
 
     // This agency's own datasets take precedence over those of others with the same RowStore id.
-    let mut found = claims(index, id, Condition::Is(Term::Agency, index.own().to_string()))?;
-    if found.is_empty() {
-        found = claims(index, id, Condition::Everything)?;
+    let mut claimants =
+        datasets_with_id(index, id, Condition::Is(Term::Agency, index.own().to_string()))?;
+    if claimants.is_empty() {
+        claimants = datasets_with_id(index, id, Condition::Everything)?;
     }
-    match found.as_slice() {
-        [(entry, _)] if named.is_some() => Ok((entry.id, named)),
-        [(entry, files)] => Ok((entry.id, Some(file(index, id, entry, files)?))),
+    match claimants.as_slice() {
+        [(entry, _)] if file_name.is_some() => Ok((entry.id, file_name)),
+        [(entry, files)] => Ok((entry.id, Some(file_for_distribution(index, id, entry, files)?))),
         [] => Err(ResolveError::NotFound),
         several => {
             let ids = several.iter().map(|(entry, _)| entry.id).collect();
@@ -68,14 +69,14 @@ pub fn resolve(
 }
 
 /// Returns the datasets that match `among`, have a distribution with this id, and share a table.
-fn claims(
+fn datasets_with_id(
     index: &Index,
     id: &str,
     among: Condition,
 ) -> Result<Vec<(Entry, Vec<DataFile>)>, ResolveError> {
-    let mut found = Vec::new();
+    let mut claimants = Vec::new();
     if id.len() > ID_BYTES_MAX {
-        return Ok(found);
+        return Ok(claimants);
     }
 
     let words = id.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() > 1);
@@ -99,26 +100,30 @@ fn claims(
     for entry in claimed.entries {
         let mut files = index.public_files(&entry.agency.id, &entry.id)?;
         files.retain(DataFile::has_table);
-        let is_there = entry.resource.distribution.iter().any(|form| is_at(form, id));
-        if is_there && !files.is_empty() {
-            found.push((entry, files));
+        let has_this_id = entry
+            .resource
+            .distribution
+            .iter()
+            .any(|distribution| has_rowstore_id(distribution, id));
+        if has_this_id && !files.is_empty() {
+            claimants.push((entry, files));
         }
     }
-    Ok(found)
+    Ok(claimants)
 }
 
 /// Returns whether a distribution has a RowStore URL with this id.
-fn is_at(form: &Distribution, id: &str) -> bool {
-    form.access_url.iter().chain(&form.download_url).any(|address| {
+fn has_rowstore_id(distribution: &Distribution, id: &str) -> bool {
+    distribution.access_url.iter().chain(&distribution.download_url).any(|address| {
         let after = address.split_once("/rowstore/dataset/").map(|(_, after)| after);
-        let named = after.and_then(|after| after.split(['/', '?', '#']).next());
-        named.is_some_and(|named| named.eq_ignore_ascii_case(id))
+        let url_id = after.and_then(|after| after.split(['/', '?', '#']).next());
+        url_id.is_some_and(|url_id| url_id.eq_ignore_ascii_case(id))
     })
 }
 
 /// Finds the file for a RowStore distribution: the dataset's only table, or the one that is named
 /// after the distribution or its `dcterms:source`.
-fn file(
+fn file_for_distribution(
     index: &Index,
     id: &str,
     entry: &Entry,
@@ -130,36 +135,44 @@ fn file(
 
     let description = index.described(&DatasetName::Id(entry.id))?.description;
     let distributions = || entry.resource.distribution.iter();
-    let sources_of = |distribution: &Distribution| {
-        let subject = distribution.iri.clone().map(Node::Iri);
-        let sources = subject.map(|subject| description.objects(&subject, term::DCTERMS_SOURCE));
-        let is_source = |candidate: &&Distribution| {
-            sources.unwrap_or_default().iter().any(
-                |source| matches!(source, Object::Iri(iri) if Some(iri) == candidate.iri.as_ref()),
-            )
-        };
-        distributions().filter(is_source).collect::<Vec<_>>()
-    };
+    let with_id: Vec<_> =
+        distributions().filter(|distribution| has_rowstore_id(distribution, id)).collect();
+    let sources = with_id.iter().flat_map(|distribution| {
+        distributions().filter(|candidate| is_source_of(candidate, distribution, &description))
+    });
+    let known_names: Vec<String> =
+        with_id.iter().copied().chain(sources).flat_map(normalised_names).collect();
 
-    let here: Vec<_> = distributions().filter(|distribution| is_at(distribution, id)).collect();
-    let sources: Vec<_> = here.iter().flat_map(|distribution| sources_of(distribution)).collect();
-    let names: Vec<String> = here.into_iter().chain(sources).flat_map(names).collect();
-    let called = files.iter().filter(|file| names.contains(&bare(&file.name)));
-    if let [candidate] = called.collect::<Vec<_>>().as_slice() {
-        return Ok(candidate.name.clone());
+    let matching: Vec<_> =
+        files.iter().filter(|file| known_names.contains(&normalised_name(&file.name))).collect();
+    if let [only] = matching.as_slice() {
+        return Ok(only.name.clone());
     }
     Err(ResolveError::SeveralTables(files.iter().map(|file| file.name.clone()).collect()))
 }
 
+/// Returns whether a distribution names another one as its `dcterms:source`.
+fn is_source_of(
+    candidate: &Distribution,
+    derived: &Distribution,
+    description: &Description,
+) -> bool {
+    let (Some(candidate_iri), Some(derived_iri)) = (&candidate.iri, &derived.iri) else {
+        return false;
+    };
+    let sources = description.objects(&Node::Iri(derived_iri.clone()), term::DCTERMS_SOURCE);
+    sources.iter().any(|source| matches!(source, Object::Iri(iri) if iri == candidate_iri))
+}
+
 /// Returns a distribution's normalised names: its titles and the file names in its download URLs.
-fn names(form: &Distribution) -> Vec<String> {
-    let titles = form.title.iter().map(|Text { text, .. }| bare(text));
-    let files = form.download_url.iter().filter_map(|address| address.rsplit('/').next());
-    titles.chain(files.map(bare)).filter(|name| !name.is_empty()).collect()
+fn normalised_names(distribution: &Distribution) -> Vec<String> {
+    let titles = distribution.title.iter().map(|Text { text, .. }| normalised_name(text));
+    let files = distribution.download_url.iter().filter_map(|address| address.rsplit('/').next());
+    titles.chain(files.map(normalised_name)).filter(|name| !name.is_empty()).collect()
 }
 
 /// Normalises a name: removes its extension, spaces and punctuation, and converts it to lower case.
-fn bare(name: &str) -> String {
+fn normalised_name(name: &str) -> String {
     let is_end = |end: &str| end.len() <= 5 && end.chars().all(char::is_alphanumeric);
     let name = name.rsplit_once('.').filter(|(_, end)| is_end(end)).map_or(name, |(name, _)| name);
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
@@ -180,15 +193,15 @@ mod tests {
         let other_url = format!("https://a.example/dataset/{id}");
 
         for suffix in ["", "/json", "/json?_limit=5", "?a=b"] {
-            assert!(is_at(&distribution_at(&format!("{rowstore_url}{suffix}")), id));
+            assert!(has_rowstore_id(&distribution_at(&format!("{rowstore_url}{suffix}")), id));
         }
-        assert!(!is_at(&distribution_at(&other_url), id));
-        assert!(!is_at(&distribution_at(&rowstore_url), "0f1d2c3b"));
+        assert!(!has_rowstore_id(&distribution_at(&other_url), id));
+        assert!(!has_rowstore_id(&distribution_at(&rowstore_url), "0f1d2c3b"));
     }
 
     #[test]
     fn names_match_regardless_of_extension_and_punctuation() {
-        assert_eq!(bare("Badplatser 2024.csv"), bare("badplatser_2024"));
-        assert_ne!(bare("Badplatser 1.2 norr"), bare("Badplatser 1"));
+        assert_eq!(normalised_name("Badplatser 2024.csv"), normalised_name("badplatser_2024"));
+        assert_ne!(normalised_name("Badplatser 1.2 norr"), normalised_name("Badplatser 1"));
     }
 }

@@ -52,26 +52,26 @@ impl SearchSource {
 
     /// Returns the record to index when an entity has changed. A change to a dataset's editions,
     /// schemas or attachment returns the dataset's record.
-    fn changed(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
+    fn record_to_index(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
         let Some(record) = self.reader.newest(entity)? else { return Ok(None) };
         if let Some(attachment) = Attachment::of(&record) {
             return Ok(self.reader.newest(&attachment.dataset)?);
         }
-        let about = match record.kind() {
+        let iri_about_files = match record.kind() {
             RecordKind::Editions | RecordKind::Withdrawal => record.iri(),
             kind if kind == FileSchemas::KIND => record.iri(),
             _ => Ok(None),
         };
         let dataset_of = |iri: &str| Editions::dataset_of(iri).or(FileSchemas::dataset_of(iri));
-        match about.ok().flatten().as_deref().and_then(dataset_of) {
+        match iri_about_files.ok().flatten().as_deref().and_then(dataset_of) {
             Some(dataset) => Ok(self.reader.newest(&dataset)?),
             None => Ok(Some(record)),
         }
     }
 
     /// Returns an entity's document, with its specifications and its deadline.
-    fn find(&self, entity: &EntityId) -> Result<Option<(Document, Derived)>, IndexError> {
-        let Some(record) = self.changed(entity)? else { return Ok(None) };
+    fn build_document(&self, entity: &EntityId) -> Result<Option<(Document, Derived)>, IndexError> {
+        let Some(record) = self.record_to_index(entity)? else { return Ok(None) };
         let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
         let Some(description) = description(&record)? else { return Ok(None) };
 
@@ -86,12 +86,12 @@ impl SearchSource {
         let editions = public_editions(&self.reader, &record.agency(), &record.entity())?;
         let files = editions.as_ref().map_or(&[][..], |editions| &editions.files);
         // Only datasets are scored.
-        let scored = (kind == DatasetKind::Dataset)
+        let quality_marks = (kind == DatasetKind::Dataset)
             .then(|| Marks::with_files(&description, &resource, files));
-        let overdue_at = UpdateDeadline::of(&resource, files).map(|it| it.overdue_at);
-        let named = (&record.agency(), &record.entity());
+        let overdue_at = UpdateDeadline::of(&resource, files).map(|deadline| deadline.overdue_at);
+        let agency_and_id = (&record.agency(), &record.entity());
         let signed_at =
-            dataset_changed_at(&self.reader, named, record.issued_at(), &resource, files)?;
+            dataset_changed_at(&self.reader, agency_and_id, record.issued_at(), &resource, files)?;
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
         }
@@ -124,7 +124,7 @@ impl SearchSource {
             modified,
             signed_at,
             resource,
-            marks: scored.unwrap_or_default(),
+            marks: quality_marks.unwrap_or_default(),
             tables: editions.iter().flat_map(Editions::tables).cloned().collect(),
             note,
         };
@@ -159,26 +159,29 @@ impl Source for SearchSource {
     }
 
     fn document(&self, entity: &EntityId) -> Result<Option<Document>, SourceError> {
-        Ok(self.find(entity)?.map(|(document, _)| document))
+        Ok(self.build_document(entity)?.map(|(document, _)| document))
     }
 
     fn conforming_document(
         &self,
         entity: &EntityId,
     ) -> Result<Option<(Document, Vec<String>)>, SourceError> {
-        Ok(self.find(entity)?.map(|(document, derived)| (document, derived.specifications)))
+        Ok(self
+            .build_document(entity)?
+            .map(|(document, derived)| (document, derived.specifications)))
     }
 
     fn dependants(&self, changed: &BTreeSet<EntityId>) -> Result<Vec<EntityId>, SourceError> {
         let listers = self.reader.listings().listers(&self.reader)?;
         let has_confirmed = listers.iter().any(|(_, marks)| !marks.decisions.members.is_empty());
         let mut twins = Vec::new();
+        // An entry can have a twin only at a second lister, or at a member that one has decided on.
         if listers.len() < 2 && !has_confirmed {
             return Ok(twins);
         }
         for entity in changed {
             // Hiding a listing brings the next one into view.
-            let record = match self.changed(entity)? {
+            let record = match self.record_to_index(entity)? {
                 Some(record) => Some(record),
                 None => Reader::newest(&self.reader, entity)?,
             };
@@ -192,6 +195,6 @@ impl Source for SearchSource {
         &self,
         entity: &EntityId,
     ) -> Result<Option<(Document, Derived)>, SourceError> {
-        Ok(self.find(entity)?)
+        Ok(self.build_document(entity)?)
     }
 }

@@ -12,6 +12,7 @@ use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::edition::{DataFile, Editions, TableOutline};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
+use dela_protocol::time::Timestamp;
 use dela_tables::About;
 use dela_tables::specification::multi_file::ColumnNames;
 
@@ -117,12 +118,16 @@ impl Appearance {
     /// Its further columns do not count against it, because they may be new or about to be left out.
     /// Columns are renamed over the years, so names that differ only in their period are enough.
     pub(crate) fn continues(&self, earlier: &Self) -> bool {
-        let kept = earlier.columns.percent_in(&self.columns);
-        let are_periods = self.names_period && earlier.names_period;
-        let has_like_columns = kept >= LIKE_PERCENT_MIN
-            && (earlier.columns.count() > 1 || self.columns == earlier.columns);
+        let percent_kept = earlier.columns.percent_in(&self.columns);
+        // A single column in common proves little, unless neither file has another.
+        let is_conclusive = earlier.columns.count() > 1 || self.columns == earlier.columns;
+        if percent_kept >= LIKE_PERCENT_MIN && is_conclusive {
+            return true;
+        }
+
         let has_like_name = self.lasting_words == earlier.lasting_words;
-        has_like_columns || (has_like_name && (are_periods || kept > 50))
+        let both_name_periods = self.names_period && earlier.names_period;
+        has_like_name && (both_name_periods || percent_kept > 50)
     }
 
     /// Returns whether either file may be the next after the other.
@@ -240,8 +245,8 @@ impl Index {
         for DataFile { name, editions } in files.iter_mut().rev().take(HEADINGS_COMPARED_MAX) {
             let Some(edition) = editions.first_mut() else { continue };
             let Some(outline) = edition.tables.first_mut() else { continue };
-            let shared = column_names(outline).percent_shared(&upload.columns);
-            if shared == 100 {
+            let percent_shared = column_names(outline).percent_shared(&upload.columns);
+            if percent_shared == 100 {
                 continue;
             }
 
@@ -254,7 +259,7 @@ impl Index {
             for (column, stated) in original.columns.iter_mut().zip(&main.columns) {
                 header(stated).clone_into(&mut column.name);
             }
-            if column_names(&original).percent_shared(&upload.columns) > shared {
+            if column_names(&original).percent_shared(&upload.columns) > percent_shared {
                 *outline = original;
             }
         }
@@ -287,33 +292,48 @@ impl Index {
         let own = self.own();
         let marks = self.own_marks()?;
 
-        let mut found = Vec::new();
+        let mut offered = Vec::new();
         for record in self.reader().records_of_kind(&own, RecordKind::Editions) {
             let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
             if marks.is_listed(&dataset) {
                 continue;
             }
-            let ranked = self.comparable_files(dataset, upload)?.into_iter().filter_map(|file| {
-                Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
-            });
-            // Within a series, the dates in a correction tell more than its name.
-            let closest = ranked.max_by_key(|(rank, file)| {
-                let periods = about.period.as_ref().zip(period_of(file, stored));
-                let is_correction = periods.is_some_and(|(own, other)| are_nested(own, &other));
-                let (likeness, _) = rank;
-                (likeness.name != NameLikeness::Different, is_correction, *rank)
-            });
-            let Some((rank, file)) = closest else { continue };
+            let files = self.comparable_files(dataset, upload)?;
+            let Some((rank, file)) = closest_file(upload, about, files, stored) else { continue };
             let Some(description) = self.visible_dataset(&own, &dataset)? else { continue };
             let title = Resource::of(&description).title;
             let (Likeness { has_same_columns, .. }, _) = rank;
 
-            found.push((rank, SimilarFile { dataset, title, file, has_same_columns }));
-            found.sort_by_key(|(rank, similar)| Reverse((similar.has_same_columns, *rank)));
-            found.truncate(OFFERED_MAX);
+            offered.push((rank, SimilarFile { dataset, title, file, has_same_columns }));
+            offered.sort_by_key(|(rank, similar)| Reverse((similar.has_same_columns, *rank)));
+            offered.truncate(OFFERED_MAX);
         }
-        Ok(found.into_iter().map(|(_, similar)| similar).collect())
+        Ok(offered.into_iter().map(|(_, similar)| similar).collect())
     }
+}
+
+/// Returns the file that an upload most likely updates, with its likeness and its newest edition's time.
+fn closest_file(
+    upload: &DataFile,
+    about: &About,
+    files: Vec<DataFile>,
+    stored: &Files,
+) -> Option<((Likeness, Timestamp), DataFile)> {
+    let ranked = files.into_iter().filter_map(|file| {
+        let rank = (Likeness::between(upload, &file)?, file.newest()?.issued_at);
+        Some((rank, file))
+    });
+
+    // Within a series, the dates in a correction tell more than its name.
+    ranked.max_by_key(|(rank, file)| {
+        let (likeness, _) = rank;
+        let is_in_series = likeness.name != NameLikeness::Different;
+        let is_correction = match (&about.period, period_of(file, stored)) {
+            (Some(upload_period), Some(file_period)) => are_nested(upload_period, &file_period),
+            _ => false,
+        };
+        (is_in_series, is_correction, *rank)
+    })
 }
 
 /// The first and the last date in a file.

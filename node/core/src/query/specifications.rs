@@ -122,16 +122,20 @@ impl Specification {
     /// Returns how many of the words are in the title, if it is relevant to them.
     fn relevance(&self, words: &[String]) -> Option<usize> {
         let title = words_of(&self.title);
-        let in_title = words.iter().filter(|word| has_word(&title, word));
-        let in_title = in_title.filter(|word| word.chars().count() >= STEM_CHARS_MIN).count();
-        if in_title > 0 {
-            return Some(in_title);
+        let title_matches = words.iter().filter(|word| has_word(&title, word));
+        let title_matches =
+            title_matches.filter(|word| word.chars().count() >= STEM_CHARS_MIN).count();
+        if title_matches > 0 {
+            return Some(title_matches);
         }
         let columns = self.definition.columns.iter();
         let columns = columns.flat_map(|term| term.title.iter().chain([&term.name]));
         let texts = self.description.iter().chain(columns).chain([&self.title, &self.agency_name]);
         let all_words: Vec<String> = texts.flat_map(|text| words_of(text)).collect();
-        words.iter().all(|word| has_word(&all_words, word)).then_some(0)
+
+        // Without a match in the title, it is relevant only if it has every word somewhere.
+        let has_every_word = words.iter().all(|word| has_word(&all_words, word));
+        has_every_word.then_some(0)
     }
 }
 
@@ -209,9 +213,9 @@ impl Index {
 
     /// Returns the specification with this id, id prefix or IRI, or the one that has taken its place.
     pub fn specification(&self, name: &str) -> Result<Arc<Specification>, SpecificationError> {
-        let shown = printable(name, 200);
+        let printable_name = printable(name, 200);
         let Ok(parsed) = name.trim().parse::<DatasetName>() else {
-            return Err(SpecificationError::Unknown(shown));
+            return Err(SpecificationError::Unknown(printable_name));
         };
 
         let mut matching = self.specifications()?;
@@ -234,13 +238,16 @@ impl Index {
                     return Ok(successor);
                 }
                 self.explain_absence(&parsed)?;
-                Err(SpecificationError::Unknown(shown))
+                Err(SpecificationError::Unknown(printable_name))
             }
             several => {
                 let first = several.iter().take(AMBIGUOUS_SHOWN_MAX);
                 let candidates =
                     first.map(|candidate| format!("{} ({})", candidate.id, candidate.agency_name));
-                Err(SpecificationError::Ambiguous { name: shown, candidates: candidates.collect() })
+                Err(SpecificationError::Ambiguous {
+                    name: printable_name,
+                    candidates: candidates.collect(),
+                })
             }
         }
     }

@@ -17,7 +17,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_search::{Filters, Query, Term, kind_name};
 
 use super::agencies::description;
-use super::datasets::refused;
+use super::datasets::search_error;
 use super::{Index, IndexError, SearchRequest};
 
 /// The number of days for which a change counts as news.
@@ -89,23 +89,24 @@ impl Index {
         let themes = themes.map_or_default(|facet| facet.values);
 
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
-        let datasets =
+        let dataset_count =
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
         let catalogues = self.catalogues();
-        let offering = catalogues.iter().filter(|catalogue| datasets(Some(&catalogue.id())) > 0);
+        let members_with_datasets =
+            catalogues.iter().filter(|catalogue| dataset_count(Some(&catalogue.id())) > 0);
         let listed = self.listed_publishers()?;
         let only_listed = listed
             .iter()
-            .filter(|publisher| publisher.member.is_none_or(|id| datasets(Some(&id)) == 0))
+            .filter(|publisher| publisher.member.is_none_or(|id| dataset_count(Some(&id)) == 0))
             .count();
 
         let news =
             self.caches.news.get(self.now()?, today, || self.find_news(today).map(Arc::new))?;
         Ok(StartPage {
             datasets: self.dataset_count()?,
-            agencies: (offering.count() + only_listed) as u64,
+            agencies: (members_with_datasets.count() + only_listed) as u64,
             agency: self.parts.own,
-            own: datasets(Some(&self.parts.own)),
+            own: dataset_count(Some(&self.parts.own)),
             themes: themes
                 .into_iter()
                 .filter(|theme| vocabulary::theme(&theme.value).is_some())
@@ -127,6 +128,20 @@ impl Index {
     }
 
     fn find_news(&self, today: Day) -> Result<News, IndexError> {
+        let mut scan = NewsScan::new(today);
+        let is_complete = self.scan_changes(&mut scan, today)?;
+
+        let is_fresh = scan.is_fresh;
+        let mut agencies = scan.into_agencies();
+        for news in &mut agencies {
+            news.name = self.profile(&news.agency)?.name;
+        }
+        Ok(News { is_fresh, agencies, is_cut: !is_complete && is_fresh })
+    }
+
+    /// Adds the most recently modified datasets to a scan. Returns `false` if it had to stop at its
+    /// limit.
+    fn scan_changes(&self, scan: &mut NewsScan, today: Day) -> Result<bool, IndexError> {
         let mut query = Query {
             filters: Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
             sort: Sort::Modified,
@@ -134,42 +149,52 @@ impl Index {
             ..Query::default()
         };
 
-        let mut scan = NewsScan::new(today);
-        let mut is_cut = true;
-        'looking: for _ in 0..SCANNED_MAX / PER_STEP {
-            let hits = self.parts.search.query(&query).map_err(refused)?;
-            for latest in hits.ids {
-                let Some(record) = self.parts.reader.newest(&latest)? else { continue };
-                if self.marks(&record.agency())?.is_listed(&latest) {
-                    continue;
-                }
-                let Some(description) = description(&record)? else { continue };
-                let files = self.public_files(&record.agency(), &latest)?;
-                let resource = with_files(&Resource::of(&description), &files).into_owned();
+        for _ in 0..SCANNED_MAX / PER_STEP {
+            let hits = self.parts.search.query(&query).map_err(search_error)?;
+            for dataset in hits.ids {
+                let Some((agency, resource)) = self.unlisted_resource(&dataset)? else { continue };
                 let Some(on) = changed_on(&resource).filter(|on| *on <= today) else { continue };
+
+                // The search sorts by the date of modification, which not every dataset has.
                 let is_in_order = resource.modified.is_some();
                 if is_in_order && scan.is_past_end(on) {
-                    is_cut = false;
-                    break 'looking;
+                    return Ok(true);
                 }
-                let agency = record.agency();
+
                 let title = resource.title;
-                let name = String::new();
-                scan.add(AgencyNews { agency, name, datasets: 1, latest, title, on }, is_in_order);
+                let change = AgencyNews {
+                    agency,
+                    name: String::new(),
+                    datasets: 1,
+                    latest: dataset,
+                    title,
+                    on,
+                };
+                scan.add(change, is_in_order);
             }
+
             query.after = hits.next;
             if query.after.is_none() {
-                is_cut = false;
-                break;
+                return Ok(true);
             }
         }
+        Ok(false)
+    }
 
-        let is_fresh = scan.is_fresh;
-        let mut agencies = scan.into_agencies();
-        for news in &mut agencies {
-            news.name = self.profile(&news.agency)?.name;
+    /// Returns a dataset's agency, and its properties with its files, unless it is only listed.
+    fn unlisted_resource(
+        &self,
+        dataset: &EntityId,
+    ) -> Result<Option<(AgencyId, Resource)>, IndexError> {
+        let Some(record) = self.parts.reader.newest(dataset)? else { return Ok(None) };
+        let agency = record.agency();
+        if self.marks(&agency)?.is_listed(dataset) {
+            return Ok(None);
         }
-        Ok(News { is_fresh, agencies, is_cut: is_cut && is_fresh })
+
+        let Some(description) = description(&record)? else { return Ok(None) };
+        let files = self.public_files(&agency, dataset)?;
+        Ok(Some((agency, with_files(&Resource::of(&description), &files).into_owned())))
     }
 }
 
@@ -200,8 +225,11 @@ impl NewsScan {
             self.is_fresh = true;
             self.end = Some(self.begin);
         } else if is_in_order && self.end.is_none() {
+            // After a quiet week, the scan ends seven days before the last agency that it needs.
             self.agencies.insert(change.agency);
-            self.end = (self.agencies.len() == QUIET_AGENCIES).then(|| change.on.before(NEWS_DAYS));
+            if self.agencies.len() == QUIET_AGENCIES {
+                self.end = Some(change.on.before(NEWS_DAYS));
+            }
         }
         self.changes.push(change);
     }

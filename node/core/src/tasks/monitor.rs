@@ -61,6 +61,7 @@ impl Work {
     ) {
         let reporter = self.reporter();
         while !stop.is_cancelled() {
+            // The step moves to the blocking thread, and comes back with its result.
             let result;
             (result, step) = match spawn_blocking(move || (step(), step)).await {
                 Ok(finished) => finished,

@@ -67,9 +67,9 @@ pub(super) async fn run(shared: &Arc<Shared>) {
         tokio::time::sleep(BURST).await;
         let is_current;
         (follower, is_current) = match pass {
-            Ok(done) => {
+            Ok(result) => {
                 reporter.succeeded();
-                done
+                result
             }
             Err(error) => {
                 tokio::time::sleep(reporter.failed(&error)).await;
@@ -103,43 +103,52 @@ impl Follower {
             (Revision::of(&live), self.seen.as_ref().is_some_and(|seen| seen.has_same_rules(&live)))
         };
         let is_current = index.search_behind()? == 0;
-        let listed = index.datasets_with_tables(DATASETS_MAX)?;
+        let with_tables = index.datasets_with_tables(DATASETS_MAX)?;
 
-        let mut due = self.changed(index, has_same_rules)?;
+        let mut due = self.changed_datasets(index, has_same_rules)?;
         due.append(&mut self.unknown);
-        let is_listed = |dataset: &EntityId| listed.binary_search(dataset).is_ok();
-        due.extend(self.datasets.keys().filter(|dataset| !is_listed(dataset)));
-        due.extend(listed.iter().filter(|dataset| !self.datasets.contains_key(*dataset)));
+        let has_tables = |dataset: &EntityId| with_tables.binary_search(dataset).is_ok();
+        due.extend(self.datasets.keys().filter(|dataset| !has_tables(dataset)));
+        due.extend(with_tables.iter().filter(|dataset| !self.datasets.contains_key(*dataset)));
 
         for dataset in due {
-            let known = self.datasets.remove(&dataset).map(|(agency, _)| agency);
-            let Some(agency) = known.or_else(|| index.reader().agency_of(&dataset)) else {
-                continue;
-            };
-            let named = DatasetRef { agency, dataset };
-            let sources = sources(index, named);
-            if sources.is_none() && is_listed(&dataset) {
-                self.unknown.insert(dataset);
-            }
-            let sources = sources.unwrap_or_default();
-            if is_listed(&dataset) || !sources.is_empty() {
-                let schemas = sources.iter().map(|source| FileSchemas::iri(&dataset, &source.name));
-                let iris = schemas.chain([Editions::iri(&dataset)]);
-                let records = iris.map(|iri| EntityId::of(&agency, &iri)).chain([dataset]);
-                self.datasets.insert(dataset, (agency, records.collect()));
-            }
-            shared.ledger().list(named, &sources);
+            self.update_dataset(shared, dataset, has_tables(&dataset));
         }
 
-        if self.seen.replace(revision).is_none() {
+        let is_first_pass = self.seen.replace(revision).is_none();
+        if is_first_pass {
             shared.ledger().remove_unlisted(|dataset| self.datasets.contains_key(dataset));
         }
         shared.has_work.notify_one();
         Ok(is_current)
     }
 
+    /// Gives the ledger a dataset's present files, and notes the records that decide them.
+    fn update_dataset(&mut self, shared: &Shared, dataset: EntityId, has_tables: bool) {
+        let index = &shared.index;
+        let known_agency = self.datasets.remove(&dataset).map(|(agency, _)| agency);
+        let Some(agency) = known_agency.or_else(|| index.reader().agency_of(&dataset)) else {
+            return;
+        };
+
+        let dataset_ref = DatasetRef { agency, dataset };
+        let sources = servable_sources(index, dataset_ref);
+        if sources.is_none() && has_tables {
+            self.unknown.insert(dataset);
+        }
+
+        let sources = sources.unwrap_or_default();
+        if has_tables || !sources.is_empty() {
+            let schemas = sources.iter().map(|source| FileSchemas::iri(&dataset, &source.name));
+            let iris = schemas.chain([Editions::iri(&dataset)]);
+            let records = iris.map(|iri| EntityId::of(&agency, &iri)).chain([dataset]);
+            self.datasets.insert(dataset, (agency, records.collect()));
+        }
+        shared.ledger().list(dataset_ref, &sources);
+    }
+
     /// Returns the known datasets whose files may have changed since the last pass.
-    fn changed(
+    fn changed_datasets(
         &self,
         index: &Index,
         has_same_rules: bool,
@@ -169,17 +178,18 @@ impl Follower {
 
 /// Returns the editions of a dataset's servable files with tables, the newest first, if they are
 /// known. A small file is always read again, so it needs only the newest.
-fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
+fn servable_sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
     let is_listed = index.marks(&named.agency).ok()?.is_listed(&named.dataset);
     let mut sources = Vec::new();
     for file in servable_editions(index, named)? {
         let Some(newest) = file.newest().filter(|edition| !edition.tables.is_empty()) else {
             continue;
         };
-        let may_wait = newest.bytes > SMALL_FILE_BYTES_MAX
+        // A leaf may go on using an earlier edition of another agency's large file.
+        let may_use_earlier = newest.bytes > SMALL_FILE_BYTES_MAX
             && named.agency != index.own()
             && index.topology().is_hub != Some(true);
-        let editions = if may_wait {
+        let editions = if may_use_earlier {
             usable_editions(index, named, &file).ok()?
         } else {
             core::slice::from_ref(newest)

@@ -59,41 +59,56 @@ pub fn search(
 ) -> Result<(SearchPage, Vec<ValueHit>, WordNotices), IndexError> {
     *index.values_sought_at() = Some(Instant::now());
     // A leaf may still have the values of an earlier edition. Other nodes accept only the newest.
-    let editions = if super::is_leaf(index) { usize::MAX } else { 1 };
+    let editions_max = if super::is_leaf(index) { usize::MAX } else { 1 };
     let (page, matches, words) = index.search_with_values(request)?;
-    let mut hits = Vec::new();
-    for matches in matches.chunk_by(|one, next| one.dataset == next.dataset) {
-        let dataset = matches.first().map(|found| found.dataset);
-        let Some(hit) = page.datasets.iter().find(|hit| Some(hit.id) == dataset) else { continue };
-        let named = DatasetRef { agency: hit.agency, dataset: hit.id };
-        let files = servable_editions(index, named).unwrap_or_default();
-        let specifications = index.specifications_of(&hit.agency, &hit.id)?;
-        let groups =
-            index.groups_among(DatasetKey { agency: hit.agency, dataset: hit.id }, &files)?;
 
-        let mut dataset_hits: Vec<ValueHit> = Vec::new();
-        for in_file in matches {
-            let file = groups.file(&in_file.file);
-            let mut accepted = file.into_iter().flat_map(|file| &file.editions).take(editions);
-            if dataset_hits.len() == VALUES_MAX
-                || !accepted.any(|edition| edition.file == in_file.edition)
-            {
-                continue;
-            }
-            let TableValue { found, link_name, may_have_more_rows } =
-                in_table(index, named, &groups, in_file)?;
-            let is_listed = dataset_hits.iter().any(|ValueHit { found: other, .. }| {
-                (&other.file, other.table, &other.column, &other.value)
-                    == (&found.file, found.table, &found.column, &found.value)
-            });
-            if !is_listed {
-                let combined = combined_filters(index, named, in_file, &specifications)?;
-                dataset_hits.push(ValueHit { found, link_name, may_have_more_rows, combined });
-            }
+    let mut hits = Vec::new();
+    for of_dataset in matches.chunk_by(|one, next| one.dataset == next.dataset) {
+        let dataset = of_dataset.first().map(|found| found.dataset);
+        if let Some(summary) = page.datasets.iter().find(|summary| Some(summary.id) == dataset) {
+            let dataset_ref = DatasetRef { agency: summary.agency, dataset: summary.id };
+            hits.extend(hits_in_dataset(index, dataset_ref, of_dataset, editions_max)?);
         }
-        hits.append(&mut dataset_hits);
     }
     Ok((page, hits, words))
+}
+
+/// Returns the first distinct values among one dataset's matches. Each must be in one of the newest
+/// `editions_max` editions of a file that may be served.
+fn hits_in_dataset(
+    index: &Index,
+    dataset_ref: DatasetRef,
+    matches: &[ValueMatch],
+    editions_max: usize,
+) -> Result<Vec<ValueHit>, IndexError> {
+    let DatasetRef { agency, dataset } = dataset_ref;
+    let files = servable_editions(index, dataset_ref).unwrap_or_default();
+    let specifications = index.specifications_of(&agency, &dataset)?;
+    let groups = index.groups_among(DatasetKey { agency, dataset }, &files)?;
+
+    let mut hits: Vec<ValueHit> = Vec::new();
+    for in_file in matches {
+        if hits.len() == VALUES_MAX {
+            break;
+        }
+        let Some(file) = groups.file(&in_file.file) else { continue };
+        let mut accepted_editions = file.editions.iter().take(editions_max);
+        if !accepted_editions.any(|edition| edition.file == in_file.edition) {
+            continue;
+        }
+
+        let TableValue { found, link_name, may_have_more_rows } =
+            in_table(index, dataset_ref, &groups, in_file)?;
+        let is_duplicate = hits.iter().any(|ValueHit { found: other, .. }| {
+            (&other.file, other.table, &other.column, &other.value)
+                == (&found.file, found.table, &found.column, &found.value)
+        });
+        if !is_duplicate {
+            let combined = combined_filters(index, dataset_ref, in_file, &specifications)?;
+            hits.push(ValueHit { found, link_name, may_have_more_rows, combined });
+        }
+    }
+    Ok(hits)
 }
 
 /// Returns the filters that select a matching value in the combined tables that include its table.
@@ -130,16 +145,20 @@ fn combined_filters(
 fn combined_value(definition: &Definition, column: &str, cell: &str) -> Option<String> {
     let term =
         definition.term(column).filter(|term| matches!(term.kind, Kind::Text | Kind::Code))?;
-    let lower = cell.to_lowercase();
-    let is_cell = |text: &&String| text.to_lowercase() == lower;
-    let aliases = term.value_aliases.spellings.iter().chain(&definition.value_aliases.spellings);
-    let mut aliased = aliases.filter(|(_, spellings)| spellings.iter().any(|text| is_cell(&text)));
-    let known =
-        term.allowed.iter().find(is_cell).or_else(|| aliased.next().map(|(value, _)| value));
+    let lowercase_cell = cell.to_lowercase();
+    let equals_cell = |text: &&String| text.to_lowercase() == lowercase_cell;
 
+    // The cell may be one of the allowed values, or another spelling of one.
+    let aliases = term.value_aliases.spellings.iter().chain(&definition.value_aliases.spellings);
+    let mut aliased =
+        aliases.filter(|(_, spellings)| spellings.iter().any(|text| equals_cell(&text)));
+    let canonical =
+        term.allowed.iter().find(equals_cell).or_else(|| aliased.next().map(|(value, _)| value));
+
+    // Otherwise it stays as it is only if no rule of the column could change it.
     let is_free_text = term.allowed.is_empty()
         && term.value_aliases.patterns.is_empty()
         && !term.missing_values.iter().any(|missing| missing == cell);
-    let value = known.map(String::as_str).or(is_free_text.then_some(cell))?;
+    let value = canonical.map(String::as_str).or(is_free_text.then_some(cell))?;
     (!value.is_empty()).then(|| value.to_owned())
 }

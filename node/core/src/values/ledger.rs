@@ -102,6 +102,24 @@ enum State {
     Indexed { cost_bytes: u64 },
 }
 
+/// A file that waits to be read.
+struct QueueEntry<'a> {
+    source: &'a Source,
+    due: Instant,
+    rank: QueueRank,
+}
+
+/// The order of the files that are due. The least is read first, and the fields are in order of weight.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct QueueRank {
+    /// Whether it has no stored values.
+    needs_reading: bool,
+    /// The time that its account has used today.
+    account_busy: Option<Duration>,
+    failures: u32,
+    bytes: u64,
+}
+
 #[derive(Debug, Default)]
 struct Account {
     files: usize,
@@ -145,12 +163,7 @@ impl Ledger {
     /// Of a file's editions, it takes the first, and another whose values are stored. Those are used
     /// until the first has been read.
     pub(super) fn list(&mut self, named: DatasetRef, sources: &[Source]) {
-        let wanted = sources.chunk_by(|one, next| one.name == next.name).flat_map(|editions| {
-            let stored =
-                editions.iter().find(|source| self.folder.join(source.file_name()).is_file());
-            stored.into_iter().chain(editions.first())
-        });
-        let sources: Vec<Source> = wanted.cloned().collect();
+        let sources = self.editions_to_index(sources);
 
         let before = self.datasets.remove(&named.dataset).unwrap_or_default();
         let (mut files, gone): (Vec<_>, Vec<_>) =
@@ -159,21 +172,30 @@ impl Ledger {
 
         for source in sources {
             let account = self.accounts.entry(source.account()).or_default();
-            if account.files < FILES_OF_AGENCY_MAX
-                && files.iter().all(|(listed, _)| *listed != source)
-            {
+            let is_new = files.iter().all(|(listed, _)| *listed != source);
+            if is_new && account.files < FILES_OF_AGENCY_MAX {
                 account.files += 1;
                 let is_stored = self.folder.join(source.file_name()).is_file();
-                let due = Instant::now();
-                files.push((
-                    source,
-                    State::Waiting { failures: 0, due, is_stored, may_parse: true },
-                ));
+                let state =
+                    State::Waiting { failures: 0, due: Instant::now(), is_stored, may_parse: true };
+                files.push((source, state));
             }
         }
         if !files.is_empty() {
             self.datasets.insert(named.dataset, files);
         }
+    }
+
+    /// Selects two editions of each file: the latest whose values are stored, and the newest.
+    fn editions_to_index(&self, sources: &[Source]) -> Vec<Source> {
+        let mut selected = Vec::new();
+        for editions in sources.chunk_by(|one, next| one.name == next.name) {
+            let stored =
+                editions.iter().find(|source| self.folder.join(source.file_name()).is_file());
+            selected.extend(stored.cloned());
+            selected.extend(editions.first().cloned());
+        }
+        selected
     }
 
     /// Deletes the values of editions that are no longer listed.
@@ -201,9 +223,9 @@ impl Ledger {
         let mut names: Vec<String> = self.files().map(|(source, _)| source.file_name()).collect();
         names.sort_unstable();
         for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
-            if names.binary_search(&entry.file_name().to_string_lossy().into_owned()).is_err()
-                && let Err(error) = remove(entry.path())
-            {
+            let is_listed =
+                names.binary_search(&entry.file_name().to_string_lossy().into_owned()).is_ok();
+            if !is_listed && let Err(error) = remove(entry.path()) {
                 self.failure = Some(error);
             }
         }
@@ -237,47 +259,51 @@ impl Ledger {
             return Err(None);
         }
 
-        let waiting = || {
-            self.files().filter_map(|(source, state)| match *state {
-                State::Waiting { failures, due, is_stored, .. } => {
-                    let busy = self.accounts.get(&source.account()).map(|account| account.busy);
-                    Some((due, (!is_stored, busy, failures, source.bytes), source))
-                }
-                State::Indexed { .. } => None,
-            })
-        };
-        // Files with stored values come first, then those of the account that has used the least
-        // time, then those with the fewest failures, and then the smallest.
-        let first = waiting().filter(|(due, ..)| *due <= now).min_by_key(|(_, order, _)| *order);
-        match first {
-            Some((.., source)) => Ok(source.clone()),
-            None => Err(waiting().map(|(due, ..)| due).min()),
+        let waiting = || self.files().filter_map(|(source, state)| self.queue_entry(source, state));
+        let due_now = waiting().filter(|entry| entry.due <= now);
+        match due_now.min_by_key(|entry| entry.rank) {
+            Some(entry) => Ok(entry.source.clone()),
+            None => Err(waiting().map(|entry| entry.due).min()),
         }
     }
 
+    /// Returns a file's place in the queue, if it is waiting.
+    fn queue_entry<'a>(&self, source: &'a Source, state: &State) -> Option<QueueEntry<'a>> {
+        let State::Waiting { failures, due, is_stored, .. } = *state else { return None };
+        let rank = QueueRank {
+            needs_reading: !is_stored,
+            account_busy: self.accounts.get(&source.account()).map(|account| account.busy),
+            failures,
+            bytes: source.bytes,
+        };
+        Some(QueueEntry { source, due, rank })
+    }
+
     /// Returns an account's remaining budget, and the remaining total.
-    fn rest_bytes(&self, key: AccountKey) -> (u64, u64) {
+    fn remaining_bytes(&self, key: AccountKey) -> (u64, u64) {
         let (_, is_listed) = key;
-        let cost = |is_counted: &dyn Fn(&AccountKey) -> bool| -> u64 {
-            self.accounts
-                .iter()
-                .filter(|(key, _)| is_counted(key))
-                .map(|(_, account)| account.cost_bytes)
-                .sum()
-        };
-        let of_agency = self.budget_bytes / AGENCY_PARTS;
-        let rest = if is_listed {
-            (self.budget_bytes - of_agency).saturating_sub(cost(&|(_, is_listed)| *is_listed))
+        let agency_budget = self.budget_bytes / AGENCY_PARTS;
+        let of_account = if is_listed {
+            // All listed files share what one agency's budget leaves of the total.
+            let listed_cost = self.cost_of_accounts(|(_, is_listed)| *is_listed);
+            (self.budget_bytes - agency_budget).saturating_sub(listed_cost)
         } else {
-            of_agency.saturating_sub(cost(&|other| *other == key))
+            agency_budget.saturating_sub(self.cost_of_accounts(|other| *other == key))
         };
-        (rest, self.budget_bytes.saturating_sub(cost(&|_| true)))
+        let of_total = self.budget_bytes.saturating_sub(self.cost_of_accounts(|_| true));
+        (of_account, of_total)
+    }
+
+    fn cost_of_accounts(&self, is_counted: impl Fn(&AccountKey) -> bool) -> u64 {
+        let counted = self.accounts.iter().filter(|(key, _)| is_counted(key));
+        counted.map(|(_, account)| account.cost_bytes).sum()
     }
 
     /// Returns the budget for an account's next file, unless nothing remains.
     pub(super) fn file_budget_bytes(&self, key: AccountKey) -> Option<u64> {
-        let (of_agency, of_total) = self.rest_bytes(key);
-        let parts = if key.1 { PARTS_OF_LISTED } else { PARTS_OF_AGENCY };
+        let (of_agency, of_total) = self.remaining_bytes(key);
+        let (_, is_listed) = key;
+        let parts = if is_listed { PARTS_OF_LISTED } else { PARTS_OF_AGENCY };
         let share = (of_agency / parts).min(of_total / PARTS_OF_TOTAL);
         (of_agency.min(of_total) >= FILE_BYTES_MIN)
             .then(|| share.clamp(FILE_BYTES_MIN, FILE_BYTES_MAX))
@@ -321,7 +347,7 @@ impl Ledger {
     /// Returns the stored values of a file, unless they are damaged or no longer fit the budgets.
     pub(super) fn stored(&self, source: &Source) -> Option<Vec<ColumnValues>> {
         let columns = VALUES.load(&self.folder.join(source.file_name()))?;
-        let (of_agency, of_total) = self.rest_bytes(source.account());
+        let (of_agency, of_total) = self.remaining_bytes(source.account());
         (cost_bytes(&columns) <= of_agency.min(of_total)).then_some(columns)
     }
 
@@ -331,15 +357,11 @@ impl Ledger {
         let cost_bytes = cost_bytes(columns);
         *state = State::Indexed { cost_bytes };
         self.accounts.entry(source.account()).or_default().cost_bytes += cost_bytes;
-        if !is_stored && let Some(files) = self.datasets.get_mut(&source.named.dataset) {
-            let earlier = files
-                .extract_if(.., |(other, _)| other.name == source.name && other != source)
-                .collect();
-            self.forget(earlier);
-        }
-        let store = |path: PathBuf| VALUES.write(&path, &columns.to_vec());
-        if !is_stored && let Err(error) = self.scratch_path(&source.file_name()).and_then(store) {
-            self.failure = Some(error);
+        if !is_stored {
+            self.forget_other_editions(source);
+            if let Err(error) = self.store(source, columns) {
+                self.failure = Some(error);
+            }
         }
 
         let by_column = columns
@@ -347,6 +369,18 @@ impl Ledger {
             .map(|column| (column.table, column.column.as_str(), column.values.as_slice()));
         let values = FileValues::new(&source.name, source.edition, by_column);
         self.search.values().insert(source.named.dataset, values);
+    }
+
+    fn forget_other_editions(&mut self, source: &Source) {
+        let Some(files) = self.datasets.get_mut(&source.named.dataset) else { return };
+        let others = files
+            .extract_if(.., |(other, _)| other.name == source.name && other != source)
+            .collect();
+        self.forget(others);
+    }
+
+    fn store(&self, source: &Source, columns: &[ColumnValues]) -> io::Result<()> {
+        VALUES.write(&self.scratch_path(&source.file_name())?, &columns.to_vec())
     }
 
     /// Records the time that an attempt took, and schedules a retry if the file is still waiting.

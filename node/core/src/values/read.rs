@@ -6,6 +6,7 @@
 
 use std::io;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -57,6 +58,7 @@ pub(super) async fn run(shared: &Arc<Shared>) {
                 });
                 finish.await.ok();
             }
+            // No file is due now, so the reader waits for the next retry or for new files.
             Ok(Err(Some(due))) => {
                 tokio::time::timeout_at(due.into(), shared.has_work.notified()).await.ok();
             }
@@ -66,8 +68,8 @@ pub(super) async fn run(shared: &Arc<Shared>) {
 }
 
 async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
-    let wanted = source.clone();
-    let unparsed = shared.blocking(move |shared| read_stored(shared, &wanted)).await?;
+    let owned_source = source.clone();
+    let unparsed = shared.blocking(move |shared| read_stored(shared, &owned_source)).await?;
     let Some(Unparsed { edition, how, budget_bytes, local, download, tables }) = unparsed else {
         return Ok(());
     };
@@ -80,12 +82,12 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
         tokio::time::timeout(DOWNLOAD_WITHIN, fetch).await?.map_err(io::Error::other)?;
     }
 
-    let kind = (source.name.as_str(), edition.media_type.as_str());
-    let parsed = shared.sandbox.contents_unasked(&path, kind, &how, tables.path()).await;
+    let name_and_type = (source.name.as_str(), edition.media_type.as_str());
+    let parsed = shared.sandbox.contents_unasked(&path, name_and_type, &how, tables.path()).await;
     let source = source.clone();
     let parsed = parsed.map_err(|error| error.to_string());
 
-    let take = move |shared: &Shared| {
+    let store_values = move |shared: &Shared| {
         drop((local, download));
         if is_remote {
             shared.ledger().count_download(&source);
@@ -98,9 +100,9 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
             return Err(io::ErrorKind::Interrupted.into());
         }
         let opened = open_tables(&edition, |index| table_in(&tables, &source.key, index))?;
-        keep(shared, &source, &opened.ok_or(io::ErrorKind::InvalidData)?, budget_bytes)
+        index_values(shared, &source, &opened.ok_or(io::ErrorKind::InvalidData)?, budget_bytes)
     };
-    shared.blocking(take).await
+    shared.blocking(store_values).await
 }
 
 /// Takes the values from stored values or tables, or else returns how to parse the file. Blocks.
@@ -115,17 +117,15 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
     }
     let budget_bytes = shared.ledger().file_budget_bytes(source.account());
     let budget_bytes = budget_bytes.ok_or_else(|| io::Error::other("the budget is used up"))?;
-    let files = servable_editions(index, named).unwrap_or_default();
-    let shared_file = files.iter().find(|shared_file| shared_file.name == source.name);
-    let newest = shared_file.and_then(|shared_file| shared_file.newest());
-    let edition =
-        newest.filter(|edition| edition.file == *file).ok_or(io::ErrorKind::NotFound)?.clone();
+    let edition = newest_servable_edition(index, source).ok_or(io::ErrorKind::NotFound)?;
 
     let folders = [&shared.own, shared.cache.files()];
     for folder in folders {
-        if let Some(tables) = open_tables(&edition, |at| folder.peek_table(file, &source.key, at))?
+        if let Some(tables) =
+            open_tables(&edition, |table| folder.peek_table(file, &source.key, table))?
         {
-            return keep(shared, source, &tables, budget_bytes).map(|()| None);
+            index_values(shared, source, &tables, budget_bytes)?;
+            return Ok(None);
         }
     }
     let is_too_large = source.bytes > PARSED_BYTES_MAX.max(shared.settings.download_bytes);
@@ -133,13 +133,7 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
         return Err(io::ErrorKind::FileTooLarge.into());
     }
 
-    let intact_path = |files: &Files| {
-        let path = files.find(file)?;
-        (files.condition(file) == Condition::Intact).then_some(path)
-    };
-    let copy = intact_path(shared.cache.files());
-    let own = intact_path(&shared.own);
-    let local = own.or(copy).or_else(|| shared.cache.intact_replica(file, source.bytes));
+    let local = intact_local_copy(shared, source);
     // The publisher recovers its own lost files.
     let may_download = named.agency != index.own()
         && source.bytes <= shared.settings.download_bytes
@@ -157,6 +151,25 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
         download: draft("download")?,
         tables: draft("tables")?,
     }))
+}
+
+/// Returns a source's edition, if that is still the newest of a file that may be served.
+fn newest_servable_edition(index: &Index, source: &Source) -> Option<Edition> {
+    let files = servable_editions(index, source.named)?;
+    let newest = files.iter().find(|file| file.name == source.name)?.newest()?;
+    (newest.file == source.edition).then(|| newest.clone())
+}
+
+/// Returns the path of a source's bytes among the agency's files, in the cache or among the replicas.
+fn intact_local_copy(shared: &Shared, source: &Source) -> Option<PathBuf> {
+    let file = &source.edition;
+    let intact_path = |files: &Files| {
+        let path = files.find(file)?;
+        (files.condition(file) == Condition::Intact).then_some(path)
+    };
+    let cached = intact_path(shared.cache.files());
+    let own = intact_path(&shared.own);
+    own.or(cached).or_else(|| shared.cache.intact_replica(file, source.bytes))
 }
 
 fn thrift(index: &Index) -> Thrift {
@@ -185,7 +198,7 @@ fn open_tables(
     Ok(Some(tables))
 }
 
-fn keep(
+fn index_values(
     shared: &Shared,
     source: &Source,
     tables: &[TableFile],

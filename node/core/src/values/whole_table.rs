@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use dela_protocol::edition::DataFile;
 use dela_search::ValueMatch;
-use dela_tables::specification::multi_file::column_key;
+use dela_tables::specification::multi_file::{Layout, column_key};
 
 use crate::files::cache::DatasetRef;
 use crate::files::table_columns::{included_sheets, layout_of};
@@ -38,6 +38,36 @@ pub(super) fn in_table(
     Ok(TableValue { found: found.clone(), link_name, may_have_more_rows: false })
 }
 
+/// Returns the parts whose schemas are read: the first, which spells a column, the last, which has any
+/// new name, and the one with the match. Reading every schema would make a search slow.
+fn sample_of_parts<'a>(parts: &[&'a DataFile], matched_name: &str) -> Vec<&'a DataFile> {
+    let mut sample = Vec::new();
+    for (position, file) in parts.iter().enumerate() {
+        let is_first_or_last = position == 0 || position + 1 == parts.len();
+        if is_first_or_last || file.name == matched_name {
+            sample.push(*file);
+        }
+    }
+    sample
+}
+
+/// Returns the keys of the headings that a table's column has in the files of a layout, or has been
+/// joined with.
+fn spellings_of(
+    column: &str,
+    layout: &Layout,
+    file_count: usize,
+    table: &MultiFileTable,
+) -> BTreeSet<String> {
+    let sheets = (0..file_count).flat_map(|file| included_sheets(layout, file));
+    let renamed = table.renamed.iter().map(|(old, new)| (new.as_str(), old.as_str()));
+    let names = sheets.flat_map(|(_, sheet)| sheet.names()).chain(renamed);
+    names
+        .filter(|(in_table, _)| *in_table == column)
+        .map(|(_, in_file)| column_key(in_file))
+        .collect()
+}
+
 /// Returns `None` if the table leaves out the sheet or the column of the match.
 fn in_parts(
     index: &Index,
@@ -48,13 +78,7 @@ fn in_parts(
 ) -> Result<Option<TableValue>, IndexError> {
     let parts: Vec<&DataFile> = table.files.iter().filter_map(|name| groups.file(name)).collect();
 
-    // The first file spells a column, and the last has any new name. Reading every schema would make
-    // a search slow.
-    let is_sampled = |(place, file): &(usize, &&DataFile)| {
-        *place == 0 || place + 1 == parts.len() || file.name == found.file
-    };
-    let sample: Vec<&DataFile> =
-        parts.iter().enumerate().filter(is_sampled).map(|(_, file)| *file).collect();
+    let sample = sample_of_parts(&parts, &found.file);
     let layout = layout_of(index, named, &sample, &table.renamed)?;
 
     let matched_file = sample.iter().position(|file| file.name == found.file);
@@ -68,31 +92,30 @@ fn in_parts(
         return Ok(None);
     };
 
-    let sampled = (0..sample.len()).flat_map(|file| included_sheets(&layout, file));
-    let joined = table.renamed.iter().map(|(old, new)| (new.as_str(), old.as_str()));
-    let spellings = sampled.flat_map(|(_, sheet)| sheet.names()).chain(joined);
-    let keys: BTreeSet<String> = spellings
-        .filter(|(in_table, _)| *in_table == column)
-        .map(|(_, in_file)| column_key(in_file))
-        .collect();
+    let heading_keys = spellings_of(column, &layout, sample.len(), table);
     let is_column = |sheet: usize, name: &str| {
-        (sheet == found.table || sheets.len() > 1) && keys.contains(&column_key(name))
+        (sheet == found.table || sheets.len() > 1) && heading_keys.contains(&column_key(name))
     };
 
     let values = index.search_index().values();
-    let counts = parts.iter().map(|file| {
+    let rows_per_part = parts.iter().map(|file| {
         let edition = file.newest()?;
         let rows = |sheet: usize| edition.tables.get(sheet).map_or(u64::MAX, |sheet| sheet.rows);
         values.count_rows(named.dataset, (&file.name, edition.file), is_column, rows, &found.value)
     });
-    let counts: Vec<Option<u32>> = counts.collect();
+    let rows_per_part: Vec<Option<u32>> = rows_per_part.collect();
 
-    let mut whole = found.clone();
-    whole.file.clone_from(&table.name);
-    whole.edition = table.edition;
-    whole.table = 0;
-    column.clone_into(&mut whole.column);
-    whole.rows = counts.iter().flatten().copied().fold(0, u32::saturating_add).max(found.rows);
-    let may_have_more_rows = counts.contains(&None);
-    Ok(Some(TableValue { found: whole, link_name: table.address.clone(), may_have_more_rows }))
+    let mut in_whole_table = found.clone();
+    in_whole_table.file.clone_from(&table.name);
+    in_whole_table.edition = table.edition;
+    in_whole_table.table = 0;
+    column.clone_into(&mut in_whole_table.column);
+    in_whole_table.rows =
+        rows_per_part.iter().flatten().copied().fold(0, u32::saturating_add).max(found.rows);
+    let may_have_more_rows = rows_per_part.contains(&None);
+    Ok(Some(TableValue {
+        found: in_whole_table,
+        link_name: table.address.clone(),
+        may_have_more_rows,
+    }))
 }

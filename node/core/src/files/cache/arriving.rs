@@ -41,11 +41,13 @@ impl ArrivingFile {
     /// Reads from the start of `range`, and advances it.
     async fn next_chunk(&mut self, range: &mut Range<u64>) -> Result<Vec<u8>, CacheError> {
         let start = range.start;
-        let verified = self.job.verified_beyond(start).await?.unwrap_or(u64::MAX);
+        // Once the job has succeeded, the whole file is verified.
+        let verified_bytes = self.job.verified_beyond(start).await?.unwrap_or(u64::MAX);
         // A slow visitor may still be reading long after the download has ended.
         self.withdrawal.check().await?;
-        range.start = range.end.min(verified).min(start.saturating_add(READ_BYTES));
-        let length = usize::try_from(range.start - start).unwrap_or_default();
+        let end = range.end.min(verified_bytes).min(start.saturating_add(READ_BYTES));
+        range.start = end;
+        let length = usize::try_from(end - start).unwrap_or_default();
         let part = Arc::clone(&self.part);
         let read = move || {
             let mut chunk = vec![0; length];

@@ -64,7 +64,8 @@ impl FileCache {
         match self.keep(named, &path, file, &leaves) {
             // The replica was released meanwhile.
             Err(CacheError::Disk(error)) if error.kind() == io::ErrorKind::NotFound => Ok(false),
-            result => result.map(|()| true),
+            Err(error) => Err(error),
+            Ok(()) => Ok(true),
         }
     }
 
@@ -93,7 +94,9 @@ impl FileCache {
         state.send_modify(|state| state.part = Some(Arc::clone(&part)));
         let on_progress = |verified: u64| {
             state.send_if_modified(|job| {
-                core::mem::replace(&mut job.verified_bytes, verified) < verified
+                let has_advanced = verified > job.verified_bytes;
+                job.verified_bytes = verified;
+                has_advanced
             });
         };
 
@@ -149,20 +152,20 @@ impl FileCache {
 
         let files = self.files.clone();
         let index = self.index.clone();
-        let wanted_name = name.to_owned();
-        let wanted = edition.clone();
+        let file_name = name.to_owned();
+        let signed_edition = edition.clone();
         let (how, plain) = blocking(move || {
             files.mark_used(&file);
             files.make_room_for_tables(&file, bytes)?;
-            let how = instructions(&index, named, &wanted_name, &wanted);
+            let how = instructions(&index, named, &file_name, &signed_edition);
             Ok((how.map_err(io::Error::other)?, unless_missing(files.plain(&file))?))
         })
         .await?;
         let Some(plain) = plain else { return Err(self.why_gone(named, &file)) };
 
-        let kind = (name, edition.media_type.as_str());
+        let name_and_type = (name, edition.media_type.as_str());
         let tables = self.files.draft();
-        let read = self.readers.contents_by(plain.path(), kind, &how, tables.path()).await;
+        let read = self.readers.contents_by(plain.path(), name_and_type, &how, tables.path()).await;
         read.map_err(|error| io::Error::other(error.to_string()))?;
 
         let files = self.files.clone();

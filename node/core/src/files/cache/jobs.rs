@@ -84,7 +84,8 @@ impl Job {
     /// Waits until the byte at `offset` is verified. Returns the length of the verified start, or
     /// `None` once the job has succeeded.
     pub(super) async fn verified_beyond(&mut self, offset: u64) -> Result<Option<u64>, CacheError> {
-        let state = self.0.wait_for(|it| it.outcome.is_some() || it.verified_bytes > offset).await;
+        let state =
+            self.0.wait_for(|state| state.outcome.is_some() || state.verified_bytes > offset).await;
         let state = state.map_err(|_| CacheError::Stopped)?;
         match &state.outcome {
             None => Ok(Some(state.verified_bytes)),

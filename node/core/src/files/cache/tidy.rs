@@ -32,27 +32,27 @@ static TIDYING: Work = Work {
 impl FileCache {
     /// Removes copies as soon as they may no longer be served, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let mut live = self.index.live();
+        let mut status = self.index.live();
         let mut since = None;
         let reporter = TIDYING.reporter();
         loop {
-            let revision = Revision::of(&live.borrow_and_update());
+            let revision = Revision::of(&status.borrow_and_update());
             let cache = self.clone();
             let checked = blocking(move || cache.remove_withdrawn(since)).await;
-            let is_sure = matches!(checked, Ok(true));
+            let are_all_known = matches!(checked, Ok(true));
             let pause = reporter.record(checked).unwrap_or(TIDIED_EVERY);
 
             let changed = async {
                 tokio::time::sleep(BURST).await;
-                let live = live.wait_for(|live| !revision.is_current(live)).await;
-                live.map(|live| revision.has_same_rules(&live))
+                let status = status.wait_for(|status| !revision.is_current(status)).await;
+                status.map(|status| revision.has_same_rules(&status))
             };
             // The next check covers only later changes, or everything if this is `None`.
             since = tokio::select! {
                 () = stop.cancelled() => return,
                 () = tokio::time::sleep(pause) => None,
                 changed = changed => match changed {
-                    Ok(same_rules) => (is_sure && same_rules).then_some(revision.last_change),
+                    Ok(same_rules) => (are_all_known && same_rules).then_some(revision.last_change),
                     Err(_) => return,
                 },
             };
@@ -79,22 +79,23 @@ impl FileCache {
             })
         };
 
-        let mut gone = BTreeSet::new();
-        let mut is_sure = true;
+        let mut withdrawn = BTreeSet::new();
+        let mut are_all_known = true;
         for (file, note) in self.files.notes()? {
             let datasets = notes::parse(&note);
             if !datasets.is_empty() && datasets.iter().all(is_unchanged) {
                 continue;
             }
+            // Each dataset shares the file, does not share it, or is unknown for now.
             let states: Vec<_> =
                 datasets.into_iter().map(|named| is_shared(&self.index, named, &file)).collect();
-            is_sure &= !states.contains(&None);
+            are_all_known &= !states.contains(&None);
             if states.iter().all(|state| *state == Some(false)) {
-                gone.insert(file);
+                withdrawn.insert(file);
             }
         }
 
-        self.files.remove(&gone)?;
-        Ok(is_sure)
+        self.files.remove(&withdrawn)?;
+        Ok(are_all_known)
     }
 }

@@ -88,24 +88,26 @@ impl<'a> Runner<'a> {
         mut self,
         on_progress: impl Fn(u64) + Send,
     ) -> Result<Leaves, DownloadError> {
-        let within = match self.priority {
+        let base_timeout = match self.priority {
             Priority::Visitor => VISITOR_WITHIN,
             Priority::Background => BACKGROUND_WITHIN,
         };
-        let mut left = within + Duration::from_secs(self.bytes / BYTES_PER_SECOND);
+        let mut time_left = base_timeout + Duration::from_secs(self.bytes / BYTES_PER_SECOND);
 
         loop {
             let allowance = self.allowance();
-            let began = Instant::now();
+            let round_began = Instant::now();
             self.send_requests(allowance);
             match self.transfer.progress() {
                 Progress::Complete => break,
-                Progress::Running if !left.is_zero() => on_progress(self.transfer.verified_bytes()),
+                Progress::Running if !time_left.is_zero() => {
+                    on_progress(self.transfer.verified_bytes());
+                }
                 Progress::Running | Progress::Failed => return Err(DownloadError::NoSource),
             }
 
-            let wake = self.transfer.next_wake().map(|at| at.since(self.now()));
-            let wake = Instant::now() + wake.unwrap_or(TICK).min(TICK);
+            let until_next_wake = self.transfer.next_wake().map(|at| at.since(self.now()));
+            let wake = Instant::now() + until_next_wake.unwrap_or(TICK).min(TICK);
             let response = tokio::select! {
                 Some(response) = self.requests.join_next() => Some(response),
                 () = sleep_until(wake) => None,
@@ -116,7 +118,7 @@ impl<'a> Runner<'a> {
             }
             // Time during which the download is throttled does not count towards its timeout.
             if allowance == Allowance::Unlimited {
-                left = left.saturating_sub(began.elapsed());
+                time_left = time_left.saturating_sub(round_began.elapsed());
             }
         }
 
@@ -220,7 +222,7 @@ impl<'a> Runner<'a> {
         let file = self.file;
         let bytes = self.bytes;
         let scan = move || {
-            let mut found = Vec::new();
+            let mut checked_pieces = Vec::new();
             let mut piece = Vec::new();
             for number in 0..u32::try_from(pieces::count(bytes)).unwrap_or_default() {
                 piece.resize(usize::try_from(piece_bytes(bytes, number)).unwrap_or_default(), 0);
@@ -228,9 +230,10 @@ impl<'a> Runner<'a> {
                     Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break,
                     read => read?,
                 }
-                found.push(verifier.check(&PieceQuestion::Piece(file, number), Some(&piece)));
+                checked_pieces
+                    .push(verifier.check(&PieceQuestion::Piece(file, number), Some(&piece)));
             }
-            Ok(found)
+            Ok(checked_pieces)
         };
 
         for checked in blocking(scan).await? {

@@ -102,9 +102,9 @@ impl ServerCertVerifier for Verifier {
         }
 
         // Public authorities must use alternative names, so a common name counts only for the operator's.
-        let is_named = (is_pinned || self.has_own_roots)
-            && content.is_some_and(|content| has_only_name(content, &server_name.to_str()));
-        if self.checks_name && !is_named {
+        let has_matching_common_name = (is_pinned || self.has_own_roots)
+            && content.is_some_and(|content| has_only_common_name(content, &server_name.to_str()));
+        if self.checks_name && !has_matching_common_name {
             verify_server_name(&parsed, server_name).map_err(|error| {
                 with_hint(&error, "`sslmode=verify-ca` with `sslrootcert` accepts another name")
             })?;
@@ -147,7 +147,7 @@ fn is_current(certificate: &TbsCertificate, now: UnixTime) -> bool {
 }
 
 /// Returns whether a certificate has no alternative names, and has the host as its common name.
-fn has_only_name(certificate: &TbsCertificate, host: &str) -> bool {
+fn has_only_common_name(certificate: &TbsCertificate, host: &str) -> bool {
     let mut extensions = certificate.extensions().into_iter().flatten();
     let mut attributes = certificate.subject().iter();
     let common_name = attributes.find(|attribute| attribute.oid == rfc4519::COMMON_NAME);

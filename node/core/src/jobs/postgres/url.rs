@@ -30,11 +30,17 @@ impl TryFrom<String> for DatabaseUrl {
     }
 }
 
+/// Returns whether an option, written as `name=value`, may be given and is known to the client library.
+fn is_supported(name: &str, option: &str) -> bool {
+    !["options", "hostaddr"].contains(&name)
+        && format!("postgres://?{option}").parse::<Config>().is_ok()
+}
+
 impl DatabaseUrl {
     pub(super) fn parse(&self) -> Result<Connection, String> {
         // The client library verifies the certificate in every mode.
         let text = self.0.replace("=verify-full", "=require");
-        let (place, query) = text.split_once('?').unwrap_or((&text, ""));
+        let (base_url, query) = text.split_once('?').unwrap_or((&text, ""));
 
         let mut trust = Trust { roots: None, checks_name: true };
         let mut options = Vec::new();
@@ -51,9 +57,7 @@ impl DatabaseUrl {
                     trust.checks_name = false;
                     options.push("sslmode=require");
                 }
-                _ if ["options", "hostaddr"].contains(&&*name)
-                    || format!("postgres://?{option}").parse::<Config>().is_err() =>
-                {
+                _ if !is_supported(&name, option) => {
                     return Err(format!("the option `{name:.30}`, or its value, is not supported"));
                 }
                 _ => options.push(option),
@@ -64,9 +68,9 @@ impl DatabaseUrl {
         }
 
         let text = if options.is_empty() {
-            place.to_owned()
+            base_url.to_owned()
         } else {
-            format!("{place}?{}", options.join("&"))
+            format!("{base_url}?{}", options.join("&"))
         };
         let config: Config = text.parse().map_err(|_| INVALID)?;
         if config.get_password().is_some() {

@@ -40,8 +40,8 @@ pub struct Destination {
 impl Destination {
     /// Returns the destination with this path, with its record if the data folder has one.
     pub fn open(data: &Path, path: &Path) -> Self {
-        let new = Self { path: normalised(path), ..Self::default() };
-        match read(&new.file(data)) {
+        let new = Self { path: normalised_path(path), ..Self::default() };
+        match read_record(&new.record_path(data)) {
             Some(known) => Self { path: new.path, ..known },
             None => new,
         }
@@ -49,7 +49,7 @@ impl Destination {
 
     /// Returns the destinations that are in use, ordered by their paths.
     pub(crate) fn all(data: &Path, now: Timestamp) -> Vec<Self> {
-        let mut all = stored(data);
+        let mut all = read_records(data);
         all.retain(|destination| !destination.is_abandoned(now));
         all.sort_by(|one, other| one.path.cmp(&other.path));
         all
@@ -63,7 +63,7 @@ impl Destination {
     /// Records a complete backup, and forgets the destinations that are no longer used.
     pub fn save_success(
         mut self,
-        data: &Path,
+        data_folder: &Path,
         made_at: Timestamp,
         every_hours: Option<u32>,
         is_folder: bool,
@@ -73,10 +73,14 @@ impl Destination {
         self.every_hours = every_hours.or(self.every_hours);
         self.is_folder = is_folder;
         self.failure = None;
-        self.save(data)?;
+        self.save(data_folder)?;
 
-        let mut abandoned = stored(data).into_iter().filter(|other| other.is_abandoned(made_at));
-        abandoned.try_for_each(|other| other.forget(data))
+        for other in read_records(data_folder) {
+            if other.is_abandoned(made_at) {
+                other.forget(data_folder)?;
+            }
+        }
+        Ok(())
     }
 
     /// Records a failure, because nobody may read the output of a scheduled backup.
@@ -87,7 +91,7 @@ impl Destination {
 
     /// Deletes the record, so that no backup is expected there.
     pub fn forget(&self, data: &Path) -> io::Result<()> {
-        unless_missing(fs::remove_file(self.file(data))).map(drop)
+        unless_missing(fs::remove_file(self.record_path(data))).map(drop)
     }
 
     /// Returns the time of its latest complete backup.
@@ -111,16 +115,16 @@ impl Destination {
     }
 
     fn interval(&self) -> Option<Duration> {
-        let Some(stated) = self.every_hours.map(hours) else {
+        let Some(stated_interval) = self.every_hours.map(hours) else {
             return observed_interval(&self.successes);
         };
         if self.is_folder {
-            return Some(stated);
+            return Some(stated_interval);
         }
 
         // A daily backup to `monday.tar`, `tuesday.tar` and so on reaches each file once a week.
         let [latest, previous, ..] = self.successes.as_slice() else { return None };
-        Some(stated.max(latest.since(*previous)))
+        Some(stated_interval.max(latest.since(*previous)))
     }
 
     fn last_used_at(&self) -> Option<Timestamp> {
@@ -133,17 +137,17 @@ impl Destination {
     }
 
     fn save(&self, data: &Path) -> io::Result<()> {
-        atomic_file::replace(&self.file(data), &serde_json::to_vec(self)?)
+        atomic_file::replace(&self.record_path(data), &serde_json::to_vec(self)?)
     }
 
-    fn file(&self, data: &Path) -> PathBuf {
+    fn record_path(&self, data: &Path) -> PathBuf {
         let hash = blake3::hash(self.key().as_bytes()).to_hex();
         data.join(format!("{PREFIX}{:.16}", hash.as_str()))
     }
 }
 
 /// Returns an absolute path without a slash at its end.
-fn normalised(path: &Path) -> String {
+fn normalised_path(path: &Path) -> String {
     if path == Path::new("-") {
         return "-".to_owned();
     }
@@ -152,17 +156,17 @@ fn normalised(path: &Path) -> String {
 }
 
 /// Reads a record. A damaged one is written again by the next backup.
-fn read(file: &Path) -> Option<Destination> {
+fn read_record(file: &Path) -> Option<Destination> {
     serde_json::from_slice(&fs::read(file).ok()?).ok()
 }
 
-fn stored(data: &Path) -> Vec<Destination> {
+fn read_records(data: &Path) -> Vec<Destination> {
     let is_record = |path: &PathBuf| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         name.starts_with(PREFIX) && path.extension().is_none()
     };
     let paths = atomic_file::list_folder(data).unwrap_or_default();
-    paths.into_iter().filter(is_record).filter_map(|path| read(&path)).collect()
+    paths.into_iter().filter(is_record).filter_map(|path| read_record(&path)).collect()
 }
 
 #[cfg(test)]
@@ -211,6 +215,6 @@ mod tests {
         assert_eq!(Destination::all(data.path(), day(30)).len(), 1);
 
         back_up_to_file(data.path(), "/backups/dela.tar", 31);
-        assert_eq!(stored(data.path()).len(), 1);
+        assert_eq!(read_records(data.path()).len(), 1);
     }
 }

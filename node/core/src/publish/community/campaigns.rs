@@ -27,7 +27,7 @@ impl Publisher {
     ) -> Result<CampaignSummary, PublishError> {
         let locked = self.lock_for_publishing().await?;
         let prepared = self.blocking(move |Self { index, .. }| {
-            let body = validate(index, specification, &new, language)?;
+            let body = validate_campaign(index, specification, &new, language)?;
             let statement = body.statement();
             let mut summary = index.campaign_summary(&index.own(), body)?;
             summary.specification = specification.to_string();
@@ -45,27 +45,8 @@ impl Publisher {
         only: Option<CampaignSummary>,
     ) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let statements = self.blocking(move |Self { index, .. }| {
-            let mut statements = Vec::new();
-            for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
-                let record = record?;
-                let is_selected =
-                    only.as_ref().is_none_or(|wanted| wanted.id == record.entity().to_string());
-                if is_selected && let Some(campaign) = CampaignBody::of(&record) {
-                    statements.push(Statement::withdraw(&campaign.iri(), ""));
-                }
-            }
-
-            if only.is_some() && statements.is_empty() {
-                return Err(refused(
-                    "only its author can withdraw a campaign",
-                    "`dela hide` hides it on this node",
-                ));
-            }
-            Ok(statements)
-        });
-
-        let statements = statements.await?;
+        let statements =
+            self.blocking(move |this| campaign_withdrawals(&this.index, only.as_ref())).await?;
         if !statements.is_empty() {
             locked.send(statements).await?;
         }
@@ -73,7 +54,30 @@ impl Publisher {
     }
 }
 
-fn validate(
+/// Returns the statements that withdraw one of the agency's campaigns, or all of them.
+fn campaign_withdrawals(
+    index: &Index,
+    only: Option<&CampaignSummary>,
+) -> Result<Vec<Statement>, PublishError> {
+    let mut statements = Vec::new();
+    for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
+        let record = record?;
+        let is_selected = only.is_none_or(|wanted| wanted.id == record.entity().to_string());
+        if is_selected && let Some(campaign) = CampaignBody::of(&record) {
+            statements.push(Statement::withdraw(&campaign.iri(), ""));
+        }
+    }
+
+    if only.is_some() && statements.is_empty() {
+        return Err(refused(
+            "only its author can withdraw a campaign",
+            "`dela hide` hides it on this node",
+        ));
+    }
+    Ok(statements)
+}
+
+fn validate_campaign(
     index: &Index,
     specification: EntityId,
     new: &NewCampaign,
@@ -119,18 +123,20 @@ fn validate(
         );
     }
 
-    let own = index.own().to_string();
-    let replaced = specification.to_string();
-    let mut campaigns = index.campaigns()?;
-    campaigns.retain(|campaign| campaign.agency == own);
+    let own_agency = index.own().to_string();
+    let specification_id = specification.to_string();
+    let mut own_campaigns = index.campaigns()?;
+    own_campaigns.retain(|campaign| campaign.agency == own_agency);
     // A campaign from before a handover of the specification keeps its id.
-    if let Some(earlier) = campaigns.iter().find(|campaign| campaign.specification == replaced)
+    if let Some(earlier) =
+        own_campaigns.iter().find(|campaign| campaign.specification == specification_id)
         && let Some(signed) = index.campaign_body(earlier)?
     {
         body.specification = signed.specification;
     }
 
-    let others = campaigns.iter().filter(|campaign| campaign.specification != replaced).count();
+    let others =
+        own_campaigns.iter().filter(|campaign| campaign.specification != specification_id).count();
     if others >= CAMPAIGNS_PER_AGENCY_MAX {
         return fail(
             [&format!("ni har redan {others} kampanjer"), "avpublicera en först"],

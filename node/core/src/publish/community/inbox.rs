@@ -16,7 +16,7 @@
 use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs, io};
@@ -141,6 +141,10 @@ impl Received {
             _ => self.earlier_answer.as_deref(),
         }
     }
+
+    fn is_pending(&self) -> bool {
+        self.outcome.is_none()
+    }
 }
 
 /// The origin of a submission, as keyed hashes that only this node can compute.
@@ -192,15 +196,7 @@ struct Inner {
 impl Inbox {
     /// Opens the inbox in a folder, creating it if needed. Damaged submissions are set aside.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
-        let key_file = folder.join(KEY);
-        let known = fs::read(&key_file).ok().and_then(|key| <[u8; 32]>::try_from(key).ok());
-        let key = if let Some(key) = known {
-            key
-        } else {
-            let key = random_bytes()?;
-            atomic_file::replace_private(&key_file, &key)?;
-            key
-        };
+        let key = load_or_create_key(&folder.join(KEY))?;
 
         let mut letters = BTreeMap::new();
         for entry in fs::read_dir(&folder)? {
@@ -234,71 +230,90 @@ impl Inbox {
         from: IpAddr,
         now: Timestamp,
     ) -> Result<LetterId, InboxError> {
-        let age = self.age_of(form, from, now).ok_or(InboxError::Form)?;
+        let form_age = self.form_age(form, from, now).ok_or(InboxError::Form)?;
         // The hash covers the contents, because two people at one computer may submit the same
         // form.
         let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
-        let form = self.keyed_hash("form", &submitted);
-        let (network, region) = prefixes(from);
+        let form_hash = self.keyed_hash("form", &submitted);
+        let prefixes = AddressPrefixes::of(from);
 
         let mut letters = self.letters();
         // This must not turn the sender away. The periodic cleanup repeats it, and reports a failure.
         self.delete_expired(&mut letters, now).ok();
-        if let Some(sent) = letters.values().find(|one| one.from.form == form) {
-            return Ok(sent.id.clone());
+        if let Some(duplicate) = letters.values().find(|other| other.from.form == form_hash) {
+            return Ok(duplicate.id.clone());
         }
 
-        let from = Origin {
-            network: self.keyed_hash("network", &network),
-            region: self.keyed_hash("region", &region),
-            form,
-            doubts: spam_score(&letter, age, letters.values()),
+        let origin = Origin {
+            network: self.keyed_hash("network", &prefixes.network),
+            region: self.keyed_hash("region", &prefixes.region),
+            form: form_hash,
+            doubts: spam_score(&letter, form_age, letters.values()),
         };
-
-        let waits = |one: &&Received| one.outcome.is_none();
-        let same = |one: &Received| one.from.network == from.network;
-        if letters.values().filter(waits).filter(|one| same(one)).count() >= OF_NETWORK_MAX {
+        let pending_from_network = letters
+            .values()
+            .filter(|other| other.is_pending() && other.from.network == origin.network)
+            .count();
+        if pending_from_network >= OF_NETWORK_MAX {
             return Err(InboxError::TooMany);
         }
 
         let id = HEXLOWER.encode(&random_bytes::<16>()?);
-        let at = self.inner.clock.bounds(now).latest;
-        let received =
-            Received { id: id.clone(), at, letter, outcome: None, from, earlier_answer: None };
-        let evicted = if letters.values().filter(waits).count() < WAITING_MAX {
-            None
-        } else {
-            let candidate = eviction_candidate(letters.values().chain([&received]));
-            Some(candidate.filter(|candidate| *candidate != id).ok_or(InboxError::Full)?)
+        let received = Received {
+            id: id.clone(),
+            at: self.inner.clock.bounds(now).latest,
+            letter,
+            outcome: None,
+            from: origin,
+            earlier_answer: None,
         };
+        self.store_within_limit(&mut letters, received)?;
+        Ok(id)
+    }
+
+    /// Stores a new submission. If the inbox is full, another one is evicted.
+    fn store_within_limit(
+        &self,
+        letters: &mut BTreeMap<LetterId, Received>,
+        received: Received,
+    ) -> Result<(), InboxError> {
+        let id = received.id.clone();
+        let pending_count = letters.values().filter(|other| other.is_pending()).count();
+        let mut evicted = None;
+        if pending_count >= WAITING_MAX {
+            match eviction_candidate(letters.values().chain([&received])) {
+                Some(candidate) if candidate != id => evicted = Some(candidate),
+                _ => return Err(InboxError::Full),
+            }
+        }
 
         self.write(&received)?;
         letters.insert(id.clone(), received);
         if let Some(evicted) = evicted
-            && let Err(error) = self.remove(&mut letters, &evicted)
+            && let Err(error) = self.remove(letters, &evicted)
         {
             // The inbox must not grow beyond its limit.
-            self.remove(&mut letters, &id)?;
+            self.remove(letters, &id)?;
             return Err(error.into());
         }
-        Ok(id)
+        Ok(())
     }
 
     /// Returns the pending submissions, ordered by spam score and then oldest first.
     pub fn waiting(&self) -> Vec<Received> {
         let letters = self.letters();
         let mut waiting: Vec<_> =
-            letters.values().filter(|one| one.outcome.is_none()).cloned().collect();
-        waiting.sort_by_key(|one| (one.from.doubts, one.at));
+            letters.values().filter(|letter| letter.outcome.is_none()).cloned().collect();
+        waiting.sort_by_key(|letter| (letter.from.doubts, letter.at));
         waiting
     }
 
     /// Returns the submissions that were answered or published, the latest first.
     #[doc(hidden)]
     pub fn answered(&self) -> Vec<Received> {
-        let is_answered = |one: &&Received| one.outcome.is_some();
+        let is_answered = |letter: &&Received| letter.outcome.is_some();
         let mut answered: Vec<_> = self.letters().values().filter(is_answered).cloned().collect();
-        answered.sort_by_key(|one| core::cmp::Reverse(one.at));
+        answered.sort_by_key(|letter| core::cmp::Reverse(letter.at));
         answered
     }
 
@@ -322,7 +337,11 @@ impl Inbox {
             }
             (_, outcome) => (outcome, None),
         };
-        if !matches!(&outcome, Outcome::PassedOver(answer) if !answer.is_empty()) {
+
+        // The text stays only where the sender reads it beside a private answer.
+        let is_answered_privately =
+            matches!(&outcome, Outcome::PassedOver(answer) if !answer.is_empty());
+        if !is_answered_privately {
             text.clear();
         }
 
@@ -396,41 +415,44 @@ impl Inbox {
         now: Timestamp,
     ) -> io::Result<()> {
         let time = self.inner.clock.bounds(now);
-        let is_old = |letter: &&Received| {
+        let is_expired = |letter: &&Received| {
             let retention =
                 if letter.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
             time.earliest.since(letter.at) > retention
         };
-        let mut old: BTreeSet<_> =
-            letters.values().filter(is_old).map(|letter| letter.id.clone()).collect();
+        let mut to_delete: BTreeSet<_> =
+            letters.values().filter(is_expired).map(|letter| letter.id.clone()).collect();
 
-        let mut answered: Vec<_> = letters
+        let mut handled: Vec<_> = letters
             .values()
             .filter(|letter| letter.outcome.is_some())
             .map(|letter| (letter.at, &letter.id))
             .collect();
-        answered.sort_unstable();
-        let too_many = answered.len().saturating_sub(HANDLED_MAX);
-        old.extend(answered.iter().take(too_many).map(|(_, id)| (*id).clone()));
+        handled.sort_unstable();
+        let excess_count = handled.len().saturating_sub(HANDLED_MAX);
+        to_delete.extend(handled.iter().take(excess_count).map(|(_, id)| (*id).clone()));
 
         // One file that cannot be deleted must not keep the others.
-        let results: Vec<_> = old.iter().map(|id| self.remove(letters, id)).collect();
+        let results: Vec<_> = to_delete.iter().map(|id| self.remove(letters, id)).collect();
         results.into_iter().collect()
     }
 
     /// Returns the age of a form token, or `None` if it is forged, expired or for another network.
-    fn age_of(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
-        let (seconds, rest) = form.split_once('-')?;
-        let (nonce, seal) = rest.split_once('-')?;
-        let seconds = seconds.parse().ok()?;
+    fn form_age(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
+        let (issued_seconds, nonce_and_seal) = form.split_once('-')?;
+        let (nonce, seal) = nonce_and_seal.split_once('-')?;
+        let issued_seconds = issued_seconds.parse().ok()?;
         let nonce = u64::from_str_radix(nonce, 16).ok()?;
-        let is_own = u64::from_str_radix(seal, 16).ok()? == self.seal(from, seconds, nonce);
-        let age = Duration::from_secs((now.as_millis() / 1_000).checked_sub(seconds)?);
-        (is_own && age <= FORM_VALID).then_some(age)
+        let seal = u64::from_str_radix(seal, 16).ok()?;
+
+        let is_authentic = seal == self.seal(from, issued_seconds, nonce);
+        let now_seconds = now.as_millis() / 1_000;
+        let age = Duration::from_secs(now_seconds.checked_sub(issued_seconds)?);
+        (is_authentic && age <= FORM_VALID).then_some(age)
     }
 
     fn seal(&self, from: IpAddr, seconds: u64, nonce: u64) -> u64 {
-        let mut sealed = prefixes(from).0;
+        let mut sealed = AddressPrefixes::of(from).network;
         sealed.extend(seconds.to_be_bytes());
         sealed.extend(nonce.to_be_bytes());
         self.keyed_hash("seal", &sealed)
@@ -444,14 +466,36 @@ impl Inbox {
     }
 }
 
-/// Returns two prefixes of an IP address: its network (/24 or /48) and its region (/16 or /32).
-fn prefixes(address: IpAddr) -> (Vec<u8>, Vec<u8>) {
-    let (bytes, network, region) = match address.to_canonical() {
-        IpAddr::V4(address) => (address.octets().to_vec(), 3, 2),
-        IpAddr::V6(address) => (address.octets().to_vec(), 6, 4),
-    };
-    let first = |length: usize| bytes.iter().take(length).copied().collect();
-    (first(network), first(region))
+/// Reads the secret key, or stores a new one if it is missing or damaged.
+fn load_or_create_key(path: &Path) -> io::Result<[u8; 32]> {
+    if let Ok(bytes) = fs::read(path)
+        && let Ok(key) = <[u8; 32]>::try_from(bytes)
+    {
+        return Ok(key);
+    }
+
+    let key = random_bytes()?;
+    atomic_file::replace_private(path, &key)?;
+    Ok(key)
+}
+
+/// The leading bytes of an IP address.
+struct AddressPrefixes {
+    /// The /24 or /48 prefix.
+    network: Vec<u8>,
+    /// The /16 or /32 prefix.
+    region: Vec<u8>,
+}
+
+impl AddressPrefixes {
+    fn of(address: IpAddr) -> Self {
+        let (bytes, network_bytes, region_bytes) = match address.to_canonical() {
+            IpAddr::V4(address) => (address.octets().to_vec(), 3, 2),
+            IpAddr::V6(address) => (address.octets().to_vec(), 6, 4),
+        };
+        let prefix = |length: usize| bytes.iter().take(length).copied().collect();
+        Self { network: prefix(network_bytes), region: prefix(region_bytes) }
+    }
 }
 
 /// Counts the signs of spam: a form filled in too quickly, a URL in the text, and the same text as

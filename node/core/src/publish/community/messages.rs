@@ -85,10 +85,13 @@ impl PublicMessage {
     }
 
     /// Returns the id of its note, and the statements of the note and its answer. Reads the disk.
-    fn statements(&self, publisher: &Publisher) -> Result<(EntityId, Vec<Statement>), NoteError> {
+    fn note_statements(
+        &self,
+        publisher: &Publisher,
+    ) -> Result<(EntityId, Vec<Statement>), NoteError> {
         let index = &publisher.index;
-        let addressee =
-            (self.is_unaddressed() && !self.asks_all).then(|| profile_iri(&index.own()));
+        let is_for_this_agency = self.is_unaddressed() && !self.asks_all;
+        let addressee = is_for_this_agency.then(|| profile_iri(&index.own()));
         let note = NewNote {
             title: self.in_language(&self.letter.title),
             text: self.in_language(&self.letter.text),
@@ -155,7 +158,8 @@ impl Publisher {
             );
         }
 
-        let (note, statements) = self.blocking(move |this| Ok(message.statements(this))).await??;
+        let (note, statements) =
+            self.blocking(move |this| Ok(message.note_statements(this))).await??;
         locked.send(statements).await?;
         self.blocking(move |_| Ok(inbox.settle(&id, Outcome::Published(note), now())?)).await?;
         Ok(Some(note))

@@ -69,33 +69,33 @@ impl Publisher {
     ) -> Result<NoteOutcome, NoteError> {
         let (mut report, description) =
             self.blocking(move |this| Ok(plan_note(new, &this.index))).await??;
-        let mut more = NoteWarnings::default();
-        more.warnings.extend(identity_numbers::warning(&description, Language::English));
+        let mut note_warnings = NoteWarnings::default();
+        note_warnings.warnings.extend(identity_numbers::warning(&description, Language::English));
         if !dry_run && report.change.is_some() {
             let options = CheckOptions::default();
             let published = self.publish_entry(RecordKind::Note, description, options, None);
             report.change = Box::pin(published).await.map_err(PublishError::from)?.change;
         }
-        Ok(Extended { base: report, more })
+        Ok(Extended { base: report, more: note_warnings })
     }
 
     /// Withdraws one of the agency's notes, and its own answers to it, which may quote it.
     #[doc(hidden)]
     pub async fn withdraw_note(&self, id: EntityId) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let find = move |this: &Self| {
+        let find_note = move |this: &Self| {
             this.index.await_search()?;
             Ok(this.index.note(&DatasetName::Id(id))?)
         };
-        let view = self.blocking(find).await?;
+        let thread = self.blocking(find_note).await?;
 
-        let own = self.index.own();
-        if view.summary.agency != own {
+        let agency = self.index.own();
+        if thread.summary.agency != agency {
             return Err(PublishError::NotOwn(id));
         }
 
-        let notes =
-            view.answers.iter().filter(|answer| answer.agency == own).chain([&view.summary]);
+        let own_answers = thread.answers.iter().filter(|answer| answer.agency == agency);
+        let notes = own_answers.chain([&thread.summary]);
         let withdrawals = notes.map(|summary| Statement::withdraw(&summary.note.iri, "")).collect();
         locked.send(withdrawals).await.map(drop)
     }
@@ -111,9 +111,9 @@ pub(super) fn plan_note(
     new.dataset =
         new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;
 
-    let own = index.own();
-    let mut note = compose::note(&new, &own)?;
-    let id = EntityId::of(&own, &note.iri);
+    let agency = index.own();
+    let mut note = compose::note(&new, &agency)?;
+    let id = EntityId::of(&agency, &note.iri);
     let published = index.reader().newest(&id).map_err(IndexError::from)?;
     let published = published.filter(|record| record.kind() != RecordKind::Withdrawal);
     if published.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
@@ -124,9 +124,10 @@ pub(super) fn plan_note(
         .into());
     }
 
-    let before = published.and_then(|record| Note::of(&record.description().ok()??));
-    note.created = match before {
-        Some(before) => before.created,
+    // An edited note keeps its date.
+    let earlier_note = published.and_then(|record| Note::of(&record.description().ok()??));
+    note.created = match earlier_note {
+        Some(earlier_note) => earlier_note.created,
         None => Some(Day::of(now()).to_string()),
     };
 

@@ -28,7 +28,7 @@ impl Publisher {
     ) -> Result<NoticeSummary, PublishError> {
         let locked = self.lock_for_publishing().await?;
         let prepared = self.blocking(move |Self { index, .. }| {
-            let body = validate(index, &new, language)?;
+            let body = validate_notice(index, &new, language)?;
             Ok((body.statement(), index.notice_summary(&index.own(), body)?))
         });
         let (statement, summary) = prepared.await?;
@@ -41,20 +41,20 @@ impl Publisher {
     pub async fn withdraw_notice(&self, name: &str) -> Result<Option<NoticeSummary>, PublishError> {
         let name = name.to_owned();
         let locked = self.lock_for_publishing().await?;
-        let found = self.blocking(move |Self { index, .. }| {
-            let own = index.own();
-            let is_named = |notice: &NoticeBody| {
-                let id = EntityId::of(&own, &notice.iri()).to_string();
+        let lookup = self.blocking(move |Self { index, .. }| {
+            let agency = index.own();
+            let matches_name = |notice: &NoticeBody| {
+                let id = EntityId::of(&agency, &notice.iri()).to_string();
                 let is_id_prefix = name.len() >= PREFIX_MIN && id.starts_with(&name);
                 notice.title == name || is_id_prefix
             };
-            let Some(notice) = own_notices(index)?.into_iter().find(is_named) else {
+            let Some(notice) = own_notices(index)?.into_iter().find(matches_name) else {
                 return Ok(None);
             };
-            Ok(Some((notice.iri(), index.notice_summary(&own, notice)?)))
+            Ok(Some((notice.iri(), index.notice_summary(&agency, notice)?)))
         });
 
-        let Some((iri, summary)) = found.await? else { return Ok(None) };
+        let Some((iri, summary)) = lookup.await? else { return Ok(None) };
         locked.send(vec![Statement::withdraw(&iri, "")]).await?;
         Ok(Some(summary))
     }
@@ -80,7 +80,7 @@ fn own_notices(index: &Index) -> Result<Vec<NoticeBody>, IndexError> {
     Ok(notices)
 }
 
-fn validate(
+fn validate_notice(
     index: &Index,
     new: &NewNotice,
     language: Language,

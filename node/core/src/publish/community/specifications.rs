@@ -72,7 +72,7 @@ impl Publisher {
     ) -> Result<AddedSpecification, PublishError> {
         let locked = self.lock_for_publishing().await?;
         let (statement, added) =
-            self.blocking(move |this| prepare(&draft, &this.index, language)).await?;
+            self.blocking(move |this| prepare_specification(&draft, &this.index, language)).await?;
         if added.change.is_some() {
             locked.send(vec![statement]).await?;
         }
@@ -85,7 +85,7 @@ impl Publisher {
         draft: &SpecificationDraft,
         language: Language,
     ) -> Result<AddedSpecification, PublishError> {
-        Ok(prepare(draft, &self.index, language)?.1)
+        Ok(prepare_specification(draft, &self.index, language)?.1)
     }
 
     /// Returns the specification that `name` identifies. Of several that claim an IRI, it is the
@@ -93,16 +93,16 @@ impl Publisher {
     pub fn own_specification(&self, name: &str) -> Result<EntityId, SpecificationError> {
         // A copy that waits for its author's consent is in no list, but can be withdrawn by its id.
         let agency = self.index.own();
-        for body in own_bodies(&self.index)? {
+        for body in own_specification_bodies(&self.index)? {
             let id = EntityId::of(&agency, &body.iri(&agency));
             if name == id.short() || name == id.to_string() {
                 return Ok(id);
             }
         }
 
-        let mut own = self.index.specifications_claiming(&[name.to_owned()])?;
-        own.retain(|one| one.agency == self.index.own());
-        match own.as_slice() {
+        let mut own_claimants = self.index.specifications_claiming(&[name.to_owned()])?;
+        own_claimants.retain(|claimant| claimant.agency == agency);
+        match own_claimants.as_slice() {
             [only] => Ok(only.id),
             _ => Ok(self.index.specification(name)?.id),
         }
@@ -115,12 +115,12 @@ impl Publisher {
         reason: &str,
     ) -> Result<PublishReport, PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let own = self.index.own();
-        let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&own, &id)?));
+        let agency = self.index.own();
+        let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&agency, &id)?));
         let body = record.await?.and_then(|record| record.specification());
         let body = body.ok_or(PublishError::NotOwn(id))?;
 
-        let iri = body.iri(&own);
+        let iri = body.iri(&agency);
         let published = locked.send(vec![Statement::withdraw(&iri, reason)]).await?;
         Ok(PublishReport {
             id,
@@ -139,20 +139,20 @@ impl Publisher {
         report: &mut ImportReport,
     ) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let own = self.index.own();
-        let bodies = self.blocking(move |this| Ok(own_bodies(&this.index)?)).await?;
+        let agency = self.index.own();
+        let bodies = self.blocking(move |this| Ok(own_specification_bodies(&this.index)?)).await?;
         if !report.dry_run && !bodies.is_empty() {
             let reason = "the agency has withdrawn everything that it published";
             let withdrawals =
-                bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
+                bodies.iter().map(|body| Statement::withdraw(&body.iri(&agency), reason));
             report.position = Some(locked.send(withdrawals.collect()).await?.position);
         }
-        report.warnings.extend(bodies.iter().map(|body| withdrawn(body, &own)));
+        report.warnings.extend(bodies.iter().map(|body| withdrawal_warning(body, &agency)));
         Ok(())
     }
 }
 
-fn own_bodies(index: &Index) -> Result<Vec<SpecificationBody>, IndexError> {
+fn own_specification_bodies(index: &Index) -> Result<Vec<SpecificationBody>, IndexError> {
     let own = index.own();
     let mut bodies = Vec::new();
     for record in index.reader().records_of_kind(&own, SpecificationBody::KIND) {
@@ -162,15 +162,15 @@ fn own_bodies(index: &Index) -> Result<Vec<SpecificationBody>, IndexError> {
 }
 
 /// Validates a draft, and returns its statement with the effects of signing it.
-fn prepare(
+fn prepare_specification(
     draft: &SpecificationDraft,
     index: &Index,
     language: Language,
 ) -> Result<(Statement, AddedSpecification), PublishError> {
-    let own = index.own();
-    let body = body_of(draft, index)?;
-    let statement = body.statement(&own);
-    let id = statement.entity(&own);
+    let agency = index.own();
+    let body = body_from_draft(draft, index)?;
+    let statement = body.statement(&agency);
+    let id = statement.entity(&agency);
 
     if let Some(hidden) = index.hidden().of(&id) {
         let iri = hidden.iri;
@@ -181,7 +181,7 @@ fn prepare(
 
     let change = plan::change(&statement, index)?;
     if change == Some(ChangeKind::Created)
-        && own_bodies(index)?.len() >= SPECIFICATIONS_PER_AGENCY_MAX
+        && own_specification_bodies(index)?.len() >= SPECIFICATIONS_PER_AGENCY_MAX
     {
         return Err(refused(
             format!("an agency can have at most {SPECIFICATIONS_PER_AGENCY_MAX} specifications"),
@@ -189,6 +189,17 @@ fn prepare(
         ));
     }
 
+    let mut warnings = Vec::from_iter(identity_number_warning(&body, language));
+
+    let specifications = index.specifications()?;
+    let others = specifications.iter().filter(|other| other.id != id);
+    let rival_warnings = others.filter_map(|other| rival_warning(&body, other, &agency, language));
+    warnings.extend(rival_warnings.take(RIVALS_SHOWN_MAX));
+    Ok((statement, AddedSpecification { id, change, warnings }))
+}
+
+/// Returns a warning about the first text of a specification that has a personal identity number.
+fn identity_number_warning(body: &SpecificationBody, language: Language) -> Option<Finding> {
     let iris = body.iris.join(" ");
     let definition = String::from_utf8_lossy(&body.definition);
     let texts = [
@@ -198,20 +209,15 @@ fn prepare(
         ("iris", iris.as_str()),
         ("schema", definition.as_ref()),
     ];
-    let mut warnings = Vec::new();
-    if let Some((path, _)) = texts.into_iter().find(|(_, text)| has_identity_number(text)) {
-        warnings.push(identity_numbers::finding(&body.title, path, language));
-    }
-
-    let specifications = index.specifications()?;
-    let others = specifications.iter().filter(|other| other.id != id);
-    let rivals = others.filter_map(|other| rival(&body, other, &own, language));
-    warnings.extend(rivals.take(RIVALS_SHOWN_MAX));
-    Ok((statement, AddedSpecification { id, change, warnings }))
+    let (field, _) = texts.into_iter().find(|(_, text)| has_identity_number(text))?;
+    Some(identity_numbers::finding(&body.title, field, language))
 }
 
-fn body_of(draft: &SpecificationDraft, index: &Index) -> Result<SpecificationBody, PublishError> {
-    let own = &index.own();
+fn body_from_draft(
+    draft: &SpecificationDraft,
+    index: &Index,
+) -> Result<SpecificationBody, PublishError> {
+    let agency = &index.own();
     let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut body = SpecificationBody::default();
     body.title = one_line(&draft.title);
@@ -220,20 +226,15 @@ fn body_of(draft: &SpecificationDraft, index: &Index) -> Result<SpecificationBod
     body.description = description.trim().replace("\r\n", "\n");
 
     // One more than the limit is enough to refuse it.
-    let typed = draft.iris.iter().filter(|iri| !iri.trim().is_empty());
-    for iri in typed.take(SPECIFICATION_IRIS_MAX + 1) {
+    let typed_iris = draft.iris.iter().filter(|iri| !iri.trim().is_empty());
+    for iri in typed_iris.take(SPECIFICATION_IRIS_MAX + 1) {
         body.iris.push(absolute_iri(iri)?);
     }
-    let published = own_bodies(index)?;
+
+    // The key decides which of the agency's published specifications this one replaces.
+    let published = own_specification_bodies(index)?;
     body.key = match body.iris.first() {
-        Some(main) => SpecificationBody::key_in(main, own).unwrap_or_else(|| {
-            let inherits_main =
-                |earlier: &&SpecificationBody| inherited_iris(earlier).any(|iri| iri == main);
-            match published.iter().find(inherits_main) {
-                Some(inheritor) => inheritor.key,
-                None => key_of_main_iri(main),
-            }
-        }),
+        Some(main_iri) => key_for_main_iri(main_iri, agency, &published),
         None => SpecificationBody::key_of(&format!("title {}", body.title.to_lowercase())),
     };
 
@@ -248,17 +249,31 @@ fn body_of(draft: &SpecificationDraft, index: &Index) -> Result<SpecificationBod
 
     body.definition = draft.definition.encode();
     if let Some(field) = body.invalid_field() {
-        return Err(invalid(field));
+        return Err(invalid_field_error(field));
     }
 
-    let mut seen = BTreeSet::from([iri_key(&body.iri(own))]);
+    let mut seen = BTreeSet::from([iri_key(&body.iri(agency))]);
     body.iris.retain(|iri| seen.insert(iri_key(iri)));
+
+    // Nothing is signed that a node would refuse to read.
     Definition::decode(&body.definition).map_err(|refusal| {
         let hint =
             refusal.hint.map_or_else(|| "simplify the schema".to_owned(), |hint| hint.english);
         refused(refusal.message.english, hint)
     })?;
     Ok(body)
+}
+
+/// Returns the key that is in an IRI, that of the published specification that has inherited the
+/// IRI, or else a new one.
+fn key_for_main_iri(iri: &str, agency: &AgencyId, published: &[SpecificationBody]) -> [u8; 16] {
+    if let Some(key) = SpecificationBody::key_in(iri, agency) {
+        return key;
+    }
+    match published.iter().find(|body| inherited_iris(body).any(|inherited| inherited == iri)) {
+        Some(inheritor) => inheritor.key,
+        None => key_of_main_iri(iri),
+    }
 }
 
 /// Returns the entity IRIs of other specifications that a body claims.
@@ -277,16 +292,19 @@ fn absolute_iri(typed: &str) -> Result<String, PublishError> {
     })
 }
 
-fn invalid(field: Field) -> PublishError {
-    let text = |max: usize| format!("use at most {max} characters, and no control characters");
+fn invalid_field_error(field: Field) -> PublishError {
+    let length_hint =
+        |max: usize| format!("use at most {max} characters, and no control characters");
     match field {
         Field::Title => {
-            refused("the title is missing or invalid", text(SPECIFICATION_TITLE_CHARS_MAX))
+            refused("the title is missing or invalid", length_hint(SPECIFICATION_TITLE_CHARS_MAX))
         }
         Field::Description => {
-            refused("the description is invalid", text(SPECIFICATION_DESCRIPTION_CHARS_MAX))
+            refused("the description is invalid", length_hint(SPECIFICATION_DESCRIPTION_CHARS_MAX))
         }
-        Field::Version => refused("the version is invalid", text(SPECIFICATION_VERSION_CHARS_MAX)),
+        Field::Version => {
+            refused("the version is invalid", length_hint(SPECIFICATION_VERSION_CHARS_MAX))
+        }
         Field::Iris => refused(
             "there are too many IRIs, or one is too long",
             format!(
@@ -302,7 +320,7 @@ fn invalid(field: Field) -> PublishError {
 }
 
 /// Returns a warning if `other` claims one of the IRIs, or is the agency's own with the same title.
-fn rival(
+fn rival_warning(
     body: &SpecificationBody,
     other: &Specification,
     own: &AgencyId,
@@ -312,14 +330,19 @@ fn rival(
     let author = &other.agency_name;
     let id = other.id.short();
 
-    let (rule, message) = match (body.iris.iter().find(|iri| other.claims(iri)), language) {
+    let shared_iri = body.iris.iter().find(|iri| other.claims(iri));
+    let is_own_with_same_title = other.agency == *own && *title == body.title;
+    if shared_iri.is_none() && !is_own_with_same_title {
+        return None;
+    }
+
+    let (rule, message) = match (shared_iri, language) {
         (Some(iri), Language::Swedish) => {
             ("iri-claimed-twice", format!("även ”{title}” ({id}, {author}) använder {iri}"))
         }
         (Some(iri), Language::English) => {
             ("iri-claimed-twice", format!("\"{title}\" ({id}, {author}) also claims {iri}"))
         }
-        (None, _) if other.agency != *own || *title != body.title => return None,
         (None, Language::Swedish) => {
             ("same-title", format!("ni har en annan specifikation med samma titel ({id})"))
         }
@@ -339,7 +362,7 @@ fn rival(
     Some(finding(rule, &body.title, message, why, remedy, language))
 }
 
-fn withdrawn(body: &SpecificationBody, own: &AgencyId) -> Finding {
+fn withdrawal_warning(body: &SpecificationBody, own: &AgencyId) -> Finding {
     let message = format!("the specification \"{}\" is withdrawn too", body.title);
     let why = words("", "its combined table ends, also for the other agencies that have joined it");
     let remedy = words("", "hand it over to another member first, with `dela handover`");

@@ -44,8 +44,12 @@ pub(crate) fn finding(subject: &str, property: &str, language: Language) -> Find
 
 /// Returns the warnings for the entries of an import.
 pub(crate) fn warnings(statements: &[Statement], language: Language) -> Vec<Finding> {
-    let descriptions = statements.iter().filter_map(|one| Description::decode(&one.body).ok());
-    descriptions.filter_map(|one| warning(&one, language)).take(WARNINGS_MAX).collect()
+    statements
+        .iter()
+        .filter_map(|statement| Description::decode(&statement.body).ok())
+        .filter_map(|description| warning(&description, language))
+        .take(WARNINGS_MAX)
+        .collect()
 }
 
 /// Returns whether a value is a size, a date or a geometry.

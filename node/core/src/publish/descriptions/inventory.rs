@@ -18,15 +18,14 @@ use crate::query::{Index, IndexError, dataset_kind, description};
 use crate::sandbox::ReadError;
 
 /// Returns the agency's own datasets, services, series and catalogues, hidden ones included.
-fn entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
+fn own_entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
     let marks = index.own_marks()?;
     let mut entries = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record?;
         let kind = record.kind();
-        if dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note)
-            && !marks.is_listed(&record.entity())
-        {
+        let is_catalogue_entry = dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note);
+        if is_catalogue_entry && !marks.is_listed(&record.entity()) {
             entries.extend(description(&record)?.map(|description| Entry { kind, description }));
         }
     }
@@ -45,7 +44,8 @@ impl Publisher {
             return Ok(reading);
         }
         self.blocking(move |Self { index, .. }| {
-            let published = Published::new(index.own(), default_publisher(index)?, entries(index)?);
+            let published =
+                Published::new(index.own(), default_publisher(index)?, own_entries(index)?);
             let merged = inventory::merge(&reading, &published, options);
             Ok(Arc::new(merged.map_err(ReadError::Unreadable)?))
         })
@@ -56,7 +56,7 @@ impl Publisher {
     pub fn inventory_rows(&self, language: Language) -> Result<Vec<Vec<String>>, PublishError> {
         // An export of a partial catalogue would withdraw the rest when it is imported.
         self.refuse_while_recovering()?;
-        let mut datasets = entries(&self.index)?;
+        let mut datasets = own_entries(&self.index)?;
         datasets.retain(|entry| entry.kind == RecordKind::Dataset);
         if datasets.len() > ROWS_MAX {
             return Err(refused(

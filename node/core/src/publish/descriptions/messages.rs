@@ -7,7 +7,7 @@ use crate::publish::PublishError;
 
 /// Returns a dry run's finding that the import would be refused for shrinking the catalogue, or
 /// `None` for any other error.
-pub(crate) fn shrink(shrink: &PublishError, language: Language) -> Option<Finding> {
+pub(crate) fn shrink_refusal(shrink: &PublishError, language: Language) -> Option<Finding> {
     let PublishError::Shrink { before, after, withdrawn } = shrink else { return None };
     let warning = finding(
         "shrink",
@@ -52,7 +52,7 @@ pub(crate) fn edit_kept(iri: &str, language: Language) -> Finding {
 }
 
 /// Returns the warning that a source will overwrite a manual change to an entry.
-pub(crate) fn kept(source: &str, iri: &str, language: Language) -> Finding {
+pub(crate) fn overwritten_by_source(source: &str, iri: &str, language: Language) -> Finding {
     finding(
         "kept-by-source",
         iri,
@@ -77,7 +77,7 @@ pub(crate) fn kept(source: &str, iri: &str, language: Language) -> Finding {
 }
 
 /// Returns the warning that some entries in a file were skipped, because sources own them.
-pub(crate) fn left_to_sources(entries: u64, language: Language) -> Finding {
+pub(crate) fn skipped_source_entries(entries: u64, language: Language) -> Finding {
     finding(
         "kept-by-source",
         words("filen", "the file").text(language),

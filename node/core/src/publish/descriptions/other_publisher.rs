@@ -28,26 +28,32 @@ pub(crate) fn compose(
         compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
     };
 
-    let by_agency = describe(&dataset, agency.as_ref())?;
-    let Some(name) = publisher_name(details)? else { return Ok(by_agency) };
+    let with_agency_as_publisher = describe(&dataset, agency.as_ref())?;
+    let Some(name) = publisher_name(details)? else { return Ok(with_agency_as_publisher) };
 
-    let folded = name.to_lowercase();
-    let mut own_names = agency.iter().flat_map(|agency| &agency.name);
-    let is_agency = own_names.any(|own| own.text.to_lowercase() == folded);
+    let lowercase_name = name.to_lowercase();
+    let mut agency_names = agency.iter().flat_map(|agency| &agency.name);
+    let is_agency =
+        agency_names.any(|agency_name| agency_name.text.to_lowercase() == lowercase_name);
     if is_agency && details.publisher_iri.is_none() && details.publisher_type.is_none() {
-        return Ok(by_agency);
+        return Ok(with_agency_as_publisher);
     }
 
     // These IRIs depend on the publisher's name, so that the same name gives the same IRI again.
-    let derived = |from: &str| {
-        let hash = blake3::hash(format!("dela:publisher\0{folded}\0{from}").as_bytes()).to_hex();
+    let derive_iri = |seed: &str| {
+        let hash =
+            blake3::hash(format!("dela:publisher\0{lowercase_name}\0{seed}").as_bytes()).to_hex();
         format!("urn:dela:{own}:{}", hash.get(..32).unwrap_or_default())
     };
-    if !is_agency && dataset.iri.as_deref().is_none_or(|iri| iri.trim().is_empty()) {
-        dataset.iri = Some(derived(by_agency.iri()));
+    let lacks_iri = dataset.iri.as_deref().is_none_or(|iri| iri.trim().is_empty());
+    if !is_agency && lacks_iri {
+        dataset.iri = Some(derive_iri(with_agency_as_publisher.iri()));
     }
 
-    let iri = details.publisher_iri.as_deref().map_or_else(|| derived(""), compose::address_meant);
+    let iri = match &details.publisher_iri {
+        Some(typed_iri) => compose::address_meant(typed_iri),
+        None => derive_iri(""),
+    };
     let kind = publisher_type(details.publisher_type.as_deref(), &name)?;
     let name = vec![Text { text: name, language: None }];
     describe(&dataset, Some(&Publisher { iri, name, kind }))
@@ -56,8 +62,8 @@ pub(crate) fn compose(
 /// Returns the IRI of the publisher's type: the given one, or that of a known municipality.
 fn publisher_type(code: Option<&str>, name: &str) -> Result<Option<String>, PublishError> {
     let Some(code) = code else {
-        let named = Organisation::identify(name, None, None);
-        return Ok(named.municipal_code().and_then(|_| publisher_type_iri("LocalAuthority")));
+        let is_municipality = Organisation::identify(name, None, None).municipal_code().is_some();
+        return Ok(if is_municipality { publisher_type_iri("LocalAuthority") } else { None });
     };
     let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|kind| kind.code).collect();
     match codes.iter().find(|known| known.eq_ignore_ascii_case(code.trim())) {

@@ -21,7 +21,7 @@ use super::shares::SourceEntities;
 use super::shrink::is_suspicious;
 use crate::publish::listing::MarkChanges;
 use crate::publish::transaction::ends_files;
-use crate::publish::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
+use crate::publish::{LISTED_MAX, PublishError, Publisher, api_kind, description_of};
 use crate::query::{Index, IndexError, dataset_kind, description};
 
 /// The reason given in withdrawals made by an import.
@@ -166,29 +166,44 @@ impl ImportPlan {
 
             plan.entries_after += 1;
             plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
-            if previous.is_some_and(|previous| previous == (entry.kind, blake3::hash(&entry.body)))
-            {
+            let is_unchanged = previous.is_some_and(|(kind, body_hash)| {
+                kind == entry.kind && body_hash == blake3::hash(&entry.body)
+            });
+            if is_unchanged {
                 plan.report.unchanged += 1;
                 continue;
             }
 
             let change = if previous.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
-            let files = publisher.own_files.uploaded(&id)?;
-            if !files.is_empty() && ends_files(entry) {
-                let title = title_of(&description_of(entry));
-                plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
-            }
-            if previous.is_some() {
-                plan.add_losses(id, entry, publisher)?;
-            }
-            plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
+            plan.add_entry(change, id, entry, publisher)?;
         }
 
-        if let Withdraw::These(these) = &scope.withdraw {
-            missing.retain(|id, _| these.contains(id));
+        if let Withdraw::These(withdrawable) = &scope.withdraw {
+            missing.retain(|id, _| withdrawable.contains(id));
         }
-        plan.withdraw(missing, scope.uploads, &reading.account.private().collect(), publisher)?;
+        let private_entries = reading.account.private().collect();
+        plan.withdraw(missing, scope.uploads, &private_entries, publisher)?;
         Ok(plan)
+    }
+
+    /// Adds a new or changed entry, and lists the files and the values that it loses.
+    fn add_entry(
+        &mut self,
+        change: ChangeKind,
+        id: EntityId,
+        entry: &Statement,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
+        let files = publisher.own_files.uploaded(&id)?;
+        if !files.is_empty() && ends_files(entry) {
+            let title = title_of(&description_of(entry));
+            self.files.trashed_files.push(DatasetFiles::new(id, title, files));
+        }
+        if change == ChangeKind::Changed {
+            self.add_losses(id, entry, publisher)?;
+        }
+        self.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
+        Ok(())
     }
 
     /// Lists an entry if its new description lacks values or a restriction of the published one.
@@ -200,9 +215,13 @@ impl ImportPlan {
     ) -> Result<(), PublishError> {
         let Some((_, before)) = publisher.published_entry(&id)? else { return Ok(()) };
         let after = description_of(entry);
-        let reduced = reduced_entry(id, &before, &after, &changes::between(&before, &after));
-        let has_room = self.files.reduced.len() < LISTED_MAX;
-        self.files.reduced.extend(reduced.filter(|entry| has_room || entry.lifts_restriction));
+        let changes = changes::between(&before, &after);
+        let Some(reduced) = reduced_entry(id, &before, &after, &changes) else { return Ok(()) };
+
+        // A lifted restriction is listed even if the list is full.
+        if self.files.reduced.len() < LISTED_MAX || reduced.lifts_restriction {
+            self.files.reduced.push(reduced);
+        }
         Ok(())
     }
 
@@ -219,12 +238,12 @@ impl ImportPlan {
             let Some(description) = description(&record)? else { continue };
             let files = publisher.own_files.uploaded(&id)?;
             if !files.is_empty() {
-                let named = DatasetFiles::new(id, title_of(&description), files);
+                let dataset_files = DatasetFiles::new(id, title_of(&description), files);
                 if uploads == UploadPolicy::Keep && !private.contains(&id) {
-                    self.files.kept_for_files.push(named);
+                    self.files.kept_for_files.push(dataset_files);
                     continue;
                 }
-                self.files.trashed_files.push(named);
+                self.files.trashed_files.push(dataset_files);
             }
 
             self.datasets_lost += u64::from(kind == RecordKind::Dataset);
@@ -239,7 +258,7 @@ impl ImportPlan {
         change: ChangeKind,
         id: EntityId,
         statement: Statement,
-        about: impl FnOnce() -> (RecordKind, Description),
+        kind_and_description: impl FnOnce() -> (RecordKind, Description),
     ) {
         match change {
             ChangeKind::Created => self.report.created += 1,
@@ -248,10 +267,10 @@ impl ImportPlan {
         }
 
         if self.report.changes.len() < LISTED_MAX {
-            let (kind, description) = about();
+            let (kind, description) = kind_and_description();
             self.report.changes.push(Change {
                 change,
-                kind: kind_of(kind),
+                kind: api_kind(kind),
                 id,
                 iri: description.iri().to_owned(),
                 title: title_of(&description),
@@ -265,9 +284,9 @@ impl ImportPlan {
         let before = self.datasets_before;
         let after = self.datasets_after;
         // An import that leaves nothing is always treated as a mistake.
-        let emptied =
-            (before > 0 && after == 0) || (self.entries_before > 0 && self.entries_after == 0);
-        if emptied || is_suspicious(before, self.datasets_lost) {
+        let loses_all_datasets = before > 0 && after == 0;
+        let loses_all_entries = self.entries_before > 0 && self.entries_after == 0;
+        if loses_all_datasets || loses_all_entries || is_suspicious(before, self.datasets_lost) {
             return Err(PublishError::Shrink { before, after, withdrawn: self.datasets_lost });
         }
         Ok(())

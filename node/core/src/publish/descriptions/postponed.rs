@@ -128,18 +128,21 @@ impl Withdrawals {
     /// Returns the withdrawals that must be confirmed again, each with its error if signing failed.
     /// Entries that have since been withdrawn in another way are left out.
     pub(crate) fn stopped(&self) -> Vec<(Postponed, Option<String>)> {
-        let stopped = self.list().into_iter().filter_map(|pending| {
+        let mut stopped = Vec::new();
+        for pending in self.list() {
             let error = match &pending.state {
-                PostponedState::Due(_) | PostponedState::Signing => return None,
+                PostponedState::Due(_) | PostponedState::Signing => continue,
                 PostponedState::Interrupted => None,
                 PostponedState::Failed(error) => Some(error.clone()),
             };
             let record = self.inner.publisher.index.record(&DatasetName::Id(pending.id));
             let is_gone =
                 matches!(record, Err(IndexError::Withdrawn { .. } | IndexError::NotFound(_)));
-            (!is_gone).then_some((pending, error))
-        });
-        stopped.collect()
+            if !is_gone {
+                stopped.push((pending, error));
+            }
+        }
+        stopped
     }
 
     /// Saves the list, also on a full disk.
@@ -151,7 +154,7 @@ impl Withdrawals {
     /// Locks the list, with its deadlines by the system clock as it is now.
     fn waiting(&self) -> MutexGuard<'_, Vec<Postponed>> {
         let mut waiting = self.inner.waiting.lock();
-        follow_jump(&mut waiting, &mut self.inner.jumps.lock());
+        adjust_for_clock_jump(&mut waiting, &mut self.inner.jumps.lock());
         waiting
     }
 
@@ -163,7 +166,7 @@ impl Withdrawals {
         reason: &str,
         now: Timestamp,
     ) -> Result<(), PostponeError> {
-        self.change(|waiting| {
+        self.update_and_save(|waiting| {
             // A new request restarts the undo period, unless the withdrawal is already being
             // signed.
             waiting.retain(|pending| pending.id != id || pending.state == PostponedState::Signing);
@@ -187,7 +190,7 @@ impl Withdrawals {
 
     /// Reschedules an interrupted or failed withdrawal, with a new undo period. Writes to the disk.
     pub fn resume(&self, id: &EntityId, now: Timestamp) -> Result<(), PostponeError> {
-        self.change(|waiting| {
+        self.update_and_save(|waiting| {
             let stopped = waiting.iter_mut().find(|pending| {
                 let state = &pending.state;
                 pending.id == *id
@@ -203,7 +206,7 @@ impl Withdrawals {
     /// Cancels a pending withdrawal. Returns `false` if there is none, or it is already being
     /// signed. Writes to the disk.
     pub fn undo(&self, id: &EntityId) -> Result<bool, PostponeError> {
-        self.change(|waiting| {
+        self.update_and_save(|waiting| {
             let before = waiting.len();
             waiting.retain(|pending| pending.id != *id || pending.state == PostponedState::Signing);
             Ok(waiting.len() < before)
@@ -216,7 +219,8 @@ impl Withdrawals {
             let name = DatasetName::Id(pending.id);
             let result =
                 self.inner.publisher.withdraw(name, pending.reason, Language::English).await;
-            let state = match result {
+            let failure = match result {
+                // An entry that is already gone needs no withdrawal.
                 Ok(_)
                 | Err(PublishError::Index(
                     IndexError::Withdrawn { .. } | IndexError::NotFound(_),
@@ -226,7 +230,7 @@ impl Withdrawals {
                     Some(PostponedState::Failed(error.to_string()))
                 }
             };
-            self.ended(pending.id, state).await;
+            self.record_signing_result(pending.id, failure).await;
         }
     }
 
@@ -243,23 +247,23 @@ impl Withdrawals {
 
     /// Records the result of signing. Memory is updated even if saving fails; the withdrawal then
     /// shows as interrupted after a restart.
-    async fn ended(&self, id: EntityId, state: Option<PostponedState>) {
+    async fn record_signing_result(&self, id: EntityId, failure: Option<PostponedState>) {
         let withdrawals = self.clone();
-        let written = spawn_blocking(move || {
+        let saved = spawn_blocking(move || {
             // The lock is held during the write, to exclude concurrent changes.
             let mut waiting = withdrawals.inner.waiting.lock();
-            match state {
+            match failure {
                 None => waiting.retain(|pending| pending.id != id),
-                Some(state) => {
+                Some(failure) => {
                     for pending in waiting.iter_mut().filter(|pending| pending.id == id) {
-                        pending.state = state.clone();
+                        pending.state = failure.clone();
                     }
                 }
             }
             withdrawals.save(&waiting)
         });
 
-        if let Ok(Err(error)) = written.await {
+        if let Ok(Err(error)) = saved.await {
             tracing::error!(%error, "could not save the result of a withdrawal");
         }
     }
@@ -272,18 +276,21 @@ impl Withdrawals {
     ) {
         while !stop.is_cancelled() {
             self.carry_out_due(clock()).await;
-            let next = self.list().into_iter().filter_map(|pending| match pending.state {
+            let due_times = self.list().into_iter().filter_map(|pending| match pending.state {
                 PostponedState::Due(at) => Some(at),
                 _ => None,
             });
             // The wait is capped, so that a change of the clock is noticed soon.
-            let wait = next.min().map_or(UNDO_WITHIN, |at| at.since(clock()).min(UNDO_WITHIN));
+            let wait = match due_times.min() {
+                Some(next_due) => next_due.since(clock()).min(UNDO_WITHIN),
+                None => UNDO_WITHIN,
+            };
             stop.run_until_cancelled(timeout(wait, self.inner.changed.notified())).await;
         }
     }
 
     /// Changes the pending withdrawals. The change takes effect only after it has been saved.
-    fn change<T>(
+    fn update_and_save<T>(
         &self,
         change: impl FnOnce(&mut Vec<Postponed>) -> Result<T, PostponeError>,
     ) -> Result<T, PostponeError> {
@@ -299,7 +306,7 @@ impl Withdrawals {
 }
 
 /// Keeps the remaining undo periods as they were before a jump of the system clock.
-fn follow_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
+fn adjust_for_clock_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
     jumps.adjust(waiting.iter_mut().filter_map(|pending| match &mut pending.state {
         PostponedState::Due(at) => Some(at),
         _ => None,
@@ -329,7 +336,7 @@ mod tests {
             let mut waiting = [withdrawal_requested_at(time_before_jump)];
             let earliest = now().after(UNDO_WITHIN);
 
-            follow_jump(&mut waiting, &mut JumpDetector::new(time_before_jump));
+            adjust_for_clock_jump(&mut waiting, &mut JumpDetector::new(time_before_jump));
 
             let latest = now().after(UNDO_WITHIN + Duration::from_secs(1));
             let PostponedState::Due(due_at) = waiting[0].state else { panic!("it is not due") };

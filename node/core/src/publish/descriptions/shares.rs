@@ -21,7 +21,7 @@ use crate::publish::{PublishError, Publisher};
 /// their state.
 #[derive(Debug, Clone, Default)]
 pub struct Shares {
-    of: Arc<RwLock<Vec<Share>>>,
+    shares: Arc<RwLock<Vec<Share>>>,
     /// Incremented whenever the kind of a source changes.
     revision: Arc<AtomicU64>,
 }
@@ -50,18 +50,20 @@ struct Share {
 impl Shares {
     /// Sets the entries that a source owns. An unknown source is added as the newest.
     pub fn set(&self, source: &str, entities: Arc<BTreeSet<EntityId>>) {
-        let mut of = self.of.write();
-        match of.iter_mut().find(|share| share.source == source) {
+        let mut shares = self.shares.write();
+        match shares.iter_mut().find(|share| share.source == source) {
             Some(share) => share.entities = entities,
-            None => of.push(Share { source: source.to_owned(), entities, kind: ShareKind::Own }),
+            None => {
+                shares.push(Share { source: source.to_owned(), entities, kind: ShareKind::Own });
+            }
         }
     }
 
     /// Sets the kind of a known source.
     pub(crate) fn set_kind(&self, source: &str, kind: ShareKind) {
-        let mut of = self.of.write();
+        let mut shares = self.shares.write();
         if let Some(share) =
-            of.iter_mut().find(|share| share.source == source && share.kind != kind)
+            shares.iter_mut().find(|share| share.source == source && share.kind != kind)
         {
             share.kind = kind;
             self.revision.fetch_add(1, Ordering::Relaxed);
@@ -74,7 +76,7 @@ impl Shares {
 
     /// Returns the sources, each before those that it takes precedence over.
     fn in_order(&self) -> Vec<Share> {
-        let mut shares = self.of.read().clone();
+        let mut shares = self.shares.read().clone();
         shares.sort_by_key(|share| share.kind != ShareKind::Own);
         shares
     }
@@ -86,14 +88,14 @@ impl Shares {
 
     /// Removes a source. Its entries then count as published manually.
     pub fn remove(&self, source: &str) {
-        let mut of = self.of.write();
-        of.retain(|share| share.source != source);
+        let mut shares = self.shares.write();
+        shares.retain(|share| share.source != source);
     }
 
     /// Returns the source that provides an entity's description.
     pub fn keeper(&self, entity: &EntityId) -> Option<String> {
-        let of = self.of.read();
-        let owners = of.iter().filter(|share| share.entities.contains(entity));
+        let shares = self.shares.read();
+        let owners = shares.iter().filter(|share| share.entities.contains(entity));
         let share = owners.min_by_key(|share| share.kind != ShareKind::Own)?;
         Some(share.source.clone())
     }
@@ -130,7 +132,7 @@ impl Publisher {
     /// Withdraws the entries that only this source owns, in one publication.
     pub(crate) async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let find = move |this: &Self| {
+        let plan_withdrawals = move |this: &Self| {
             let of_other_sources = this.shares.beside(&source);
             let shares = this.shares.matching(|share| share.source == source);
             let owned_ids = shares.iter().flat_map(|ids| ids.iter());
@@ -144,7 +146,7 @@ impl Publisher {
             Ok(statements)
         };
 
-        let statements = self.blocking(find).await?;
+        let statements = self.blocking(plan_withdrawals).await?;
         if !statements.is_empty() {
             locked.send(statements).await?;
         }

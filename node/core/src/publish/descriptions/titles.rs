@@ -16,7 +16,7 @@ const SEASONS: [&str; 10] =
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Word {
     /// A part of a year, such as "oct" or "Q1".
-    Part,
+    PartOfYear,
     /// One of [`UNITS`], without its number.
     Unit,
     /// A number that begins with a year.
@@ -30,48 +30,64 @@ impl Word {
     fn of(word: &str) -> Self {
         let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
         let mut numbers = word.split(|letter: char| !letter.is_ascii_digit());
-        let has_year =
-            numbers.any(|number| number.len() >= 4 && ["19", "20"].contains(&&number[..2]));
+        let has_year = numbers.any(starts_with_year);
+
+        // The lasting words are those that remain without months and numbers.
         match lasting_words(word).as_slice() {
-            [] if word.contains(char::is_alphabetic) => Self::Part,
+            [] if word.contains(char::is_alphabetic) => Self::PartOfYear,
             [] if has_year => Self::Year,
             [] if has_digit => Self::Number,
-            [only] if SEASONS.contains(&only.as_str()) => Self::Part,
-            [only] if UNITS.contains(&only.as_str()) && has_digit => Self::Part,
+            [only] if SEASONS.contains(&only.as_str()) => Self::PartOfYear,
+            [only] if UNITS.contains(&only.as_str()) && has_digit => Self::PartOfYear,
             [only] if UNITS.contains(&only.as_str()) => Self::Unit,
             _ => Self::Subject,
         }
     }
 }
 
+fn starts_with_year(digits: &str) -> bool {
+    digits.len() >= 4 && (digits.starts_with("19") || digits.starts_with("20"))
+}
+
 /// Returns a title with the period of the one that the files give, or else without a period that
 /// they no longer name. Its other words stay, since the next file may be called "export (3)".
-pub(super) fn next_title(title: &str, of_files: &str) -> String {
+pub(super) fn next_title(title: &str, files_title: &str) -> String {
     let kinds: Vec<Word> = title.split(' ').map(Word::of).collect();
-    let names_year = of_files.split(' ').any(|word| Word::of(word) == Word::Year);
+    let files_name_a_year = files_title.split(' ').any(|word| Word::of(word) == Word::Year);
 
     let mut follows_period = false;
-    let mut kept = Vec::new();
-    for (place, word) in title.split(' ').enumerate() {
-        let next = kinds.get(place + 1);
+    let mut kept_words = Vec::new();
+    for (position, word) in title.split(' ').enumerate() {
+        let next_kind = kinds.get(position + 1);
         let is_period = match Word::of(word) {
-            Word::Part => true,
-            Word::Unit => next == Some(&Word::Number),
+            Word::PartOfYear => true,
+            Word::Unit => next_kind == Some(&Word::Number),
             // In "Agenda 2030 indicators" and "Grade 9", the number is part of the subject.
             Word::Year => {
-                names_year || place == 0 || follows_period || next != Some(&Word::Subject)
+                let is_inside_subject =
+                    position > 0 && !follows_period && next_kind == Some(&Word::Subject);
+                files_name_a_year || !is_inside_subject
             }
-            Word::Number => follows_period || word.len() == 2 && next == Some(&Word::Year),
+            Word::Number => {
+                let is_month_before_year = word.len() == 2 && next_kind == Some(&Word::Year);
+                follows_period || is_month_before_year
+            }
             Word::Subject => false,
         };
-        if !is_period || of_files.split(' ').any(|other| other == word) {
-            kept.push(word);
+        let is_in_files_title = || files_title.split(' ').any(|other| other == word);
+        if !is_period || is_in_files_title() {
+            kept_words.push(word);
         }
         follows_period = is_period;
     }
 
-    let has_same_subject = kept.is_empty() || lasting_words(title) == lasting_words(of_files);
-    if has_same_subject && !of_files.is_empty() { of_files.to_owned() } else { kept.join(" ") }
+    let has_same_subject =
+        kept_words.is_empty() || lasting_words(title) == lasting_words(files_title);
+    if has_same_subject && !files_title.is_empty() {
+        files_title.to_owned()
+    } else {
+        kept_words.join(" ")
+    }
 }
 
 #[cfg(test)]

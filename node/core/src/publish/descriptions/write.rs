@@ -14,10 +14,11 @@ use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::compose::ComposeError;
 use dela_catalogue::compose::changes;
 use dela_catalogue::compose::patch::Editor;
+use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::{self, is_restricted};
 use dela_dataset::Event;
 use dela_protocol::api::{
-    ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
+    ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, Finding, NewDataset,
     NewDatasetDetails, PropertyValue, PublishReport,
 };
 use dela_protocol::dcat::{Resource, Text};
@@ -58,7 +59,7 @@ impl EntryChange {
         }
     }
 
-    fn entry(&self, agency: &AgencyId) -> EntityId {
+    fn entry_id(&self, agency: &AgencyId) -> EntityId {
         match self {
             Self::Replace(_, description) => EntityId::of(agency, description.iri()),
             Self::Fields(fields) => fields.id,
@@ -122,15 +123,18 @@ impl DatasetFields {
     /// Returns the description that results from these fields and the published one.
     fn merged(&self, published: Option<&Description>) -> Result<Description, PublishError> {
         let details = &self.details;
-        let stated = |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
+        let non_blank =
+            |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
         let mut patch = DatasetPatch::default();
-        patch.access_rights = stated(&details.access_rights);
-        patch.frequency = stated(&details.frequency);
+        patch.access_rights = non_blank(&details.access_rights);
+        patch.frequency = non_blank(&details.frequency);
+        // Without a file, the given specifications replace the published ones.
         if self.file.is_none() && !self.conforms_to.is_empty() {
             patch.conforms_to = Some(Vec::new());
         }
 
         let edited = edit(published.unwrap_or(&self.composed), |editor| {
+            // With a file, omitted fields keep their values. Without one, they are cleared.
             match (published, self.file) {
                 (None, _) => {}
                 (Some(_), Some(_)) => editor.state(&self.dataset)?,
@@ -174,7 +178,7 @@ fn edit(
     editor.finish().map_err(|error| refused(error.to_string(), hint))
 }
 
-fn patched(published: &Description, patch: &DatasetPatch) -> Result<Description, PublishError> {
+fn apply_patch(published: &Description, patch: &DatasetPatch) -> Result<Description, PublishError> {
     let clears_rights = patch.access_rights.as_ref().is_some_and(|text| text.trim().is_empty());
     if clears_rights && is_restricted(published) {
         return Err(refused(
@@ -217,37 +221,39 @@ impl Publisher {
         &self,
         mut change: EntryChange,
         options: WriteOptions,
-        plan: Option<EditionPlan>,
+        edition_plan: Option<EditionPlan>,
     ) -> Result<WrittenEntry, CommitError> {
         let language = options.check.language;
         let dry_run = options.dry_run;
-        let id = change.entry(&self.index.own());
+        let id = change.entry_id(&self.index.own());
         // A patch removes only what it names, which needs no warning.
-        let is_explicit = matches!(change, EntryChange::Patch(..));
+        let is_patch = matches!(change, EntryChange::Patch(..));
         let fields_hash = change.fields_hash().map_err(PublishError::from)?;
 
         let locked = self.lock_for_publishing().await?;
         locked.require(&options.precondition, &DatasetName::Id(id), None).await?;
-        if let (EntryChange::Fields(fields), Some(plan)) = (&mut change, &plan) {
+        if let (EntryChange::Fields(fields), Some(edition_plan)) = (&mut change, &edition_plan) {
             let files = self.blocking(move |this| Ok(this.own_files.signed(&id)?)).await?;
-            fields.is_other_table = plan.replaces_other_table(&files);
+            fields.is_other_table = edition_plan.replaces_other_table(&files);
         }
         self.blocking(move |this| this.refuse_listed(&id)).await?;
 
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
-        let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));
+        let resolved = self.blocking(move |this| Ok(this.apply_change(change, published)));
         let Resolved { kind, description, keeps_edit } = resolved.await??;
         let findings = check::description(kind, &description, options.check);
         if options.strict {
             refuse_errors(&findings, options.check.profile)?;
         }
 
-        let (change, entry) = self.if_changed(Statement::describe(kind, &description)).await?;
+        let (change, statement) =
+            self.statement_if_changed(Statement::describe(kind, &description)).await?;
 
+        let new_file = edition_plan.as_ref().map(|plan| &plan.file);
         let mut warnings =
-            Vec::from_iter(plan.as_ref().and_then(|plan| plan.file.no_table_warning(language)));
-        if entry.as_ref().is_some_and(ends_files) {
+            Vec::from_iter(new_file.and_then(|file| file.no_table_warning(language)));
+        if statement.as_ref().is_some_and(ends_files) {
             warnings.extend(self.trash_warnings(id, &description, dry_run, language).await?);
         }
 
@@ -255,41 +261,39 @@ impl Publisher {
         if let Some((_, before)) = &before {
             changes = changes::between(before, &description);
             let reduced = losses::reduced_entry(id, before, &description, &changes);
-            let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_explicit);
+            let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_patch);
             warnings.extend(losses::warnings(reduced.as_slice(), language));
         }
         changes.dry_run = dry_run;
 
-        warnings.extend(identity_numbers::warning(&description, language));
-        if keeps_edit {
-            warnings.push(messages::edit_kept(description.iri(), language));
-        }
-        warnings.extend(findings);
-        let keeper = self.shares.keeper(&id);
-        warnings.extend(keeper.map(|source| messages::kept(&source, description.iri(), language)));
+        let validation =
+            self.description_warnings(id, &description, keeps_edit, findings, language);
+        warnings.extend(validation);
 
-        let position = match (plan, entry) {
-            (Some(mut plan), entry) => {
-                plan.options.dry_run |= dry_run;
-                let (report, position) = Box::pin(locked.commit(entry, id, plan)).await?;
-                if report.is_new && before.is_some() {
-                    changes.added.push(added_edition(&report));
-                }
-                warnings.splice(..0, report.more.warnings);
-                position
+        let position = if let Some(mut edition_plan) = edition_plan {
+            edition_plan.options.dry_run |= dry_run;
+            let (report, position) = Box::pin(locked.commit(statement, id, edition_plan)).await?;
+            if report.is_new && before.is_some() {
+                changes.added.push(added_edition(&report));
             }
-            (None, Some(entry)) if !dry_run => Some(locked.send(vec![entry]).await?.position),
-            (None, _) => locked.position().await?,
+            warnings.splice(..0, report.more.warnings);
+            position
+        } else if !dry_run && let Some(statement) = statement {
+            Some(locked.send(vec![statement]).await?.position)
+        } else {
+            locked.position().await?
         };
         if (fields_hash.is_some() || options.follows_files) && !dry_run {
             self.remember_fields(id, fields_hash, options.follows_files).await?;
         }
 
+        // A new edition changes the dataset, even if its description stays the same.
+        let edition_change = (!changes.added.is_empty()).then_some(ChangeKind::Changed);
         let base = PublishReport {
             id,
             iri: description.iri().to_owned(),
             title: title_of(&description),
-            change: change.or(changes.added.first().map(|_| ChangeKind::Changed)),
+            change: change.or(edition_change),
             warnings,
             position: position.unwrap_or_default(),
         };
@@ -297,8 +301,28 @@ impl Publisher {
         Ok(WrittenEntry { report: Extended { base, more: changes }, version })
     }
 
+    /// Returns the warnings about the description that is written, with its validation `findings`.
+    fn description_warnings(
+        &self,
+        id: EntityId,
+        description: &Description,
+        keeps_edit: bool,
+        findings: Vec<Finding>,
+        language: Language,
+    ) -> Vec<Finding> {
+        let mut warnings = Vec::from_iter(identity_numbers::warning(description, language));
+        if keeps_edit {
+            warnings.push(messages::edit_kept(description.iri(), language));
+        }
+        warnings.extend(findings);
+        if let Some(source) = self.shares.keeper(&id) {
+            warnings.push(messages::overwritten_by_source(&source, description.iri(), language));
+        }
+        warnings
+    }
+
     /// Returns what a statement would change, and the statement unless it would change nothing.
-    async fn if_changed(
+    async fn statement_if_changed(
         &self,
         statement: Statement,
     ) -> Result<(Option<ChangeKind>, Option<Statement>), PublishError> {
@@ -316,16 +340,16 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         self.blocking(move |this| {
             let filled_in =
-                if follows_files { this.values_of_files(&id)? } else { BTreeSet::new() };
+                if follows_files { this.hashes_of_file_values(&id)? } else { BTreeSet::new() };
             this.own_files.note(id, Event::NoteFields { last_fields: hash, filled_in })
         })
         .await
     }
 
     /// Returns whether the dataset's last request with fields and a file had the same fields.
-    fn is_repeated(&self, change: &EntryChange) -> Result<bool, PublishError> {
+    fn repeats_last_request(&self, change: &EntryChange) -> Result<bool, PublishError> {
         let Some(hash) = change.fields_hash()? else { return Ok(false) };
-        Ok(self.own_files.states.read(change.entry(&self.index.own())).last_fields == Some(hash))
+        Ok(self.own_files.states.read(change.entry_id(&self.index.own())).last_fields == Some(hash))
     }
 
     /// Returns the kind and the description of a published entry, even a hidden one. Reads the disk.
@@ -341,29 +365,32 @@ impl Publisher {
     }
 
     /// Returns the entry that results from a change. Reads the disk.
-    fn resolve(
+    fn apply_change(
         &self,
         change: EntryChange,
         published: Option<(RecordKind, Description)>,
     ) -> Result<Resolved, CommitError> {
         if published.is_none() {
-            self.ensure_not_handed_over(&change.entry(&self.index.own()))?;
+            self.ensure_not_handed_over(&change.entry_id(&self.index.own()))?;
         }
 
-        let is_repeated = self.is_repeated(&change)?;
+        let is_repeated = self.repeats_last_request(&change)?;
         let mut keeps_edit = false;
         let dataset = published.filter(|(kind, _)| *kind == RecordKind::Dataset);
         let description = match (change, dataset) {
             (EntryChange::Replace(kind, description), _) => {
                 return Ok(Resolved { kind, description, keeps_edit });
             }
-            (EntryChange::Patch(_, patch), Some((_, published))) => patched(&published, &patch)?,
+            (EntryChange::Patch(_, patch), Some((_, published))) => {
+                apply_patch(&published, &patch)?
+            }
             (EntryChange::Patch(id, _), None) => return Err(PublishError::NoDataset(id).into()),
             (EntryChange::Fields(fields), Some((_, published))) => {
-                if self.is_taken(&fields, &published, is_repeated)? {
+                if self.collides_with_published(&fields, &published, is_repeated)? {
                     return Err(CommitError::Taken { id: fields.id, title: title_of(&published) });
                 }
                 let merged = fields.merged(Some(&published))?;
+                // A repeated request must not undo an edit that was made since the first one.
                 keeps_edit = is_repeated && merged != published;
                 if keeps_edit { published } else { merged }
             }
@@ -380,7 +407,7 @@ impl Publisher {
     }
 
     /// Returns whether a file for a new dataset only shares its title with a published one.
-    fn is_taken(
+    fn collides_with_published(
         &self,
         fields: &DatasetFields,
         published: &Description,

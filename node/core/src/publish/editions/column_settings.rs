@@ -9,28 +9,35 @@ use dela_tables::schema::{ChartChoice, ColumnSchema};
 use crate::query::listings::columns::header;
 
 /// Gives a column all the settings of the same column in its table.
-pub(super) fn inherit(column: &mut ColumnSchema, model: &ColumnSchema) {
-    rename(column, &model.name);
-    column.title.clone_from(&model.title);
-    if model.description.is_some() {
-        column.description.clone_from(&model.description);
+pub(super) fn inherit_settings(column: &mut ColumnSchema, table_column: &ColumnSchema) {
+    rename(column, &table_column.name);
+    column.title.clone_from(&table_column.title);
+    if table_column.description.is_some() {
+        column.description.clone_from(&table_column.description);
     }
-    if model.unit.is_some() && (unit(column).is_empty() || has_unit_of_model(column, model)) {
-        column.unit.clone_from(&model.unit);
+    let has_own_unit = !unit(column).is_empty() && !has_unit_of_model(column, table_column);
+    if table_column.unit.is_some() && !has_own_unit {
+        column.unit.clone_from(&table_column.unit);
     }
     // Any cell fits these types.
-    if matches!(model.kind, Some(Kind::Text | Kind::Code)) {
-        set_kind(column, model.kind);
+    if matches!(table_column.kind, Some(Kind::Text | Kind::Code)) {
+        set_kind(column, table_column.kind);
     }
 
-    let own = core::mem::replace(&mut column.meaning, model.meaning.clone());
-    column.meaning.convention = own.convention;
-    column.meaning.crs = own.crs;
+    // How the file writes its values stays with the file.
+    let file_meaning = core::mem::replace(&mut column.meaning, table_column.meaning.clone());
+    column.meaning.convention = file_meaning.convention;
+    column.meaning.crs = file_meaning.crs;
 }
 
 /// Gives a column the settings that differ between two states of the same column in its table.
-pub(super) fn follow(column: &mut ColumnSchema, before: &ColumnSchema, after: &ColumnSchema) {
-    macro_rules! follow {
+pub(super) fn apply_changed_settings(
+    column: &mut ColumnSchema,
+    before: &ColumnSchema,
+    after: &ColumnSchema,
+) {
+    /// Copies each of these fields to `column`, if it differs between `before` and `after`.
+    macro_rules! copy_if_changed {
         ($($($field:ident).+),+) => {
             $(if before.$($field).+ != after.$($field).+ {
                 column.$($field).+.clone_from(&after.$($field).+);
@@ -46,19 +53,19 @@ pub(super) fn follow(column: &mut ColumnSchema, before: &ColumnSchema, after: &C
     }
     // A column that states a different unit keeps it.
     if unit(column).is_empty() || unit(column) == unit(before) {
-        follow!(unit);
+        copy_if_changed!(unit);
     }
-    follow!(title, description, missing_values);
-    follow!(meaning.role, meaning.summing, meaning.forbids_sums, meaning.never_added);
-    follow!(meaning.units, meaning.period, meaning.convention, meaning.crs);
-    follow_list(&mut column.meaning.totals, &before.meaning.totals, &after.meaning.totals);
+    copy_if_changed!(title, description, missing_values);
+    copy_if_changed!(meaning.role, meaning.summing, meaning.forbids_sums, meaning.never_added);
+    copy_if_changed!(meaning.units, meaning.period, meaning.convention, meaning.crs);
+    apply_list_changes(&mut column.meaning.totals, &before.meaning.totals, &after.meaning.totals);
     let old = &before.meaning.not_totals;
     let new = &after.meaning.not_totals;
-    follow_list(&mut column.meaning.not_totals, old, new);
+    apply_list_changes(&mut column.meaning.not_totals, old, new);
 }
 
 /// Each file may have labels of its own, so a list only gains and loses those that changed.
-fn follow_list(list: &mut Vec<String>, before: &[String], after: &[String]) {
+fn apply_list_changes(list: &mut Vec<String>, before: &[String], after: &[String]) {
     list.retain(|value| after.contains(value) || !before.contains(value));
     for value in after {
         if !before.contains(value) && !list.contains(value) {
@@ -96,14 +103,17 @@ pub(super) fn renamed_chart(
     new_name: impl Fn(&str) -> Option<String>,
 ) -> ChartChoice {
     let ChartChoice::Chosen(chosen) = chart else { return chart.clone() };
-    let renamed = || {
-        let mut chosen = chosen.clone();
-        for name in chosen.measure.iter_mut().chain(&mut chosen.by).chain([&mut chosen.along]) {
-            *name = new_name(name)?;
-        }
-        let only = chosen.only.iter().map(|(name, value)| Some((new_name(name)?, value.clone())));
-        chosen.only = only.collect::<Option<_>>()?;
-        Some(ChartChoice::Chosen(chosen))
-    };
-    renamed().unwrap_or_default()
+    let mut renamed = chosen.clone();
+
+    let axes = renamed.measure.iter_mut().chain(&mut renamed.by).chain([&mut renamed.along]);
+    for column in axes {
+        let Some(name) = new_name(column) else { return ChartChoice::default() };
+        *column = name;
+    }
+
+    let filters =
+        renamed.only.iter().map(|(column, value)| Some((new_name(column)?, value.clone())));
+    let Some(filters) = filters.collect() else { return ChartChoice::default() };
+    renamed.only = filters;
+    ChartChoice::Chosen(renamed)
 }

@@ -104,9 +104,9 @@ impl Publisher {
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         locked.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
 
-        let entry = locked.joined(dataset, plan.joining.iris.clone()).await?;
+        let description = locked.joining_statement(dataset, plan.joining.iris.clone()).await?;
         let has_joined = !plan.joining.iris.is_empty() && !plan.options.dry_run;
-        let (report, _) = Box::pin(locked.commit(entry, dataset, plan)).await?;
+        let (report, _) = Box::pin(locked.commit(description, dataset, plan)).await?;
         drop(locked);
         if has_joined {
             self.wait_for_participants().await?;
@@ -127,9 +127,10 @@ impl Publisher {
             let Some(hash) = this.uploads.shared_as(&upload)? else { return Ok(None) };
             let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
             let newest = file.and_then(|file| file.editions.into_iter().next());
-            let report =
-                |edition| EditionReport { dataset, name, is_new: false, edition, no_table: None };
-            Ok(newest.filter(|edition| edition.file == hash).map(report))
+            let Some(edition) = newest.filter(|edition| edition.file == hash) else {
+                return Ok(None);
+            };
+            Ok(Some(EditionReport { dataset, name, is_new: false, edition, no_table: None }))
         })
         .await
     }
@@ -155,19 +156,22 @@ impl PublishGuard {
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         let language = plan.options.language;
         let (mut report, closed) = Box::pin(self.commit_edition(entry, dataset, plan)).await?;
-        report.more.warnings.extend(Box::pin(self.settle_closed(dataset, closed, language)).await);
+        report
+            .more
+            .warnings
+            .extend(Box::pin(self.publish_approved_periods(dataset, closed, language)).await);
         Ok((report, self.position().await?))
     }
 
     /// Returns the report, and the closed periods that the edition has caused to be held.
     pub(super) async fn commit_edition(
         &self,
-        entry: Option<Statement>,
+        description: Option<Statement>,
         dataset: EntityId,
         mut plan: EditionPlan,
     ) -> Result<(UploadReport, Vec<HeldPeriod>), CommitError> {
-        self.refuse_restricted(entry.as_ref(), dataset).await?;
-        if entry.is_none()
+        self.refuse_restricted(description.as_ref(), dataset).await?;
+        if description.is_none()
             && let Some(edition) = self.missing_earlier(dataset, &plan).await?
         {
             let report = Box::pin(self.repair_earlier(dataset, edition, plan)).await?;
@@ -175,27 +179,16 @@ impl PublishGuard {
         }
 
         let checked = self.blocking(move |this| {
-            // The dataset may have been marked since the plan was made.
-            let is_link = plan.options.submitter.is_link();
-            if !is_link && (plan.is_submitted || plan.options.redaction.is_some()) {
-                this.refuse_listed(&dataset)?;
-            }
-            let state = this.own_files.follow(dataset)?;
-            if state.is_damaged && plan.is_submitted {
-                return Err(Refusal::Damaged.into());
-            }
-            plan.check(&this.review, Some(dataset))?;
-            plan.require_decided_period(&state)?;
-            this.redactor.check_rules(dataset, &plan)?;
+            let state = this.recheck_plan(dataset, &mut plan)?;
             Ok((this.attachment_after(dataset, &plan)?, state, plan))
         });
         let (attachment, state, plan) = checked.await?;
         let verdict = plan.verdict()?;
 
         // A plan that cannot be published for another reason than its findings is not held either.
-        let before = state.clone();
+        let state_before = state.clone();
         let previewed =
-            self.blocking(move |this| Ok((this.preview(dataset, &before, &plan)?, plan)));
+            self.blocking(move |this| Ok((this.preview(dataset, &state_before, &plan)?, plan)));
         let (preview, plan) = previewed.await?;
         if verdict == Verdict::Hold && !plan.options.dry_run {
             let findings = plan.errors();
@@ -208,23 +201,23 @@ impl PublishGuard {
             return Ok((report, Vec::new()));
         }
 
-        let found = self.blocking(move |this| {
-            let mut closings = this.closings(dataset, &state, &plan)?;
+        let events_planned = self.blocking(move |this| {
+            let mut closings = this.find_closed_periods(dataset, &state, &plan)?;
             closings.events.extend(plan.events(&state, superseded.clone()));
             Ok((closings, superseded, plan))
         });
-        let (Closings { events, bytes, held }, superseded, plan) = found.await?;
+        let (Closings { events, bytes, held }, superseded, plan) = events_planned.await?;
 
         let mut change = Change::new(dataset, events);
-        change.statements = entry.into_iter().chain(attachment).chain(grouping).collect();
+        change.statements = description.into_iter().chain(attachment).chain(grouping).collect();
         change.is_placed = true;
         change.closed = bytes;
-        Box::pin(self.publish(change, plan, &superseded)).await?;
+        Box::pin(self.sign_plan(change, plan, &superseded)).await?;
         Ok((report, held))
     }
 
     /// Signs a plan's events, and stores what its file's checks have learnt.
-    async fn publish(
+    async fn sign_plan(
         &self,
         mut change: Change,
         mut plan: EditionPlan,
@@ -253,15 +246,12 @@ impl PublishGuard {
                     this.review.save_contract(dataset, file.key, contract)?;
                 }
             }
+
             let Some(file) = state.file(&name) else { return Ok(()) };
             this.review.save_contract(dataset, file.key, &contract)?;
             this.redactor.end_loss(dataset)?;
-
             if is_accepted_link && let Some(link) = &file.link {
-                let bytes = this.bytes_of(dataset, &name);
-                let links = this.index.links();
-                links.update_file(&dataset, &link.name, |entry| entry.accept(bytes, now()))?;
-                links.refresh();
+                this.record_accepted_link(dataset, &name, &link.name)?;
             }
             Ok(())
         })
@@ -270,6 +260,44 @@ impl PublishGuard {
 }
 
 impl Publisher {
+    /// Checks a plan again, since its dataset may have changed after the plan was made. Returns the
+    /// dataset's state. Reads the disk.
+    fn recheck_plan(
+        &self,
+        dataset: EntityId,
+        plan: &mut EditionPlan,
+    ) -> Result<DatasetState, PublishError> {
+        // Only the link checker may change the files of a listed dataset.
+        let changes_content = plan.is_submitted || plan.options.redaction.is_some();
+        if changes_content && !plan.options.submitter.is_link() {
+            self.refuse_listed(&dataset)?;
+        }
+
+        let state = self.own_files.follow(dataset)?;
+        if state.is_damaged && plan.is_submitted {
+            return Err(Refusal::Damaged.into());
+        }
+
+        plan.check(&self.review, Some(dataset))?;
+        plan.require_decided_period(&state)?;
+        self.redactor.check_rules(dataset, plan)?;
+        Ok(state)
+    }
+
+    /// Records for the link checker that a person has published a link's held file.
+    fn record_accepted_link(
+        &self,
+        dataset: EntityId,
+        file_name: &str,
+        link_name: &str,
+    ) -> Result<(), PublishError> {
+        let bytes = self.bytes_of(dataset, file_name);
+        let links = self.index.links();
+        links.update_file(&dataset, link_name, |entry| entry.accept(bytes, now()))?;
+        links.refresh();
+        Ok(())
+    }
+
     /// Returns `None` if the plan's redaction rules are lost. Reads the disk.
     fn preview(
         &self,
@@ -279,7 +307,7 @@ impl Publisher {
     ) -> Result<Option<Preview>, PublishError> {
         let file = &plan.file;
         let events = plan.events(state, BTreeSet::new());
-        let after = match self.own_files.preview(dataset, state, events) {
+        let state_after = match self.own_files.preview(dataset, state, events) {
             Err(Refusal::NotRedacted(_)) if file.rules.after.is_lost => return Ok(None),
             Err(Refusal::NameTaken(name)) => {
                 return Err(refused(
@@ -287,11 +315,13 @@ impl Publisher {
                     "share the file under another name, or remove one of the two first",
                 ));
             }
-            after => after?,
+            state_after => state_after?,
         };
 
         let signed = self.own_files.signed(&dataset)?;
-        let editions = Editions { dataset, files: list_files(state, &after, &signed, &[file])? };
+        let editions =
+            Editions { dataset, files: list_files(state, &state_after, &signed, &[file])? };
+        // A dry run must also fail if the list would be too large to sign.
         if plan.options.dry_run {
             self.own_files.fit_list(&mut editions.clone(), &signed, &[file])?;
         }
@@ -305,10 +335,10 @@ impl Publisher {
         let schema = is_new.then(|| file.contents.schema.clone().unwrap_or_default());
         let superseded =
             self.redactor.revealing_after(dataset, plan.present_name(), listed, schema)?;
-        let mut flagged = earlier_with_findings(&self.files, listed);
-        flagged.retain(|edition| !superseded.contains(edition));
+        let mut with_findings = earlier_with_findings(&self.files, listed);
+        with_findings.retain(|edition| !superseded.contains(edition));
 
-        let mut report = report(dataset, plan, &placed, flagged, superseded.len());
+        let mut report = upload_report(dataset, plan, &placed, with_findings, superseded.len());
         report.more.repaired = !is_new
             && !plan.options.dry_run
             && self.files.condition(&file.edition.file) != Condition::Intact;
@@ -317,7 +347,7 @@ impl Publisher {
 }
 
 /// Describes the result of signing a plan.
-fn report(
+fn upload_report(
     dataset: EntityId,
     plan: &EditionPlan,
     placed: &Placed,
@@ -327,16 +357,16 @@ fn report(
     let file = &plan.file;
     let language = plan.options.language;
 
-    let mut more = UploadNotices::default();
-    more.warnings = plan.warnings();
-    more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
-    more.part_of.clone_from(&placed.table);
-    more.period = placed.period.map(period_label);
+    let mut notices = UploadNotices::default();
+    notices.warnings = plan.warnings();
+    notices.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
+    notices.part_of.clone_from(&placed.table);
+    notices.period = placed.period.map(period_label);
     let earlier_warning =
         |edition| file_warnings::earlier_findings(dataset, &file.name, edition, language);
-    more.warnings.extend(editions_with_findings.iter().map(earlier_warning));
-    more.editions_with_findings = editions_with_findings;
-    more.warnings.extend(file_warnings::superseded(&file.name, superseded_count, language));
+    notices.warnings.extend(editions_with_findings.iter().map(earlier_warning));
+    notices.editions_with_findings = editions_with_findings;
+    notices.warnings.extend(file_warnings::superseded(&file.name, superseded_count, language));
 
     let no_table = file.contents.refusal.as_ref();
     let base = EditionReport {
@@ -346,5 +376,5 @@ fn report(
         edition: file.edition.clone(),
         no_table: no_table.map(|refusal| in_language(&refusal.message, language)),
     };
-    Extended { base, more }
+    Extended { base, more: notices }
 }

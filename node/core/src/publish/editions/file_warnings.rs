@@ -14,12 +14,12 @@ const WARNED_MAX: usize = 100;
 /// Returns the warnings about kept datasets and trashed files. They repeat fields of the report
 /// for clients that do not know those fields.
 pub(crate) fn of_import(report: &ImportFiles, dry_run: bool, language: Language) -> Vec<Finding> {
-    let trashed = report.trashed_files.iter().map(|one| trashed(one, dry_run, language));
-    let kept = report.kept_for_files.iter().map(|one| kept(one, language));
+    let trashed = report.trashed_files.iter().map(|dataset| trashed(dataset, dry_run, language));
+    let kept = report.kept_for_files.iter().map(|dataset| kept_for_files(dataset, language));
     trashed.take(WARNED_MAX).chain(kept.take(WARNED_MAX)).collect()
 }
 
-fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
+fn kept_for_files(dataset: &DatasetFiles, language: Language) -> Finding {
     let title = &dataset.title;
     let files = dataset.files.join(", ");
     finding(

@@ -35,8 +35,10 @@ impl PublishGuard {
             .await?;
 
         let upload = plan.file.into_submitted().draft;
-        let held = Some(upload.path().to_owned());
-        self.transact(vec![Change { held, ..Change::new(dataset, events) }]).await?;
+        let change =
+            Change { held: Some(upload.path().to_owned()), ..Change::new(dataset, events) };
+        self.transact(vec![change]).await?;
+        // The hold has its own copy of the bytes, so the upload is deleted.
         upload.forget();
 
         self.blocking(move |this| {
@@ -72,8 +74,10 @@ impl OwnFiles {
     /// Returns whether there is room for a plan's bytes. Fails if too many editions are held.
     fn has_room_to_hold(&self, state: &State, plan: &EditionPlan) -> io::Result<bool> {
         let (mut count, mut bytes) = self.held_totals()?;
-        if let Some(replaced) = state.file(plan.present_name()).and_then(|file| file.hold.as_ref())
-        {
+
+        // A file has one hold, so the new one frees the room of the one that it replaces.
+        let replaced = state.file(plan.present_name()).and_then(|file| file.hold.as_ref());
+        if let Some(replaced) = replaced {
             count = count.saturating_sub(1);
             bytes = bytes.saturating_sub(if replaced.is_stored { replaced.bytes } else { 0 });
         }

@@ -9,8 +9,8 @@ use dela_tables::schema::{ColumnSchema, Status, TableSchema};
 use dela_tables::specification::multi_file::{column_key, is_same_column};
 use dela_tables::{Kind, WarningCode};
 
-use super::column_settings::{inherit, renamed_chart};
-use super::mappings::stated_part;
+use super::column_settings::{inherit_settings, renamed_chart};
+use super::mappings::confirmed_or_unstated;
 use crate::publish::redaction::PlannedRules;
 use crate::publish::series::Candidate;
 use crate::publish::{EditionOptions, PublishError, Publisher, ReadFile};
@@ -32,13 +32,15 @@ impl Publisher {
         };
         let mut options = options.clone();
         let candidate = Candidate::new(&options, None);
-        let model = match options.file.schemas {
-            Some(_) => None,
-            None => self.blocking(move |this| this.last_confirmed(dataset, &candidate)).await?,
+        // The model is the confirmed schema of the table's last part. Supplied schemas need none.
+        let model = if options.file.schemas.is_some() {
+            None
+        } else {
+            self.blocking(move |this| this.last_confirmed(dataset, &candidate)).await?
         };
-        let Some((name, model)) = model else { return read(received, options).await };
+        let Some((model_name, model)) = model else { return read(received, options).await };
 
-        options.schema_from = Some(name);
+        options.schema_from = Some(model_name);
         let file = read(received, options.clone()).await?;
         if options.declared.is_some() || !file.schemas().iter().any(is_misfit) {
             return Ok(file);
@@ -52,35 +54,40 @@ impl Publisher {
         };
         let inferred = read(file.into_submitted(), options_with(Vec::new())).await?;
         let candidate = Candidate::new(&options, None);
-        let headings = self.blocking(move |this| this.headings(dataset, &candidate)).await?;
-        let is_from_source = options.series.is_some();
-        let schemas = with_settings(inferred.schemas(), &model, &headings, is_from_source);
+        let headings =
+            self.blocking(move |this| this.alternative_headings(dataset, &candidate)).await?;
+        let is_from_job = options.series.is_some();
+        let inherited_schemas =
+            with_model_settings(inferred.schemas(), &model, &headings, is_from_job);
 
         let lacks_total = model.dialect.footer_label.is_some()
             && inferred.schemas().first().is_some_and(|main| !has_total(main));
 
-        let file = match schemas {
-            Some(schemas) => read(inferred.into_submitted(), options_with(schemas)).await?,
-            None if is_from_source => return read(inferred.into_submitted(), options).await,
+        let file = match inherited_schemas {
+            Some(inherited_schemas) => {
+                read(inferred.into_submitted(), options_with(inherited_schemas)).await?
+            }
+            None if is_from_job => return read(inferred.into_submitted(), options).await,
             None => inferred,
         };
         // A job's source is expected to keep its types and units, so such a misfit is held for review.
-        if is_from_source && file.schemas().iter().any(is_misfit) {
+        if is_from_job && file.schemas().iter().any(is_misfit) {
             return read(file.into_submitted(), options).await;
         }
         Ok(ReadFile { lacks_total, ..file })
     }
 
     /// Returns each alternative heading in a candidate's table, with its name there. Reads the disk.
-    fn headings(
+    fn alternative_headings(
         &self,
         dataset: EntityId,
         candidate: &Candidate,
     ) -> Result<Vec<(String, String)>, PublishError> {
         let files = self.own_files.signed(&dataset)?;
-        let named = DatasetKey { agency: self.index.own(), dataset };
-        let groups = self.index.groups_among(named, &files)?;
-        let table = candidate.stated_table(&groups).first().and_then(|part| groups.table_of(part));
+        let dataset_key = DatasetKey { agency: self.index.own(), dataset };
+        let groups = self.index.groups_among(dataset_key, &files)?;
+        let parts = candidate.stated_table(&groups);
+        let table = parts.first().and_then(|part| groups.table_of(part));
         Ok(table.map_or_default(|table| table.renamed))
     }
 
@@ -92,8 +99,8 @@ impl Publisher {
         candidate: &Candidate,
     ) -> Result<Option<(String, TableSchema)>, PublishError> {
         let files = self.own_files.signed(&dataset)?;
-        let named = DatasetKey { agency: self.index.own(), dataset };
-        let parts = candidate.stated_table(&self.index.groups_among(named, &files)?);
+        let dataset_key = DatasetKey { agency: self.index.own(), dataset };
+        let parts = candidate.stated_table(&self.index.groups_among(dataset_key, &files)?);
 
         for file in files.iter().rev().filter(|file| parts.contains(&file.name)) {
             let Some(edition) = file.newest() else { continue };
@@ -117,64 +124,61 @@ fn is_misfit(table: &TableSchema) -> bool {
 
 /// Returns the schemas that read a file again with another schema for its main table.
 pub(in crate::publish) fn with_main(
-    mut main: TableSchema,
-    read: &[TableSchema],
+    mut main_table: TableSchema,
+    tables: &[TableSchema],
 ) -> Vec<TableSchema> {
     // Stating the dialect would hide the warnings about guessing it. A row of totals is never guessed.
-    let was_guessed = main.warnings.iter().any(|warning| !is_notice(warning));
-    if was_guessed && !main.warnings.iter().any(is_notice) {
-        let guessed = core::mem::take(&mut main.dialect);
+    let was_guessed = main_table.warnings.iter().any(|warning| !is_notice(warning));
+    if was_guessed && !main_table.warnings.iter().any(is_notice) {
+        let guessed = core::mem::take(&mut main_table.dialect);
         if guessed.footer_label.is_some() {
-            main.dialect.footer_rows = guessed.footer_rows;
-            main.dialect.footer_label = guessed.footer_label;
+            main_table.dialect.footer_rows = guessed.footer_rows;
+            main_table.dialect.footer_label = guessed.footer_label;
         }
     }
-    [main].into_iter().chain(read.iter().skip(1).map(stated_part)).collect()
+    [main_table].into_iter().chain(tables.iter().skip(1).map(confirmed_or_unstated)).collect()
 }
 
 /// Returns the inferred schemas of a file with the settings of its table's `model`, unless they have no
 /// column in common. The result is confirmed only if it has the model's columns, types and units.
 ///
-/// A file `is_from_source` if the same program has written the model. Its cells are then read like the
+/// A file `is_from_job` if the same program has written the model. Its cells are then read like the
 /// model's, and it must have most of those columns.
-fn with_settings(
-    read: &[TableSchema],
+fn with_model_settings(
+    inferred: &[TableSchema],
     model: &TableSchema,
     headings: &[(String, String)],
-    is_from_source: bool,
+    is_from_job: bool,
 ) -> Option<Vec<TableSchema>> {
-    let mut main = read.first()?.clone();
-    let mut unused: Vec<&ColumnSchema> = model.columns.iter().collect();
+    let mut main = inferred.first()?.clone();
+    let mut unmatched: Vec<&ColumnSchema> = model.columns.iter().collect();
     let mut is_same_table = main.columns.len() == model.columns.len();
 
     for column in &mut main.columns {
         let heading = header(column).to_owned();
-        let is_named = |name: &str| is_same_column(name, &heading, headings);
-        let position = unused
-            .iter()
-            .position(|other| column_key(header(other)) == column_key(&heading))
-            .or_else(|| unused.iter().position(|other| is_named(&other.name)))
-            .or_else(|| unused.iter().position(|other| is_named(header(other))));
-        let Some(position) = position else { continue };
-        let stated = unused.remove(position);
+        let Some(position) = position_by_heading(&unmatched, &heading, headings) else { continue };
+        let model_column = unmatched.remove(position);
 
         let old_name = column.name.clone();
-        if is_from_source {
-            let header = (heading != stated.name).then_some(heading);
-            column.clone_from(stated);
+        if is_from_job {
+            let header = (heading != model_column.name).then_some(heading);
+            column.clone_from(model_column);
             column.header = header;
         } else {
-            inherit(column, stated);
+            inherit_settings(column, model_column);
         }
         for key in main.primary_key.iter_mut().filter(|key| **key == old_name) {
             key.clone_from(&column.name);
         }
-        let has_same_type = column.kind.zip(stated.kind).is_none_or(|(own, other)| own == other);
-        is_same_table &= has_same_type && column.unit == stated.unit;
+        let has_same_type = column.kind.is_none()
+            || model_column.kind.is_none()
+            || column.kind == model_column.kind;
+        is_same_table &= has_same_type && column.unit == model_column.unit;
     }
 
-    let has_too_few = is_from_source && unused.len() * 2 > model.columns.len();
-    if has_too_few || unused.len() == model.columns.len() {
+    let lacks_all_columns = unmatched.len() == model.columns.len();
+    let lacks_most_columns = unmatched.len() * 2 > model.columns.len();
+    if lacks_all_columns || (is_from_job && lacks_most_columns) {
         return None;
     }
     if model.dialect.footer_label.is_some() {
@@ -187,15 +191,30 @@ fn with_settings(
         }
     }
 
-    let is_present = |name: &str| unused.iter().all(|column| column.name != name);
+    let is_present = |name: &str| unmatched.iter().all(|column| column.name != name);
     main.chart = renamed_chart(&model.chart, |name| is_present(name).then(|| name.to_owned()));
     if main.chart == model.chart && !model.has_dated_title() {
         main.chart_title.clone_from(&model.chart_title);
     }
-    if is_same_table && unused.is_empty() {
+    if is_same_table && unmatched.is_empty() {
         main.status = Status::Confirmed;
     }
-    Some(with_main(main, read))
+    Some(with_main(main, inferred))
+}
+
+/// Finds the column that a heading stands for: by its own heading, or else by its name or one of the
+/// table's alternative `headings`.
+fn position_by_heading(
+    columns: &[&ColumnSchema],
+    heading: &str,
+    headings: &[(String, String)],
+) -> Option<usize> {
+    let is_named = |name: &str| is_same_column(name, heading, headings);
+    columns
+        .iter()
+        .position(|column| column_key(header(column)) == column_key(heading))
+        .or_else(|| columns.iter().position(|column| is_named(&column.name)))
+        .or_else(|| columns.iter().position(|column| is_named(header(column))))
 }
 
 /// Returns the schemas by which a new edition keeps the inferred types of the `previous` one, or `None`
@@ -204,12 +223,12 @@ fn with_settings(
 /// Codes look like whole numbers when none begins with a zero, and an empty column shows no type. Text
 /// that becomes numbers is not kept as text, because that is how a faulty export is corrected.
 pub(super) fn with_kept_types(
-    read: &[TableSchema],
+    tables: &[TableSchema],
     previous: &[TableSchema],
 ) -> Option<Vec<TableSchema>> {
-    let inferred = read.first().filter(|main| main.status == Status::Inferred)?;
+    let inferred = tables.first().filter(|main| main.status == Status::Inferred)?;
     let previous = previous.first()?;
-    if read.iter().any(is_misfit) {
+    if tables.iter().any(is_misfit) {
         return None;
     }
 
@@ -217,11 +236,13 @@ pub(super) fn with_kept_types(
     for column in &mut main.columns {
         let old = previous.columns.iter().find(|old| header(old) == header(column));
         let old_kind = old.and_then(|old| old.kind);
-        let is_in_doubt =
+        let has_warning =
             inferred.warnings.iter().any(|warning| warning.column.as_ref() == Some(&column.name));
         let still_fits = match (old_kind, column.kind) {
+            // Codes look like whole numbers when none begins with a zero.
             (Some(Kind::Code), Some(Kind::Number)) => column.decimal_comma.is_none(),
-            (Some(Kind::Code | Kind::Number | Kind::Date | Kind::Boolean), None) => !is_in_doubt,
+            // An empty column shows no type.
+            (Some(Kind::Code | Kind::Number | Kind::Date | Kind::Boolean), None) => !has_warning,
             _ => false,
         };
         if still_fits {
@@ -229,5 +250,5 @@ pub(super) fn with_kept_types(
             column.meaning.forbids_sums = None;
         }
     }
-    (main != *inferred).then(|| with_main(main, read))
+    (main != *inferred).then(|| with_main(main, tables))
 }

@@ -23,9 +23,9 @@ impl Publisher {
             this.own_files.follow(dataset)?;
 
             let file = this.own_files.signed_file(dataset, &name)?;
-            if is_kept
-                && this.redactor.revealing_after(dataset, &name, &file, None)?.contains(&hash)
-            {
+            let reveals_redacted_data = is_kept
+                && this.redactor.revealing_after(dataset, &name, &file, None)?.contains(&hash);
+            if reveals_redacted_data {
                 return Err(refused(
                     format!("this edition of \"{name}\" may show what the newest one hides"),
                     "keep a later edition, or remove this one",

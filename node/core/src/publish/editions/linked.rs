@@ -44,7 +44,7 @@ impl Publisher {
             let state = this.own_files.state(dataset)?;
             let file = state.link_file(&name);
             // A state that was rebuilt from the records does not know where its editions came from.
-            let is_recognised = |file: &File| {
+            let has_fetched_bytes = |file: &File| {
                 let newest = &file.editions[0];
                 file.link.is_none()
                     && newest.supplier == Supplier::Unknown
@@ -52,7 +52,7 @@ impl Publisher {
             };
             let owner = match file.filter(|file| file.is_public()) {
                 None => FileOwner::Nobody,
-                Some(file) if file.is_from_link() || is_recognised(file) => FileOwner::Link,
+                Some(file) if file.is_from_link() || has_fetched_bytes(file) => FileOwner::Link,
                 Some(_) if this.is_listed(&dataset)? => FileOwner::Link,
                 Some(_) => FileOwner::Upload,
             };
@@ -117,7 +117,9 @@ impl Publisher {
             let mut changes = Vec::new();
             for (dataset, names) in by_dataset {
                 let state = this.own_files.follow(dataset)?;
-                if names.iter().any(|name| state.link_file(name).is_some_and(File::is_public)) {
+                let has_public_file =
+                    names.iter().any(|name| state.link_file(name).is_some_and(File::is_public));
+                if has_public_file {
                     let event = Event::Unlink { names, is_listed: this.is_listed(&dataset)? };
                     changes.push(Change::new(dataset, vec![event]));
                 }
@@ -134,11 +136,12 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         let _lock = self.lock().await;
         self.blocking(move |Self { own_files, .. }| {
-            for dataset in own_files.states.find(|summary| summary.held.0 > 0)? {
+            let datasets_with_holds = own_files.states.find(|summary| summary.held.0 > 0)?;
+            for dataset in datasets_with_holds {
                 for (file, hold) in own_files.states.read(dataset).holds() {
-                    let link = file.link.as_ref().map_or(&hold.name, |link| &link.name);
+                    let link_name = file.link.as_ref().map_or(&hold.name, |link| &link.name);
                     let is_of_other_link = hold.supplier == Supplier::Link
-                        && !links.contains(&(dataset, link.clone()));
+                        && !links.contains(&(dataset, link_name.clone()));
                     if is_of_other_link {
                         own_files.discard(dataset, &hold.name, hold.hash)?;
                     }

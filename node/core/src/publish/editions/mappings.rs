@@ -33,37 +33,53 @@ impl Publisher {
         let is_misfit = |table: &TableSchema| {
             table.warnings.iter().any(|warning| warning.is(WarningCode::SchemaMisfit))
         };
-        let is_open =
-            |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
-        let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
+        let Some(main) = tables.first().cloned() else { return Ok(None) };
+        if main.status == Status::Confirmed || tables.iter().any(is_misfit) {
+            return Ok(None);
+        }
 
         self.blocking(move |this| {
-            let with_others = |mapped| {
-                [mapped].into_iter().chain(tables.iter().skip(1).map(stated_part)).collect()
+            let Some(mapped) = this.with_inherited_mapping(dataset, previous.as_deref(), &main)?
+            else {
+                return Ok(None);
             };
-            if let Some(mapped) = with_columns(&main, &this.index.own_attachment(dataset)?) {
-                return Ok(Some(with_others(mapped)));
-            }
-
-            let named = DatasetRef { agency: this.index.own(), dataset };
-            let mut files = this.own_files.signed(&dataset)?;
-            files.retain(|file| previous.as_ref().is_none_or(|name| *name == file.name));
-            files.sort_by_key(|file| Reverse(file.newest().map(|edition| edition.issued_at)));
-            for file in &files {
-                let Some(edition) = file.newest() else { continue };
-                let signed = edition_schema(&this.index, named, &file.name, &edition.file)?;
-                let Some(old) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
-                    continue;
-                };
-                // A new file inherits from another only if it has all of that file's headings.
-                let can_inherit = previous.is_some() || headers(&old).is_subset(&headers(&main));
-                if can_inherit && let Some(mapped) = with_mapping(&main, &mapping_of(&old)) {
-                    return Ok(Some(with_others(mapped)));
-                }
-            }
-            Ok(None)
+            let other_tables = tables.iter().skip(1).map(confirmed_or_unstated);
+            Ok(Some([mapped].into_iter().chain(other_tables).collect()))
         })
         .await
+    }
+
+    /// Returns a table with the mapping of its dataset's attachment, or else with that of the latest
+    /// file that it can inherit from. Reads the disk.
+    fn with_inherited_mapping(
+        &self,
+        dataset: EntityId,
+        previous_name: Option<&str>,
+        table: &TableSchema,
+    ) -> Result<Option<TableSchema>, PublishError> {
+        if let Some(mapped) = with_columns(table, &self.index.own_attachment(dataset)?) {
+            return Ok(Some(mapped));
+        }
+
+        let dataset_ref = DatasetRef { agency: self.index.own(), dataset };
+        let mut files = self.own_files.signed(&dataset)?;
+        files.retain(|file| previous_name.is_none_or(|name| name == file.name));
+        files.sort_by_key(|file| Reverse(file.newest().map(|edition| edition.issued_at)));
+
+        for file in &files {
+            let Some(edition) = file.newest() else { continue };
+            let signed = edition_schema(&self.index, dataset_ref, &file.name, &edition.file)?;
+            let Some(model) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
+                continue;
+            };
+
+            // A new file inherits from another only if it has all of that file's headings.
+            let can_inherit = previous_name.is_some() || headers(&model).is_subset(&headers(table));
+            if can_inherit && let Some(mapped) = with_mapping(table, &mapping_of(&model)) {
+                return Ok(Some(mapped));
+            }
+        }
+        Ok(None)
     }
 }
 
@@ -97,7 +113,7 @@ pub(in crate::publish) fn with_mapping(
 }
 
 /// Returns a confirmed schema whole, and of any other only the name of its table.
-pub(super) fn stated_part(table: &TableSchema) -> TableSchema {
+pub(super) fn confirmed_or_unstated(table: &TableSchema) -> TableSchema {
     if table.status == Status::Confirmed {
         return table.clone();
     }

@@ -171,11 +171,11 @@ impl EditionOptions {
             self.review = details.review;
         }
 
-        let source = state.closed_file(hold).filter(|file| file.is_public());
-        let with_source = source.map(|file| Membership::PartOf(file.name.clone()));
-        self.membership = self.membership.take().or(with_source).or(details.membership);
+        let closed_file = state.closed_file(hold).filter(|file| file.is_public());
+        let part_of_closed_file = closed_file.map(|file| Membership::PartOf(file.name.clone()));
+        self.membership = self.membership.take().or(part_of_closed_file).or(details.membership);
         // A closed period whose file is gone is a part of no table.
-        if hold.closed_from.is_none() || source.is_some() {
+        if hold.closed_from.is_none() || closed_file.is_some() {
             self.period.period = self.period.period.or(details.period);
         }
         Ok(())
@@ -240,10 +240,13 @@ impl EditionPlan {
         let new = Shape::of(&self.file);
         let newest =
             files.iter().find(|file| file.name == self.file.name).and_then(DataFile::newest);
-        newest.filter(|newest| newest.file != self.file.edition.file).is_some_and(|newest| {
-            let old = Shape { outlines: &newest.tables, schemas: &[] };
-            old.has_rows() && new.has_rows() && !new.has_any_column(&old.columns(0))
-        })
+        let Some(newest) = newest else { return false };
+        if newest.file == self.file.edition.file {
+            return false;
+        }
+
+        let old = Shape { outlines: &newest.tables, schemas: &[] };
+        old.has_rows() && new.has_rows() && !new.has_any_column(&old.columns(0))
     }
 
     /// Finds its findings, by the present state of its dataset. Reads the disk.
@@ -270,6 +273,7 @@ impl EditionPlan {
         // These come from the file's source, and not from its content.
         self.interruption = self.find_interruption();
         let interruption = self.interruption.clone().map(|concern| Doubt::Change.because(concern));
+        // A misfit of the redaction rules stays the first finding, since nobody can override it.
         if self.redaction_misfit().is_some() {
             self.findings.extend(interruption);
         } else {
@@ -290,6 +294,14 @@ impl EditionPlan {
     }
 }
 
+/// Whether the submitted bytes are those of a held edition, and of what kind.
+#[derive(Default)]
+struct HoldStatus {
+    is_held: bool,
+    is_from_link: bool,
+    is_closed_period: bool,
+}
+
 impl Publisher {
     /// Reads a file, redacts it, and lists its findings.
     #[doc(hidden)]
@@ -303,22 +315,24 @@ impl Publisher {
             self.refuse_restricted(*dataset).await?;
         }
 
-        let published = || dataset.ok_or_else(|| PublishError::NoFile(name.clone()));
+        let require_dataset = || dataset.ok_or_else(|| PublishError::NoFile(name.clone()));
         let mut is_submitted = matches!(source, EditionSource::New(_));
         let file = match source {
             EditionSource::New(received) => {
                 Box::pin(self.read_submitted(received, &options)).await?
             }
-            EditionSource::Current => Box::pin(self.read_current(published()?, &options)).await?,
+            EditionSource::Current => {
+                Box::pin(self.read_current(require_dataset()?, &options)).await?
+            }
             EditionSource::Earlier(hash) => {
-                if let Some(file) =
-                    Box::pin(self.read_superseded(published()?, &options, hash)).await?
-                {
+                let superseded = Box::pin(self.read_superseded(require_dataset()?, &options, hash));
+                if let Some(file) = superseded.await? {
                     is_submitted = true;
                     file
                 } else {
                     let rules = Box::new(self.planned_rules(&options).await?);
-                    let file = Box::pin(self.read_earlier(published()?, &options, hash)).await?;
+                    let file =
+                        Box::pin(self.read_earlier(require_dataset()?, &options, hash)).await?;
                     ReadFile { rules, ..file }
                 }
             }
@@ -335,78 +349,103 @@ impl Publisher {
     /// Plans the edition of a file that was read.
     pub(crate) async fn plan(
         &self,
-        mut file: ReadFile,
-        mut options: EditionOptions,
+        file: ReadFile,
+        options: EditionOptions,
         is_submitted: bool,
     ) -> Result<EditionPlan, PublishError> {
-        let names = options.conforms_to.clone();
-        let joining = self.plan_joining(options.dataset, names, options.language).await?;
+        let specifications = options.conforms_to.clone();
+        let joining = self.plan_joining(options.dataset, specifications, options.language).await?;
+        self.blocking(move |this| this.build_plan(file, options, joining, is_submitted)).await
+    }
 
-        self.blocking(move |this| {
-            let content = content_kind(&file, &options)?;
-            let hash = file.edition.file;
-            let mut is_linked = options.submitter.is_link();
-            if is_submitted && this.is_removed_as_personal_data(&hash) {
-                file.contents.findings.insert(0, concerns::removed_before());
-                // Holding such bytes would store them again.
-                if options.submitter.is_unattended() {
-                    let findings = file.contents.findings;
-                    let language = options.language;
-                    return Err(PublishError::Sensitive { findings, language });
-                }
+    /// Does the blocking work of [`Self::plan`]. Reads the disk.
+    fn build_plan(
+        &self,
+        mut file: ReadFile,
+        mut options: EditionOptions,
+        joining: Joining,
+        is_submitted: bool,
+    ) -> Result<EditionPlan, PublishError> {
+        let content = content_kind(&file, &options)?;
+        if is_submitted && self.is_removed_as_personal_data(&file.edition.file) {
+            file.contents.findings.insert(0, concerns::removed_before());
+            // Holding such bytes would store them again.
+            if options.submitter.is_unattended() {
+                let findings = file.contents.findings;
+                return Err(PublishError::Sensitive { findings, language: options.language });
             }
+        }
 
-            let mut is_held = false;
-            let mut is_closed_period = false;
-            let mut signed = Vec::new();
-            if let Some(dataset) = options.dataset {
-                // Held bytes keep their origin, however they are submitted again.
-                let state = this.own_files.state(dataset)?;
-                let hold = state.hold_named(&file.name).map(|(_, hold)| hold);
-                if let Some(hold) = hold.filter(|hold| hold.hash == file.submitted().file) {
-                    is_held = true;
-                    is_linked |= hold.supplier == Supplier::Link;
-                    is_closed_period = hold.closed_from.is_some();
-                    options.continue_hold(&state, hold)?;
-                }
+        // Held bytes keep their origin, however they are submitted again.
+        let held = self.resume_hold(&file, &mut options)?;
+        let is_linked = options.submitter.is_link() || held.is_from_link;
 
-                // A new reading of a page is still a page.
-                let signed_name = file.replaces.as_ref().unwrap_or(&file.name);
-                signed = this.own_files.signed_schemas(dataset, signed_name, &hash)?;
-                if let Some(message) = (Shape { outlines: &[], schemas: &signed }).partial() {
-                    file.mark_partial(message.clone());
-                }
-            }
+        // A new reading of a page is still a page.
+        let signed_schemas = self.schemas_signed_for(options.dataset, &file)?;
+        if let Some(message) = (Shape { outlines: &[], schemas: &signed_schemas }).partial() {
+            file.mark_partial(message.clone());
+        }
+        // A job has looked for the end of its source, while a link has only its URL to go by.
+        let is_unlinked_export = !is_linked && !content.is_failure();
+        if options.is_paged && (content.hides_other_pages() || is_unlinked_export) {
+            file.mark_partial(possible_page_warning());
+        }
+        file.mark_redacted(&signed_schemas);
 
-            // A job has looked for the end of its source, while a link has only its URL to go by.
-            let is_unlinked_export = !is_linked && !content.is_failure();
-            if options.is_paged && (content.hides_other_pages() || is_unlinked_export) {
-                file.mark_partial(may_be_a_page());
-            }
-            file.mark_redacted(&signed);
+        // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
+        let becomes_upload = file.redacted.is_some() && !options.submitter.is_link();
+        let dataset = options.dataset;
+        let mut plan = EditionPlan {
+            profile: file.profile()?,
+            is_held: held.is_held,
+            is_closed_period: held.is_closed_period,
+            file,
+            joining,
+            options,
+            content,
+            history: Box::default(),
+            findings: Vec::new(),
+            interruption: None,
+            is_submitted,
+            is_linked: is_linked && !becomes_upload,
+            other_parts: Vec::new(),
+        };
+        plan.check(&self.review, dataset)?;
+        Ok(plan)
+    }
 
-            // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
-            is_linked &= file.redacted.is_none() || options.submitter.is_link();
-            let dataset = options.dataset;
-            let mut plan = EditionPlan {
-                profile: file.profile()?,
-                is_held,
-                is_closed_period,
-                file,
-                joining,
-                options,
-                content,
-                history: Box::default(),
-                findings: Vec::new(),
-                interruption: None,
-                is_submitted,
-                is_linked,
-                other_parts: Vec::new(),
-            };
-            plan.check(&this.review, dataset)?;
-            Ok(plan)
+    /// Takes over the options of the hold that has a file's bytes, if there is one. Reads the disk.
+    fn resume_hold(
+        &self,
+        file: &ReadFile,
+        options: &mut EditionOptions,
+    ) -> Result<HoldStatus, PublishError> {
+        let Some(dataset) = options.dataset else { return Ok(HoldStatus::default()) };
+        let state = self.own_files.state(dataset)?;
+        let Some((_, hold)) = state.hold_named(&file.name) else {
+            return Ok(HoldStatus::default());
+        };
+        if hold.hash != file.submitted().file {
+            return Ok(HoldStatus::default());
+        }
+
+        options.continue_hold(&state, hold)?;
+        Ok(HoldStatus {
+            is_held: true,
+            is_from_link: hold.supplier == Supplier::Link,
+            is_closed_period: hold.closed_from.is_some(),
         })
-        .await
+    }
+
+    /// Returns the schemas that are already signed for a file's bytes. Reads the disk.
+    fn schemas_signed_for(
+        &self,
+        dataset: Option<EntityId>,
+        file: &ReadFile,
+    ) -> Result<Vec<TableSchema>, PublishError> {
+        let Some(dataset) = dataset else { return Ok(Vec::new()) };
+        let signed_name = file.replaces.as_ref().unwrap_or(&file.name);
+        Ok(self.own_files.signed_schemas(dataset, signed_name, &file.edition.file)?)
     }
 
     /// Reads an earlier edition of a file, by the schemas that were confirmed or declared for it.
@@ -418,24 +457,25 @@ impl Publisher {
     ) -> Result<ReadFile, PublishError> {
         let name = options.name.as_str();
         let replaces = options.file.replaces.clone();
-        let wanted = replaces.clone().unwrap_or_else(|| name.to_owned());
-        let found = self.blocking(move |this| {
+        let signed_name = replaces.clone().unwrap_or_else(|| name.to_owned());
+        let lookup = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?.into_iter();
             let mut editions =
-                files.filter(|file| file.name == wanted).flat_map(|file| file.editions);
-            let missing = || PublishError::NoFile(format!("{wanted}, edition {hash}"));
+                files.filter(|file| file.name == signed_name).flat_map(|file| file.editions);
+            let missing = || PublishError::NoFile(format!("{signed_name}, edition {hash}"));
             let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
-            Ok((edition.media_type, this.own_files.signed_schemas(dataset, &wanted, &hash)?))
+            Ok((edition.media_type, this.own_files.signed_schemas(dataset, &signed_name, &hash)?))
         });
 
-        let (media_type, mut schemas) = found.await?;
+        let (media_type, mut schemas) = lookup.await?;
+        // Inferred schemas are inferred again, unless they describe a redacted file.
         if !is_redacted(&schemas) {
             schemas.retain(|schema| schema.status != Status::Inferred);
         }
         let options = FileOptions { schemas: Some(schemas), replaces };
         let received = self.stored_bytes(name, hash).await?;
-        let kind = (name, Some(media_type.as_str()));
-        self.read_for(received, kind, Some(dataset), &options).await
+        let name_and_type = (name, Some(media_type.as_str()));
+        self.read_for(received, name_and_type, Some(dataset), &options).await
     }
 }
 
@@ -452,7 +492,7 @@ fn content_kind(file: &ReadFile, options: &EditionOptions) -> Result<ContentKind
 
 /// The warning for a table from a paged API, in a format that does not show whether more rows
 /// follow.
-fn may_be_a_page() -> Sentence {
+fn possible_page_warning() -> Sentence {
     Sentence {
         swedish:
             "Tabellen kan vara ofullständig. Den är hämtad från ett API som lämnar ut raderna \

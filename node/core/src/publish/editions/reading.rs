@@ -137,7 +137,7 @@ impl ReadFile {
             .warnings
             .iter()
             .map(|warning| file_warnings::unchecked(&self.name, warning, language));
-        let of_tables = self.schemas().iter().flat_map(|table| {
+        let table_warnings = self.schemas().iter().flat_map(|table| {
             let source = if self.schemas().len() > 1 { table.source.as_str() } else { "" };
             let warnings = table.warnings.iter();
             warnings.map(move |warning| {
@@ -145,7 +145,7 @@ impl ReadFile {
             })
         });
 
-        let mut findings: Vec<_> = unchecked.chain(of_tables.take(WARNINGS_MAX)).collect();
+        let mut findings: Vec<_> = unchecked.chain(table_warnings.take(WARNINGS_MAX)).collect();
         if self.is_too_large_to_compare {
             findings.push(file_warnings::not_compared(&self.name, language));
         }
@@ -206,26 +206,37 @@ impl Publisher {
         options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
         let previous = self.previous(options).await?;
-        let same = previous.as_ref().filter(|previous| previous.edition.file == received.file);
-        let how = match (&options.file.schemas, same) {
-            (Some(schemas), _) => Instructions::Supplied(without_notices(schemas.clone())),
-            (None, Some(same)) => same.how.clone(),
-            (None, None) => {
-                let mut schemas = self.carried_schemas(previous.as_ref(), options).await?;
-                // Those dialects describe a file that the node wrote.
-                if is_redacted(&schemas) && options.declared.is_none() {
-                    for schema in &mut schemas {
-                        schema.dialect = Dialect::default();
-                    }
-                }
-                if schemas.is_empty() && previous.is_none() {
-                    Instructions::INFER
-                } else {
-                    Instructions::Carried(without_notices(schemas))
-                }
-            }
+        let instructions = if let Some(schemas) = &options.file.schemas {
+            Instructions::Supplied(without_notices(schemas.clone()))
+        } else if let Some(previous) = &previous
+            && previous.edition.file == received.file
+        {
+            // The same bytes are read in the same way.
+            previous.how.clone()
+        } else {
+            self.carried_instructions(previous.as_ref(), options).await?
         };
-        self.read_after(received, &how, previous, options).await
+        self.read_after(received, &instructions, previous, options).await
+    }
+
+    /// Returns how new bytes are read if no schema is supplied for them.
+    async fn carried_instructions(
+        &self,
+        previous: Option<&PreviousEdition>,
+        options: &EditionOptions,
+    ) -> Result<Instructions, PublishError> {
+        let mut schemas = self.carried_schemas(previous, options).await?;
+        if schemas.is_empty() && previous.is_none() {
+            return Ok(Instructions::INFER);
+        }
+
+        // The dialects of a redacted edition describe a file that the node wrote.
+        if is_redacted(&schemas) && options.declared.is_none() {
+            for schema in &mut schemas {
+                schema.dialect = Dialect::default();
+            }
+        }
+        Ok(Instructions::Carried(without_notices(schemas)))
     }
 
     /// Returns the edition that a submission follows.
@@ -234,7 +245,7 @@ impl Publisher {
         options: &EditionOptions,
     ) -> Result<Option<PreviousEdition>, PublishError> {
         for name in options.file.replaces.iter().chain([&options.name]) {
-            if let Some(found) = self.newest(options.dataset, name).await? {
+            if let Some(found) = self.newest_edition(options.dataset, name).await? {
                 return Ok(Some(found));
             }
         }
@@ -248,18 +259,17 @@ impl Publisher {
         previous: Option<&PreviousEdition>,
         options: &EditionOptions,
     ) -> Result<Vec<TableSchema>, PublishError> {
-        let confirmed = match (previous, options.schema_from.as_ref().or(options.series.as_ref())) {
-            (Some(previous), _) => Some(previous.confirmed.clone()),
-            (None, Some(series)) => {
-                self.newest(options.dataset, series).await?.map(|other| other.confirmed)
-            }
-            (None, None) => None,
+        let mut schemas = if let Some(previous) = previous {
+            previous.confirmed.clone()
+        } else if let Some(model_name) = options.schema_from.as_ref().or(options.series.as_ref()) {
+            let model = self.newest_edition(options.dataset, model_name).await?;
+            model.map_or_default(|model| model.confirmed)
+        } else {
+            Vec::new()
         };
-
-        let mut schemas = confirmed.unwrap_or_default();
         match (schemas.first_mut(), options.declared.clone()) {
-            (Some(main), Some(declared)) => follow_source(main, declared),
-            (None, Some(declared)) => schemas.push(keep_numbers(declared, previous)),
+            (Some(main), Some(declared)) => adapt_to_source(main, declared),
+            (None, Some(declared)) => schemas.push(keep_number_columns(declared, previous)),
             _ => {}
         }
         Ok(schemas)
@@ -269,45 +279,49 @@ impl Publisher {
     pub(crate) async fn read_after(
         &self,
         received: Received,
-        how: &Instructions,
+        instructions: &Instructions,
         previous: Option<PreviousEdition>,
         options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
-        let kind = (options.name.as_str(), options.media_type.as_deref());
-        let is_same =
+        let name_and_type = (options.name.as_str(), options.media_type.as_deref());
+        let has_same_bytes =
             previous.as_ref().is_some_and(|previous| previous.edition.file == received.file);
         let previous_name = previous.as_ref().map(|previous| previous.name.clone());
         let mut replaced_name =
             options.file.replaces.clone().filter(|replaced_name| *replaced_name != options.name);
 
-        // A repeated request finds the replacement done.
-        if let Some(missing) =
-            replaced_name.take_if(|replaced_name| previous_name.as_ref() != Some(replaced_name))
-            && !is_same
-        {
-            return Err(PublishError::NoFile(missing));
+        // The file to replace may be gone only if this is a repeated request, which finds it replaced.
+        let missing_file = replaced_name.take_if(|name| previous_name.as_ref() != Some(name));
+        if !has_same_bytes && let Some(name) = missing_file {
+            return Err(PublishError::NoFile(name));
         }
 
-        let mut file = self.read_by(received, kind, how).await?;
-        if options.file.schemas.is_none()
-            && !is_same
-            && let Some(Instructions::Signed(signed)) =
-                previous.as_ref().map(|previous| &previous.how)
+        let mut file = self.read_by(received, name_and_type, instructions).await?;
+
+        // Unless schemas were supplied, the file is read again with what it inherits.
+        let may_inherit = options.file.schemas.is_none();
+        if may_inherit
+            && !has_same_bytes
+            && let Some(signed) = previous.as_ref().and_then(PreviousEdition::signed_schemas)
             && let Some(schemas) = with_kept_types(file.schemas(), signed)
         {
-            file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
+            file = self
+                .read_by(file.received, name_and_type, &Instructions::Supplied(schemas))
+                .await?;
         }
-        if options.file.schemas.is_none()
+        if may_inherit
             && file.has_new_schema
             && let Some(dataset) = options.dataset
             && let Some(schemas) = self.inherited_mapping(dataset, previous_name, &file).await?
         {
-            file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
+            file = self
+                .read_by(file.received, name_and_type, &Instructions::Supplied(schemas))
+                .await?;
         }
         file.replaces = replaced_name;
 
         match previous {
-            Some(previous) if !is_same => self.compare(file, previous).await,
+            Some(previous) if !has_same_bytes => self.compare_with_previous(file, previous).await,
             _ => Ok(file),
         }
     }
@@ -319,12 +333,15 @@ impl Publisher {
         name: &str,
         schemas: Option<Vec<TableSchema>>,
     ) -> Result<ReadFile, PublishError> {
-        let newest = self.newest(Some(dataset), name).await?;
-        let PreviousEdition { edition, how, .. } =
+        let newest = self.newest_edition(Some(dataset), name).await?;
+        let PreviousEdition { edition, how: instructions, .. } =
             newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
         let received = self.stored_bytes(name, edition.file).await?;
-        let how = schemas.map(without_notices).map_or(how, Instructions::Supplied);
-        let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
+        let instructions = match schemas {
+            Some(schemas) => Instructions::Supplied(without_notices(schemas)),
+            None => instructions,
+        };
+        let mut file = self.read_stored(received, name, edition.media_type, &instructions).await?;
 
         // An empty placeholder for a signed table cannot be part of a schema.
         if file.contents.schema.is_none() && file.edition.tables.iter().any(|table| table.rows == 0)
@@ -362,7 +379,7 @@ impl Publisher {
         &self,
         received: Received,
         (name, media_type): (&str, Option<&str>),
-        how: &Instructions,
+        instructions: &Instructions,
     ) -> Result<ReadFile, PublishError> {
         if !is_file_name(name) {
             return Err(PublishError::FileName(name.to_owned()));
@@ -370,7 +387,7 @@ impl Publisher {
         if name.contains(is_bidi_control) {
             return Err(PublishError::FileName(name.escape_debug().to_string()));
         }
-        self.read_stored(received, name, media_type_of(name, media_type), how).await
+        self.read_stored(received, name, media_type_of(name, media_type), instructions).await
     }
 
     /// Reads a file whose name and media type were accepted before.
@@ -379,12 +396,14 @@ impl Publisher {
         received: Received,
         name: &str,
         media_type: String,
-        how: &Instructions,
+        instructions: &Instructions,
     ) -> Result<ReadFile, PublishError> {
         let tables = self.files.draft();
-        let kind = (name, media_type.as_str());
-        let contents =
-            self.readers.contents_by(received.draft.path(), kind, how, tables.path()).await?;
+        let name_and_type = (name, media_type.as_str());
+        let contents = self
+            .readers
+            .contents_by(received.draft.path(), name_and_type, instructions, tables.path())
+            .await?;
 
         let edition = Edition {
             file: received.file,
@@ -408,12 +427,15 @@ impl Publisher {
             lacks_total: false,
             redacted: None,
             rules: Box::default(),
-            has_new_schema: matches!(how, Instructions::Supplied(_) | Instructions::Carried(_)),
+            has_new_schema: matches!(
+                instructions,
+                Instructions::Supplied(_) | Instructions::Carried(_)
+            ),
         })
     }
 
     /// Returns the newest edition of one of the agency's files.
-    async fn newest(
+    async fn newest_edition(
         &self,
         dataset: Option<EntityId>,
         name: &str,
@@ -421,42 +443,53 @@ impl Publisher {
         let Some(dataset) = dataset else { return Ok(None) };
         let name = name.to_owned();
         self.blocking(move |this| {
-            let named = DatasetRef { agency: this.index.own(), dataset };
+            let dataset_ref = DatasetRef { agency: this.index.own(), dataset };
             let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
             let Some(edition) = file.as_ref().and_then(DataFile::newest).cloned() else {
                 return Ok(None);
             };
-            let how = instructions(&this.index, named, &name, &edition)?;
+            let how = instructions(&this.index, dataset_ref, &name, &edition)?;
 
-            // An edition that did not fit is skipped, since the next one may fit again.
-            let signed = file_schemas(&this.index, named, &name)?
-                .into_iter()
-                .flat_map(|schemas| schemas.editions);
-            let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
-            let confirmed = signed.map(EditionSchema::confirmed).find(|tables| !tables.is_empty());
-            let confirmed = if let Some(confirmed) = confirmed {
-                confirmed
-            } else {
-                let state = this.own_files.state(dataset)?;
-                this.review.stored_contract(dataset, &state, &name)?.confirmed
-            };
+            let confirmed = this.last_confirmed_schemas(dataset_ref, &name)?;
             Ok(Some(PreviousEdition { name, edition, how, confirmed }))
         })
         .await
     }
 
+    /// Returns the schemas that were last confirmed for a file. Reads the disk.
+    fn last_confirmed_schemas(
+        &self,
+        dataset_ref: DatasetRef,
+        name: &str,
+    ) -> Result<Vec<TableSchema>, PublishError> {
+        let signed = file_schemas(&self.index, dataset_ref, name)?;
+        for (_, json) in signed.map_or_default(|schemas| schemas.editions) {
+            let confirmed = EditionSchema::decode(&json).map_or_default(EditionSchema::confirmed);
+            // An edition that did not fit is skipped, since the next one may fit again.
+            if !confirmed.is_empty() {
+                return Ok(confirmed);
+            }
+        }
+
+        let state = self.own_files.state(dataset_ref.dataset)?;
+        Ok(self.review.stored_contract(dataset_ref.dataset, &state, name)?.confirmed)
+    }
+
     /// Adds to a file how its main table differs from the previous one, if both can be loaded.
-    async fn compare(
+    async fn compare_with_previous(
         &self,
         mut file: ReadFile,
-        old: PreviousEdition,
+        previous: PreviousEdition,
     ) -> Result<ReadFile, PublishError> {
-        let since = old.edition.file;
-        let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
-        let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
+        const MAIN_TABLE: usize = 0;
+
+        let PreviousEdition { name, edition, how, .. } = previous;
+        let since = edition.file;
+        let stored = self.tables.read_again(&self.files, (&name, &edition), how, MAIN_TABLE).await;
+        let Ok(StoredTable::Found(old)) = stored else { return Ok(file) };
 
         blocking(move || {
-            let Ok(Some(new)) = file.table_file(0) else { return Ok(file) };
+            let Ok(Some(new)) = file.table_file(MAIN_TABLE) else { return Ok(file) };
             file.is_too_large_to_compare = !(old.fits_in_memory() && new.fits_in_memory());
             if !file.is_too_large_to_compare
                 && let (Ok(old), Ok(new)) = (old.load(), new.load())
@@ -464,9 +497,11 @@ impl Publisher {
                 file.difference = Some(diff::compare(&old, &new));
             }
 
-            let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
+            let complete_difference =
+                file.difference.as_ref().filter(|difference| !difference.is_partial);
             if let Some(schema) = &mut file.contents.schema {
-                schema.changes = whole.map(|difference| Changes::new(since, difference.counts));
+                schema.changes =
+                    complete_difference.map(|difference| Changes::new(since, difference.counts));
             }
             Ok(file)
         })
@@ -484,16 +519,21 @@ fn without_notices(mut schemas: Vec<TableSchema>) -> Vec<TableSchema> {
 
 /// Keeps the columns of numbers that a file already has, unless its source declares every type. Some
 /// APIs send amounts as strings, and queries on those must go on working.
-fn keep_numbers(mut declared: TableSchema, previous: Option<&PreviousEdition>) -> TableSchema {
-    if let Some(Instructions::Signed(signed)) = previous.map(|previous| &previous.how)
-        && let Some(main) = signed.first().filter(|main| main.status == Status::Inferred)
-        && declared.columns.iter().any(|column| column.kind.is_none())
-        && main
-            .columns
-            .iter()
-            .zip(&declared.columns)
-            .any(|(old, new)| (old.kind, new.kind) == (Some(Kind::Number), Some(Kind::Text)))
-    {
+fn keep_number_columns(
+    mut declared: TableSchema,
+    previous: Option<&PreviousEdition>,
+) -> TableSchema {
+    let signed = previous.and_then(PreviousEdition::signed_schemas);
+    let Some(previous_table) = signed.and_then(|schemas| schemas.first()) else { return declared };
+
+    let was_inferred = previous_table.status == Status::Inferred;
+    let declares_every_type = declared.columns.iter().all(|column| column.kind.is_some());
+    let mut column_pairs = previous_table.columns.iter().zip(&declared.columns);
+    let turns_number_into_text = column_pairs
+        .any(|(old, new)| old.kind == Some(Kind::Number) && new.kind == Some(Kind::Text));
+
+    // Some APIs send amounts as strings, so the types are then inferred again.
+    if was_inferred && !declares_every_type && turns_number_into_text {
         declared.status = Status::Inferred;
         for column in &mut declared.columns {
             column.kind = None;
@@ -504,23 +544,24 @@ fn keep_numbers(mut declared: TableSchema, previous: Option<&PreviousEdition>) -
 
 /// Makes a confirmed schema read cells as their source writes them. It may have been confirmed for an
 /// upload with another delimiter, title or decimal mark, or while a column was empty.
-fn follow_source(confirmed: &mut TableSchema, declared: TableSchema) {
+fn adapt_to_source(confirmed: &mut TableSchema, declared: TableSchema) {
     if declared.dialect != Dialect::default() {
         confirmed.dialect = declared.dialect;
     }
-    let stated: BTreeMap<_, _> =
+    let declared_by_name: BTreeMap<_, _> =
         declared.columns.iter().map(|column| (column.name.to_lowercase(), column)).collect();
     for column in &mut confirmed.columns {
         // An empty cell from a database is NULL, and not the label above it.
         column.meaning.convention = None;
 
         let mut names = column.header.iter().chain([&column.name]);
-        let Some(stated) = names.find_map(|name| stated.get(&name.to_lowercase())) else {
+        let Some(source_column) = names.find_map(|name| declared_by_name.get(&name.to_lowercase()))
+        else {
             continue;
         };
-        column.kind = column.kind.or(stated.kind);
-        if stated.decimal_comma.is_some() {
-            column.decimal_comma = stated.decimal_comma;
+        column.kind = column.kind.or(source_column.kind);
+        if source_column.decimal_comma.is_some() {
+            column.decimal_comma = source_column.decimal_comma;
             column.file_mark = None;
         }
     }
@@ -534,6 +575,16 @@ pub(crate) struct PreviousEdition {
     how: Instructions,
     /// The schemas that were last confirmed for the file.
     confirmed: Vec<TableSchema>,
+}
+
+impl PreviousEdition {
+    /// Returns the schemas that were signed for it, if it is read by those.
+    fn signed_schemas(&self) -> Option<&[TableSchema]> {
+        match &self.how {
+            Instructions::Signed(schemas) => Some(schemas),
+            _ => None,
+        }
+    }
 }
 
 /// Returns a file's media type: the declared one unless it is generic, or else the one that its

@@ -18,13 +18,13 @@ use crate::publish::{PublishError, Publisher, ReadFile};
 use crate::query::Index;
 
 /// Returns the statement that signs the schemas of a file's new editions, or `None` if nothing changes.
-/// `listed` already has the editions, which were `read` oldest first.
+/// `listed` already has the `new_editions`, which are given oldest first.
 pub(in crate::publish) fn schemas_statement(
     index: &Index,
     dataset: EntityId,
     (signed_name, former_names): (&str, &[String]),
     (listed, kept): (&DataFile, &BTreeSet<FileId>),
-    read: &[&ReadFile],
+    new_editions: &[&ReadFile],
 ) -> Result<Option<Statement>, PublishError> {
     let signed = file_schemas(index, DatasetRef { agency: index.own(), dataset }, signed_name)?;
     let mut schemas = signed.clone().unwrap_or_else(|| FileSchemas::new(dataset, ""));
@@ -32,11 +32,11 @@ pub(in crate::publish) fn schemas_statement(
     schemas.former_names = former_names.to_vec();
 
     let newest = listed.newest().map(|edition| edition.file);
-    let has_newest = read.iter().any(|file| Some(file.edition.file) == newest);
-    for file in read.iter().filter(|file| file.has_new_schema) {
+    let includes_newest = new_editions.iter().any(|file| Some(file.edition.file) == newest);
+    for file in new_editions.iter().filter(|file| file.has_new_schema) {
         let Some(mut schema) = file.contents.schema.clone() else { continue };
-        if has_newest {
-            insert(&mut schemas, file, schema);
+        if includes_newest {
+            insert_as_newest(&mut schemas, file, schema);
         } else {
             schema.chart = None;
             schemas.editions.push((file.edition.file, schema.encode()));
@@ -44,12 +44,7 @@ pub(in crate::publish) fn schemas_statement(
     }
 
     retain_editions(&mut schemas, Some(listed));
-    // The oldest schemas give way to the newest, those of `kept` editions last. Their editions are then
-    // read by inference.
-    while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
-        let oldest = schemas.editions[1..].iter().rposition(|(hash, _)| !kept.contains(hash));
-        schemas.editions.remove(oldest.map_or(schemas.editions.len() - 1, |index| index + 1));
-    }
+    drop_oldest_until_fit(&mut schemas, kept);
 
     let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();
     if is_empty || signed.as_ref() == Some(&schemas) {
@@ -58,13 +53,25 @@ pub(in crate::publish) fn schemas_statement(
     Ok(Some(schemas.statement()))
 }
 
+/// Drops schemas until their record is small enough. Their editions are then read by inference.
+fn drop_oldest_until_fit(schemas: &mut FileSchemas, kept: &BTreeSet<FileId>) {
+    while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
+        // The newest schema is first and always stays. Those of kept editions go last.
+        let oldest_not_kept = schemas.editions.iter().rposition(|(hash, _)| !kept.contains(hash));
+        let oldest = schemas.editions.len() - 1;
+        schemas.editions.remove(oldest_not_kept.filter(|index| *index > 0).unwrap_or(oldest));
+    }
+}
+
 /// Makes a schema the newest. Only the newest keeps its chart.
-fn insert(schemas: &mut FileSchemas, file: &ReadFile, mut schema: EditionSchema) {
+fn insert_as_newest(schemas: &mut FileSchemas, file: &ReadFile, mut schema: EditionSchema) {
     let hash = file.edition.file;
     // A corrected schema does not change what was new in the edition.
     let replaced = schemas.of(&hash).and_then(EditionSchema::decode);
     schema.changes = schema.changes.or_else(|| replaced?.changes);
     schemas.editions.retain(|(edition, _)| *edition != hash);
+
+    // Only the newest schema keeps its chart.
     if let Some((_, json)) = schemas.editions.first_mut()
         && let Some(mut earlier) = EditionSchema::decode(json)
     {
@@ -87,7 +94,7 @@ pub(crate) fn removals(
     let mut removals = Vec::new();
     for statement in statements {
         let Some(dataset) = Editions::dataset_of(&statement.iri) else { continue };
-        let after = if statement.kind == RecordKind::Editions
+        let files_after = if statement.kind == RecordKind::Editions
             && let Ok(editions) = Editions::decode(&statement.body)
         {
             editions.files
@@ -96,37 +103,43 @@ pub(crate) fn removals(
         };
 
         for before in publisher.index.recorded_files(&dataset)? {
+            let after = files_after.iter().find(|file| file.name == before.name);
+            if after.is_some_and(|after| keeps_all_editions(&before, after)) {
+                continue;
+            }
+
             let iri = FileSchemas::iri(&dataset, &before.name);
-            let now = after.iter().find(|file| file.name == before.name);
             let is_restated =
-                |other: &Statement| other.kind == FileSchemas::KIND && other.iri == iri;
-            let keeps_all = |now: &DataFile| {
-                let is_kept =
-                    |old: &Edition| now.editions.iter().any(|edition| edition.file == old.file);
-                before.editions.iter().all(is_kept)
-            };
-            if !now.is_some_and(keeps_all) && !statements.iter().any(is_restated) {
-                removals.extend(removal(publisher, dataset, &before.name, now)?);
+                statements.iter().any(|other| other.kind == FileSchemas::KIND && other.iri == iri);
+            if !is_restated {
+                removals.extend(schema_removal(publisher, dataset, &before.name, after)?);
             }
         }
     }
     Ok(removals)
 }
 
-/// Returns the statement that leaves a file with only the schemas of the editions that it `now` has.
-fn removal(
+fn keeps_all_editions(before: &DataFile, after: &DataFile) -> bool {
+    let is_kept = |old: &Edition| after.editions.iter().any(|edition| edition.file == old.file);
+    before.editions.iter().all(is_kept)
+}
+
+/// Returns the statement that leaves a file with only the schemas of its `remaining` editions.
+fn schema_removal(
     publisher: &Publisher,
     dataset: EntityId,
     name: &str,
-    now: Option<&DataFile>,
+    remaining: Option<&DataFile>,
 ) -> Result<Option<Statement>, PublishError> {
-    let named = DatasetRef { agency: publisher.index.own(), dataset };
-    let Some(mut schemas) = file_schemas(&publisher.index, named, name)? else { return Ok(None) };
-    if now.is_none() {
+    let dataset_ref = DatasetRef { agency: publisher.index.own(), dataset };
+    let Some(mut schemas) = file_schemas(&publisher.index, dataset_ref, name)? else {
+        return Ok(None);
+    };
+    if remaining.is_none() {
         let iri = FileSchemas::iri(&dataset, name);
         return Ok(Some(Statement::withdraw(&iri, "its file was removed or replaced")));
     }
-    let count = schemas.editions.len();
-    retain_editions(&mut schemas, now);
-    Ok((schemas.editions.len() < count).then(|| schemas.statement()))
+    let count_before = schemas.editions.len();
+    retain_editions(&mut schemas, remaining);
+    Ok((schemas.editions.len() < count_before).then(|| schemas.statement()))
 }

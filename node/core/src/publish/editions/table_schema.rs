@@ -15,7 +15,7 @@ use dela_tables::schema::{ColumnSchema, Status, TableSchema};
 use dela_tables::specification::multi_file::{Alignment, Layout, column_key};
 use dela_tables::specification::{Term, columns};
 
-use super::column_settings::{follow, inherit, renamed_chart};
+use super::column_settings::{apply_changed_settings, inherit_settings, renamed_chart};
 use crate::files::cache::DatasetRef;
 use crate::files::table_columns::{included_sheets, layout_of};
 use crate::publish::review::contracts::FileContract;
@@ -56,15 +56,19 @@ impl SchemaCorrection {
     /// sheet may lack that row, so it must have been found there, or else have the same label.
     fn leave_out_total(&self, schema: &mut TableSchema) {
         let footer_rows = |schema: &TableSchema| schema.dialect.footer_rows.unwrap_or_default();
-        let rows = footer_rows(&self.after);
-        if rows <= self.before.as_ref().map_or(0, footer_rows) {
+        let rows_before = self.before.as_ref().map_or(0, footer_rows);
+        let rows_after = footer_rows(&self.after);
+        if rows_after <= rows_before {
             return;
         }
-        if schema.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow)) {
+
+        let has_total_row = schema.warnings.iter().any(|warning| warning.is(WarningCode::TotalRow));
+        if has_total_row {
             schema.dialect.footer_rows = Some(footer_rows(schema) + 1);
             schema.dialect.footer_label = None;
-        } else if self.after.dialect.footer_label.is_some() && footer_rows(schema) < rows {
-            schema.dialect.footer_rows = Some(rows);
+        } else if self.after.dialect.footer_label.is_some() && footer_rows(schema) < rows_after {
+            // Only the label can show whether this sheet ends with such a row.
+            schema.dialect.footer_rows = Some(rows_after);
             schema.dialect.footer_label.clone_from(&self.after.dialect.footer_label);
         }
     }
@@ -79,21 +83,24 @@ struct Parts {
 impl Parts {
     /// Returns the table's column that has this name, or whose heading it is in some file.
     fn column(&self, name: &str) -> Option<&Term> {
-        let terms = &self.layout.definition.columns;
-        let in_files = || {
-            self.files.iter().enumerate().find_map(|(place, (_, schemas))| {
-                included_sheets(&self.layout, place).find_map(|(index, sheet)| {
-                    let schema = schemas.get(index)?;
-                    let own = schema.columns.iter().find(|column| header(column) == name)?;
-                    let (in_table, _) = sheet.names().find(|(_, in_file)| *in_file == own.name)?;
-                    terms.iter().find(|term| term.name == in_table)
-                })
-            })
-        };
-
+        let columns = &self.layout.definition.columns;
+        let exact_match = columns.iter().find(|column| column.name == name);
         let spelt_otherwise =
-            || terms.iter().find(|term| column_key(&term.name) == column_key(name));
-        terms.iter().find(|term| term.name == name).or_else(in_files).or_else(spelt_otherwise)
+            || columns.iter().find(|column| column_key(&column.name) == column_key(name));
+        exact_match.or_else(|| self.column_with_heading(name)).or_else(spelt_otherwise)
+    }
+
+    /// Returns the table's column that has this heading in some file.
+    fn column_with_heading(&self, heading: &str) -> Option<&Term> {
+        let columns = &self.layout.definition.columns;
+        self.files.iter().enumerate().find_map(|(file_index, (_, schemas))| {
+            included_sheets(&self.layout, file_index).find_map(|(sheet_index, sheet)| {
+                let file_columns = &schemas.get(sheet_index)?.columns;
+                let file_column = file_columns.iter().find(|column| header(column) == heading)?;
+                let (name, _) = sheet.names().find(|(_, in_file)| *in_file == file_column.name)?;
+                columns.iter().find(|column| column.name == name)
+            })
+        })
     }
 }
 
@@ -109,16 +116,16 @@ impl<'a> TableChange<'a> {
         let SchemaCorrection { before, after } = correction;
         let mut changed = BTreeMap::new();
         for column in after.columns.iter().filter(|column| column.name != columns::FILE) {
-            let term = parts.column(header(column)).or_else(|| parts.column(&column.name));
-            let old = match (before, term) {
+            let table_column = parts.column(header(column)).or_else(|| parts.column(&column.name));
+            let old_settings = match (before, table_column) {
                 (Some(before), _) => {
                     before.columns.iter().find(|old| header(old) == header(column)).cloned()
                 }
-                (None, Some(term)) => Some(settings_of(term)),
+                (None, Some(table_column)) => Some(settings_of(table_column)),
                 (None, None) => return Err(unknown_column(column)),
             };
-            if let (Some(term), Some(old)) = (term, old) {
-                changed.insert(term.name.as_str(), (old, column));
+            if let (Some(table_column), Some(old_settings)) = (table_column, old_settings) {
+                changed.insert(table_column.name.as_str(), (old_settings, column));
             }
         }
         Ok(Self { correction, columns: changed })
@@ -128,7 +135,8 @@ impl<'a> TableChange<'a> {
     fn apply(&self, schema: &mut TableSchema, sheet: &Alignment) {
         let SchemaCorrection { before, after } = self.correction;
         // A part that nobody has confirmed has no settings of its own to keep.
-        let is_new = schema.status != Status::Confirmed && after.status == Status::Confirmed;
+        let is_first_confirmation =
+            schema.status != Status::Confirmed && after.status == Status::Confirmed;
 
         // The names of its columns from now on, by their names until now and in the correction.
         let mut by_old_name = BTreeMap::new();
@@ -139,9 +147,9 @@ impl<'a> TableChange<'a> {
             let in_table = in_table.map(|(in_table, _)| in_table);
             let change = in_table.and_then(|name| self.columns.get(name));
             if let Some((old, new)) = change {
-                follow(column, old, new);
-                if is_new {
-                    inherit(column, new);
+                apply_changed_settings(column, old, new);
+                if is_first_confirmation {
+                    inherit_settings(column, new);
                 }
             }
             let corrected_name = change.map(|(_, new)| new.name.as_str()).or(in_table);
@@ -157,20 +165,25 @@ impl<'a> TableChange<'a> {
             }
         }
 
-        let takes_corrected_chart =
-            is_new || before.as_ref().is_none_or(|old| old.chart != after.chart);
-        schema.chart = if takes_corrected_chart {
+        let changes_chart = before.as_ref().is_none_or(|old| old.chart != after.chart);
+        schema.chart = if is_first_confirmation || changes_chart {
             renamed_chart(&after.chart, |name| by_corrected_name.get(name).cloned())
         } else {
             renamed_chart(&schema.chart, |name| by_old_name.get(name).cloned())
         };
-        let has_title_for_all = before.as_ref().is_none_or(|old| {
-            (is_new || old.chart_title != after.chart_title) && !after.has_dated_title()
-        });
+
+        // One part's title with a date in it would be wrong for the others.
+        let has_title_for_all = match before {
+            Some(old) => {
+                (is_first_confirmation || old.chart_title != after.chart_title)
+                    && !after.has_dated_title()
+            }
+            None => true,
+        };
         if has_title_for_all {
             schema.chart_title.clone_from(&after.chart_title);
         }
-        if is_new {
+        if is_first_confirmation {
             schema.status = Status::Confirmed;
         }
     }
@@ -207,19 +220,22 @@ impl Publisher {
         language: Language,
     ) -> Result<EditionPlan, PublishError> {
         let missing = || PublishError::NoFile(table.to_owned());
-        let parts = self.parts(dataset, table).await?.ok_or_else(missing)?;
+        let parts = self.table_parts(dataset, table).await?.ok_or_else(missing)?;
         let mut plans =
             Box::pin(self.plan_parts(dataset, &parts, correction, None, language)).await?;
 
-        let mut last = if let Some(last) = plans.pop() {
-            last
+        let mut last_plan = if let Some(last_plan) = plans.pop() {
+            last_plan
         } else {
             // Nothing changes, but the caller still gets a report.
             let (file, _) = parts.files.last().ok_or_else(missing)?;
-            Box::pin(self.prepare(EditionSource::Current, options(dataset, file, language))).await?
+            Box::pin(
+                self.prepare(EditionSource::Current, rereading_options(dataset, file, language)),
+            )
+            .await?
         };
-        last.other_parts = plans;
-        Ok(last)
+        last_plan.other_parts = plans;
+        Ok(last_plan)
     }
 
     /// Extends the plan of a shared file's corrected schema to the other parts of its table.
@@ -233,13 +249,15 @@ impl Publisher {
             return Ok(plan);
         };
         let name = plan.present_name().to_owned();
-        let published = self.blocking(move |this| {
-            let files = this.own_files.signed(&dataset)?;
-            let edition = files.iter().find(|file| file.name == name).and_then(DataFile::newest);
-            let Some(edition) = edition else { return Ok(Vec::new()) };
-            Ok(this.own_files.signed_schemas(dataset, &name, &edition.file)?)
-        });
-        let mut published = published.await?;
+        let mut published = self
+            .blocking(move |this| {
+                let files = this.own_files.signed(&dataset)?;
+                let Some(file) = files.iter().find(|file| file.name == name) else {
+                    return Ok(Vec::new());
+                };
+                this.newest_schemas(dataset, file)
+            })
+            .await?;
 
         // The correction may have made another sheet the main table.
         let position = published.iter().position(|schema| schema.source == after.source);
@@ -262,10 +280,10 @@ impl Publisher {
         correction: &SchemaCorrection,
     ) -> Result<EditionPlan, PublishError> {
         if let Some(dataset) = plan.options.dataset
-            && let Some(parts) = self.parts(dataset, table).await?
+            && let Some(parts) = self.table_parts(dataset, table).await?
         {
-            let own = Some(plan.present_name());
-            let planned = self.plan_parts(dataset, &parts, correction, own, plan.language());
+            let except = Some(plan.present_name());
+            let planned = self.plan_parts(dataset, &parts, correction, except, plan.language());
             plan.other_parts = Box::pin(planned).await?;
         }
         Ok(plan)
@@ -273,7 +291,11 @@ impl Publisher {
 
     /// Returns the parts of the table that has this name, or that the file with this name is part
     /// of.
-    async fn parts(&self, dataset: EntityId, name: &str) -> Result<Option<Parts>, PublishError> {
+    async fn table_parts(
+        &self,
+        dataset: EntityId,
+        name: &str,
+    ) -> Result<Option<Parts>, PublishError> {
         let name = name.to_owned();
         self.blocking(move |this| {
             let agency = this.index.own();
@@ -289,17 +311,21 @@ impl Publisher {
                 layout_of(&this.index, DatasetRef { agency, dataset }, &parts, &table.renamed)?;
             let mut files = Vec::new();
             for file in parts {
-                let schemas = match file.newest() {
-                    Some(edition) => {
-                        this.own_files.signed_schemas(dataset, &file.name, &edition.file)?
-                    }
-                    None => Vec::new(),
-                };
-                files.push((file.clone(), schemas));
+                files.push((file.clone(), this.newest_schemas(dataset, file)?));
             }
             Ok(Some(Parts { files, layout }))
         })
         .await
+    }
+
+    /// Returns the signed schemas of a file's newest edition. Reads the disk.
+    fn newest_schemas(
+        &self,
+        dataset: EntityId,
+        file: &DataFile,
+    ) -> Result<Vec<TableSchema>, PublishError> {
+        let Some(edition) = file.newest() else { return Ok(Vec::new()) };
+        Ok(self.own_files.signed_schemas(dataset, &file.name, &edition.file)?)
     }
 
     /// Reads each part that a correction changes, other than `except`.
@@ -313,11 +339,11 @@ impl Publisher {
     ) -> Result<Vec<EditionPlan>, PublishError> {
         let change = TableChange::new(correction, parts)?;
         let mut plans = Vec::new();
-        for (place, (file, signed)) in parts.files.iter().enumerate() {
+        for (file_index, (file, signed_schemas)) in parts.files.iter().enumerate() {
             if except == Some(&file.name) {
                 continue;
             }
-            let mut schemas = signed.clone();
+            let mut schemas = signed_schemas.clone();
             if schemas.is_empty() {
                 // Release 0.1.0 signed no schemas.
                 let read = self.read_shared(dataset, &file.name, None).await?;
@@ -325,29 +351,31 @@ impl Publisher {
             }
 
             let mut without_totals = schemas.clone();
-            for (index, sheet) in included_sheets(&parts.layout, place) {
-                if let Some((schema, without_totals)) =
-                    schemas.get_mut(index).zip(without_totals.get_mut(index))
+            for (sheet_index, sheet) in included_sheets(&parts.layout, file_index) {
+                if let Some(schema) = schemas.get_mut(sheet_index)
+                    && let Some(without_total) = without_totals.get_mut(sheet_index)
                 {
                     change.apply(schema, sheet);
-                    without_totals.clone_from(schema);
-                    correction.leave_out_total(without_totals);
+                    without_total.clone_from(schema);
+                    correction.leave_out_total(without_total);
                 }
             }
 
             // A part without that last row does not fit, and keeps all its rows.
             if without_totals != schemas {
-                let plan = Box::pin(self.reread(dataset, file, without_totals, language)).await?;
-                if plan.file.demand_fit(0).is_ok() {
+                let plan =
+                    Box::pin(self.plan_rereading(dataset, file, without_totals, language)).await?;
+                let fits = plan.file.demand_fit(0).is_ok();
+                if fits {
                     plans.push(plan);
                     continue;
                 }
             }
-            if schemas != *signed {
-                let confirmed =
+            if schemas != *signed_schemas {
+                let confirmed_count =
                     schemas.iter().filter(|schema| schema.status == Status::Confirmed).count();
-                let plan = Box::pin(self.reread(dataset, file, schemas, language)).await?;
-                plan.file.demand_fit(confirmed)?;
+                let plan = Box::pin(self.plan_rereading(dataset, file, schemas, language)).await?;
+                plan.file.demand_fit(confirmed_count)?;
                 plans.push(plan);
             }
         }
@@ -355,14 +383,14 @@ impl Publisher {
     }
 
     /// Plans a new reading of a part by `schemas`. Fails if the file has been replaced meanwhile.
-    async fn reread(
+    async fn plan_rereading(
         &self,
         dataset: EntityId,
         file: &DataFile,
         schemas: Vec<TableSchema>,
         language: Language,
     ) -> Result<EditionPlan, PublishError> {
-        let mut options = options(dataset, file, language);
+        let mut options = rereading_options(dataset, file, language);
         options.file.schemas = Some(schemas);
         let plan = self.prepare(EditionSource::Current, options).await?;
         if file.newest().map(|edition| edition.file) != Some(plan.file.edition.file) {
@@ -373,7 +401,7 @@ impl Publisher {
     }
 }
 
-fn options(dataset: EntityId, file: &DataFile, language: Language) -> EditionOptions {
+fn rereading_options(dataset: EntityId, file: &DataFile, language: Language) -> EditionOptions {
     let submitter = Submitter::Program { is_guarded: false };
     EditionOptions::new(Some(dataset), &file.name, submitter, language)
 }

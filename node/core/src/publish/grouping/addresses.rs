@@ -24,29 +24,34 @@ impl Editor<'_> {
     /// Gives a file's address, its place and its period to its new name.
     pub(super) fn follow_renaming(&mut self, former: &str, name: &str) {
         if self.signed.is_decided(former) {
-            self.assign(name, self.index_of_file(former));
+            self.assign(name, self.table_index_of_file(former));
         }
 
-        let old = name_hash(former);
-        let new = name_hash(name);
-        let address = self.groups.own_address(old);
+        let old_hash = name_hash(former);
+        let new_hash = name_hash(name);
+        let address = self.groups.own_address(old_hash);
         let details = &mut self.groups.details;
-        details.moved.retain(|(_, present)| *present != old && *present != new);
-        if address != new {
-            details.moved.push((address, new));
+
+        // Each entry of `moved` leads from an address to the file that has it now.
+        details.moved.retain(|(_, target)| *target != old_hash && *target != new_hash);
+        if address != new_hash {
+            details.moved.push((address, new_hash));
         }
 
         for calendar in details.tables.iter_mut().filter_map(|table| table.calendar.as_mut()) {
-            calendar.parts.retain(|part| part.file != new);
-            for part in calendar.parts.iter_mut().filter(|part| part.file == old) {
-                part.file = new;
+            calendar.parts.retain(|part| part.file != new_hash);
+            for part in calendar.parts.iter_mut().filter(|part| part.file == old_hash) {
+                part.file = new_hash;
             }
         }
     }
 
     /// Gives a new table that nobody has named the address of its first published file.
     pub(super) fn inherit_address(&mut self) {
-        let Some(table) = self.unnamed.take().and_then(|name| self.index_of(&name)) else { return };
+        let Some(table) = self.auto_named_table.take().and_then(|name| self.table_index(&name))
+        else {
+            return;
+        };
         let files = self.groups.files().iter();
         let published = files.filter(|file| Some(&file.name) != self.new_file.as_ref());
         let mut hashes = published.map(|file| name_hash(&file.name));

@@ -70,6 +70,40 @@ fn to_stated(part: &DatedPart) -> StatedPart {
     stated
 }
 
+/// Finds what an arriving part newly lacks, or newly shares with the `others`. `before` is the part
+/// as its previous edition had it.
+fn compare_with_calendar(
+    mut part: DatedPart,
+    before: Option<&DatedPart>,
+    others: &Calendar,
+    file: &Arrival,
+    is_running: bool,
+) -> Dating {
+    let was_short = before.is_some_and(|old| old.is_short() || old.period != part.period);
+    let overlapped_before = |other: &DatedPart| before.is_some_and(|old| old.shares_days(other));
+    if file.answer.is_whole {
+        part.covered = part.period;
+    }
+
+    let overlapping: Vec<_> = others.parts.iter().filter(|other| part.shares_days(other)).collect();
+    part.is_confirmed = if part.is_short() {
+        file.is_reviewed && !is_running
+    } else {
+        file.answer.is_whole && !overlapping.is_empty()
+    };
+
+    let newly_overlapping =
+        overlapping.into_iter().filter(|other| !file.answer.is_whole && !overlapped_before(other));
+    Dating {
+        has_calendar: true,
+        is_running: is_running && part.is_short(),
+        is_short: part.is_short() && !is_running && !was_short,
+        doubles: newly_overlapping.map(|other| other.file.clone()).collect(),
+        part: Some(part),
+        ..Dating::default()
+    }
+}
+
 impl Editor<'_> {
     fn dater(&self) -> Dater<'_> {
         let review = self.review;
@@ -84,45 +118,61 @@ impl Editor<'_> {
     /// Returns the names of a table's files.
     fn files_of(&self, table: usize) -> Vec<String> {
         let parts: BTreeSet<_> = self.tables()[table].parts.iter().collect();
-        let files = self.groups.files().iter().filter(|it| parts.contains(&name_hash(&it.name)));
+        let files =
+            self.groups.files().iter().filter(|file| parts.contains(&name_hash(&file.name)));
         files.map(|file| file.name.clone()).collect()
     }
 
     /// Returns the stated calendar of a table, which may have no file yet. Files that have just joined
     /// it get their proposed periods.
-    fn calendar_without(&self, table: usize, file: &str) -> Result<Option<Calendar>, PublishError> {
+    fn calendar_without(
+        &self,
+        table: usize,
+        excluded_file: &str,
+    ) -> Result<Option<Calendar>, PublishError> {
         let Some(stated) = self.stated_calendar(table) else { return Ok(None) };
-        let parts: BTreeMap<_, _> = stated.parts.iter().map(|part| (part.file, part)).collect();
+        let stated_parts: BTreeMap<_, _> =
+            stated.parts.iter().map(|part| (part.file, part)).collect();
 
         let mut names = self.files_of(table);
-        names.retain(|name| name != file);
-        let (known, new): (Vec<_>, Vec<_>) =
-            names.into_iter().partition(|name| parts.contains_key(&name_hash(name)));
+        names.retain(|name| name != excluded_file);
+        let (dated_names, new_names): (Vec<_>, Vec<_>) =
+            names.into_iter().partition(|name| stated_parts.contains_key(&name_hash(name)));
 
-        let known = known.iter().map(|name| (&**name, parts.get(&name_hash(name)).copied()));
-        let mut calendar = Calendar::new(stated.length, stated.has_snapshots, known);
-        self.dater().extend(&mut calendar, &new)?;
+        let dated_parts = dated_names
+            .iter()
+            .map(|name| (name.as_str(), stated_parts.get(&name_hash(name)).copied()));
+        let mut calendar = Calendar::new(stated.length, stated.has_snapshots, dated_parts);
+        self.dater().extend(&mut calendar, &new_names)?;
         Ok(Some(calendar))
     }
 
+    /// Like [`Self::calendar_without`], with all of the table's files.
+    fn whole_calendar(&self, table: usize) -> Result<Option<Calendar>, PublishError> {
+        self.calendar_without(table, "")
+    }
+
     /// States a calendar. The parts that it lacks keep their periods, since they may return from the trash.
-    fn store(&mut self, table: usize, calendar: &Calendar) {
+    fn store_calendar(&mut self, table: usize, calendar: &Calendar) {
         let undated = calendar.undated.iter().map(|name| StatedPart::new(name_hash(name)));
-        let new = calendar.parts.iter().map(to_stated).chain(undated);
+        let new_parts = calendar.parts.iter().map(to_stated).chain(undated);
 
         let details = self.details_mut(table);
         details.has_no_periods = false;
         let empty = || StatedCalendar::new(calendar.length, calendar.has_snapshots);
         let stated = details.calendar.get_or_insert_with(empty);
-        let parts = stated.parts.drain(..).chain(new).map(|part| (part.file, part));
-        stated.parts = parts.collect::<BTreeMap<_, _>>().into_values().collect();
+
+        // A new part replaces the stated one of the same file.
+        let parts_by_file: BTreeMap<_, _> =
+            stated.parts.drain(..).chain(new_parts).map(|part| (part.file, part)).collect();
+        stated.parts = parts_by_file.into_values().collect();
     }
 
     /// Gives periods to the files that have joined a table, and forgets those that have left.
     pub(super) fn complete_calendars(&mut self) -> Result<(), PublishError> {
         for table in 0..self.tables().len() {
-            let Some(calendar) = self.calendar_without(table, "")? else { continue };
-            self.store(table, &calendar);
+            let Some(calendar) = self.whole_calendar(table)? else { continue };
+            self.store_calendar(table, &calendar);
 
             let members: BTreeSet<_> = self.tables()[table].parts.iter().copied().collect();
             if let Some(stated) = &mut self.details_mut(table).calendar {
@@ -146,12 +196,14 @@ impl Editor<'_> {
         has_snapshots: Option<bool>,
     ) {
         let details = self.details_mut(table);
-        let former =
-            details.calendar.as_ref().map(|calendar| (calendar.length, calendar.has_snapshots));
-        let has_snapshots = has_snapshots.unwrap_or(former.is_some_and(|(_, had)| had));
+        let former_length = details.calendar.as_ref().map(|calendar| calendar.length);
+        let had_snapshots =
+            details.calendar.as_ref().is_some_and(|calendar| calendar.has_snapshots);
+        let has_snapshots = has_snapshots.unwrap_or(had_snapshots);
 
         details.has_no_periods = length.is_none();
-        if former != length.map(|length| (length, has_snapshots)) {
+        // A new calendar has no parts, so all periods are proposed again.
+        if length != former_length || has_snapshots != had_snapshots {
             details.calendar = length.map(|length| StatedCalendar::new(length, has_snapshots));
         }
     }
@@ -177,7 +229,8 @@ impl Editor<'_> {
             self.state_periods(table, Some(length), change.snapshots);
         }
 
-        for name in change.period_of.keys().chain(&change.whole).collect::<BTreeSet<_>>() {
+        let answered_files: BTreeSet<_> = change.period_of.keys().chain(&change.whole).collect();
+        for name in answered_files {
             if self.groups.file(name).is_none() {
                 return Err(PublishError::NoFile(name.clone()));
             }
@@ -190,7 +243,7 @@ impl Editor<'_> {
     }
 
     fn stated_part(&self, file: &str) -> Option<DatedPart> {
-        let parts = &self.stated_calendar(self.index_of_file(file)?)?.parts;
+        let parts = &self.stated_calendar(self.table_index_of_file(file)?)?.parts;
         let hash = name_hash(file);
         DatedPart::new(file, parts.iter().find(|part| part.file == hash)?)
     }
@@ -205,20 +258,22 @@ impl Editor<'_> {
 
         let is_decided = self.groups.has_decided_periods(&self.tables()[table].name);
         let proposed = if is_decided { None } else { self.dater().propose(&others)? };
-        match (proposed, file.answer.period) {
-            (None, Some(period)) => {
-                let mut calendar = Calendar::new(length_of(period), false, []);
-                self.dater().extend(&mut calendar, &others)?;
-                Ok(Some(calendar))
-            }
-            (proposed, _) => Ok(proposed),
+        if proposed.is_some() {
+            return Ok(proposed);
         }
+
+        // The submitter's period then shows how long the table's periods are.
+        let Some(period) = file.answer.period else { return Ok(None) };
+        let has_snapshots = false;
+        let mut calendar = Calendar::new(length_of(period), has_snapshots, []);
+        self.dater().extend(&mut calendar, &others)?;
+        Ok(Some(calendar))
     }
 
     /// Gives an arriving file its period, and returns what the calendar shows about it.
     pub(super) fn date(&mut self, file: &Arrival) -> Result<Dating, PublishError> {
         let name = file.name.as_str();
-        let Some(table) = self.index_of_file(name) else {
+        let Some(table) = self.table_index_of_file(name) else {
             if file.answer.period.is_some() {
                 let reason =
                     format!("\"{name}\" is a part of no table, so it cannot have a period");
@@ -231,7 +286,7 @@ impl Editor<'_> {
         };
 
         let is_stated = self.stated_calendar(table).is_some();
-        let mut dating = self.judge(&calendar, file)?;
+        let mut dating = self.find_period(&calendar, file)?;
         dating.is_undated = is_stated && dating.part.is_none();
         dating.adds_up = is_stated && !calendar.has_snapshots;
         if let Some(part) = &dating.part {
@@ -246,66 +301,44 @@ impl Editor<'_> {
                 Some(part) => calendar.parts.push(part),
                 None => calendar.undated.push(name.to_owned()),
             }
-            self.store(table, &calendar);
+            self.store_calendar(table, &calendar);
         }
         Ok(dating)
     }
 
-    fn judge(&self, others: &Calendar, file: &Arrival) -> Result<Dating, PublishError> {
+    fn find_period(&self, others: &Calendar, file: &Arrival) -> Result<Dating, PublishError> {
         let dater = self.dater();
-        let mut new = dater.evidence(&file.name)?;
-        new.is_updated = file.previous.is_some();
-        let proposed = dater.date(others, &new, None)?;
-        let former = self.measure_previous(others, file)?;
+        let mut evidence = dater.evidence(&file.name)?;
+        evidence.is_updated = file.previous.is_some();
+        let proposed = dater.date(others, &evidence, None)?;
+        let previous_part = self.previous_part(others, file)?;
         let stated = if file.is_new_file { None } else { self.stated_part(&file.name) };
 
         // A correction with the same dates keeps what a person has said about the part.
-        let days = |part: &Option<DatedPart>| part.as_ref().map(|part| (part.period, part.covered));
+        let days_of =
+            |part: &Option<DatedPart>| part.as_ref().map(|part| (part.period, part.covered));
         let may_have_grown =
             stated.as_ref().is_some_and(|part| part.is_short() && !part.is_confirmed);
-        let is_unchanged =
-            file.previous.is_none() || days(&former) == days(&proposed) && !may_have_grown;
+        let has_same_days = days_of(&previous_part) == days_of(&proposed) && !may_have_grown;
+        let is_unchanged = file.previous.is_none() || has_same_days;
         if stated.is_some() && is_unchanged && file.answer == PeriodAnswer::default() {
             return Ok(Dating { has_calendar: true, part: stated, ..Dating::default() });
         }
 
+        // The submitter's period comes first, then the stated one unless the rows have moved.
         let period = |part: &Option<DatedPart>| part.as_ref().map(|part| part.period);
-        let has_moved = proposed.is_some() && period(&former) != period(&proposed);
-        let kept = if has_moved { None } else { period(&stated) };
-        let part = match file.answer.period.or(kept) {
-            Some(period) => dater.date(others, &new, Some(period))?,
+        let has_moved = proposed.is_some() && period(&previous_part) != period(&proposed);
+        let kept_period = if has_moved { None } else { period(&stated) };
+        let part = match file.answer.period.or(kept_period) {
+            Some(period) => dater.date(others, &evidence, Some(period))?,
             None => proposed,
         };
-        let Some(mut part) = part else {
+        let Some(part) = part else {
             return Ok(Dating { has_calendar: true, ..Dating::default() });
         };
 
-        let before = stated.or(former);
-        let was_short =
-            before.as_ref().is_some_and(|old| old.is_short() || old.period != part.period);
-        let overlapped_before =
-            |other: &DatedPart| before.as_ref().is_some_and(|old| old.shares_days(other));
-        let is_running = new.is_running(part.period);
-        if file.answer.is_whole {
-            part.covered = part.period;
-        }
-
-        let shared: Vec<_> = others.parts.iter().filter(|other| part.shares_days(other)).collect();
-        part.is_confirmed = if part.is_short() {
-            file.is_reviewed && !is_running
-        } else {
-            file.answer.is_whole && !shared.is_empty()
-        };
-        let doubles =
-            shared.into_iter().filter(|other| !file.answer.is_whole && !overlapped_before(other));
-        Ok(Dating {
-            has_calendar: true,
-            is_running: is_running && part.is_short(),
-            is_short: part.is_short() && !is_running && !was_short,
-            doubles: doubles.map(|other| other.file.clone()).collect(),
-            part: Some(part),
-            ..Dating::default()
-        })
+        let is_running = evidence.is_running(part.period);
+        Ok(compare_with_calendar(part, stated.or(previous_part).as_ref(), others, file, is_running))
     }
 
     /// Returns a gap in a file's rows that its previous edition did not have.
@@ -331,7 +364,7 @@ impl Editor<'_> {
     }
 
     /// Returns the period that would be proposed for the edition that a file had before.
-    fn measure_previous(
+    fn previous_part(
         &self,
         others: &Calendar,
         file: &Arrival,

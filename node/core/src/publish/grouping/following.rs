@@ -1,7 +1,7 @@
 //! Keeps addresses and periods right when files change without an upload, as in a removal or a return
 //! from the trash.
 
-use dela_dataset::File;
+use dela_dataset::{File, State};
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::record::Statement;
 
@@ -16,37 +16,25 @@ impl Publisher {
         change: &Change,
     ) -> Result<Vec<Statement>, PublishError> {
         let dataset = change.dataset;
+        let is_copy_or_hold = change.copied.is_some() || change.held.is_some();
         // A removal signs its list later, with [`Self::calendars_after_removal`].
-        if change.is_placed
-            || change.copied.is_some()
-            || change.held.is_some()
-            || change.takes_away()
-        {
+        if change.is_placed || is_copy_or_hold || change.takes_away() {
             return Ok(Vec::new());
         }
         let before = self.own_files.follow(dataset)?;
         let signed = self.own_files.signed(&dataset)?;
-        let read: Vec<&ReadFile> = change.files.iter().collect();
+        let read_files: Vec<&ReadFile> = change.files.iter().collect();
 
         // The transaction refuses such a change itself.
         let Ok(after) = self.own_files.preview(dataset, &before, change.events.clone()) else {
             return Ok(Vec::new());
         };
-        let Ok(files) = list_files(&before, &after, &signed, &read) else { return Ok(Vec::new()) };
-
-        let arrival = |file: &File| {
-            let old = before.file_by_key(file.key).filter(|old| old.is_public());
-            if old.is_some_and(|old| old.name == file.name && old.newest() == file.newest()) {
-                return None;
-            }
-            let listed = old.and_then(|old| signed.iter().find(|listed| listed.name == old.name));
-            Some(Arrival {
-                replaces: old.map(|old| old.name.clone()).filter(|name| *name != file.name),
-                previous: listed.and_then(DataFile::newest).cloned(),
-                ..Arrival::new(&file.name)
-            })
+        let Ok(files) = list_files(&before, &after, &signed, &read_files) else {
+            return Ok(Vec::new());
         };
-        let arrivals: Vec<Arrival> = after.public_files().filter_map(arrival).collect();
+
+        let arrivals: Vec<Arrival> =
+            after.public_files().filter_map(|file| arrival_of(file, &before, &signed)).collect();
         if arrivals.is_empty() {
             return Ok(Vec::new());
         }
@@ -55,9 +43,10 @@ impl Publisher {
         let mut editor = Editor::new(&self.review, &editions)?;
         for file in &editions.files {
             let newest = file.newest().map(|edition| edition.file);
-            let is_newest =
-                |new: &&&ReadFile| new.name == file.name && Some(new.edition.file) == newest;
-            if let Some(new) = read.iter().find(is_newest) {
+            let read_file = read_files
+                .iter()
+                .find(|new| new.name == file.name && Some(new.edition.file) == newest);
+            if let Some(new) = read_file {
                 editor.arriving.push((file.name.clone(), new.row_dates()?));
             }
         }
@@ -66,11 +55,7 @@ impl Publisher {
                 editor.follow_renaming(former, &arrival.name);
             }
         }
-        for arrival in &arrivals {
-            if editor.groups.has_calendar_for(&arrival.name) {
-                editor.date(arrival)?;
-            }
-        }
+        editor.date_calendar_parts(&arrivals)?;
         editor.statements()
     }
 
@@ -95,11 +80,37 @@ impl Publisher {
         }
 
         let mut editor = Editor::new(&self.review, remaining)?;
-        for arrival in &arrivals {
-            if editor.groups.has_calendar_for(&arrival.name) {
-                editor.date(arrival)?;
-            }
-        }
+        editor.date_calendar_parts(&arrivals)?;
         editor.statements()
     }
+}
+
+impl Editor<'_> {
+    /// Gives periods to the arriving files whose tables have calendars.
+    fn date_calendar_parts(&mut self, arrivals: &[Arrival]) -> Result<(), PublishError> {
+        for arrival in arrivals {
+            if self.groups.has_calendar_for(&arrival.name) {
+                self.date(arrival)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Describes a file that is new, renamed or has another newest edition than it had `before`.
+fn arrival_of(file: &File, before: &State, signed: &[DataFile]) -> Option<Arrival> {
+    let Some(old) = before.file_by_key(file.key).filter(|old| old.is_public()) else {
+        return Some(Arrival::new(&file.name));
+    };
+    let is_renamed = old.name != file.name;
+    if !is_renamed && old.newest() == file.newest() {
+        return None;
+    }
+
+    let signed_file = signed.iter().find(|signed_file| signed_file.name == old.name);
+    Some(Arrival {
+        replaces: is_renamed.then(|| old.name.clone()),
+        previous: signed_file.and_then(DataFile::newest).cloned(),
+        ..Arrival::new(&file.name)
+    })
 }

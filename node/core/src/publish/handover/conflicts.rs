@@ -17,42 +17,46 @@ impl Publisher {
         &self,
         id: &EntityId,
     ) -> Result<(), PublishError> {
-        self.index.handed_over(&self.index.own(), id)?.map_or(Ok(()), |new| {
-            Err(refused(
-                format!("the dataset has been handed over, and is now {new}"),
-                "publish it at the successor's node, or take it back with `dela handover take`",
-            ))
-        })
+        let Some(new_id) = self.index.handed_over(&self.index.own(), id)? else { return Ok(()) };
+        Err(refused(
+            format!("the dataset has been handed over, and is now {new_id}"),
+            "publish it at the successor's node, or take it back with `dela handover take`",
+        ))
     }
 
     /// Returns the titles of the agency's copies that show what the former publisher has taken down or
     /// given to another agency.
     pub(crate) fn disowned_copies(&self) -> Result<Vec<String>, IndexError> {
-        self.titles_where(|stated, copy| {
-            if stated.copy.is_none() {
-                return Ok(false);
-            }
+        self.titles_where(|handover, copy| self.is_disowned(handover, copy))
+    }
 
-            let is_pending = self.index.is_pending(&copy.named.agency, stated)?;
-            let hashes = copy.hashes();
-            let signed = self.index.reader().removals().of(&stated.other);
-            let id = stated.other_entry();
-            let original = Entry::read(&self.index, stated.other, &stated.iri)?;
-            let current = original.as_ref().map_or_default(Entry::hashes);
+    fn is_disowned(&self, handover: &Handover, copy: &Entry) -> Result<bool, IndexError> {
+        if handover.copy.is_none() {
+            return Ok(false);
+        }
 
+        let former = handover.other;
+        let awaits_consent = self.index.is_pending(&copy.named.agency, handover)?;
+        let copied_hashes = copy.hashes();
+        let removal_sets = self.index.reader().removals().of(&former);
+        let original_id = handover.other_entry();
+        let original = Entry::read(&self.index, former, &handover.iri)?;
+        let original_hashes = original.as_ref().map_or_default(Entry::hashes);
+
+        let has_removed_file = removal_sets.iter().flat_map(|set| set.removals()).any(|removal| {
+            let is_only_in_copy =
+                copied_hashes.contains(&removal.file) && !original_hashes.contains(&removal.file);
             // After its consent, the former publisher empties its trash, which is a removal too.
-            let is_removed = signed.iter().flat_map(|set| set.removals()).any(|removal| {
-                removal.dataset == id
-                    && hashes.contains(&removal.file)
-                    && !current.contains(&removal.file)
-                    && (is_pending || removal.is_personal_data)
-            });
+            let applies_to_copy = awaits_consent || removal.is_personal_data;
+            removal.dataset == original_id && is_only_in_copy && applies_to_copy
+        });
 
-            let is_closed = !is_served(&self.index, &stated.other)
-                || original
-                    .is_none_or(|entry| is_restricted(&entry.description) && !hashes.is_empty());
-            Ok(is_removed || (is_pending && is_closed))
-        })
+        let is_former_served = is_served(&self.index, &former);
+        let is_taken_down = match original {
+            Some(original) => is_restricted(&original.description) && !copied_hashes.is_empty(),
+            None => true,
+        };
+        Ok(has_removed_file || (awaits_consent && (!is_former_served || is_taken_down)))
     }
 
     /// Returns the titles of the entries that were published again after their handover.
@@ -66,11 +70,11 @@ impl Publisher {
         &self,
         applies: impl Fn(&Handover, &Entry) -> Result<bool, IndexError>,
     ) -> Result<Vec<String>, IndexError> {
-        let own = self.index.own();
+        let agency = self.index.own();
         let mut titles = Vec::new();
-        for stated in self.index.handovers(&own)? {
-            if let Some(entry) = Entry::read(&self.index, own, &stated.iri)?
-                && applies(&stated, &entry)?
+        for handover in self.index.handovers(&agency)? {
+            if let Some(entry) = Entry::read(&self.index, agency, &handover.iri)?
+                && applies(&handover, &entry)?
             {
                 titles.push(title_of(&entry.description));
             }
@@ -81,35 +85,35 @@ impl Publisher {
     /// Names the agencies whose copies have a file that this one has removed as personal data.
     pub(crate) fn copiers_of_personal_data(&self) -> Result<Vec<String>, IndexError> {
         let own = self.index.own();
-        let signed = self.index.reader().removals().of(&own);
+        let removal_sets = self.index.reader().removals().of(&own);
         let mut removed: BTreeMap<EntityId, BTreeSet<FileId>> = BTreeMap::new();
-        let removals = signed.iter().flat_map(|set| set.removals());
+        let removals = removal_sets.iter().flat_map(|set| set.removals());
         for removal in removals.filter(|removal| removal.is_personal_data) {
             removed.entry(removal.dataset).or_default().insert(removal.file);
         }
 
-        let mut names = BTreeSet::new();
-        for (dataset, mut hashes) in removed {
+        let mut agency_names = BTreeSet::new();
+        for (dataset, mut removed_hashes) in removed {
             if self.index.reader().newest(&dataset)?.is_none()
                 || self.index.hidden().hides(&dataset)
             {
                 continue;
             }
             let iri = self.iri_of(DatasetName::Id(dataset))?;
-            let current =
+            let published_hashes =
                 Entry::read(&self.index, own, &iri)?.map_or_default(|entry| entry.hashes());
             // An edition that this agency has since published again no longer counts as removed.
-            hashes.retain(|hash| !current.contains(hash));
+            removed_hashes.retain(|hash| !published_hashes.contains(hash));
             for record in self.index.records_about(&iri)? {
                 let agency = record.agency();
                 let copy = Entry::read(&self.index, agency, &iri)?;
                 if is_served(&self.index, &agency)
-                    && copy.is_some_and(|copy| !copy.hashes().is_disjoint(&hashes))
+                    && copy.is_some_and(|copy| !copy.hashes().is_disjoint(&removed_hashes))
                 {
-                    names.insert(self.index.profile(&agency)?.name);
+                    agency_names.insert(self.index.profile(&agency)?.name);
                 }
             }
         }
-        Ok(names.into_iter().collect())
+        Ok(agency_names.into_iter().collect())
     }
 }

@@ -10,7 +10,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
 
 use super::specifications::Transfer;
-use super::{Entry, explained, new_report};
+use super::{Entry, failure_text, new_report};
 use crate::publish::{PublishError, Publisher, refused};
 
 impl Publisher {
@@ -45,14 +45,14 @@ impl Publisher {
 
         let mut report = HandoverReport::default();
         let mut statements = Vec::new();
-        for iri in self.selected(request, &own)? {
+        for iri in self.selected_iris(request, &own)? {
             let mut entry = new_report(&iri, &own, &successor);
             match self.plan_consent(successor, request.anyway, &mut entry) {
                 Ok(planned) => {
                     entry.is_changed = !planned.is_empty();
                     statements.extend(planned);
                 }
-                Err(error) => entry.error = Some(explained(&error)),
+                Err(error) => entry.error = Some(failure_text(&error)),
             }
             report.datasets.push(entry);
         }
@@ -68,7 +68,7 @@ impl Publisher {
     ) -> Result<Vec<Statement>, PublishError> {
         let own = self.index.own();
         if let Some(transfer) = Transfer::read(&self.index, own, successor, report)? {
-            return transfer.give(anyway, report);
+            return transfer.consent_statements(anyway, report);
         }
 
         let iri = report.iri.clone();
@@ -79,29 +79,34 @@ impl Publisher {
             entry.describe_in(report);
         }
 
-        if original.is_none() && self.index.successor(&own, &id)? == Some(successor) {
+        let is_done = original.is_none() && self.index.successor(&own, &id)? == Some(successor);
+        if is_done {
             return Ok(Vec::new());
         }
 
         let is_copy = self.index.copy_statement(&own, &id)?.is_some();
-        if self.index.is_secondary(&own, &iri)?
-            && (is_copy || self.index.successor(&own, &id)? != Some(successor))
-        {
+        let belongs_to_other = self.index.is_secondary(&own, &iri)?
+            && (is_copy || self.index.successor(&own, &id)? != Some(successor));
+        if belongs_to_other {
             return Err(refused("it belongs to another agency", "ask that agency to hand it over"));
         }
 
         // The successor has stated two digests: of the original as it read it, and of its own copy.
-        let stated = self.index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
-        let digests =
-            stated.filter(|statement| statement.other == own).and_then(|statement| statement.copy);
-        let (Some(copy), Some((read, published))) = (copy, digests) else {
+        let copy_statement =
+            self.index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
+        let digests = copy_statement
+            .filter(|statement| statement.other == own)
+            .and_then(|statement| statement.copy);
+        let (Some(copy), Some((original_digest, copy_digest))) = (copy, digests) else {
             return Err(refused(
                 "the successor has no copy of it",
                 "run `dela handover take` at the successor's node first",
             ));
         };
         let lacks_file = |entry: &Entry| !entry.hashes().is_subset(&copy.hashes());
-        if original.is_some_and(|original| original.digest() != read || lacks_file(&original)) {
+        if original
+            .is_some_and(|original| original.digest() != original_digest || lacks_file(&original))
+        {
             let fault = "the successor's copy is outdated or incomplete";
             if !anyway {
                 return Err(refused(fault, "run `dela handover take` there again, or use --force"));
@@ -116,10 +121,10 @@ impl Publisher {
             ));
         }
 
-        let name = self.index.profile(&successor)?.name;
-        let reason = format!("Överlämnad till / Handed over to {name}, id {}", report.id);
+        let successor_name = self.index.profile(&successor)?.name;
+        let reason = format!("Överlämnad till / Handed over to {successor_name}, id {}", report.id);
         let mut statements = vec![
-            Handover::consent(&iri, successor, published).statement(&own),
+            Handover::consent(&iri, successor, copy_digest).statement(&own),
             Statement::withdraw(&iri, &reason),
         ];
         if is_copy {

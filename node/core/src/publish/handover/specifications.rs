@@ -29,7 +29,7 @@ pub(super) struct Transfer<'a> {
     copy: Option<SpecificationBody>,
     copy_id: EntityId,
     /// The digests in the successor's statement: of what it read, and of what it published.
-    stated: Option<(Digest, Digest)>,
+    stated_digests: Option<(Digest, Digest)>,
 }
 
 impl<'a> Transfer<'a> {
@@ -51,15 +51,15 @@ impl<'a> Transfer<'a> {
             .and_then(|record| Some((record.specification()?, digest(&[record.id().as_bytes()]))));
         let copy =
             reader.newest_of(&successor, &copy_id)?.and_then(|record| record.specification());
-        let stated = index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
+        let copy_statement = index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
 
         report.id = copy_id.to_string();
         report.is_specification = true;
         if let Some(body) = original.as_ref().map(|(body, _)| body).or(copy.as_ref()) {
             report.title.clone_from(&body.title);
         }
-        let stated = stated.and_then(|statement| statement.copy);
-        Ok(Some(Self { index, former, successor, iri, original, copy, copy_id, stated }))
+        let stated_digests = copy_statement.and_then(|statement| statement.copy);
+        Ok(Some(Self { index, former, successor, iri, original, copy, copy_id, stated_digests }))
     }
 
     fn original_id(&self) -> EntityId {
@@ -69,12 +69,15 @@ impl<'a> Transfer<'a> {
     /// Returns whether the successor's copy has taken the original's place.
     fn is_done(&self) -> Result<bool, IndexError> {
         let successions = self.index.specification_successors()?;
-        Ok(successions.get(&self.original_id()).is_some_and(|it| it.successor.id == self.copy_id))
+        Ok(successions
+            .get(&self.original_id())
+            .is_some_and(|succession| succession.successor.id == self.copy_id))
     }
 
     /// Returns the original, if this node shows it as the former author's.
-    fn shown_original(&self) -> Result<&(SpecificationBody, Digest), PublishError> {
-        let is_shown = self.index.specifications()?.iter().any(|it| it.id == self.original_id());
+    fn require_original(&self) -> Result<&(SpecificationBody, Digest), PublishError> {
+        let is_shown =
+            self.index.specifications()?.iter().any(|shown| shown.id == self.original_id());
         if is_shown && let Some(original) = &self.original {
             return Ok(original);
         }
@@ -82,18 +85,18 @@ impl<'a> Transfer<'a> {
     }
 
     /// Returns the statements with which the successor copies it. There are none if the copy is current.
-    pub(super) fn take(&self, anyway: bool) -> Result<Vec<Statement>, PublishError> {
+    pub(super) fn copy_statements(&self, anyway: bool) -> Result<Vec<Statement>, PublishError> {
         if self.is_done()? {
             return Ok(Vec::new());
         }
-        let (original, version) = self.shown_original()?;
+        let (original, version) = self.require_original()?;
 
         let mut statements = Vec::new();
         if self.needs_copy(*version, anyway)? {
             let copy = self.copy_of(original)?;
-            let published = digest(&[version.as_bytes(), &copy.encode()]);
+            let copy_digest = digest(&[version.as_bytes(), &copy.encode()]);
             // Other nodes must know that it is a copy before they would show it.
-            let statement = Handover::copied(&self.iri, self.former, *version, published);
+            let statement = Handover::copied(&self.iri, self.former, *version, copy_digest);
             statements.push(statement.statement(&self.successor));
             statements.push(copy.statement(&self.successor));
         }
@@ -112,8 +115,9 @@ impl<'a> Transfer<'a> {
     /// Returns whether the successor lacks a copy of this version of the specification.
     fn needs_copy(&self, version: Digest, anyway: bool) -> Result<bool, PublishError> {
         let Some(copy) = &self.copy else {
-            let own = self.index.reader().records_of_kind(&self.successor, SpecificationBody::KIND);
-            if own.count() >= SPECIFICATIONS_PER_AGENCY_MAX {
+            let own_records =
+                self.index.reader().records_of_kind(&self.successor, SpecificationBody::KIND);
+            if own_records.count() >= SPECIFICATIONS_PER_AGENCY_MAX {
                 return Err(refused(
                     format!(
                         "an agency can have at most {SPECIFICATIONS_PER_AGENCY_MAX} specifications"
@@ -125,9 +129,11 @@ impl<'a> Transfer<'a> {
         };
 
         // A copy that is unchanged since it was made may be replaced. Any other needs `anyway`.
-        match self.stated {
-            Some((read, published)) if published == digest(&[read.as_bytes(), &copy.encode()]) => {
-                Ok(read != version)
+        match self.stated_digests {
+            Some((copied_version, copy_digest))
+                if copy_digest == digest(&[copied_version.as_bytes(), &copy.encode()]) =>
+            {
+                Ok(copied_version != version)
             }
             _ if anyway => Ok(true),
             _ => Err(refused(
@@ -154,7 +160,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Returns the statements with which the former author consents. There are none if it already has.
-    pub(super) fn give(
+    pub(super) fn consent_statements(
         &self,
         anyway: bool,
         report: &mut HandoverEntry,
@@ -162,10 +168,10 @@ impl<'a> Transfer<'a> {
         if self.is_done()? {
             return Ok(Vec::new());
         }
-        let (original, version) = self.shown_original()?;
+        let (original, version) = self.require_original()?;
         let claims_original = self.copy.as_ref().is_some_and(|copy| copy.iris.contains(&self.iri));
-        let (read, published) = match self.stated {
-            Some(stated) if claims_original => stated,
+        let (copied_version, copy_digest) = match self.stated_digests {
+            Some(digests) if claims_original => digests,
             _ => {
                 return Err(refused(
                     "the successor has no copy of it",
@@ -176,7 +182,7 @@ impl<'a> Transfer<'a> {
 
         let campaign = self.campaign_of(&self.former)?;
         let lacks_campaign = campaign.is_some() && !self.has_successor_a_campaign()?;
-        if read != *version || lacks_campaign {
+        if copied_version != *version || lacks_campaign {
             let fault = "the successor's copy is outdated or incomplete";
             if !anyway {
                 return Err(refused(fault, "run `dela handover take` there again, or use --force"));
@@ -184,10 +190,11 @@ impl<'a> Transfer<'a> {
             report.warnings.push(fault.to_owned());
         }
 
-        let name = self.index.profile(&self.successor)?.name;
-        let reason = format!("Överlämnad till / Handed over to {name}, id {}", self.copy_id);
+        let successor_name = self.index.profile(&self.successor)?.name;
+        let reason =
+            format!("Överlämnad till / Handed over to {successor_name}, id {}", self.copy_id);
         let mut statements = vec![
-            Handover::consent(&self.iri, self.successor, published).statement(&self.former),
+            Handover::consent(&self.iri, self.successor, copy_digest).statement(&self.former),
             Statement::withdraw(&self.iri, &reason),
         ];
         for inherited in &original.iris {
@@ -245,18 +252,18 @@ impl Publisher {
         report: &mut HandoverEntry,
     ) -> Result<bool, PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let mut described = report.clone();
+        let mut filled_report = report.clone();
         let planned = self.blocking(move |Self { index, .. }| {
-            let transfer = Transfer::read(index, former, index.own(), &mut described)?;
+            let transfer = Transfer::read(index, former, index.own(), &mut filled_report)?;
             let statements = match transfer {
-                Some(transfer) => transfer.take(anyway),
+                Some(transfer) => transfer.copy_statements(anyway),
                 None => Ok(Vec::new()),
             };
-            Ok((described, statements))
+            Ok((filled_report, statements))
         });
 
-        let (described, statements) = planned.await?;
-        *report = described;
+        let (filled_report, statements) = planned.await?;
+        *report = filled_report;
         let statements = statements?;
         let is_changed = !statements.is_empty();
         if is_changed && !dry_run {

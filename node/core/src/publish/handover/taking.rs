@@ -5,6 +5,8 @@
 //!   privacy check.
 //! - A repeated copy replaces nothing that the successor has changed, unless a person insists.
 
+use std::collections::BTreeSet;
+
 use dela_catalogue::export::handover::taken_over;
 use dela_catalogue::vocabulary::is_restricted;
 use dela_dataset::{Event, OwnEdition, SignedFile, Supplier};
@@ -14,13 +16,13 @@ use dela_protocol::dcat::term;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::handover::Handover;
-use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::id::{AgencyId, Digest, EntityId};
 use dela_protocol::record::Statement;
 use dela_protocol::specification::SpecificationBody;
 use dela_protocol::table_details::TableDetails;
 use dela_protocol::table_schema::FileSchemas;
 
-use super::{Entry, explained, new_report};
+use super::{Entry, failure_text, new_report};
 use crate::files::availability::{ensure_served, is_served};
 use crate::files::cache::{CacheError, DatasetRef, FileCache};
 use crate::files::tables::instructions;
@@ -50,7 +52,7 @@ impl Publisher {
         let (former, iris) = self
             .blocking(move |this| {
                 let former = this.other_party(&request)?;
-                Ok((former, this.selected(&request, &former)?))
+                Ok((former, this.selected_iris(&request, &former)?))
             })
             .await?;
 
@@ -60,7 +62,7 @@ impl Publisher {
             let mut entry = new_report(&iri, &former, &self.index.own());
             match Box::pin(self.take_entry(&taking, &mut entry)).await {
                 Ok(is_changed) => entry.is_changed = is_changed,
-                Err(error) => entry.error = Some(explained(&error)),
+                Err(error) => entry.error = Some(failure_text(&error)),
             }
             report.datasets.push(entry);
         }
@@ -78,27 +80,31 @@ impl Publisher {
                 .take_specification(taking.former, taking.anyway, taking.dry_run, report)
                 .await;
         }
-        if taking.anyway && self.adopt(taking, report).await? {
+        if taking.anyway && self.adopt_orphaned_copy(taking, report).await? {
             return Ok(true);
         }
-        let Some(mut read) = self.entry_to_copy(taking, report).await? else { return Ok(false) };
+        let Some(mut original) = self.entry_to_copy(taking, report).await? else {
+            return Ok(false);
+        };
 
         let iri = report.iri.clone();
         let own_copy = self
             .blocking(move |this| Ok(Entry::read(&this.index, this.index.own(), &iri)?))
             .await?;
-        let held = own_copy.map_or_default(|entry| entry.hashes());
-        let in_both = &held & &read.hashes();
-        if taking.anyway && in_both != held {
+        let own_hashes = own_copy.map_or_default(|entry| entry.hashes());
+        let shared_hashes: BTreeSet<_> =
+            own_hashes.intersection(&original.hashes()).copied().collect();
+        if taking.anyway && shared_hashes != own_hashes {
             report.warnings.push("editions that only your copy has move to the trash".to_owned());
         }
         if taking.dry_run {
             return Ok(true);
         }
 
-        let version = read.digest();
-        let files = self.fetch_files(taking, &mut read, report).await?;
-        if !in_both.is_subset(&read.hashes()) {
+        let original_digest = original.digest();
+        let files = self.fetch_files(taking, &mut original, report).await?;
+        // Fetching has removed the unavailable editions from `original`.
+        if !shared_hashes.is_subset(&original.hashes()) {
             return Err(refused(
                 "a new copy would lack a file that yours has",
                 "try again while its publisher's node runs",
@@ -108,40 +114,31 @@ impl Publisher {
         // The files were fetched without the lock, so the original is read again under it.
         let locked = self.lock_for_publishing().await?;
         let Some(current) = self.entry_to_copy(taking, report).await? else { return Ok(false) };
-        if current.digest() != version {
+        if current.digest() != original_digest {
             return Err(refused(
                 "it was changed while its files were fetched",
                 "repeat the command",
             ));
         }
-        report.files = read.files.len() as u64;
-        report.warnings.extend(tasks_left(&read, &files));
-        let change = self.blocking(move |this| this.change_of_copy(&read)).await?;
+        report.files = original.files.len() as u64;
+        report.warnings.extend(remaining_tasks(&original, &files));
+        let change = self.blocking(move |this| this.change_of_copy(&original)).await?;
         locked.transact(vec![Change { files, ..change }]).await?;
         Ok(true)
     }
 
     /// Makes a copy the agency's own dataset, if its original is gone without a consent to this agency.
-    async fn adopt(
+    async fn adopt_orphaned_copy(
         &self,
         taking: &Taking,
         report: &mut HandoverEntry,
     ) -> Result<bool, PublishError> {
-        let own = self.index.own();
-        let id = EntityId::of(&own, &report.iri);
+        let id = EntityId::of(&self.index.own(), &report.iri);
         let former = taking.former;
 
         let locked = self.lock_for_publishing().await?;
-        let orphan = self.blocking(move |this| {
-            let stated = this.index.copy_statement(&own, &id)?.filter(|it| it.other == former);
-            let Some(stated) = stated else { return Ok(None) };
-            let is_orphan = this.index.is_pending(&own, &stated)?
-                && (!is_served(&this.index, &former)
-                    || Entry::read(&this.index, former, &stated.iri)?.is_none());
-            Ok(if is_orphan { Entry::read(&this.index, own, &stated.iri)? } else { None })
-        });
-
-        let Some(copy) = orphan.await? else { return Ok(false) };
+        let orphan = self.blocking(move |this| this.orphaned_copy(&id, former)).await?;
+        let Some(copy) = orphan else { return Ok(false) };
         copy.describe_in(report);
         report.warnings.push(
             "without a consent, it counts in sums and at portals beside any other copy".to_owned(),
@@ -152,6 +149,26 @@ impl Publisher {
         Ok(true)
     }
 
+    /// Returns a copy that awaits the consent of a publisher who no longer has the original.
+    fn orphaned_copy(
+        &self,
+        id: &EntityId,
+        former: AgencyId,
+    ) -> Result<Option<Entry>, PublishError> {
+        let agency = self.index.own();
+        let Some(handover) = self.index.copy_statement(&agency, id)? else { return Ok(None) };
+        if handover.other != former || !self.index.is_pending(&agency, &handover)? {
+            return Ok(None);
+        }
+
+        let has_original = is_served(&self.index, &former)
+            && Entry::read(&self.index, former, &handover.iri)?.is_some();
+        if has_original {
+            return Ok(None);
+        }
+        Ok(Entry::read(&self.index, agency, &handover.iri)?)
+    }
+
     /// Returns the former publisher's entry, or `None` if the agency's copy is current.
     async fn entry_to_copy(
         &self,
@@ -160,20 +177,22 @@ impl Publisher {
     ) -> Result<Option<Entry>, PublishError> {
         let Taking { former, anyway, .. } = *taking;
         let iri = report.iri.clone();
-        let (shown, result) = self
+        let (described_entry, needs_copy) = self
             .blocking(move |this| {
-                this.ensure_whole(&former)?;
+                this.require_whole_catalogue(&former)?;
                 let original = Entry::read(&this.index, former, &iri)?;
-                let own = Entry::read(&this.index, this.index.own(), &iri)?;
-                let result = this.needs_copy(former, &iri, original.as_ref(), own.as_ref(), anyway);
-                Ok((original.or(own), result))
+                let own_copy = Entry::read(&this.index, this.index.own(), &iri)?;
+                let needs_copy =
+                    this.needs_copy(former, &iri, original.as_ref(), own_copy.as_ref(), anyway);
+                Ok((original.or(own_copy), needs_copy))
             })
             .await?;
 
-        if let Some(entry) = &shown {
+        // The report names the entry even if it cannot be copied.
+        if let Some(entry) = &described_entry {
             entry.describe_in(report);
         }
-        Ok(if result? { shown } else { None })
+        Ok(if needs_copy? { described_entry } else { None })
     }
 
     fn needs_copy(
@@ -181,19 +200,19 @@ impl Publisher {
         former: AgencyId,
         iri: &str,
         original: Option<&Entry>,
-        own: Option<&Entry>,
+        own_copy: Option<&Entry>,
         anyway: bool,
     ) -> Result<bool, PublishError> {
         let agency = self.index.own();
         let former_id = EntityId::of(&former, iri);
         let id = EntityId::of(&agency, iri);
         let Some(original) = original else {
-            if own.is_some() && self.index.successor(&former, &former_id)? == Some(agency) {
+            if own_copy.is_some() && self.index.successor(&former, &former_id)? == Some(agency) {
                 return Ok(false);
             }
             return Err(refused("that agency does not publish it", "check the agency and the id"));
         };
-        let is_copied = own.is_some() && self.index.copy_statement(&agency, &id)?.is_some();
+        let is_copied = own_copy.is_some() && self.index.copy_statement(&agency, &id)?.is_some();
         // A finished handover is not repeated, and a revoked agency has no files to give.
         if is_copied
             && (!is_served(&self.index, &former) || self.index.is_secondary(&former, iri)?)
@@ -213,20 +232,10 @@ impl Publisher {
             ));
         }
 
-        let stated =
-            self.index.copy_statement(&agency, &id)?.filter(|stated| stated.other == former);
-        let fault = match (own, stated.and_then(|stated| stated.copy)) {
-            (None, None) => return Ok(true),
-
-            (Some(own), Some((read, published))) if own.digest() == published => {
-                return Ok(read != original.digest());
-            }
-            (Some(_), Some((read, _))) if read == original.digest() && !anyway => return Ok(false),
-            (Some(_), Some(_)) => "both your copy and the original have changed",
-            (Some(_), None) => "your agency has an entry of its own with the same IRI",
-            (None, Some(_)) => "your agency has withdrawn its copy",
-        };
-        if anyway { Ok(true) } else { Err(refused(fault, "--force replaces it with a new copy")) }
+        let handover =
+            self.index.copy_statement(&agency, &id)?.filter(|handover| handover.other == former);
+        let stated_digests = handover.and_then(|handover| handover.copy);
+        is_copy_outdated(original, own_copy, stated_digests, anyway)
     }
 
     /// Fetches and reads all editions. With `anyway`, unavailable ones are removed from the entry.
@@ -236,76 +245,67 @@ impl Publisher {
         entry: &mut Entry,
         report: &mut HandoverEntry,
     ) -> Result<Vec<ReadFile>, PublishError> {
-        let mut read = Vec::new();
+        let mut copies = Vec::new();
         for file in &mut entry.files {
             for edition in core::mem::take(&mut file.editions) {
-                let what = format!("{}, edition {}", file.name, edition.file.short());
+                let label = format!("{}, edition {}", file.name, edition.file.short());
                 match self.fetch_edition(&taking.cache, entry.named, &edition).await? {
                     Ok(received) => {
                         let copy =
                             self.read_copy(received, entry.named, &file.name, &edition).await?;
                         if !copy.contents.findings.is_empty() {
-                            let fault = format!("{what}, may contain personal data");
+                            let fault = format!("{label}, may contain personal data");
                             if !taking.anyway {
                                 return Err(refused(fault, "review the file; --force copies it"));
                             }
                             report.warnings.push(fault);
                         }
-                        read.push(copy);
+                        copies.push(copy);
                         file.editions.push(edition);
                     }
                     Err(reason) if !taking.anyway => {
                         let hint =
                             "try again while its publisher's node runs; --force leaves it out";
-                        return Err(refused(format!("cannot copy {what}: {reason}"), hint));
+                        return Err(refused(format!("cannot copy {label}: {reason}"), hint));
                     }
                     // An earlier edition must not pass for the newest.
                     Err(reason) if file.editions.is_empty() => {
                         report.warnings.push(format!("{} is left out: {reason}", file.name));
                         break;
                     }
-                    Err(reason) => report.warnings.push(format!("{what}, is left out: {reason}")),
+                    Err(reason) => report.warnings.push(format!("{label}, is left out: {reason}")),
                 }
             }
         }
-
-        entry.files.retain(|file| !file.editions.is_empty());
-        entry.schemas.retain_mut(|schemas| {
-            let Some(file) = entry.files.iter().find(|file| file.name == schemas.name) else {
-                return false;
-            };
-            schemas
-                .editions
-                .retain(|(hash, _)| file.editions.iter().any(|edition| edition.file == *hash));
-            true
-        });
+        prune_unavailable(entry);
 
         // Editions with the same bytes are stored once, by the schema of the newest.
-        read.reverse();
-        Ok(read)
+        copies.reverse();
+        Ok(copies)
     }
 
     /// Returns the bytes of an edition, or the reason why they are unavailable.
     async fn fetch_edition(
         &self,
         cache: &FileCache,
-        named: DatasetRef,
+        dataset: DatasetRef,
         edition: &Edition,
     ) -> Result<Result<Received, String>, PublishError> {
         let hash = edition.file;
-        if let Err(reason) = ensure_served(&self.index, &named.agency) {
+        if let Err(reason) = ensure_served(&self.index, &dataset.agency) {
             return Ok(Err(reason.to_string()));
         }
         if self.is_removed_as_personal_data(&hash) {
             return Ok(Err("your agency has removed the same content as personal data".to_owned()));
         }
 
-        let mut folder = self.files.clone();
-        if self.blocking(move |this| Ok(this.files.condition(&hash))).await? != Condition::Intact {
-            folder = cache.files().clone();
+        let mut store = self.files.clone();
+        let local_condition = self.blocking(move |this| Ok(this.files.condition(&hash))).await?;
+        if local_condition != Condition::Intact {
+            store = cache.files().clone();
             // Each attempt waits for the same download, which fails by itself if it stalls.
             loop {
-                match cache.open(named, edition, u64::MAX).await {
+                match cache.open(dataset, edition, u64::MAX).await {
                     Ok(_) => break,
                     Err(CacheError::Coming) => {}
                     Err(CacheError::Disk(error)) => return Err(error.into()),
@@ -316,78 +316,131 @@ impl Publisher {
         }
 
         let received = self.blocking(move |this| {
-            Ok(folder.find(&hash).map(|path| this.files.receive_from(&path)).transpose()?)
+            Ok(store.find(&hash).map(|path| this.files.receive_from(&path)).transpose()?)
         });
-        let is_signed = |copy: &Received| {
+        let matches_edition = |copy: &Received| {
             copy.file == hash && copy.sha256 == edition.sha256 && copy.bytes == edition.bytes
         };
-        Ok(received
-            .await?
-            .filter(is_signed)
-            .ok_or_else(|| "the file is missing or damaged".to_owned()))
+        match received.await? {
+            Some(copy) if matches_edition(&copy) => Ok(Ok(copy)),
+            _ => Ok(Err("the file is missing or damaged".to_owned())),
+        }
     }
 
     async fn read_copy(
         &self,
         received: Received,
-        named: DatasetRef,
+        dataset: DatasetRef,
         name: &str,
         edition: &Edition,
     ) -> Result<ReadFile, PublishError> {
         let file_name = name.to_owned();
         let signed = edition.clone();
         let how = self
-            .blocking(move |this| Ok(instructions(&this.index, named, &file_name, &signed)?))
+            .blocking(move |this| Ok(instructions(&this.index, dataset, &file_name, &signed)?))
             .await?;
         self.read_by(received, (name, Some(&edition.media_type)), &how).await
     }
 
     /// Returns the change that publishes a copy of an entry as the agency's own.
-    fn change_of_copy(&self, read: &Entry) -> Result<Change, PublishError> {
-        let own = self.index.own();
-        let former = read.named.agency;
-        let iri = read.description.iri();
-        let dataset = EntityId::of(&own, iri);
-        let number = self.index.profile_number(&former)?;
+    fn change_of_copy(&self, original: &Entry) -> Result<Change, PublishError> {
+        let agency = self.index.own();
+        let former = original.named.agency;
+        let iri = original.description.iri();
+        let dataset = EntityId::of(&agency, iri);
+        let organisation_number = self.index.profile_number(&former)?;
         let description = taken_over(
-            &self.index.renaming(&former)?.apply(read.description.clone()),
+            &self.index.renaming(&former)?.apply(original.description.clone()),
             &former,
-            number.as_deref(),
+            organisation_number.as_deref(),
             &as_publisher(&self.index, &former)?,
-            &as_publisher(&self.index, &own)?,
+            &as_publisher(&self.index, &agency)?,
         );
-        let description = description.map_err(|it| {
-            refused(it.to_string(), "ask its publisher to shorten the description")
+        let description = description.map_err(|error| {
+            refused(error.to_string(), "ask its publisher to shorten the description")
         })?;
         let mut copy =
-            Entry { named: DatasetRef { agency: own, dataset }, description, ..read.clone() };
+            Entry { named: DatasetRef { agency, dataset }, description, ..original.clone() };
         for schemas in &mut copy.schemas {
             schemas.dataset = dataset;
         }
 
         // Other nodes must know that it is a copy before they count its rows.
         let mut statements = vec![
-            Handover::copied(iri, former, read.digest(), copy.digest()).statement(&own),
+            Handover::copied(iri, former, original.digest(), copy.digest()).statement(&agency),
             Statement::describe(copy.kind, &copy.description),
         ];
         statements.extend(copy.schemas.iter().map(FileSchemas::statement));
-        let original = DatasetKey { agency: former, dataset: read.named.dataset };
         if !is_restricted(&copy.description) {
-            let (mut grouping, mut details) = self.index.groups_among(original, &[])?.records();
-            grouping.dataset = dataset;
-            details.dataset = dataset;
-            if details != TableDetails::new(dataset) {
-                statements.push(details.statement());
-            }
-            if grouping != FileGrouping::new(dataset) {
-                statements.push(grouping.statement());
-            }
+            let original_key = DatasetKey { agency: former, dataset: original.named.dataset };
+            statements.extend(self.copied_grouping(original_key, dataset)?);
         }
 
         let event =
             Event::HandOver(copy.files.iter().map(|file| signed_file(&copy, file)).collect());
         Ok(Change { statements, copied: Some(copy.files), ..Change::new(dataset, vec![event]) })
     }
+
+    /// Returns the statements that group a copy's files into tables as the original's are grouped.
+    fn copied_grouping(
+        &self,
+        original: DatasetKey,
+        copy: EntityId,
+    ) -> Result<Vec<Statement>, PublishError> {
+        let (mut grouping, mut details) = self.index.groups_among(original, &[])?.records();
+        grouping.dataset = copy;
+        details.dataset = copy;
+
+        let mut statements = Vec::new();
+        if details != TableDetails::new(copy) {
+            statements.push(details.statement());
+        }
+        if grouping != FileGrouping::new(copy) {
+            statements.push(grouping.statement());
+        }
+        Ok(statements)
+    }
+}
+
+/// Compares both entries with the digests that they had when the copy was made. Fails if a new copy
+/// would undo something that the agency has done, unless `anyway`.
+fn is_copy_outdated(
+    original: &Entry,
+    own_copy: Option<&Entry>,
+    stated_digests: Option<(Digest, Digest)>,
+    anyway: bool,
+) -> Result<bool, PublishError> {
+    let conflict = match (own_copy, stated_digests) {
+        (None, None) => return Ok(true),
+        (None, Some(_)) => "your agency has withdrawn its copy",
+        (Some(_), None) => "your agency has an entry of its own with the same IRI",
+        (Some(own_copy), Some((original_digest, copy_digest))) => {
+            let has_original_changed = original.digest() != original_digest;
+            let has_copy_changed = own_copy.digest() != copy_digest;
+            if !has_copy_changed {
+                return Ok(has_original_changed);
+            }
+            if !has_original_changed && !anyway {
+                return Ok(false);
+            }
+            "both your copy and the original have changed"
+        }
+    };
+    if anyway { Ok(true) } else { Err(refused(conflict, "--force replaces it with a new copy")) }
+}
+
+/// Removes the files that have no edition left, and the schemas of the editions that are gone.
+fn prune_unavailable(entry: &mut Entry) {
+    entry.files.retain(|file| !file.editions.is_empty());
+    entry.schemas.retain_mut(|schemas| {
+        let Some(file) = entry.files.iter().find(|file| file.name == schemas.name) else {
+            return false;
+        };
+        schemas
+            .editions
+            .retain(|(hash, _)| file.editions.iter().any(|edition| edition.file == *hash));
+        true
+    });
 }
 
 fn signed_file(entry: &Entry, file: &DataFile) -> SignedFile {
@@ -395,13 +448,17 @@ fn signed_file(entry: &Entry, file: &DataFile) -> SignedFile {
     SignedFile {
         name: file.name.clone(),
         former_names: schemas.map_or_default(|schemas| schemas.former_names.clone()),
-        editions: file.editions.iter().map(|it| OwnEdition::new(it, Supplier::Upload)).collect(),
+        editions: file
+            .editions
+            .iter()
+            .map(|edition| OwnEdition::new(edition, Supplier::Upload))
+            .collect(),
     }
 }
 
 /// Returns what a copy leaves for the successor's staff to do.
-fn tasks_left(entry: &Entry, files: &[ReadFile]) -> Vec<String> {
-    let has = |property| !entry.description.entity_objects(property).is_empty();
+fn remaining_tasks(entry: &Entry, files: &[ReadFile]) -> Vec<String> {
+    let has_property = |property| !entry.description.entity_objects(property).is_empty();
     let is_redacted = entry
         .schemas
         .iter()
@@ -411,11 +468,11 @@ fn tasks_left(entry: &Entry, files: &[ReadFile]) -> Vec<String> {
 
     let tasks = [
         (
-            has(term::DCAT_CONTACT_POINT),
+            has_property(term::DCAT_CONTACT_POINT),
             "the contact is still the former publisher's; `dela edit` changes it",
         ),
         (
-            has(term::DCAT_DISTRIBUTION) && files.is_empty(),
+            has_property(term::DCAT_DISTRIBUTION) && files.is_empty(),
             "only links were copied, and not the data that they lead to",
         ),
         (

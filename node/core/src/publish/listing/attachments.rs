@@ -36,6 +36,20 @@ pub(crate) fn with_columns(table: &TableSchema, attachment: &Attachment) -> Opti
     with_mapping(table, &columns.collect())
 }
 
+/// Returns the specification that a table most likely follows, and the number of matching columns.
+fn closest_specification<'a>(
+    table: &TableSchema,
+    specifications: &'a [Arc<Specification>],
+) -> Option<(usize, &'a Arc<Specification>)> {
+    let likely = specifications.iter().filter_map(|specification| {
+        let mapping = specification.definition.mapping(table);
+        let lacks_only_one = mapping.absent.len() == 1 && mapping.matched.len() > 1;
+        let is_likely = lacks_only_one || mapping.is_likely(&specification.definition);
+        is_likely.then_some((mapping.matched.len(), specification))
+    });
+    likely.max_by_key(|(matched_count, _)| *matched_count)
+}
+
 impl Publisher {
     /// Returns the listed datasets that follow no specification, but whose columns resemble one.
     #[doc(hidden)]
@@ -54,13 +68,8 @@ impl Publisher {
             };
             let Some(publisher) = marks.publisher(&dataset) else { continue };
             let Some(table) = files.iter().find_map(outlined_table) else { continue };
-            let likely = specifications.iter().filter_map(|specification| {
-                let mapping = specification.definition.mapping(&table);
-                let lacks_only_one = mapping.absent.len() == 1 && mapping.matched.len() > 1;
-                let is_likely = lacks_only_one || mapping.is_likely(&specification.definition);
-                is_likely.then_some((mapping.matched.len(), specification))
-            });
-            let Some((matched, specification)) = likely.max_by_key(|(matched, _)| *matched) else {
+            let Some((matched, specification)) = closest_specification(&table, &specifications)
+            else {
                 continue;
             };
             if index.hidden().hides(&dataset)
@@ -104,7 +113,7 @@ impl Publisher {
     }
 
     /// Resolves a name to a dataset that the agency lists or harvests.
-    fn attachable(&self, name: &str) -> Result<EntityId, PublishError> {
+    fn attachable_dataset(&self, name: &str) -> Result<EntityId, PublishError> {
         let index = &self.index;
         let id = index.described(&index.own_first(name.parse::<DatasetName>()?)?)?.record.entity();
         if self.shares.keeper(&id).is_some() && index.visible_dataset(&index.own(), &id)?.is_some()
@@ -114,11 +123,11 @@ impl Publisher {
         self.own_listing(name)
     }
 
-    /// Like [`Self::attachable`], but also accepts the id of an attached dataset that is gone.
-    fn detachable(&self, name: &str) -> Result<EntityId, PublishError> {
+    /// Like [`Self::attachable_dataset`], but accepts the id of an attached dataset that is gone.
+    fn detachable_dataset(&self, name: &str) -> Result<EntityId, PublishError> {
         match name.parse::<EntityId>() {
             Ok(id) if !self.index.own_attachment(id)?.specifications.is_empty() => Ok(id),
-            _ => self.attachable(name),
+            _ => self.attachable_dataset(name),
         }
     }
 
@@ -131,33 +140,44 @@ impl Publisher {
     ) -> Result<AttachmentReport, PublishError> {
         let locked = self.lock_for_publishing().await?;
         let chosen = Arc::clone(&specification);
-        let attachment = self.blocking(move |this| {
-            let dataset = this.attachable(&new.dataset)?;
-            let mut attachment = this.attached_to(dataset, &[chosen.iri().to_owned()])?;
-            for (heading, term) in this.checked_columns(dataset, &new.columns, &chosen)? {
-                // A column of the specification is served by one column of each file.
-                let tables = this.main_tables(dataset)?;
-                let is_beside = |other: &str| {
-                    tables
-                        .iter()
-                        .any(|(_, table)| has_column(table, other) && has_column(table, &heading))
-                };
-                attachment.columns.retain(|(other, served)| {
-                    *other != heading && !(*served == term && is_beside(other))
-                });
-                attachment.columns.push((heading, term));
-            }
-            attachment.columns.sort();
-            Ok(attachment)
-        });
-        let attachment = attachment.await?;
-        let joined = locked.joined(attachment.dataset, attachment.specifications.clone()).await?;
-        locked.send([checked(&attachment)?].into_iter().chain(joined).collect()).await?;
+        let attachment = self.blocking(move |this| this.plan_attachment(&new, &chosen)).await?;
+        let new_description =
+            locked.joining_statement(attachment.dataset, attachment.specifications.clone()).await?;
+        locked
+            .send([attachment_statement(&attachment)?].into_iter().chain(new_description).collect())
+            .await?;
         drop(locked);
 
         self.map_files(&attachment).await?;
         self.wait_for_participants().await?;
         self.blocking(move |this| this.attachment_report(attachment.dataset, &specification)).await
+    }
+
+    /// Returns a dataset's attachment with a further specification and its mapping. Reads the disk.
+    fn plan_attachment(
+        &self,
+        new: &NewAttachment,
+        specification: &Specification,
+    ) -> Result<Attachment, PublishError> {
+        let dataset = self.attachable_dataset(&new.dataset)?;
+        let mut attachment = self.attached_to(dataset, &[specification.iri().to_owned()])?;
+
+        for (heading, term) in self.resolve_column_mapping(dataset, &new.columns, specification)? {
+            let tables = self.main_tables(dataset)?;
+            let is_in_same_file = |other: &str| {
+                tables
+                    .iter()
+                    .any(|(_, table)| has_column(table, other) && has_column(table, &heading))
+            };
+            attachment.columns.retain(|(other_heading, other_term)| {
+                // A column of the specification is served by one column of each file.
+                let competes = *other_term == term && is_in_same_file(other_heading);
+                *other_heading != heading && !competes
+            });
+            attachment.columns.push((heading, term));
+        }
+        attachment.columns.sort();
+        Ok(attachment)
     }
 
     /// Takes back the attachment of a dataset to a specification.
@@ -170,7 +190,7 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let chosen = Arc::clone(&specification);
         let attachment = self.blocking(move |this| {
-            let mut attachment = this.index.own_attachment(this.detachable(&dataset)?)?;
+            let mut attachment = this.index.own_attachment(this.detachable_dataset(&dataset)?)?;
             let detached = attachment.specifications.extract_if(.., |iri| chosen.claims(iri));
             if detached.count() == 0 {
                 return Err(refused(
@@ -178,12 +198,16 @@ impl Publisher {
                     "if its description names the specification, change that in the catalogue that it comes from",
                 ));
             }
-            let is_own = !this.is_listed(&attachment.dataset)?;
-            let left = if is_own { this.without_specification(attachment.dataset, &chosen)? } else { None };
-            Ok((attachment, left))
+            let has_own_description = !this.is_listed(&attachment.dataset)?;
+            let new_description = if has_own_description {
+                this.without_specification(attachment.dataset, &chosen)?
+            } else {
+                None
+            };
+            Ok((attachment, new_description))
         });
-        let (attachment, left) = attachment.await?;
-        locked.send([attachment.statement()].into_iter().chain(left).collect()).await?;
+        let (attachment, new_description) = attachment.await?;
+        locked.send([attachment.statement()].into_iter().chain(new_description).collect()).await?;
         drop(locked);
 
         self.wait_for_participants().await?;
@@ -231,7 +255,7 @@ impl Publisher {
         if attachment == self.index.own_attachment(dataset)? {
             return Ok(None);
         }
-        checked(&attachment).map(Some)
+        attachment_statement(&attachment).map(Some)
     }
 
     /// Returns the main table of each of a dataset's files, by the file's name.
@@ -246,16 +270,16 @@ impl Publisher {
 
     /// Returns a typed mapping with the headings and the names as the files and the specification
     /// spell them. Without files, any heading is accepted.
-    fn checked_columns(
+    fn resolve_column_mapping(
         &self,
         dataset: EntityId,
-        typed: &BTreeMap<String, String>,
+        typed_mapping: &BTreeMap<String, String>,
         specification: &Specification,
     ) -> Result<Vec<(String, String)>, PublishError> {
         let tables = self.main_tables(dataset)?;
         let columns = || tables.iter().flat_map(|(_, table)| &table.columns);
         let terms = || specification.definition.columns.iter().map(|term| term.name.as_str());
-        let missing = |owner: &str, name: &str, known: BTreeSet<&str>| {
+        let no_such_column = |owner: &str, name: &str, known: BTreeSet<&str>| {
             let known = printable(&Vec::from_iter(known).join(", "), 1_000);
             refused(
                 format!("{owner} has no column \"{}\"", printable(name, 100)),
@@ -263,40 +287,45 @@ impl Publisher {
             )
         };
 
-        let mut checked = Vec::new();
-        for (heading, name) in typed {
+        let mut mapping = Vec::new();
+        for (heading, name) in typed_mapping {
             let term = terms().find(|term| fold(term) == fold(name));
-            let term = term.ok_or_else(|| missing("the specification", name, terms().collect()))?;
-            let column = columns().find(|column| {
-                [header(column), &column.name].iter().any(|text| fold(text) == fold(heading))
-            });
+            let term =
+                term.ok_or_else(|| no_such_column("the specification", name, terms().collect()))?;
+            let is_meant = |text: &str| fold(text) == fold(heading);
+            let column =
+                columns().find(|column| is_meant(header(column)) || is_meant(&column.name));
             let heading = match column {
                 Some(column) => header(column),
                 None if tables.is_empty() => heading,
                 None => {
-                    return Err(missing("the dataset", heading, columns().map(header).collect()));
+                    return Err(no_such_column(
+                        "the dataset",
+                        heading,
+                        columns().map(header).collect(),
+                    ));
                 }
             };
-            checked.push((heading.to_owned(), term.to_owned()));
+            mapping.push((heading.to_owned(), term.to_owned()));
         }
-        Ok(checked)
+        Ok(mapping)
     }
 
     /// Reads again those of a dataset's files whose schemas lack the attachment's mapping.
     pub(crate) async fn map_files(&self, attachment: &Attachment) -> Result<(), PublishError> {
         let dataset = attachment.dataset;
-        for file in self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await? {
+        let files = self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await?;
+        for file in files {
             let Some(hash) = file.newest().map(|edition| edition.file) else { continue };
             let name = file.name.clone();
             let mut schemas = self
                 .blocking(move |this| Ok(this.own_files.signed_schemas(dataset, &name, &hash)?))
                 .await?;
             let Some(main) = schemas.first_mut() else { continue };
-            let Some(mapped) =
-                with_columns(main, attachment).filter(|mapped| mapped.columns != main.columns)
-            else {
+            let Some(mapped) = with_columns(main, attachment) else { continue };
+            if mapped.columns == main.columns {
                 continue;
-            };
+            }
             *main = mapped;
 
             let mut options = EditionOptions::new(
@@ -326,6 +355,7 @@ impl Publisher {
         report.attached_to = self.index.own_attachment(dataset)?.specifications;
         report.fitting_files =
             mappings.iter().filter(|mapping| mapping.is_usable(definition)).count() as u64;
+        // A column is missing only if every file lacks it.
         if let Some((first, others)) = mappings.split_first() {
             report.missing_columns.clone_from(&first.absent);
             report
@@ -337,7 +367,9 @@ impl Publisher {
 }
 
 /// Returns the statement of an attachment, unless other nodes would ignore it.
-pub(in crate::publish) fn checked(attachment: &Attachment) -> Result<Statement, PublishError> {
+pub(in crate::publish) fn attachment_statement(
+    attachment: &Attachment,
+) -> Result<Statement, PublishError> {
     let statement = attachment.statement();
     if attachment.is_valid() && statement.body.len() <= LISTING_BYTES_MAX {
         return Ok(statement);

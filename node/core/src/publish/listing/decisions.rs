@@ -27,7 +27,11 @@ const NAMED_MAX: usize = 5;
 const HINT_LIST: &str = "`dela organisations` shows the listed organisations";
 
 /// Returns the error for a name that matches nothing, with the closest of the `known` names.
-fn unknown(what: &str, typed: &str, known: impl Iterator<Item = String>) -> PublishError {
+fn unknown_name_error(
+    what: &str,
+    typed: &str,
+    known: impl Iterator<Item = String>,
+) -> PublishError {
     let closest = similar(typed, known.map(|name| (name.clone(), name)));
     let hint =
         closest.first().map_or(HINT_LIST.to_owned(), |name| format!("did you mean \"{name}\"?"));
@@ -35,25 +39,44 @@ fn unknown(what: &str, typed: &str, known: impl Iterator<Item = String>) -> Publ
 }
 
 /// Returns the one organisation among these publishers, or an error that names them.
-fn only_one<'a>(
-    found: impl Iterator<Item = (&'a str, &'a Arc<ListedPublisher>)>,
+fn single_organisation<'a>(
+    publishers: impl Iterator<Item = (&'a str, &'a Arc<ListedPublisher>)>,
 ) -> Result<Option<(String, Arc<ListedPublisher>)>, PublishError> {
-    let mut by_key = BTreeMap::new();
-    for (name, publisher) in found {
-        by_key.entry(&publisher.top().1.key).or_insert((name, publisher));
+    let mut by_organisation = BTreeMap::new();
+    for (name, publisher) in publishers {
+        let (_, organisation) = publisher.top();
+        by_organisation.entry(&organisation.key).or_insert((name, publisher));
     }
 
-    if by_key.len() > 1 {
-        let names: Vec<&str> = by_key.values().take(NAMED_MAX).map(|(name, _)| *name).collect();
+    if by_organisation.len() > 1 {
+        let names: Vec<&str> =
+            by_organisation.values().take(NAMED_MAX).map(|(name, _)| *name).collect();
         return Err(refused(
-            format!("{} listed organisations fit, such as {}", by_key.len(), names.join(", ")),
+            format!(
+                "{} listed organisations fit, such as {}",
+                by_organisation.len(),
+                names.join(", ")
+            ),
             "name one of them in full",
         ));
     }
-    Ok(by_key
-        .into_values()
-        .next()
-        .map(|(name, publisher)| (name.to_owned(), Arc::clone(publisher))))
+    let Some((name, publisher)) = by_organisation.into_values().next() else { return Ok(None) };
+    Ok(Some((name.to_owned(), Arc::clone(publisher))))
+}
+
+fn is_valid_name(text: &str) -> bool {
+    !fold(text).is_empty()
+        && text.len() <= LISTING_TEXT_BYTES_MAX
+        && !text.contains(char::is_control)
+}
+
+/// Returns whether a decision is about an organisation, under any of its names.
+fn is_about_organisation(decision: &MemberDecision, publisher: &ListedPublisher) -> bool {
+    let origin = publisher.top_origin();
+    let (_, organisation) = publisher.top();
+    let decided =
+        ListedPublisher::resolve(vec![decision.origin.clone()], &OrganisationDecisions::default());
+    decided.iter().any(|listed| decision.origin == origin || listed.organisation.is(organisation))
 }
 
 impl Publisher {
@@ -65,57 +88,57 @@ impl Publisher {
         let marks = self.index.own_marks()?;
         let mut matching = Vec::new();
         for publisher in marks.publishers.iter().filter(|publisher| publisher.is_named(typed)) {
-            let (top, identity) = publisher.top();
-            let means_top = identity.is_named(typed) && !identity.is_department;
-            let name = if means_top { top } else { &publisher.name };
+            let (parent_name, parent) = publisher.top();
+            let means_parent = parent.is_named(typed) && !parent.is_department;
+            let name = if means_parent { parent_name } else { &publisher.name };
             matching.push((name, publisher));
         }
         matching.sort_by_key(|(_, publisher)| publisher.organisation.is_department);
 
         let known = marks.publishers.iter().map(|publisher| publisher.name.clone());
-        only_one(matching.into_iter())?
-            .ok_or_else(|| unknown("your agency lists no organisation called", typed, known))
+        single_organisation(matching.into_iter())?.ok_or_else(|| {
+            unknown_name_error("your agency lists no organisation called", typed, known)
+        })
     }
 
     /// States that two names are one organisation in the agency's entries, or takes that back.
     #[doc(hidden)]
     pub async fn set_alias(&self, alias: OrganisationAlias) -> Result<(), PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let decisions = self.blocking(move |this| this.with_alias(&alias)).await?;
+        let decisions = self.blocking(move |this| this.decisions_with_alias(&alias)).await?;
         locked.sign_decisions(&decisions).await
     }
 
-    fn with_alias(&self, alias: &OrganisationAlias) -> Result<OrganisationDecisions, PublishError> {
+    fn decisions_with_alias(
+        &self,
+        alias: &OrganisationAlias,
+    ) -> Result<OrganisationDecisions, PublishError> {
         let mut decisions = self.index.own_marks()?.decisions.clone();
         let name = alias.name.trim();
-        let earlier: Vec<_> =
-            decisions.aliases.extract_if(.., |(known, _)| fold(known) == fold(name)).collect();
-        let Some(main) = alias.same_as.as_deref().map(str::trim) else {
-            let known = decisions.aliases.iter().map(|(name, _)| name.clone());
-            return if earlier.is_empty() {
-                Err(unknown("there is no alias", name, known))
-            } else {
-                Ok(decisions)
-            };
+        let was_alias =
+            decisions.aliases.extract_if(.., |(known, _)| fold(known) == fold(name)).count() > 0;
+
+        // Without a main name, the request takes the alias back.
+        let Some(main_name) = alias.same_as.as_deref().map(str::trim) else {
+            if !was_alias {
+                let known = decisions.aliases.iter().map(|(name, _)| name.clone());
+                return Err(unknown_name_error("there is no alias", name, known));
+            }
+            return Ok(decisions);
         };
 
-        let is_name = |text: &str| {
-            !fold(text).is_empty()
-                && text.len() <= LISTING_TEXT_BYTES_MAX
-                && !text.contains(char::is_control)
-        };
-        if !is_name(name) || !is_name(main) {
+        if !is_valid_name(name) || !is_valid_name(main_name) {
             let hint = format!("give two names of at most {LISTING_TEXT_BYTES_MAX} bytes");
             return Err(refused("a name is empty or too long", hint));
         }
-        if earlier.is_empty() {
+        if !was_alias {
             self.require_publisher(name)?;
         }
 
         // Readers follow one step, so every alias leads straight to its main name.
-        let chained = decisions.aliases.iter().find(|(known, _)| fold(known) == fold(main));
-        let main = chained.map_or(main, |(_, last)| last).to_owned();
-        if main == name {
+        let chained = decisions.aliases.iter().find(|(known, _)| fold(known) == fold(main_name));
+        let main_name = chained.map_or(main_name, |(_, target)| target).to_owned();
+        if main_name == name {
             return Err(refused(
                 "the two names are already one",
                 "`dela organisations split NAME` separates them",
@@ -124,10 +147,10 @@ impl Publisher {
 
         for (_, target) in &mut decisions.aliases {
             if fold(target) == fold(name) {
-                target.clone_from(&main);
+                target.clone_from(&main_name);
             }
         }
-        decisions.aliases.push((name.to_owned(), main));
+        decisions.aliases.push((name.to_owned(), main_name));
         decisions.aliases.sort();
         Ok(decisions)
     }
@@ -151,7 +174,11 @@ impl Publisher {
         if known.iter().any(|other| fold(other) == fold(name)) {
             return Ok(());
         }
-        Err(unknown("none of your agency's entries has the publisher", name, known.into_iter()))
+        Err(unknown_name_error(
+            "none of your agency's entries has the publisher",
+            name,
+            known.into_iter(),
+        ))
     }
 
     /// Answers whether a member is a listed organisation. If it is, the listings of the datasets that it
@@ -167,20 +194,12 @@ impl Publisher {
             let publisher = this.claimed_publisher(&member, request.organisation.as_deref())?;
 
             let mut decisions = this.index.own_marks()?.decisions.clone();
-            let origin = publisher.top_origin();
-            let (_, organisation) = publisher.top();
             // The answer replaces any earlier one about this member and this organisation.
-            decisions.members.retain(|known| {
-                let decided = ListedPublisher::resolve(
-                    vec![known.origin.clone()],
-                    &OrganisationDecisions::default(),
-                );
-                known.member != member
-                    || decided.iter().all(|listed| {
-                        known.origin != origin && !listed.organisation.is(organisation)
-                    })
+            decisions.members.retain(|earlier| {
+                earlier.member != member || !is_about_organisation(earlier, &publisher)
             });
-            decisions.members.push(MemberDecision::new(origin, member, !request.deny));
+            let is_same = !request.deny;
+            decisions.members.push(MemberDecision::new(publisher.top_origin(), member, is_same));
             Ok((member, publisher, decisions))
         };
         let (member, publisher, decisions) = self.blocking(decide).await?;
@@ -189,7 +208,11 @@ impl Publisher {
         let mut report = locked.give_way().await?;
         let (name, _) = publisher.top();
         name.clone_into(&mut report.organisation);
-        self.blocking(move |this| this.count_remaining(&member, &mut report).map(|()| report)).await
+        self.blocking(move |this| {
+            this.count_remaining(&member, &mut report)?;
+            Ok(report)
+        })
+        .await
     }
 
     /// Returns the organisation that a confirmation is about.
@@ -216,40 +239,44 @@ impl Publisher {
             );
         }
 
-        let named = candidates.into_iter().map(|publisher| {
+        let named_candidates = candidates.into_iter().map(|publisher| {
             let (name, _) = publisher.top();
             (name, publisher)
         });
-        let only = only_one(named)?;
-        only.map(|(_, publisher)| publisher).ok_or_else(|| {
-            refused(
+        let Some((_, publisher)) = single_organisation(named_candidates)? else {
+            return Err(refused(
                 "that member publishes none of the datasets that your agency lists",
                 "to confirm it in advance, name the organisation too",
-            )
-        })
+            ));
+        };
+        Ok(publisher)
     }
 
     /// Withdraws the listings that confirmed members now publish themselves.
     pub(crate) async fn give_way(&self) -> Result<(), PublishError> {
-        if self.blocking(Self::due_to_yield).await?.yielded.is_empty() {
+        if self.blocking(Self::listings_to_yield).await?.yielded.is_empty() {
             return Ok(());
         }
         self.lock_for_publishing().await?.give_way().await.map(drop)
     }
 
     /// Returns the listings that can give way to the datasets of confirmed members.
-    fn due_to_yield(&self) -> Result<MarkChanges, PublishError> {
+    fn listings_to_yield(&self) -> Result<MarkChanges, PublishError> {
+        let agency = self.index.own();
         let marks = self.index.own_marks()?;
         let mut changes = MarkChanges::default();
+
         let confirmed = marks.decisions.members.iter().filter(|decision| decision.is_same);
         for MemberDecision { member, .. } in confirmed {
-            for claim in self.index.claims((&self.index.own(), &marks), member)?.iter() {
-                if claim.publisher.decision(member) == Some(true)
-                    && !self.guards_links(&claim.listing)?
-                    && !self
-                        .index
-                        .keeps_rows((&self.index.own(), &claim.listing), (member, &claim.entry))?
-                {
+            for claim in self.index.claims((&agency, &marks), member)?.iter() {
+                let is_confirmed = claim.publisher.decision(member) == Some(true);
+                if !is_confirmed {
+                    continue;
+                }
+
+                let is_still_needed = self.guards_links(&claim.listing)?
+                    || self.index.keeps_rows((&agency, &claim.listing), (member, &claim.entry))?;
+                if !is_still_needed {
                     changes
                         .yielded
                         .insert(claim.listing, (Arc::clone(&claim.publisher), claim.entry));
@@ -263,8 +290,8 @@ impl Publisher {
     /// of other listed datasets.
     fn guards_links(&self, entry: &EntityId) -> Result<bool, PublishError> {
         let published = self.published_entry(entry)?;
-        Ok(published.is_some_and(|(kind, it)| {
-            kind != RecordKind::Dataset && dela_catalogue::access::is_marked(&it)
+        Ok(published.is_some_and(|(kind, description)| {
+            kind != RecordKind::Dataset && dela_catalogue::access::is_marked(&description)
         }))
     }
 
@@ -300,10 +327,10 @@ impl Publisher {
         report: &mut OrganisationReport,
     ) -> Result<(), PublishError> {
         let marks = self.index.own_marks()?;
-        let is_its = |(mark, publisher): &(Mark, &Arc<ListedPublisher>)| {
+        let is_members_dataset = |(mark, publisher): &(Mark, &Arc<ListedPublisher>)| {
             mark.is_dataset && publisher.decision(member) == Some(true)
         };
-        let remaining = marks.entries().filter(is_its).count() as u64;
+        let remaining = marks.entries().filter(is_members_dataset).count() as u64;
         report.waiting = self.index.waiting_claims((&self.index.own(), &marks), member)?;
         report.unmatched = remaining.saturating_sub(report.waiting);
         Ok(())
@@ -315,7 +342,7 @@ impl Publisher {
         name: String,
     ) -> Result<OrganisationReport, PublishError> {
         let locked = self.lock_for_publishing().await?;
-        let find = move |this: &Self| {
+        let plan_withdrawals = move |this: &Self| {
             let mut entries = Vec::new();
             for entry in this.entries_named(&name)? {
                 if !this.guards_links(&entry)? {
@@ -325,26 +352,38 @@ impl Publisher {
 
             let mut report = OrganisationReport::default();
             let statements = this.withdrawals(entries.iter(), &mut report)?;
-            for (lister, marks) in this.index.listers()? {
-                let is_other = lister != this.index.own() && !this.index.has_left(&lister);
-                if is_other && marks.entries().any(|(_, publisher)| publisher.top().0 == name) {
-                    report.also_listed_by.push(this.index.profile(&lister)?.name);
-                }
-            }
+            report.also_listed_by = this.other_listers_of(&name)?;
             report.organisation = name;
             Ok((statements, report))
         };
 
-        let (statements, report) = self.blocking(find).await?;
+        let (statements, report) = self.blocking(plan_withdrawals).await?;
         locked.send_if_any(statements, MarkChanges::default()).await?;
         Ok(report)
+    }
+
+    /// Returns the names of the other members that list the organisation with this name.
+    fn other_listers_of(&self, organisation: &str) -> Result<Vec<String>, PublishError> {
+        let is_organisation = |publisher: &ListedPublisher| {
+            let (name, _) = publisher.top();
+            name == organisation
+        };
+
+        let mut names = Vec::new();
+        for (lister, marks) in self.index.listers()? {
+            let is_other_member = lister != self.index.own() && !self.index.has_left(&lister);
+            if is_other_member && marks.entries().any(|(_, publisher)| is_organisation(publisher)) {
+                names.push(self.index.profile(&lister)?.name);
+            }
+        }
+        Ok(names)
     }
 
     /// Returns the listed entries of the organisation with this name.
     fn entries_named(&self, name: &str) -> Result<BTreeSet<EntityId>, PublishError> {
         let marks = self.index.own_marks()?;
-        let named = marks.publishers.iter().filter(|one| one.is_named(name));
-        let named: BTreeSet<_> = named.map(|one| &one.origin).collect();
+        let named = marks.publishers.iter().filter(|publisher| publisher.is_named(name));
+        let named: BTreeSet<_> = named.map(|publisher| &publisher.origin).collect();
         let entries = marks.entries().filter(|(_, publisher)| named.contains(&publisher.origin));
         Ok(entries.map(|(mark, _)| mark.entry).collect())
     }
@@ -366,8 +405,8 @@ impl PublishGuard {
 
     /// Withdraws the listings that are due to give way to members' own datasets.
     async fn give_way(&self) -> Result<OrganisationReport, PublishError> {
-        let find = |this: &Publisher| {
-            let changes = this.due_to_yield()?;
+        let plan_withdrawals = |this: &Publisher| {
+            let changes = this.listings_to_yield()?;
             let mut report = OrganisationReport::default();
             for (listing, (_, entry)) in &changes.yielded {
                 report.without_rows += u64::from(this.loses_rows(listing, entry)?);
@@ -375,7 +414,7 @@ impl PublishGuard {
 
             Ok((this.withdrawals(changes.yielded.keys(), &mut report)?, changes, report))
         };
-        let (statements, changes, report) = self.blocking(find).await?;
+        let (statements, changes, report) = self.blocking(plan_withdrawals).await?;
         self.send_if_any(statements, changes).await?;
         Ok(report)
     }

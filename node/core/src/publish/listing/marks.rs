@@ -32,7 +32,7 @@ pub(crate) struct MarkChanges {
 }
 
 impl MarkChanges {
-    fn concerns(&self, entry: &EntityId) -> bool {
+    fn affects(&self, entry: &EntityId) -> bool {
         self.cleared.contains(entry)
             || self.listed.contains_key(entry)
             || self.yielded.contains_key(entry)
@@ -41,7 +41,7 @@ impl MarkChanges {
     /// Returns the marks that result from these changes, by origin.
     fn apply<'a>(&'a self, current: &'a Marks) -> BTreeMap<&'a Origin, MarkGroup> {
         let mut groups: BTreeMap<&Origin, MarkGroup> = BTreeMap::new();
-        for (mark, publisher) in current.entries().filter(|(mark, _)| !self.concerns(&mark.entry)) {
+        for (mark, publisher) in current.entries().filter(|(mark, _)| !self.affects(&mark.entry)) {
             groups.entry(&publisher.origin).or_default().entries.push(mark);
         }
         let now = now();
@@ -51,10 +51,10 @@ impl MarkChanges {
             groups.entry(&publisher.origin).or_default().entries.push(mark);
         }
 
-        let kept = current.yielded().filter(|(listing, ..)| !self.concerns(listing));
-        let added =
+        let still_yielded = current.yielded().filter(|(listing, ..)| !self.affects(listing));
+        let newly_yielded =
             self.yielded.iter().map(|(listing, (publisher, entry))| (*listing, publisher, *entry));
-        for (listing, publisher, entry) in kept.chain(added) {
+        for (listing, publisher, entry) in still_yielded.chain(newly_yielded) {
             groups.entry(&publisher.origin).or_default().yielded.push((listing, entry));
         }
         groups
@@ -68,17 +68,7 @@ fn into_batches(groups: BTreeMap<&Origin, MarkGroup>) -> BTreeMap<u8, MarkBatch>
         group.entries.sort_by_key(|mark| mark.entry);
         group.yielded.sort_unstable();
 
-        // A large group is split by the first byte of each id, into a number of parts that is a
-        // power of two.
-        let count = (group.entries.len() + group.yielded.len()).div_ceil(GROUP_ENTRIES_MAX);
-        let mask = u8::try_from(count.next_power_of_two() - 1).unwrap_or(u8::MAX);
-        let mut parts: BTreeMap<u8, MarkGroup> = BTreeMap::new();
-        for mark in group.entries {
-            parts.entry(mark.entry.as_bytes()[0] & mask).or_default().entries.push(mark);
-        }
-        for pair in group.yielded {
-            parts.entry(pair.0.as_bytes()[0] & mask).or_default().yielded.push(pair);
-        }
+        let parts = split_group(group);
 
         // The parts take consecutive slots, from one that the names of the origin determine.
         let names = format!("{}\0{}", origin.publisher.name, origin.owner.name);
@@ -94,7 +84,23 @@ fn into_batches(groups: BTreeMap<&Origin, MarkGroup>) -> BTreeMap<u8, MarkBatch>
     batches
 }
 
-fn too_many() -> PublishError {
+/// Splits a group by the first byte of each id, into a number of parts that is a power of two.
+fn split_group(group: MarkGroup) -> BTreeMap<u8, MarkGroup> {
+    let part_count = (group.entries.len() + group.yielded.len()).div_ceil(GROUP_ENTRIES_MAX);
+    let mask = u8::try_from(part_count.next_power_of_two() - 1).unwrap_or(u8::MAX);
+    let part_of = |id: &EntityId| id.as_bytes()[0] & mask;
+
+    let mut parts: BTreeMap<u8, MarkGroup> = BTreeMap::new();
+    for mark in group.entries {
+        parts.entry(part_of(&mark.entry)).or_default().entries.push(mark);
+    }
+    for (listing, entry) in group.yielded {
+        parts.entry(part_of(&listing)).or_default().yielded.push((listing, entry));
+    }
+    parts
+}
+
+fn too_many_listings() -> PublishError {
     refused(
         format!(
             "an agency can list at most {LISTED_ENTRIES_MAX} entries of {LISTED_PUBLISHERS_MAX} publishers"
@@ -111,12 +117,12 @@ impl Publisher {
         mut statements: Vec<Statement>,
         mut changes: MarkChanges,
     ) -> Result<Vec<Statement>, PublishError> {
-        let own = self.index.own();
+        let agency = self.index.own();
         let current = self.index.own_marks()?;
         for statement in
             statements.iter_mut().filter(|statement| statement.kind == RecordKind::Withdrawal)
         {
-            let entry = statement.entity(&own);
+            let entry = statement.entity(&agency);
             if current.is_listed(&entry) {
                 changes.cleared.insert(entry);
                 *statement = Statement::withdraw(&statement.iri, NO_LONGER_LISTED);
@@ -127,37 +133,38 @@ impl Publisher {
         }
 
         let groups = changes.apply(&current);
-        let total: usize =
+        let mark_count: usize =
             groups.values().map(|group| group.entries.len() + group.yielded.len()).sum();
-        if total > LISTED_ENTRIES_MAX || groups.len() > LISTED_PUBLISHERS_MAX {
-            return Err(too_many());
+        if mark_count > LISTED_ENTRIES_MAX || groups.len() > LISTED_PUBLISHERS_MAX {
+            return Err(too_many_listings());
         }
         let mut batches = into_batches(groups);
-        for slot in (0..=u8::MAX).filter(|slot| current.has_batch(&own, *slot)) {
+        // A signed batch that no group uses any longer is signed again as an empty one.
+        for slot in (0..=u8::MAX).filter(|slot| current.has_batch(&agency, *slot)) {
             batches.entry(slot).or_default().slot = slot;
         }
 
         // A node that has received only the start of a publication must not see an entry unmarked.
-        let mut before = Vec::new();
-        let mut after = Vec::new();
+        let mut leading_batches = Vec::new();
+        let mut trailing_batches = Vec::new();
         for batch in batches.values() {
             let statement = batch.statement();
             if statement.body.len() > LISTING_BYTES_MAX {
-                return Err(too_many());
+                return Err(too_many_listings());
             }
-            let signed = self.index.reader().newest_of(&own, &statement.entity(&own))?;
+            let signed = self.index.reader().newest_of(&agency, &statement.entity(&agency))?;
             if signed.is_some_and(|record| record.body() == statement.body) {
                 continue;
             }
             let mut marks = batch.groups.iter().flat_map(|group| &group.entries);
-            let has_new = marks.any(|mark| !current.is_listed(&mark.entry));
-            if has_new {
-                before.push(statement);
+            let marks_new_entry = marks.any(|mark| !current.is_listed(&mark.entry));
+            if marks_new_entry {
+                leading_batches.push(statement);
             } else {
-                after.push(statement);
+                trailing_batches.push(statement);
             }
         }
-        Ok([before, statements, after].into_iter().flatten().collect())
+        Ok([leading_batches, statements, trailing_batches].into_iter().flatten().collect())
     }
 }
 

@@ -6,7 +6,7 @@ use dela_protocol::api::TakeoverReport;
 use dela_protocol::id::EntityId;
 use dela_protocol::listing::Attachment;
 
-use super::attachments::checked;
+use super::attachments::attachment_statement;
 use crate::publish::{PublishError, Publisher};
 use crate::query::specifications::conforms_to;
 
@@ -18,9 +18,11 @@ impl Publisher {
 
         let mut statements = Vec::new();
         for attachment in attachments.values() {
-            statements.push(checked(attachment)?);
+            statements.push(attachment_statement(attachment)?);
             statements.extend(
-                locked.joined(attachment.dataset, attachment.specifications.clone()).await?,
+                locked
+                    .joining_statement(attachment.dataset, attachment.specifications.clone())
+                    .await?,
             );
         }
         if !statements.is_empty() {
@@ -41,48 +43,50 @@ impl Publisher {
         &self,
     ) -> Result<(TakeoverReport, BTreeMap<EntityId, Attachment>), PublishError> {
         let index = &self.index;
-        let own = index.own();
+        let agency = index.own();
         let mut report = TakeoverReport::default();
         let mut attachments = BTreeMap::new();
-        let mut datasets = BTreeMap::new();
+        let mut lacks_files_by_dataset = BTreeMap::new();
 
         for (lister, marks) in index.listers()?.iter().filter(|(lister, _)| !index.has_left(lister))
         {
-            let unclaimed = index.unclaimed_listings((lister, marks), &own)?;
+            let unclaimed = index.unclaimed_listings((lister, marks), &agency)?;
             report.unmatched = report.unmatched.max(unclaimed);
-            let claims = index.claims((lister, marks), &own)?;
-            if claims.iter().any(|claim| claim.publisher.decision(&own).is_none()) {
+            let claims = index.claims((lister, marks), &agency)?;
+            if claims.iter().any(|claim| claim.publisher.decision(&agency).is_none()) {
                 report.awaited_listers.push(index.profile(lister)?.name);
             }
 
             for claim in claims.iter() {
-                let Some(description) = index.visible_dataset(&own, &claim.entry)? else {
+                let Some(description) = index.visible_dataset(&agency, &claim.entry)? else {
                     continue;
                 };
-                let lacks_files = index.public_files(&own, &claim.entry)?.is_empty()
+                let lacks_files = index.public_files(&agency, &claim.entry)?.is_empty()
                     && !index.public_files(lister, &claim.listing)?.is_empty();
-                *datasets.entry(claim.entry).or_insert(false) |= lacks_files;
+                *lacks_files_by_dataset.entry(claim.entry).or_insert(false) |= lacks_files;
 
-                let listed = index.attachment(lister, claim.listing)?;
+                let listing_attachment = index.attachment(lister, claim.listing)?;
                 let before = match attachments.get(&claim.entry) {
                     Some(attachment) => Attachment::clone(attachment),
                     None => index.own_attachment(claim.entry)?,
                 };
-                let after = merged(before.clone(), listed);
-                let stated = conforms_to(&description);
-                if after != before || after.specifications.iter().any(|iri| !stated.contains(iri)) {
+                let after = merge_attachments(before.clone(), listing_attachment);
+                let stated_iris = conforms_to(&description);
+                let lacks_link = after.specifications.iter().any(|iri| !stated_iris.contains(iri));
+                if after != before || lacks_link {
                     attachments.insert(claim.entry, after);
                 }
             }
         }
-        report.datasets = datasets.len() as u64;
-        report.without_files = datasets.values().filter(|lacks_files| **lacks_files).count() as u64;
+        report.datasets = lacks_files_by_dataset.len() as u64;
+        report.without_files =
+            lacks_files_by_dataset.values().filter(|lacks_files| **lacks_files).count() as u64;
         Ok((report, attachments))
     }
 }
 
 /// Adds a listing's attachment to a dataset's own. The dataset's own mapping of a heading wins.
-fn merged(mut own: Attachment, listed: Attachment) -> Attachment {
+fn merge_attachments(mut own: Attachment, listed: Attachment) -> Attachment {
     own.specifications.extend(listed.specifications);
     own.specifications.sort();
     own.specifications.dedup();

@@ -40,21 +40,23 @@ pub(super) fn write_frame(out: &mut impl Write, tag: u8, content: &[u8]) -> io::
 
 /// Reads one frame. Returns `None` if the input is cut short or the length is impossible.
 pub(super) fn read_frame(input: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
-    let mut read = || {
-        let mut start = [0; 5];
-        input.read_exact(&mut start)?;
-        let [tag, length @ ..] = start;
-        let length = usize::try_from(u32::from_be_bytes(length)).unwrap_or(usize::MAX);
-        if length > RECORD_BYTES_MAX {
-            return Ok(None);
-        }
-        let mut content = vec![0; length];
-        input.read_exact(&mut content)?;
-        Ok::<_, io::Error>(Some((tag, content)))
-    };
-
-    match read() {
+    match read_whole_frame(input) {
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
         frame => frame,
     }
+}
+
+fn read_whole_frame(input: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
+    // A frame begins with a tag byte and a big-endian 32-bit length.
+    let mut header = [0; 5];
+    input.read_exact(&mut header)?;
+    let [tag, length @ ..] = header;
+    let length = usize::try_from(u32::from_be_bytes(length)).unwrap_or(usize::MAX);
+    if length > RECORD_BYTES_MAX {
+        return Ok(None);
+    }
+
+    let mut content = vec![0; length];
+    input.read_exact(&mut content)?;
+    Ok(Some((tag, content)))
 }

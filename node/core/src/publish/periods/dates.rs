@@ -51,8 +51,10 @@ impl RowDates {
             }
         }
 
-        let filled = columns.into_values().filter(|days| days.values().sum::<u64>() * 2 > rows);
-        Ok(Some(Self { rows, columns: filled.map(Vec::from_iter).collect() }))
+        // A column counts only if most rows have a date in it.
+        let date_columns =
+            columns.into_values().filter(|days| days.values().sum::<u64>() * 2 > rows);
+        Ok(Some(Self { rows, columns: date_columns.map(Vec::from_iter).collect() }))
     }
 
     fn days(&self) -> usize {

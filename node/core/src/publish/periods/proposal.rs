@@ -39,6 +39,7 @@ const PAUSE_DAYS_MAX: i64 = 20;
 const EARLY_EXPORT_DAYS: i64 = 3;
 
 const MONTH_DAYS_MIN: i64 = 28;
+const QUARTER_DAYS_MAX: i64 = 92;
 
 /// With fewer rows than this, some days may be empty by chance.
 const ROWS_MIN: u64 = 12;
@@ -84,28 +85,32 @@ impl Evidence {
     /// Proposes its period among the other parts of a table.
     pub(crate) fn period(&self, others: &Calendar) -> Option<DayRange> {
         let named = self.named_period(others);
-        let found = if others.has_snapshots {
+        let proposed = if others.has_snapshots {
             // The dates in a register, such as when a school was founded, are not its period.
             named.or_else(|| self.columns().find_map(|rows| clear_period(rows, others, 100)))
         } else {
             self.period_of_rows(others, named).or(named)
         };
-        found.filter(|days| DAYS.contains(&days.first) && DAYS.contains(&days.last))
+        proposed.filter(|days| DAYS.contains(&days.first) && DAYS.contains(&days.last))
     }
 
     fn named_period(&self, others: &Calendar) -> Option<DayRange> {
         let named = period_in_name(&self.name)?;
-        let around = others.period_of(named.first);
-        let is_usual = named == period_around(others.length, Some(named.first), named.first);
-        if is_usual && named.length() > 92 && named.first != named.widened(12).first {
+        let has_table_length =
+            named == period_around(others.length, Some(named.first), named.first);
+        let is_longer_than_quarter = named.length() > QUARTER_DAYS_MAX;
+        let starts_in_january = named.first == named.widened(12).first;
+        if has_table_length && is_longer_than_quarter && !starts_in_january {
             // A school year keeps its months, and so decides those of the other years.
-            Some(named)
-        } else if named.length() <= around.length() + 1 {
-            Some(around)
-        } else {
-            // `fakturor 2025 nr 3` is not the whole year.
-            (named.length() <= 92).then_some(named)
+            return Some(named);
         }
+
+        let table_period = others.period_of(named.first);
+        if named.length() <= table_period.length() + 1 {
+            return Some(table_period);
+        }
+        // `fakturor 2025 nr 3` is not the whole year.
+        if is_longer_than_quarter { None } else { Some(named) }
     }
 
     /// Returns the columns of dates. One with a single date may have the day of the export, so it counts
@@ -124,57 +129,65 @@ impl Evidence {
     /// Proposes a file's period from the dates in its rows. `named` is the period in the file's
     /// name.
     fn period_of_rows(&self, others: &Calendar, named: Option<DayRange>) -> Option<DayRange> {
-        let percent_named =
-            |named| self.column_for(named).map_or(0, |rows| percent_in(rows, named));
-        if let Some(named) = named.filter(|named| percent_named(*named) >= CLEAR_PERCENT) {
+        if let Some(named) = named
+            && self.column_for(named).is_some_and(|rows| percent_in(rows, named) >= CLEAR_PERCENT)
+        {
             return Some(named);
         }
 
+        // A file that grows may so far have most of its rows in the first of its periods.
         let is_growing = self.is_updated && named.is_none();
-        let clear = |percent| {
+        let period_with_percent = |percent| {
             if is_growing {
                 return None;
             }
             self.columns().find_map(|rows| clear_period(rows, others, percent))
         };
-        let fits_name = |named: &DayRange| {
-            let with_late = DayRange::new(named.first - LATE_DAYS_MAX, named.last);
-            self.columns().any(|rows| percent_in(rows, with_late) >= NAMED_PERCENT)
-                && !self.columns().any(|rows| fills_evenly(rows, others, *named))
-        };
-        let first_found =
-            |find: &dyn Fn(&DatedRows) -> Option<DayRange>| self.columns().find_map(find);
 
         // The first rule that gives a period decides.
-        first_found(&|rows| financial_year(rows, others))
-            .or_else(|| first_found(&|rows| young_year(rows, others)))
-            .or_else(|| clear(CERTAIN_PERCENT))
-            .or_else(|| named.filter(fits_name))
-            .or_else(|| clear(CLEAR_PERCENT))
-            .or_else(|| first_found(&|rows| self.run_of_periods(rows, others)))
+        self.columns()
+            .find_map(|rows| financial_year(rows, others))
+            .or_else(|| self.columns().find_map(|rows| year_just_begun(rows, others)))
+            .or_else(|| period_with_percent(CERTAIN_PERCENT))
+            .or_else(|| named.filter(|named| self.rows_support(*named, others)))
+            .or_else(|| period_with_percent(CLEAR_PERCENT))
+            .or_else(|| self.columns().find_map(|rows| self.run_of_periods(rows, others)))
+    }
+
+    /// Returns whether its rows agree with the period in its name, if late entries are allowed for.
+    fn rows_support(&self, named: DayRange, others: &Calendar) -> bool {
+        let with_late_entries = DayRange::new(named.first - LATE_DAYS_MAX, named.last);
+        self.columns().any(|rows| percent_in(rows, with_late_entries) >= NAMED_PERCENT)
+            && !self.columns().any(|rows| fills_evenly(rows, others, named))
     }
 
     /// Returns the consecutive periods that have most rows, such as three months or the year to date.
     fn run_of_periods(&self, rows: &DatedRows, others: &Calendar) -> Option<DayRange> {
-        let periods = by_period(rows, others);
-        let most = periods.values().copied().max()?;
+        let rows_by_period = count_by_period(rows, others);
+        let rows_max = rows_by_period.values().copied().max()?;
         let is_full = |period: &DayRange, count: u64| {
-            count * 4 >= most
-                || (self.is_updated && period.first <= self.day && self.day <= period.last)
+            let has_quarter_of_max = count * 4 >= rows_max;
+            let is_being_filled =
+                self.is_updated && period.first <= self.day && self.day <= period.last;
+            has_quarter_of_max || is_being_filled
         };
-        let mut full = periods.iter().rev().filter(|(period, count)| is_full(period, **count));
+        let mut full_periods =
+            rows_by_period.iter().rev().filter(|(period, count)| is_full(period, **count));
 
-        let is_long = full.clone().count() >= LONG_RUN_PERIODS;
-        let (latest, _) = full.next()?;
+        let is_long = full_periods.clone().count() >= LONG_RUN_PERIODS;
+        let (latest, _) = full_periods.next()?;
         let mut run = *latest;
         let mut with_late_rows = run;
-        for (earlier, _) in full {
-            if earlier.last + 1 + earlier.length() < with_late_rows.first {
+        for (earlier, _) in full_periods {
+            let skips_several_periods = earlier.last + 1 + earlier.length() < with_late_rows.first;
+            if skips_several_periods {
                 break;
             }
             // Rows of a period that another part has are late entries.
-            let is_taken = others.parts.iter().any(|part| part.period.overlap(*earlier).is_some());
-            if (is_long || !is_taken) && run == with_late_rows {
+            let is_in_other_part =
+                others.parts.iter().any(|part| part.period.overlap(*earlier).is_some());
+            let is_run_unbroken = run == with_late_rows;
+            if is_run_unbroken && (is_long || !is_in_other_part) {
                 run = run.hull(*earlier);
             }
             with_late_rows = with_late_rows.hull(*earlier);
@@ -187,7 +200,7 @@ impl Evidence {
         // The few rows that a late ledger has in its own month say nothing about its end.
         let rows = self.column_for(period).filter(|rows| percent_in(rows, period) >= 50)?.iter();
         let within: DatedRows =
-            rows.filter_map(|(it, n)| Some((it.overlap(period)?, *n))).collect();
+            rows.filter_map(|(days, count)| Some((days.overlap(period)?, *count))).collect();
         Some((without_strays(&within)?, within.iter().map(|(_, count)| count).sum()))
     }
 
@@ -204,26 +217,28 @@ impl Evidence {
     pub(crate) fn covered(&self, period: DayRange, neighbours: &[(DayRange, Self)]) -> DayRange {
         let extent = self.extent_in(period);
         // A plan or a forecast has rows for days that have not come.
-        if self.is_running(period) && extent.is_none_or(|(rows, _)| rows.last <= self.day) {
+        if self.is_running(period) && extent.is_none_or(|(row_days, _)| row_days.last <= self.day) {
             return DayRange::new(period.first, self.day);
         }
-        let Some((rows, _)) = extent else { return period };
+        let Some((row_days, _)) = extent else { return period };
 
-        let usual = Usual::of(neighbours).unwrap_or_else(|| self.own_rhythm(period, rows));
+        let usual = Usual::of(neighbours).unwrap_or_else(|| self.own_rhythm(period, row_days));
         let pause = pause_max(period);
-        let has_fewer_rows = self.dates.rows * 5 < usual.rows * 4;
-        let is_lacking = |days: i64, usual_days: i64| {
+        let has_fewer_rows = self.has_fewer_rows_than(&usual);
+        let is_lacking = |empty_days: i64, usual_empty_days: i64| {
             // Christmas empties a third of December, but the month has its usual number of rows.
-            let is_long = days > pause && (has_fewer_rows || days * 3 > pause * 4);
-            is_long && days > usual_days + pause * 2 / 3 && usual.rows >= ROWS_MIN
+            let exceeds_pause_by_third = empty_days * 3 > pause * 4;
+            let is_long = empty_days > pause && (has_fewer_rows || exceeds_pause_by_third);
+            let is_unusual = empty_days > usual_empty_days + pause * 2 / 3;
+            is_long && is_unusual && usual.rows >= ROWS_MIN
         };
 
         let mut covered = period;
-        if is_lacking(rows.first - period.first, usual.days_before) {
-            covered.first = rows.first;
+        if is_lacking(row_days.first - period.first, usual.days_before) {
+            covered.first = row_days.first;
         }
-        if is_lacking(period.last - rows.last, usual.days_after) {
-            covered.last = rows.last;
+        if is_lacking(period.last - row_days.last, usual.days_after) {
+            covered.last = row_days.last;
         }
         covered
     }
@@ -240,15 +255,22 @@ impl Evidence {
         let longest = pauses.map(DayRange::length).max().unwrap_or(0);
 
         // A year that lacks a month has nearly its usual number of rows.
-        let lacks_rows = self.dates.rows * 5 < usual.rows * 4 || gap.length() >= MONTH_DAYS_MIN;
+        let lacks_rows = self.has_fewer_rows_than(&usual) || gap.length() >= MONTH_DAYS_MIN;
         lacks_rows && gap.length() > longest * 2 && usual.rows >= ROWS_MIN
+    }
+
+    /// Returns whether it has less than four fifths of the usual number of rows.
+    fn has_fewer_rows_than(&self, usual: &Usual) -> bool {
+        self.dates.rows * 5 < usual.rows * 4
     }
 
     fn longest_pause(&self, period: DayRange) -> Option<DayRange> {
         let rows = self.column_for(period).filter(|rows| percent_in(rows, period) >= 50)?;
         let days: Vec<DayRange> =
             rows.iter().filter_map(|(days, _)| days.overlap(period)).collect();
-        let pauses = days.windows(2).map(|pair| DayRange::new(pair[0].last + 1, pair[1].first - 1));
+        let pauses = days
+            .array_windows()
+            .map(|[before, after]| DayRange::new(before.last + 1, after.first - 1));
         pauses.max_by_key(|pause| pause.length())
     }
 
@@ -256,10 +278,11 @@ impl Evidence {
     fn own_rhythm(&self, period: DayRange, extent: DayRange) -> Usual {
         let rows = self.column_for(period).into_iter().flatten();
         let days: Vec<DayRange> = rows.filter_map(|(days, _)| days.overlap(extent)).collect();
-        let longest = days.windows(2).map(|pair| pair[1].first - pair[0].last).max();
+        let longest_step =
+            days.array_windows().map(|[before, after]| after.first - before.last).max();
         let has_several_dates = days.len() >= 4;
-        let pause = match longest {
-            Some(longest) if has_several_dates => longest * 2,
+        let pause = match longest_step {
+            Some(longest_step) if has_several_dates => longest_step * 2,
             _ => period.length(),
         };
         Usual { rows: self.dates.rows, days_before: pause, days_after: pause }
@@ -277,7 +300,8 @@ struct Usual {
 
 impl Usual {
     fn of(parts: &[(DayRange, Evidence)]) -> Option<Self> {
-        let extents = || parts.iter().filter_map(|(days, it)| Some((days, it.extent_in(*days)?.0)));
+        let extents =
+            || parts.iter().filter_map(|(days, part)| Some((days, part.extent_in(*days)?.0)));
         Some(Self {
             rows: median(parts.iter().map(|(_, part)| part.dates.rows))?,
             days_before: median(extents().map(|(period, rows)| rows.first - period.first))?,
@@ -289,22 +313,28 @@ impl Usual {
 /// Returns whether most files fill one period each, with few periods between them.
 pub(super) fn fits(length: PeriodLength, files: &[Evidence]) -> bool {
     let mut calendar = Calendar::new(length, false, []);
-    let mut distinct = BTreeSet::new();
+    let mut periods = BTreeSet::new();
     for file in files {
-        let is_usual =
+        let has_that_length =
             |days: &DayRange| *days == period_around(length, Some(days.first), days.first);
-        if let Some(period) = file.period(&calendar).filter(is_usual) {
+        if let Some(period) = file.period(&calendar).filter(has_that_length) {
             let file = file.name.clone();
             calendar.parts.push(DatedPart { file, period, covered: period, is_confirmed: false });
-            distinct.insert(period);
+            periods.insert(period);
         }
     }
 
-    let steps = distinct.iter().zip(distinct.iter().skip(1));
-    let adjacent = steps.filter(|(period, next)| period.last + 1 == next.first).count();
-    distinct.len() >= 2
-        && distinct.len() * 5 >= files.len() * 4
-        && adjacent * 2 >= distinct.len() - 1
+    let successive_pairs = periods.iter().zip(periods.iter().skip(1));
+    let adjacent_count =
+        successive_pairs.filter(|(period, next)| period.last + 1 == next.first).count();
+    if periods.len() < 2 {
+        return false;
+    }
+
+    // Four files in five need a period of their own, and half of the periods must follow another.
+    let most_files_have_own_period = periods.len() * 5 >= files.len() * 4;
+    let has_few_gaps = adjacent_count * 2 >= periods.len() - 1;
+    most_files_have_own_period && has_few_gaps
 }
 
 /// Returns the longest pause at either end of a period that is no sign of missing rows.
@@ -326,8 +356,9 @@ fn percent_in(rows: &DatedRows, period: DayRange) -> u64 {
     within * 100 / all.max(1)
 }
 
-fn by_period(rows: &DatedRows, calendar: &Calendar) -> BTreeMap<DayRange, u64> {
+fn count_by_period(rows: &DatedRows, calendar: &Calendar) -> BTreeMap<DayRange, u64> {
     let mut periods = BTreeMap::new();
+    // The rows are in order, so a period is looked up only when they leave the last. It starts empty.
     let mut period = DayRange::new(1, 0);
     for (days, count) in rows {
         if !period.contains(days.anchor()) {
@@ -340,7 +371,8 @@ fn by_period(rows: &DatedRows, calendar: &Calendar) -> BTreeMap<DayRange, u64> {
 
 /// Returns the period that has at least a percentage of the rows.
 fn clear_period(rows: &DatedRows, calendar: &Calendar, percent: u64) -> Option<DayRange> {
-    let (period, _) = by_period(rows, calendar).into_iter().max_by_key(|(_, count)| *count)?;
+    let (period, _) =
+        count_by_period(rows, calendar).into_iter().max_by_key(|(_, count)| *count)?;
     (percent_in(rows, period) >= percent).then_some(period)
 }
 
@@ -353,7 +385,7 @@ fn fills_evenly(rows: &DatedRows, calendar: &Calendar, last: DayRange) -> bool {
 }
 
 /// Returns the year that has just begun, if the other rows are only late entries from the end of the last.
-fn young_year(rows: &DatedRows, calendar: &Calendar) -> Option<DayRange> {
+fn year_just_begun(rows: &DatedRows, calendar: &Calendar) -> Option<DayRange> {
     if calendar.length != PeriodLength::Year {
         return None;
     }
@@ -374,18 +406,25 @@ fn financial_year(rows: &DatedRows, others: &Calendar) -> Option<DayRange> {
 
 /// Returns the days from the first row to the last, except a few rows at either end.
 fn without_strays(rows: &DatedRows) -> Option<DayRange> {
-    let strays = rows.iter().map(|(_, count)| count).sum::<u64>() / ROWS_PER_STRAY;
-    let after_strays = |ordered: &mut dyn Iterator<Item = &(DayRange, u64)>| {
-        let mut passed = 0;
-        for (days, count) in ordered {
-            passed += count;
-            if passed > strays {
-                return Some(*days);
-            }
+    let stray_count = rows.iter().map(|(_, count)| count).sum::<u64>() / ROWS_PER_STRAY;
+    let first_days = days_after_skipping(rows.iter(), stray_count)?;
+    let last_days = days_after_skipping(rows.iter().rev(), stray_count)?;
+    Some(first_days.hull(last_days))
+}
+
+/// Returns the days of the row that follows the first `skipped_count` rows.
+fn days_after_skipping<'a>(
+    rows: impl Iterator<Item = &'a (DayRange, u64)>,
+    skipped_count: u64,
+) -> Option<DayRange> {
+    let mut seen_count = 0;
+    for (days, count) in rows {
+        seen_count += count;
+        if seen_count > skipped_count {
+            return Some(*days);
         }
-        None
-    };
-    Some(after_strays(&mut rows.iter())?.hull(after_strays(&mut rows.iter().rev())?))
+    }
+    None
 }
 
 #[cfg(test)]

@@ -95,10 +95,10 @@ impl EditionPlan {
             return after.clone();
         }
         // Otherwise a folder's job would give it the rules that do not fit.
-        let mut kept = before.clone();
-        kept.changed_at = after.changed_at;
-        kept.settled_at = Some(kept.next_time());
-        kept
+        let mut old_rules = before.clone();
+        old_rules.changed_at = after.changed_at;
+        old_rules.settled_at = Some(old_rules.next_time());
+        old_rules
     }
 }
 
@@ -128,13 +128,14 @@ fn require_fit(plans: &[EditionPlan], anyway: bool, language: Language) -> Resul
 /// Keeps the finding about a rule that hides nothing only if that is so in every file.
 fn forget_idle_rules(plans: &mut [EditionPlan]) {
     let fitting = || plans.iter().filter(|plan| !plan.is_skipped());
-    let mut everywhere: Vec<Rule> = fitting().flat_map(EditionPlan::idle_rules).collect();
-    everywhere.retain(|rule| fitting().all(|plan| plan.idle_rules().contains(rule)));
+    let mut idle_everywhere: Vec<Rule> = fitting().flat_map(EditionPlan::idle_rules).collect();
+    idle_everywhere.retain(|rule| fitting().all(|plan| plan.idle_rules().contains(rule)));
 
     for plan in plans.iter_mut().filter(|plan| plan.redaction_misfit().is_none()) {
         if let Some(redacted) = &mut plan.file.redacted {
-            redacted.report.idle.retain(|idle| everywhere.contains(&idle.rule));
-            everywhere.clear();
+            redacted.report.idle.retain(|idle| idle_everywhere.contains(&idle.rule));
+            // One finding is enough, so only the first file reports these rules.
+            idle_everywhere.clear();
         }
     }
 }
@@ -165,27 +166,27 @@ impl Publisher {
         series: &Series,
         options: EditionOptions,
     ) -> Result<Vec<ChangedFile>, CommitError> {
-        let named = |name: &str| EditionOptions { name: name.to_owned(), ..options.clone() };
-        let mut folder = None;
+        let options_for = |name: &str| EditionOptions { name: name.to_owned(), ..options.clone() };
+        let mut folder_rules = None;
         if series.is_folder {
-            folder = Some(self.planned_rules(&named(NewJob::EVERY_FILE)).await?.after);
+            folder_rules = Some(self.planned_rules(&options_for(NewJob::EVERY_FILE)).await?.after);
         }
         let mut plans = Vec::new();
         for name in &series.files {
-            plans.extend(Box::pin(self.prepare_redaction(named(name))).await?);
+            plans.extend(Box::pin(self.prepare_redaction(options_for(name))).await?);
         }
         require_fit(&plans, options.anyway, options.language)?;
         forget_idle_rules(&mut plans);
 
         let locked = self.lock_for_publishing().await?;
         let dry_run = options.dry_run;
-        let stored = self.blocking(move |this| {
+        let checked_plans = self.blocking(move |this| {
             let _locked = locked;
-            Ok(this.store_series_rules(dataset, plans, folder.as_ref(), dry_run))
+            Ok(this.store_series_rules(dataset, plans, folder_rules.as_ref(), dry_run))
         });
 
         let mut changed = Vec::new();
-        for plan in stored.await?? {
+        for plan in checked_plans.await?? {
             let mut file = ChangedFile::planned(&plan);
             if plan.redaction_misfit().is_none() {
                 let report = Box::pin(self.commit(plan)).await.map_err(|error| {
@@ -206,7 +207,7 @@ impl Publisher {
         &self,
         dataset: EntityId,
         mut plans: Vec<EditionPlan>,
-        folder: Option<&StoredRules>,
+        folder_rules: Option<&StoredRules>,
         dry_run: bool,
     ) -> Result<Vec<EditionPlan>, CommitError> {
         for plan in &mut plans {
@@ -219,9 +220,10 @@ impl Publisher {
 
         if !dry_run {
             let rules: Vec<_> = plans.iter().map(EditionPlan::rules_in_series).collect();
-            let mut files: Vec<_> = plans.iter().map(|plan| plan.file.name()).zip(&rules).collect();
-            files.extend(folder.map(|rules| (NewJob::EVERY_FILE, rules)));
-            self.redactor.save_rules(dataset, &files)?;
+            let mut rules_by_file: Vec<_> =
+                plans.iter().map(|plan| plan.file.name()).zip(&rules).collect();
+            rules_by_file.extend(folder_rules.map(|rules| (NewJob::EVERY_FILE, rules)));
+            self.redactor.save_rules(dataset, &rules_by_file)?;
         }
         Ok(plans)
     }
@@ -271,10 +273,10 @@ impl Publisher {
             if this.own_files.signed(&dataset)?.iter().any(|file| file.name == name) {
                 return Err(refused(format!("\"{name}\" was shared meanwhile"), "repeat the request"));
             }
-            if !is_meant
+            let may_be_mistyped = !is_meant
                 && before.are_unset()
-                && this.own_files.state(dataset)?.hold_named(&name).is_none()
-            {
+                && this.own_files.state(dataset)?.hold_named(&name).is_none();
+            if may_be_mistyped {
                 return Err(refused(
                     format!("the dataset has no file \"{name}\""),
                     "check the name; for a file that is not shared yet, add --future (?future=true)",

@@ -35,19 +35,20 @@ impl Redactor {
 
     /// Returns what a dataset still shows.
     pub fn exposure(&self, dataset: EntityId) -> Result<Exposure, PublishError> {
-        let all = self.open(dataset)?;
-        let mut found = Exposure::default();
-        for file in &all.files {
-            let rules = all.of(&file.name)?;
-            if !rules.is_lost && rules.unapplied(&rules.redaction.rules).next().is_some() {
-                found.unredacted.push(file.name.clone());
+        let dataset_rules = self.dataset_rules(dataset)?;
+        let mut exposure = Exposure::default();
+        for file in &dataset_rules.files {
+            let rules = dataset_rules.of(&file.name)?;
+            let has_unapplied_rules = rules.unapplied(&rules.redaction.rules).next().is_some();
+            if has_unapplied_rules && !rules.is_lost {
+                exposure.unredacted.push(file.name.clone());
             }
             let editions = self.revealing_after(dataset, &file.name, file, None)?;
             if !editions.is_empty() {
-                found.earlier.push((file.name.clone(), editions));
+                exposure.earlier.push((file.name.clone(), editions));
             }
         }
-        Ok(found)
+        Ok(exposure)
     }
 
     /// Returns the earlier editions of a file that show more than its newest. `newest` is the schema of
@@ -59,10 +60,10 @@ impl Redactor {
         file: &DataFile,
         newest: Option<EditionSchema>,
     ) -> Result<BTreeSet<FileId>, PublishError> {
-        let named = DatasetRef { agency: self.index.own(), dataset };
-        let signed = file_schemas(&self.index, named, signed_name)?;
-        let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
-        let is_new = newest.is_some();
+        let dataset_ref = DatasetRef { agency: self.index.own(), dataset };
+        let signed_schemas = file_schemas(&self.index, dataset_ref, signed_name)?;
+        let schema_of = |hash: &FileId| EditionSchema::decode(signed_schemas.as_ref()?.of(hash)?);
+        let is_unsigned = newest.is_some();
         let newest = newest.or_else(|| schema_of(&file.newest()?.file));
         let Some(mut later) = newest.filter(|schema| is_redacted(&schema.tables)) else {
             return Ok(BTreeSet::new());
@@ -72,7 +73,7 @@ impl Redactor {
         let mut revealing = BTreeSet::from_iter(earlier_editions(file));
         while let Some(changes) = later.changes
             && let Some(earlier) = schema_of(&changes.since)
-            && has_all_of(&later, &earlier)
+            && has_all_data_of(&later, &earlier)
             && revealing.remove(&changes.since)
         {
             later = earlier;
@@ -80,8 +81,9 @@ impl Redactor {
 
         // The chain to a kept edition ends where those after it have expired. Each of them had all its
         // rows, so it is enough that the newest has all those of the previous one.
-        let previous = file.editions.get(1).map(|edition| edition.file);
-        if !is_new || previous.is_some_and(|hash| !revealing.contains(&hash)) {
+        let previous = file.editions.get(1);
+        let covers_previous = previous.is_some_and(|edition| !revealing.contains(&edition.file));
+        if !is_unsigned || covers_previous {
             let state = self.own_files.state(dataset)?;
             if let Some(stored) = state.file(signed_name) {
                 revealing.retain(|hash| !stored.kept.contains(hash));
@@ -92,13 +94,15 @@ impl Redactor {
 }
 
 /// Returns whether an edition is known to have all rows and columns of the one before it.
-fn has_all_of(later: &EditionSchema, earlier: &EditionSchema) -> bool {
+fn has_all_data_of(later: &EditionSchema, earlier: &EditionSchema) -> bool {
     // Only main tables are compared.
     let [new] = later.tables.as_slice() else { return false };
     let [old] = earlier.tables.as_slice() else { return false };
 
     let has_column = |name: &String| new.columns.iter().any(|column| column.name == *name);
-    later.changes.is_some_and(|changes| changes.counts.removed == 0 && changes.counts.changed == 0)
-        && old.columns.iter().all(|column| has_column(&column.name))
-        && is_redacted(&earlier.tables)
+    let has_all_columns = old.columns.iter().all(|column| has_column(&column.name));
+    let has_all_rows = later
+        .changes
+        .is_some_and(|changes| changes.counts.removed == 0 && changes.counts.changed == 0);
+    has_all_rows && has_all_columns && is_redacted(&earlier.tables)
 }

@@ -25,13 +25,13 @@ impl Publisher {
         options: &EditionOptions,
     ) -> Result<PlannedRules, PublishError> {
         let EditionOptions { dataset, name, file, .. } = options.clone();
-        let read = move |this: &Self| {
+        let read_stored_rules = move |this: &Self| {
             let Some(dataset) = dataset else { return Ok(None) };
             this.redactor.rules_for(dataset, &name, file.replaces.as_deref()).map(Some)
         };
-        let before = self.blocking(read).await?.unwrap_or_default();
+        let before = self.blocking(read_stored_rules).await?.unwrap_or_default();
 
-        let after = before.changed(options.redaction.as_ref(), options.language)?;
+        let after = before.with_change(options.redaction.as_ref(), options.language)?;
         Ok(PlannedRules {
             is_changed: after.changed_at != before.changed_at,
             seen: before.changed_at,
@@ -50,33 +50,47 @@ impl Publisher {
     ) -> Result<ReadFile, PublishError> {
         let mut rules = self.planned_rules(options).await?;
         let Some(dataset) = options.dataset else {
-            return self.read_under(received, rules, options).await;
+            return self.read_under_rules(received, rules, options).await;
         };
-        let Some(public) = self.shared_hashes(options).await?.first().copied() else {
-            let hash = received.file;
-            let find =
-                move |this: &Self| Ok(this.own_files.state(dataset)?.closed_period(hash).cloned());
-            return match self.blocking(find).await? {
-                Some(hold) => Box::pin(self.read_closed(received, &hold, rules, options)).await,
-                None => Box::pin(self.read_new_file(dataset, received, rules, options)).await,
-            };
+        let Some(public_hash) = self.public_hash(options).await? else {
+            return self.read_unpublished(dataset, received, rules, options).await;
         };
 
         if options.series.is_some() {
-            let own = rules.before.clone();
-            let base =
-                self.blocking(move |this| this.redactor.with_folder_rules(dataset, own)).await?;
-            rules.start_from(&base, options)?;
+            let own_rules = rules.before.clone();
+            let with_folder_rules = self
+                .blocking(move |this| this.redactor.with_folder_rules(dataset, own_rules))
+                .await?;
+            rules.start_from(&with_folder_rules, options)?;
         }
         // Uploading the public bytes again repairs the file.
-        let is_repair = public == received.file && !rules.hides_more();
-        if is_repair && redaction::is_redacted(&self.schemas_of(options, public).await?) {
+        let is_repair = public_hash == received.file && !rules.hides_more();
+        if is_repair && redaction::is_redacted(&self.signed_schemas_of(options, public_hash).await?)
+        {
             let file = self.read_declared(received, options).await?;
             return Ok(ReadFile { rules: Box::new(rules), ..file });
         }
-        let mut file = self.read_under(received, rules, options).await?;
+        let mut file = self.read_under_rules(received, rules, options).await?;
         self.forget_shared_idle_rules(dataset, &mut file).await?;
         Ok(file)
+    }
+
+    /// Reads a file that has no public edition: a closed period, or else a new file.
+    async fn read_unpublished(
+        &self,
+        dataset: EntityId,
+        received: Received,
+        rules: PlannedRules,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
+        let hash = received.file;
+        let closed_period = self
+            .blocking(move |this| Ok(this.own_files.state(dataset)?.closed_period(hash).cloned()))
+            .await?;
+        match closed_period {
+            Some(hold) => Box::pin(self.read_closed_period(received, &hold, rules, options)).await,
+            None => Box::pin(self.read_new_file(dataset, received, rules, options)).await,
+        }
     }
 
     /// A rule of a series may wait for the originals, and most months may lack its rows. It is in doubt
@@ -106,29 +120,29 @@ impl Publisher {
         mut rules: PlannedRules,
         options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
-        let own = rules.before.clone();
-        let inherit = |tables: Vec<SourceTable>| {
+        let own_rules = rules.before.clone();
+        let inherited_rules = |tables: Vec<SourceTable>| {
             let columns = tables.first().map(|main| main.columns.iter().map(String::as_str));
             let appearance = columns.map(|columns| Appearance::new(&options.name, columns));
             let candidate = Candidate::new(options, appearance);
-            let own = own.clone();
+            let own_rules = own_rules.clone();
             self.blocking(move |this| {
-                this.redactor.inherited_rules(dataset, own, &candidate, &tables)
+                this.redactor.inherited_rules(dataset, own_rules, &candidate, &tables)
             })
         };
 
-        let (_, stated) = inherit(Vec::new()).await?;
-        rules.start_from(&stated, options)?;
-        let mut file = self.read_under(received, rules.clone(), options).await?;
+        let (_, rules_by_name) = inherited_rules(Vec::new()).await?;
+        rules.start_from(&rules_by_name, options)?;
+        let mut file = self.read_under_rules(received, rules.clone(), options).await?;
 
         // Its columns are known only now, and may show that it belongs with other files.
-        let (source, base) = inherit(file.source_tables()).await?;
-        if base != stated {
-            rules.start_from(&base, options)?;
-            file = self.read_under(file.into_submitted(), rules, options).await?;
+        let (source_file, rules_by_columns) = inherited_rules(file.source_tables()).await?;
+        if rules_by_columns != rules_by_name {
+            rules.start_from(&rules_by_columns, options)?;
+            file = self.read_under_rules(file.into_submitted(), rules, options).await?;
         }
         if let Some(redacted) = &mut file.redacted {
-            redacted.inherited_from = source;
+            redacted.inherited_from = source_file;
         }
         Ok(file)
     }
@@ -142,18 +156,19 @@ impl Publisher {
         hash: FileId,
     ) -> Result<Option<ReadFile>, PublishError> {
         let name = options.file.replaces.as_ref().unwrap_or(&options.name).clone();
-        let found =
+        let stored =
             self.blocking(move |this| this.superseded_edition(dataset, &name, hash)).await?;
-        let Some((received, schemas)) = found else { return Ok(None) };
+        let Some((received, schemas)) = stored else { return Ok(None) };
 
         let rules = self.planned_rules(options).await?;
-        let mut file = Box::pin(self.read_once_public(received, schemas, rules, options)).await?;
+        let mut file =
+            Box::pin(self.read_formerly_public(received, schemas, rules, options)).await?;
         file.contents.findings.insert(0, concerns::hidden_since());
         Ok(Some(file))
     }
 
     /// Reads a closed period as it was read in its file, under the rules that this has today.
-    async fn read_closed(
+    async fn read_closed_period(
         &self,
         received: Received,
         hold: &Hold,
@@ -161,11 +176,12 @@ impl Publisher {
         options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
         if let Some(dataset) = options.dataset {
-            let own = rules.before.clone();
-            let source = hold.closed_from.map(|from| from.file);
-            let base =
-                self.blocking(move |this| this.redactor.rules_of_closed(dataset, own, source));
-            rules.start_from(&base.await?, options)?;
+            let own_rules = rules.before.clone();
+            let source_file = hold.closed_from.map(|from| from.file);
+            let inherited = self.blocking(move |this| {
+                this.redactor.rules_of_closed(dataset, own_rules, source_file)
+            });
+            rules.start_from(&inherited.await?, options)?;
         }
 
         let signed = HoldDetails::of(hold)?.schemas.unwrap_or_default();
@@ -173,11 +189,11 @@ impl Publisher {
         for (schema, signed) in schemas.iter_mut().zip(&signed) {
             schema.warnings.clone_from(&signed.warnings);
         }
-        Box::pin(self.read_once_public(received, schemas, rules, options)).await
+        Box::pin(self.read_formerly_public(received, schemas, rules, options)).await
     }
 
     /// Reads an edition that has been public with these schemas, under today's rules.
-    async fn read_once_public(
+    async fn read_formerly_public(
         &self,
         received: Received,
         schemas: Vec<TableSchema>,
@@ -249,13 +265,14 @@ impl Publisher {
     ) -> Result<ReadFile, PublishError> {
         let mut rules = self.planned_rules(options).await?;
         let name = &options.name;
-        let public = self.shared_hashes(options).await?.first().copied();
-        let public = public.ok_or_else(|| PublishError::NoFile(name.clone()))?;
-        let signed = self.schemas_of(options, public).await?;
-        let is_redacted = redaction::is_redacted(&signed);
-        let lacks_rules = rules.hides_more() || (!is_redacted && rules.after.are_in_force());
+        let public_hash = self.public_hash(options).await?;
+        let public_hash = public_hash.ok_or_else(|| PublishError::NoFile(name.clone()))?;
+        let signed_schemas = self.signed_schemas_of(options, public_hash).await?;
+        let is_redacted = redaction::is_redacted(&signed_schemas);
+        let has_unapplied_rules =
+            rules.hides_more() || (!is_redacted && rules.after.are_in_force());
 
-        if options.redaction.is_none() || !lacks_rules {
+        if options.redaction.is_none() || !has_unapplied_rules {
             let file = self.read_shared(dataset, name, options.file.schemas.clone()).await?;
             let has_new_schema = file.has_new_schema || rules.is_changed;
             return Ok(ReadFile { rules: Box::new(rules), has_new_schema, ..file });
@@ -263,24 +280,18 @@ impl Publisher {
 
         let mut task = Task::default();
         task.has_exact_dialects = is_redacted || options.file.schemas.is_none();
-        task.schemas = options.file.schemas.clone().unwrap_or_else(|| signed.clone());
+        task.schemas = options.file.schemas.clone().unwrap_or_else(|| signed_schemas.clone());
         if is_redacted {
+            // The node wrote this edition, so only its signed schemas say how it is written.
             task.applied.clone_from(&rules.before.applied);
-            for schema in &mut task.schemas {
-                let Some(signed) = signed.iter().find(|signed| signed.source == schema.source)
-                else {
-                    continue;
-                };
-                schema.dialect = signed.dialect.clone();
-                schema.warnings.clone_from(&signed.warnings);
-            }
+            take_signed_dialects(&mut task.schemas, &signed_schemas);
         }
 
-        rules.rewrites = Some(public);
-        self.read_redacted(self.stored_bytes(name, public).await?, rules, task, options).await
+        rules.rewrites = Some(public_hash);
+        self.read_redacted(self.stored_bytes(name, public_hash).await?, rules, task, options).await
     }
 
-    async fn read_under(
+    async fn read_under_rules(
         &self,
         received: Received,
         rules: PlannedRules,
@@ -329,7 +340,7 @@ impl Publisher {
 
         let received = blocking(move || Ok(Files::received(draft)?)).await?;
         let schemas = report.schemas.clone();
-        let how = if options.file.schemas.is_some() {
+        let instructions = if options.file.schemas.is_some() {
             Instructions::Supplied(schemas)
         } else {
             Instructions::Carried(schemas)
@@ -337,10 +348,10 @@ impl Publisher {
         let media_type = redaction::media_type(&options.name).map(str::to_owned);
         let options = EditionOptions { media_type, ..options.clone() };
         let previous = self.previous(&options).await?;
-        let mut file = self.read_after(received, &how, previous, &options).await?;
+        let mut file = self.read_after(received, &instructions, previous, &options).await?;
 
         if report.misfit.is_none() && !redaction::is_redacted(file.schemas()) {
-            report.misfit = Some(unmarked());
+            report.misfit = Some(no_schema_reason());
         }
         if let Some(message) = report.misfit.clone() {
             file.contents.refusal = Some(Refusal { message, hint: None });
@@ -351,18 +362,19 @@ impl Publisher {
         Ok(ReadFile { redacted, rules: Box::new(rules), ..file })
     }
 
-    /// Returns the editions of the file that a submission continues, newest first.
-    async fn shared_hashes(&self, options: &EditionOptions) -> Result<Vec<FileId>, PublishError> {
-        let Some(dataset) = options.dataset else { return Ok(Vec::new()) };
+    /// Returns the newest edition of the file that a submission continues.
+    async fn public_hash(&self, options: &EditionOptions) -> Result<Option<FileId>, PublishError> {
+        let Some(dataset) = options.dataset else { return Ok(None) };
         let files = self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await?;
-        let is_named =
-            |name: &String| *name == options.name || Some(name) == options.file.replaces.as_ref();
-        let editions =
-            files.iter().filter(|file| is_named(&file.name)).flat_map(|file| &file.editions);
-        Ok(editions.map(|edition| edition.file).collect())
+
+        let is_continued = |file: &&DataFile| {
+            file.name == options.name || Some(&file.name) == options.file.replaces.as_ref()
+        };
+        let newest = files.iter().filter(is_continued).find_map(DataFile::newest);
+        Ok(newest.map(|edition| edition.file))
     }
 
-    async fn schemas_of(
+    async fn signed_schemas_of(
         &self,
         options: &EditionOptions,
         edition: FileId,
@@ -381,7 +393,7 @@ impl PlannedRules {
         base: &StoredRules,
         options: &EditionOptions,
     ) -> Result<(), PublishError> {
-        self.after = base.changed(options.redaction.as_ref(), options.language)?;
+        self.after = base.with_change(options.redaction.as_ref(), options.language)?;
         self.seen = base.changed_at;
         self.ended = base.ended_by(options.redaction.as_ref());
         self.is_changed = self.after.changed_at != base.changed_at;
@@ -443,14 +455,14 @@ impl ReadFile {
         }
     }
 
-    /// Keeps the notices that were `signed` for the same bytes, and dates the rules in its schema.
-    pub(crate) fn mark_redacted(&mut self, signed: &[TableSchema]) {
+    /// Keeps the notices that were signed for the same bytes, and dates the rules in its schema.
+    pub(crate) fn mark_redacted(&mut self, signed_schemas: &[TableSchema]) {
         let Some(schema) = &mut self.contents.schema else { return };
         for table in &mut schema.tables {
             if table.warnings.iter().any(is_notice) {
                 continue;
             }
-            let earlier = signed.iter().filter(|earlier| earlier.source == table.source);
+            let earlier = signed_schemas.iter().filter(|earlier| earlier.source == table.source);
             let notices =
                 earlier.flat_map(|earlier| &earlier.warnings).filter(|warning| is_notice(warning));
             table.warnings.splice(..0, notices.cloned());
@@ -466,8 +478,18 @@ impl ReadFile {
     }
 }
 
+/// Gives each schema the dialect and the warnings that were signed for the same sheet.
+fn take_signed_dialects(schemas: &mut [TableSchema], signed_schemas: &[TableSchema]) {
+    for schema in schemas {
+        if let Some(signed) = signed_schemas.iter().find(|signed| signed.source == schema.source) {
+            schema.dialect = signed.dialect.clone();
+            schema.warnings.clone_from(&signed.warnings);
+        }
+    }
+}
+
 /// Without a table's schema, readers and a restored node could not tell that a file is redacted.
-fn unmarked() -> Sentence {
+fn no_schema_reason() -> Sentence {
     Sentence {
         swedish: "Efter maskeringen har filen inga rader, eller för många kolumner för ett schema."
             .to_owned(),

@@ -76,73 +76,89 @@ impl StoredRules {
     }
 
     /// Returns the rules after a change. Adding to lost rules leaves them lost.
-    pub(super) fn changed(
+    pub(super) fn with_change(
         &self,
         change: Option<&RedactionChange>,
         language: Language,
     ) -> Result<Self, PublishError> {
-        let invalid = |reason| {
+        let invalid_rule = |reason| {
             refused(in_language(&reason, language), "nothing was changed; correct the rule")
         };
         let mut next = self.clone();
-        let (rules, is_addition) = match change {
-            None => return Ok(next),
-            Some(RedactionChange::Add(rules)) => (rules, true),
-            Some(RedactionChange::Replace(rules)) => (rules, false),
-            Some(RedactionChange::Rename { columns, added }) => {
+        let Some(change) = change else { return Ok(next) };
+
+        let mut keeps_old_rules = true;
+        let given_rules = match change {
+            RedactionChange::Add(rules) => rules,
+            RedactionChange::Replace(rules) => {
+                keeps_old_rules = false;
+                rules
+            }
+            RedactionChange::Rename { columns, added } => {
                 // A new file has no rules until it has taken over those of its series.
                 if self.redaction.rules.is_empty() {
                     return Ok(next);
                 }
                 for (old, new) in columns {
-                    next.redaction.rename_column(old, new).map_err(invalid)?;
+                    next.redaction.rename_column(old, new).map_err(invalid_rule)?;
                 }
-                (added, true)
+                added
             }
-            Some(RedactionChange::Answered { columns, footer, added }) => {
+            RedactionChange::Answered { columns, footer, added } => {
                 for (old, new) in columns {
                     if next.redaction.rules.iter().any(|rule| rule.names_column(old)) {
-                        next.redaction.rename_column(old, new).map_err(invalid)?;
+                        next.redaction.rename_column(old, new).map_err(invalid_rule)?;
                     }
                 }
                 if let Some(footer) = footer {
                     next.redaction.take_footer(footer);
                 }
-                (added, true)
+                added
             }
-            Some(RedactionChange::Copy(other)) => {
+            RedactionChange::Copy(other) => {
                 next.redaction.learn_from(other);
-                (&other.rules, true)
+                &other.rules
             }
-            Some(RedactionChange::Reviewed { redaction, seen }) => {
+            RedactionChange::Reviewed { redaction, seen } => {
                 next.redaction.take_layouts(redaction);
                 // A colleague's change during the review must not be undone.
-                (&redaction.rules, *seen != self.changed_at)
+                keeps_old_rules = *seen != self.changed_at;
+                &redaction.rules
             }
         };
 
-        if !is_addition {
+        if !keeps_old_rules {
             next.redaction.rules.clear();
-            if rules.is_empty() {
+            if given_rules.is_empty() {
                 next.redaction = Redaction::default();
             }
             next.is_restated = self.is_lost;
             next.is_lost = false;
         }
-        next.redaction.add(rules).map_err(invalid)?;
+        next.redaction.add(given_rules).map_err(invalid_rule)?;
 
-        let covers_all = |own: &Self, other: &Self| {
-            let is_covered = |rule| own.redaction.rules.iter().any(|known| known.covers(rule));
-            other.redaction.rules.iter().all(is_covered)
-        };
-        let drops_rules = next.is_restated || !covers_all(&next, self);
-        if drops_rules || !covers_all(self, &next) {
-            next.changed_at = Some(self.next_time());
+        next.update_times(self);
+        Ok(next)
+    }
+
+    /// Dates the rules anew, if they hide more or less than those `before`.
+    fn update_times(&mut self, before: &Self) {
+        let drops_rules = self.is_restated || !self.covers_all_of(before);
+        if drops_rules || !before.covers_all_of(self) {
+            self.changed_at = Some(before.next_time());
         }
         if drops_rules {
-            next.settled_at = next.changed_at;
+            self.settled_at = self.changed_at;
         }
-        Ok(next)
+    }
+
+    /// Returns whether one of its rules hides all that `rule` does.
+    fn covers(&self, rule: &Rule) -> bool {
+        self.redaction.rules.iter().any(|own| own.covers(rule))
+    }
+
+    fn covers_all_of(&self, other: &Self) -> bool {
+        other.redaction.rules.iter().all(|rule| self.covers(rule))
     }
 
     /// Returns the rules with a filter that a replacement lacks, which may be an oversight.
@@ -180,7 +196,7 @@ impl StoredRules {
     }
 
     /// Reads the entry of a file, without regard to its editions.
-    fn listed(list: &RuleList, file: Option<&FileRules>) -> Self {
+    fn from_list(list: &RuleList, file: Option<&FileRules>) -> Self {
         let Some(file) = file else {
             return Self { is_lost: list.was_lost, ..Self::default() };
         };
@@ -202,16 +218,19 @@ pub(super) struct DatasetRules<'a> {
 impl DatasetRules<'_> {
     /// Returns the rules of a file, which need not be shared.
     pub(super) fn of(&self, name: &str) -> Result<StoredRules, PublishError> {
-        let mut rules = StoredRules::listed(&self.state.rules, self.state.rules_of(name));
+        let mut rules = StoredRules::from_list(&self.state.rules, self.state.rules_of(name));
         let index = &self.redactor.index;
-        let named = DatasetRef { agency: index.own(), dataset: self.dataset };
-        let Some(signed) = file_schemas(index, named, name)? else { return Ok(rules) };
-        let time_of = |json: &_| {
+        let dataset_ref = DatasetRef { agency: index.own(), dataset: self.dataset };
+        let Some(signed_schemas) = file_schemas(index, dataset_ref, name)? else {
+            return Ok(rules);
+        };
+        let rules_time_of = |json: &_| {
             let schema = EditionSchema::decode(json)?;
             is_redacted(&schema.tables).then(|| schema.rules_changed_at.unwrap_or_default())
         };
 
-        let signed_at = signed.editions.iter().filter_map(|(_, json)| time_of(json)).max();
+        let signed_at =
+            signed_schemas.editions.iter().filter_map(|(_, json)| rules_time_of(json)).max();
         // An edition was signed under newer rules than those that are stored, so some have been
         // lost.
         if signed_at > rules.changed_at {
@@ -220,7 +239,8 @@ impl DatasetRules<'_> {
         }
 
         let newest = self.files.iter().find(|file| file.name == name).and_then(DataFile::newest);
-        rules.applied_at = newest.and_then(|newest| time_of(signed.of(&newest.file)?));
+        rules.applied_at =
+            newest.and_then(|newest| rules_time_of(signed_schemas.of(&newest.file)?));
 
         let file_rules = self.state.rules_of(name);
         let dated_rules =
@@ -232,37 +252,31 @@ impl DatasetRules<'_> {
 
     /// Returns the rules that a new file starts with, and the file that they come from. `series` begins
     /// with its predecessor, and `tables` are its own if it has been read.
-    fn inherited(
+    fn rules_for_new_file(
         &self,
-        own: StoredRules,
+        own_rules: StoredRules,
         series: &[&str],
         is_from_folder: bool,
         tables: &[SourceTable],
     ) -> Result<(Option<String>, StoredRules), PublishError> {
         let list = &self.state.rules;
-        let folder = is_from_folder.then_some(NewJob::EVERY_FILE);
-        let related: Vec<&str> = series.iter().copied().chain(folder).collect();
-        let mut sources: Vec<_> =
-            related.iter().filter_map(|name| self.state.rules_of(name)).collect();
-
-        // Public files show neither the columns that are left out, nor the files that were removed.
-        let mut alike: Vec<_> = list.files.iter().collect();
-        alike.retain(|file| StoredRules::listed(list, Some(file)).redaction.is_made_for(tables));
-        alike.sort_by_key(|file| Reverse(file.changed_at));
-        sources.extend(alike);
-
-        // Ending the redaction of one file does not end that of its series, unless a folder follows it.
-        let has_rules = |file: &&&FileRules| list.rules_of(file.key).next().is_some();
+        let sources = self.sources_of_rules(series, is_from_folder, tables);
         let keys: BTreeMap<&str, FileKey> =
             self.state.files.iter().map(|file| (file.name.as_str(), file.key)).collect();
-        let members: BTreeSet<&FileKey> = series.iter().filter_map(|name| keys.get(name)).collect();
-        let is_shared = |file: &&&FileRules| members.contains(&file.key);
-        let with_rules = sources.iter().filter(is_shared).find(has_rules);
-        let first = if is_from_folder { sources.first() } else { with_rules.or(sources.first()) };
-        let mut rules = match first {
-            Some(first) if own.are_unset() => StoredRules::listed(list, Some(first)),
-            _ => own,
+
+        // Ending the redaction of one file does not end that of its series, unless a folder follows it.
+        let series_keys: BTreeSet<&FileKey> =
+            series.iter().filter_map(|name| keys.get(name)).collect();
+        let redacted_in_series = sources.iter().find(|file| {
+            series_keys.contains(&file.key) && list.rules_of(file.key).next().is_some()
+        });
+        let model =
+            if is_from_folder { sources.first() } else { redacted_in_series.or(sources.first()) };
+        let mut rules = match model {
+            Some(model) if own_rules.are_unset() => StoredRules::from_list(list, Some(model)),
+            _ => own_rules,
         };
+
         for source in &sources {
             rules.take_over(list, source)?;
             rules.is_lost |= source.is_lost;
@@ -271,24 +285,53 @@ impl DatasetRules<'_> {
             rules.redaction.accept_values_of(&source.originals);
         }
 
-        // The columns of lost rules are unknown, so they may be meant for any table.
-        let mut source = None;
+        let mut source_name = None;
         let source_keys: BTreeSet<FileKey> = sources.iter().map(|source| source.key).collect();
         for file in self.files.iter().rev() {
-            let other = self.of(&file.name)?;
-            let is_source = keys.get(&*file.name).is_some_and(|key| source_keys.contains(key));
-            let is_lost = other.is_lost && (!tables.is_empty() || series.contains(&&*file.name));
-            rules.is_lost |= is_lost;
-            if source.is_none() && (is_lost || (is_source && other.are_in_force())) {
-                source = Some(file.name.clone());
+            let name = file.name.as_str();
+            let file_rules = self.of(name)?;
+            let is_source = keys.get(name).is_some_and(|key| source_keys.contains(key));
+            let gives_rules = is_source && file_rules.are_in_force();
+            // The columns of lost rules are unknown, so they may be meant for any table.
+            let gives_lost_rules =
+                file_rules.is_lost && (!tables.is_empty() || series.contains(&name));
+
+            rules.is_lost |= gives_lost_rules;
+            if source_name.is_none() && (gives_rules || gives_lost_rules) {
+                source_name = Some(file.name.clone());
             }
         }
-        Ok((source, rules))
+        Ok((source_name, rules))
+    }
+
+    /// Returns the files that a new one takes rules from: its series and its folder, and then those
+    /// whose rules were made for its columns, the latest first.
+    fn sources_of_rules(
+        &self,
+        series: &[&str],
+        is_from_folder: bool,
+        tables: &[SourceTable],
+    ) -> Vec<&FileRules> {
+        let folder = is_from_folder.then_some(NewJob::EVERY_FILE);
+        let related_names = series.iter().copied().chain(folder);
+        let mut sources: Vec<_> =
+            related_names.filter_map(|name| self.state.rules_of(name)).collect();
+
+        // Public files show neither the columns that are left out, nor the files that were removed.
+        let list = &self.state.rules;
+        let mut alike: Vec<_> = list.files.iter().collect();
+        alike.retain(|file| StoredRules::from_list(list, Some(file)).redaction.is_made_for(tables));
+        alike.sort_by_key(|file| Reverse(file.changed_at));
+        sources.extend(alike);
+        sources
     }
 }
 
 impl Redactor {
-    pub(super) fn open(&self, dataset: EntityId) -> Result<DatasetRules<'_>, PublishError> {
+    pub(super) fn dataset_rules(
+        &self,
+        dataset: EntityId,
+    ) -> Result<DatasetRules<'_>, PublishError> {
         let state = self.own_files.state(dataset)?;
         Ok(DatasetRules { redactor: self, dataset, state, files: self.own_files.signed(&dataset)? })
     }
@@ -299,7 +342,7 @@ impl Redactor {
         dataset: EntityId,
         name: &str,
     ) -> Result<StoredRules, PublishError> {
-        self.open(dataset)?.of(name)
+        self.dataset_rules(dataset)?.of(name)
     }
 
     /// Returns when the rules of a file were last changed, without reading the dataset's list of files.
@@ -318,10 +361,10 @@ impl Redactor {
         dataset: EntityId,
         series: &Series,
     ) -> Result<SeriesRules, PublishError> {
-        let all = self.open(dataset)?;
+        let dataset_rules = self.dataset_rules(dataset)?;
         let folder = [NewJob::EVERY_FILE.to_owned()];
         let names = if series.files.is_empty() { &folder[..] } else { &series.files };
-        let files = names.iter().map(|name| Ok((name, all.of(name)?)));
+        let files = names.iter().map(|name| Ok((name, dataset_rules.of(name)?)));
         let files = files.collect::<Result<Vec<_>, PublishError>>()?;
 
         let mut combined = SeriesRules::default();
@@ -331,10 +374,7 @@ impl Redactor {
                 if combined.rules.iter().any(|(listed, _)| listed == rule) {
                     continue;
                 }
-                let covers_rule = |file: &StoredRules| {
-                    file.redaction.rules.iter().any(|other| other.covers(rule))
-                };
-                let lacking = files.iter().filter(|(_, file)| !covers_rule(file));
+                let lacking = files.iter().filter(|(_, file_rules)| !file_rules.covers(rule));
                 let lacking_names = lacking.map(|(name, _)| (*name).clone()).collect();
                 combined.rules.push((rule.clone(), lacking_names));
             }
@@ -346,36 +386,39 @@ impl Redactor {
     pub(super) fn inherited_rules(
         &self,
         dataset: EntityId,
-        own: StoredRules,
+        own_rules: StoredRules,
         candidate: &Candidate,
         tables: &[SourceTable],
     ) -> Result<(Option<String>, StoredRules), PublishError> {
-        let all = self.open(dataset)?;
-        let series = series_of(&self.index, dataset, &all.files, candidate)?;
+        let dataset_rules = self.dataset_rules(dataset)?;
+        let series = series_of(&self.index, dataset, &dataset_rules.files, candidate)?;
         let series: Vec<&str> = series.iter().map(|file| file.name.as_str()).collect();
-        all.inherited(own, &series, candidate.is_from_folder(), tables)
+        dataset_rules.rules_for_new_file(own_rules, &series, candidate.is_from_folder(), tables)
     }
 
-    /// Returns today's rules for a file that returns from the trash. `owner` is the file that it was.
+    /// Returns today's rules for a file that returns from the trash, and was `former_file`.
     pub(crate) fn rules_on_return(
         &self,
         dataset: EntityId,
-        owner: Option<FileKey>,
+        former_file: Option<FileKey>,
         candidate: &Candidate,
         tables: &[SourceTable],
     ) -> Result<Redaction, PublishError> {
-        let all = self.open(dataset)?;
-        let (_, mut today) =
-            self.inherited_rules(dataset, all.of(candidate.name())?, candidate, tables)?;
-        let list = &all.state.rules;
-        if let Some(owner) = owner.and_then(|owner| list.file(owner)) {
-            today.add_all(&StoredRules::listed(list, Some(owner)))?;
+        let dataset_rules = self.dataset_rules(dataset)?;
+        let (_, mut current_rules) =
+            self.inherited_rules(dataset, dataset_rules.of(candidate.name())?, candidate, tables)?;
+        let list = &dataset_rules.state.rules;
+        if let Some(former_file) = former_file.and_then(|former_file| list.file(former_file)) {
+            current_rules.add_all(&StoredRules::from_list(list, Some(former_file)))?;
         }
 
-        let with_folder = self.with_folder_rules(dataset, today.clone())?.redaction;
-        let mut added =
-            with_folder.rules.iter().filter(|rule| !today.redaction.rules.contains(rule));
-        Ok(if added.any(|rule| rule.fits(tables)) { with_folder } else { today.redaction })
+        // The rules of a folder apply only if one that they add fits the file.
+        let with_folder = self.with_folder_rules(dataset, current_rules.clone())?.redaction;
+        let folder_adds_fitting_rule = with_folder
+            .rules
+            .iter()
+            .any(|rule| !current_rules.redaction.rules.contains(rule) && rule.fits(tables));
+        Ok(if folder_adds_fitting_rule { with_folder } else { current_rules.redaction })
     }
 
     /// Returns the rules of a dataset's other files that hide rows there, or have not been tried yet.
@@ -384,11 +427,14 @@ impl Redactor {
         dataset: EntityId,
         name: &str,
     ) -> Result<Vec<Rule>, PublishError> {
-        let all = self.open(dataset)?;
+        let dataset_rules = self.dataset_rules(dataset)?;
         let mut needed = Vec::new();
-        for file in all.files.iter().filter(|file| file.name != name) {
-            let redaction =
-                StoredRules::listed(&all.state.rules, all.state.rules_of(&file.name)).redaction;
+        for file in dataset_rules.files.iter().filter(|file| file.name != name) {
+            let redaction = StoredRules::from_list(
+                &dataset_rules.state.rules,
+                dataset_rules.state.rules_of(&file.name),
+            )
+            .redaction;
             needed.extend(redaction.rules.iter().filter(|rule| !redaction.is_idle(rule)).cloned());
         }
         Ok(needed)
@@ -398,14 +444,14 @@ impl Redactor {
     pub(super) fn with_folder_rules(
         &self,
         dataset: EntityId,
-        mut own: StoredRules,
+        mut rules: StoredRules,
     ) -> Result<StoredRules, PublishError> {
         let state = self.own_files.state(dataset)?;
         if let Some(folder) = state.rules_of(NewJob::EVERY_FILE) {
-            own.take_over(&state.rules, folder)?;
-            own.is_lost |= folder.is_lost;
+            rules.take_over(&state.rules, folder)?;
+            rules.is_lost |= folder.is_lost;
         }
-        Ok(own)
+        Ok(rules)
     }
 
     /// Returns the rules that the next edition or file in a scope would get.
@@ -414,12 +460,18 @@ impl Redactor {
         dataset: EntityId,
         scope: &Scope,
     ) -> Result<StoredRules, PublishError> {
-        let all = self.open(dataset)?;
+        let dataset_rules = self.dataset_rules(dataset)?;
         let rules = match scope {
-            Scope::File(name) => all.of(name)?,
+            Scope::File(name) => dataset_rules.of(name)?,
             Scope::Series(series) => {
                 let names: Vec<&str> = series.files.iter().rev().map(String::as_str).collect();
-                all.inherited(StoredRules::default(), &names, series.is_folder, &[])?.1
+                let (_, rules) = dataset_rules.rules_for_new_file(
+                    StoredRules::default(),
+                    &names,
+                    series.is_folder,
+                    &[],
+                )?;
+                rules
             }
         };
         if rules.is_lost {
@@ -465,8 +517,7 @@ impl Redactor {
 
         let is_unchanged =
             current.changed_at == before.changed_at && current.is_lost == before.is_lost;
-        let covers = |rule| after.redaction.rules.iter().any(|planned| planned.covers(rule));
-        let has_all_rules = !current.is_lost && current.redaction.rules.iter().all(covers);
+        let has_all_rules = !current.is_lost && after.covers_all_of(&current);
         let is_superseded = rewrites.is_some() && *rewrites != plan.replaced_edition();
         if (is_unchanged || has_all_rules) && !is_superseded {
             return Ok(());
@@ -484,14 +535,14 @@ impl Redactor {
     pub(super) fn rules_of_closed(
         &self,
         dataset: EntityId,
-        mut own: StoredRules,
+        mut rules: StoredRules,
         source: Option<FileKey>,
     ) -> Result<StoredRules, PublishError> {
         let list = &self.own_files.state(dataset)?.rules;
         if let Some(source) = source.and_then(|key| list.file(key)) {
-            own.add_all(&StoredRules::listed(list, Some(source)))?;
+            rules.add_all(&StoredRules::from_list(list, Some(source)))?;
         }
-        Ok(own)
+        Ok(rules)
     }
 
     /// Returns the rules for a file that may replace one with another name.
@@ -501,16 +552,18 @@ impl Redactor {
         name: &str,
         replaces: Option<&str>,
     ) -> Result<StoredRules, PublishError> {
-        let all = self.open(dataset)?;
-        let own = all.of(name)?;
-        let Some(former) = replaces.filter(|former| all.state.public_file(former).is_some()) else {
-            return Ok(own);
+        let dataset_rules = self.dataset_rules(dataset)?;
+        let own_rules = dataset_rules.of(name)?;
+        let Some(former) =
+            replaces.filter(|former| dataset_rules.state.public_file(former).is_some())
+        else {
+            return Ok(own_rules);
         };
 
         // The file keeps its rules, and gets any that wait for its new name.
-        let mut rules = all.of(former)?;
-        if all.state.rules_of(name).is_some() {
-            rules.add_all(&own)?;
+        let mut rules = dataset_rules.of(former)?;
+        if dataset_rules.state.rules_of(name).is_some() {
+            rules.add_all(&own_rules)?;
         }
         Ok(rules)
     }
@@ -518,8 +571,8 @@ impl Redactor {
 
 /// Returns the events that store the rules of some files.
 pub(in crate::publish) fn rule_events(files: &[(&str, &StoredRules)]) -> Vec<Event> {
-    let known = files.iter().filter(|(_, rules)| !rules.is_lost && !rules.are_unset());
-    let change = |(name, rules): &(&str, &StoredRules)| {
+    let to_store = files.iter().filter(|(_, rules)| !rules.is_lost && !rules.are_unset());
+    let to_event = |(name, rules): &(&str, &StoredRules)| {
         let StoredRules { changed_at, settled_at, .. } = **rules;
         let since = if rules.is_restated { rules.applied_at.or(changed_at) } else { changed_at };
         Event::ChangeRules {
@@ -530,7 +583,7 @@ pub(in crate::publish) fn rule_events(files: &[(&str, &StoredRules)]) -> Vec<Eve
             since: since.unwrap_or_default(),
         }
     };
-    known.map(change).collect()
+    to_store.map(to_event).collect()
 }
 
 /// Returns the rules that the file of an entry had been redacted by when it went to the trash, each with
@@ -539,8 +592,10 @@ pub(in crate::publish) fn rules_applied_to(
     state: &State,
     entry: &TrashEntry,
 ) -> Vec<(Rule, Timestamp)> {
-    let own = entry.file.and_then(|key| state.rules.file(key));
-    let Some(file) = own.or_else(|| state.rules_of(&entry.name)) else { return Vec::new() };
+    let rules_by_key = entry.file.and_then(|key| state.rules.file(key));
+    let Some(file) = rules_by_key.or_else(|| state.rules_of(&entry.name)) else {
+        return Vec::new();
+    };
     let rules = state.rules.rules_of(file.key);
     let applied =
         rules.filter(|(rule, since)| *since <= entry.trashed_at && file.originals.has_tried(rule));

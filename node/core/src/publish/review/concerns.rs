@@ -23,6 +23,9 @@ use crate::query::specifications::Specification;
 /// How many privacy findings are kept with a held edition.
 const PRIVACY_FINDINGS_MAX: usize = 20;
 
+/// How many of the parts with the same period a concern names.
+const NAMED_PARTS_MAX: usize = 3;
+
 /// The kinds of concern. They differ in who may override them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -87,11 +90,12 @@ impl Concern {
             return false;
         }
         // Each of these may publish something private. Other messages vary with the history.
-        let is_specific = matches!(self.kind, ConcernKind::Privacy | ConcernKind::Redaction)
-            || matches!(self.rule, Some(Rule::NewColumns | Rule::Contacts));
+        let may_reveal_private_data =
+            matches!(self.kind, ConcernKind::Privacy | ConcernKind::Redaction)
+                || matches!(self.rule, Some(Rule::NewColumns | Rule::Contacts));
         let has_its_columns = !other.columns.is_empty()
             && other.columns.iter().all(|column| self.columns.contains(column));
-        !is_specific || has_its_columns || self.message == other.message
+        !may_reveal_private_data || has_its_columns || self.message == other.message
     }
 
     pub(crate) fn is_unknown_period(&self) -> bool {
@@ -265,7 +269,7 @@ pub(crate) fn redacted_link() -> Concern {
     )
 }
 
-fn say(swedish: &str, english: &str) -> Sentence {
+fn sentence(swedish: &str, english: &str) -> Sentence {
     Sentence { swedish: swedish.to_owned(), english: english.to_owned() }
 }
 
@@ -274,11 +278,11 @@ pub(crate) fn removed_before() -> dela_tables::Finding {
     dela_tables::Finding {
         table: 0,
         column: None,
-        message: say(
+        message: sentence(
             "Samma fil har tidigare tagits bort eftersom den innehöll personuppgifter.",
             "The same file was removed earlier because it contained personal data.",
         ),
-        remedy: say("Publicera en rättad fil i stället.", "Share a corrected file instead."),
+        remedy: sentence("Publicera en rättad fil i stället.", "Share a corrected file instead."),
     }
 }
 
@@ -287,11 +291,11 @@ pub(crate) fn hidden_since() -> dela_tables::Finding {
     dela_tables::Finding {
         table: 0,
         column: None,
-        message: say(
+        message: sentence(
             "Utgåvan har rader eller celler som senare utgåvor av den maskerade filen saknar.",
             "The edition has rows or cells that later editions of the redacted file lack.",
         ),
-        remedy: say(
+        remedy: sentence(
             "Kontrollera att de inte har dolts avsiktligt.",
             "Check that they were not hidden on purpose.",
         ),
@@ -324,7 +328,8 @@ pub(crate) fn is_misnamed_page(name: &str, new: &Shape<'_>, content: ContentKind
         "zip",
     ];
     let extension = name.rsplit_once('.').map(|(_, extension)| extension.to_lowercase());
-    let promises_data = extension.is_some_and(|it| DATA_EXTENSIONS.contains(&it.as_str()));
+    let promises_data =
+        extension.is_some_and(|extension| DATA_EXTENSIONS.contains(&extension.as_str()));
     promises_data && content == ContentKind::WebPage && new.outlines.is_empty()
 }
 
@@ -395,17 +400,17 @@ pub(super) fn left_specifications(
         return Vec::new();
     }
 
-    let left = specifications
+    let no_longer_followed = specifications
         .iter()
         .filter(|specification| old.follows(specification) && !new.follows(specification));
-    let concern = |left: &Arc<Specification>| {
+    let concern = |specification: &Arc<Specification>| {
         Concern::new(
             ConcernKind::SharpChange,
-            format!("Filen följer inte längre specifikationen ”{}”.", left.title),
-            format!("The file no longer fits the specification \"{}\".", left.title),
+            format!("Filen följer inte längre specifikationen ”{}”.", specification.title),
+            format!("The file no longer fits the specification \"{}\".", specification.title),
         )
     };
-    left.map(concern).collect()
+    no_longer_followed.map(concern).collect()
 }
 
 /// Returns the concern about a table whose contract has none.
@@ -447,7 +452,7 @@ pub(super) fn gap_in_period(gap: DayRange) -> Concern {
 /// Returns the concern about a part whose period these others have.
 pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
     let period = period_label(part.period);
-    let names = others[..others.len().min(3)].join(", ");
+    let names = others[..others.len().min(NAMED_PARTS_MAX)].join(", ");
     let concern = Concern::new(
         ConcernKind::SharpChange,
         format!(
@@ -466,8 +471,8 @@ pub(super) fn doubled_period(part: &DatedPart, others: &[String]) -> Concern {
 pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: bool) -> Concern {
     let period = period.map(period_label);
     let lost_in_swedish = period.as_deref().unwrap_or("sina tidigare rader");
-    let lost = period.as_deref().unwrap_or("its earlier rows");
-    let (swedish, english) = if shares_rows {
+    let lost_in_english = period.as_deref().unwrap_or("its earlier rows");
+    let (swedish_advice, english_advice) = if shares_rows {
         (
             " Några av raderna finns också i den nya perioden. Ladda ner den och ladda upp den utan dem, annars räknas de två gånger.",
             " Some of its rows are in the new period too. Download it and upload it without them, or they count twice.",
@@ -479,10 +484,10 @@ pub(crate) fn closed_period(file: &str, period: Option<DayRange>, shares_rows: b
     let concern = Concern::new(
         ConcernKind::SharpChange,
         format!(
-            "{file} har inte längre {lost_in_swedish}. Periodens sista utgåva sparas tills den publiceras som en del av tabellen eller raderas.{swedish}"
+            "{file} har inte längre {lost_in_swedish}. Periodens sista utgåva sparas tills den publiceras som en del av tabellen eller raderas.{swedish_advice}"
         ),
         format!(
-            "{file} no longer has {lost}. The last edition of that period is kept until it is published as a part of the table, or discarded.{english}"
+            "{file} no longer has {lost_in_english}. The last edition of that period is kept until it is published as a part of the table, or discarded.{english_advice}"
         ),
     );
     Concern { rule: Some(Rule::Period), period, ..concern }

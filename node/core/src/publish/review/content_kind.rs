@@ -91,16 +91,15 @@ impl ContentKind {
         let mut bytes = Vec::new();
         let mut limited = File::open(path)?.take(EXAMINED_BYTES_MAX);
         limited.read_to_end(&mut bytes)?;
-        let kind = Self::from_text(&String::from_utf8_lossy(&bytes), limited.limit() > 0);
+        let is_whole = limited.limit() > 0;
+        let kind = Self::from_text(&String::from_utf8_lossy(&bytes), is_whole);
         if kind != Self::Other {
             return Ok(kind);
         }
-        let mut file = limited.into_inner();
-        let length = file.metadata()?.len();
-        file.seek(SeekFrom::Start(length.saturating_sub(END_BYTES)))?;
-        bytes.clear();
-        file.take(END_BYTES).read_to_end(&mut bytes)?;
-        Ok(if ends_with_error(&String::from_utf8_lossy(&bytes)) { Self::BrokenOff } else { kind })
+
+        let ending = read_ending(limited.into_inner())?;
+        let is_broken_off = ends_with_error(&String::from_utf8_lossy(&ending));
+        Ok(if is_broken_off { Self::BrokenOff } else { Self::Other })
     }
 
     /// Returns whether this content can only come from a failed export.
@@ -125,10 +124,7 @@ impl ContentKind {
 
     fn from_markup(text: &str, is_whole: bool) -> Self {
         let beginning: String = text.chars().take(BEGINNING_CHARS).collect();
-        // These are the names of the first opening tags, without their namespace prefixes.
-        let tags = text.split('<').filter(|tag| tag.starts_with(char::is_alphabetic));
-        let names = tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
-        let names: Vec<&str> = names.filter_map(|name| name.rsplit(':').next()).take(8).collect();
+        let names = first_element_names(text);
         let root = names.first().copied().unwrap_or_default();
 
         let has_html_tag = ["<!doctype html", "<html"].iter().any(|tag| beginning.contains(tag));
@@ -155,6 +151,22 @@ impl ContentKind {
     }
 }
 
+/// Reads the last [`END_BYTES`] of a file.
+fn read_ending(mut file: File) -> io::Result<Vec<u8>> {
+    let length = file.metadata()?.len();
+    file.seek(SeekFrom::Start(length.saturating_sub(END_BYTES)))?;
+    let mut bytes = Vec::new();
+    file.take(END_BYTES).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Returns the names of the first opening tags, without their namespace prefixes.
+fn first_element_names(markup: &str) -> Vec<&str> {
+    let opening_tags = markup.split('<').filter(|tag| tag.starts_with(char::is_alphabetic));
+    let names = opening_tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
+    names.filter_map(|name| name.rsplit(':').next()).take(8).collect()
+}
+
 /// Returns whether a text begins like an error message and not like the header of a table.
 fn is_error_text(text: &str) -> bool {
     let first = text.lines().next().unwrap_or_default();
@@ -177,13 +189,13 @@ fn ends_with_error(end: &str) -> bool {
 /// Returns whether an object reports an error and has no data. Its texts are in lower case.
 fn is_error(members: &Map<String, Value>) -> bool {
     let mut reports_error = false;
-    let mut has_status = false;
-    let mut messages = 0;
+    let mut has_error_status = false;
+    let mut message_count = 0;
     for (name, value) in members {
         let name = name.replace(|c: char| !c.is_alphanumeric(), "");
         match (name.as_str(), value) {
             (name, value) if ERROR_MEMBERS.contains(&name) => reports_error |= is_set(value),
-            (name, _) if MESSAGE_MEMBERS.contains(&name) => messages += 1,
+            (name, _) if MESSAGE_MEMBERS.contains(&name) => message_count += 1,
             ("success" | "ok", Value::Bool(false)) => reports_error = true,
             ("status", Value::String(status))
                 if status == "error" || status.starts_with("fail") =>
@@ -192,7 +204,7 @@ fn is_error(members: &Map<String, Value>) -> bool {
             }
             ("status" | "statuscode" | "code", code) => {
                 let code = code.as_u64().or_else(|| code.as_str()?.parse().ok());
-                has_status |= code.is_some_and(|code| (400..600).contains(&code));
+                has_error_status |= code.is_some_and(|code| (400..600).contains(&code));
             }
             // A list of objects or of lists counts as data.
             (_, Value::Array(items))
@@ -204,8 +216,8 @@ fn is_error(members: &Map<String, Value>) -> bool {
         }
     }
 
-    let has_only_messages = messages == members.len();
-    reports_error || (messages > 0 && (has_status || has_only_messages))
+    let has_only_messages = message_count == members.len();
+    reports_error || (message_count > 0 && (has_error_status || has_only_messages))
 }
 
 fn is_set(value: &Value) -> bool {

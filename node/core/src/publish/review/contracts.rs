@@ -90,8 +90,11 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         let relax = parse_rules(relax)?;
         let enforce = parse_rules(enforce)?;
-        if let Some(both) = relax.intersection(&enforce).next() {
-            let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
+        if let Some(conflicting_rule) = relax.intersection(&enforce).next() {
+            let message = format!(
+                "the rule `{}` is to be both relaxed and enforced",
+                conflicting_rule.name()
+            );
             return Err(refused(message, "name each rule once"));
         }
 
@@ -103,8 +106,8 @@ impl Publisher {
             for name in names {
                 let file = this.own_files.signed_file(dataset, &name)?;
                 let mut stored = this.review.current_contract(dataset, &file, &state)?;
-                let relaxed = &stored.contract.relaxed | &relax;
-                stored.contract.relaxed = &relaxed - &enforce;
+                stored.contract.relaxed.extend(&relax);
+                stored.contract.relaxed.retain(|rule| !enforce.contains(rule));
                 let key = state.file(&name).ok_or(PublishError::NoFile(name.clone()))?.key;
                 this.review.save_contract(dataset, key, &stored)?;
             }
@@ -114,7 +117,7 @@ impl Publisher {
     }
 }
 
-fn path(data: &Path, dataset: EntityId, file: FileKey) -> PathBuf {
+fn contract_path(data: &Path, dataset: EntityId, file: FileKey) -> PathBuf {
     data.join(data_folder::CONTRACTS).join(format!("{dataset}-{file}"))
 }
 
@@ -125,7 +128,7 @@ pub(in crate::publish) fn forget_content(
     file: FileKey,
     with_schemas: bool,
 ) -> io::Result<()> {
-    let path = path(data, dataset, file);
+    let path = contract_path(data, dataset, file);
     let Some(mut stored) = CONTRACT.read(&path)?.present() else { return Ok(()) };
     if with_schemas {
         stored.confirmed.clear();
@@ -143,7 +146,7 @@ pub(in crate::publish) fn forget_content(
 
 /// Deletes a file's contract, if it has one.
 pub(in crate::publish) fn delete(data: &Path, dataset: EntityId, file: FileKey) -> io::Result<()> {
-    let path = path(data, dataset, file);
+    let path = contract_path(data, dataset, file);
     if path.exists() { state_file::remove(&path) } else { Ok(()) }
 }
 
@@ -154,12 +157,12 @@ pub(in crate::publish) fn delete_strays(
     state: &State,
 ) -> io::Result<()> {
     let prefix = dataset.to_string();
-    let own: BTreeSet<PathBuf> =
-        state.files.iter().map(|file| path(data, dataset, file.key)).collect();
+    let paths_in_use: BTreeSet<PathBuf> =
+        state.files.iter().map(|file| contract_path(data, dataset, file.key)).collect();
     for path in list_folder(&data.join(data_folder::CONTRACTS))? {
         let is_of_dataset =
             path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix));
-        if is_of_dataset && path.extension().is_none() && !own.contains(&path) {
+        if is_of_dataset && path.extension().is_none() && !paths_in_use.contains(&path) {
             state_file::remove(&path)?;
         }
     }
@@ -184,7 +187,7 @@ impl Review {
         name: &str,
     ) -> io::Result<FileContract> {
         let Some(file) = state.file(name) else { return Ok(FileContract::default()) };
-        let stored = CONTRACT.read(&path(&self.own_files.data, dataset, file.key))?;
+        let stored = CONTRACT.read(&contract_path(&self.own_files.data, dataset, file.key))?;
         Ok(stored.present().unwrap_or_default())
     }
 
@@ -197,16 +200,16 @@ impl Review {
     ) -> Result<FileContract, PublishError> {
         let mut stored = self.stored_contract(dataset, state, &file.name)?;
         let approved = approved_editions(state, file).iter();
-        let missed: Vec<_> =
+        let not_yet_learnt: Vec<_> =
             approved.take_while(|edition| Some(edition.file) != stored.approved).collect();
-        for edition in missed.into_iter().rev() {
-            self.learn_shared(&mut stored, dataset, &file.name, edition)?;
+        for edition in not_yet_learnt.into_iter().rev() {
+            self.learn_from_edition(&mut stored, dataset, &file.name, edition)?;
         }
         Ok(stored)
     }
 
     /// Learns from a shared edition, unless its tables are missing.
-    pub(super) fn learn_shared(
+    pub(super) fn learn_from_edition(
         &self,
         stored: &mut FileContract,
         dataset: EntityId,
@@ -230,7 +233,7 @@ impl Review {
         file: FileKey,
         contract: &FileContract,
     ) -> io::Result<()> {
-        CONTRACT.write(&path(&self.own_files.data, dataset, file), contract)
+        CONTRACT.write(&contract_path(&self.own_files.data, dataset, file), contract)
     }
 
     /// Returns the rules of a shared file's contract. Reads the disk.

@@ -47,8 +47,9 @@ pub(crate) struct Submission<'a> {
 
 /// Returns all findings about an edition.
 pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
-    let report = new.file.redacted().map(|redacted| &redacted.report);
-    if let Some(misfit) = report.and_then(|report| report.misfit.as_ref()) {
+    if let Some(redacted) = new.file.redacted()
+        && let Some(misfit) = &redacted.report.misfit
+    {
         // The other checks would only see an empty file.
         let mut findings = Vec::new();
         if let Some(failure) = concerns::failure(new.content) {
@@ -58,28 +59,22 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
         return findings;
     }
 
-    let mut found = new.about_privacy(history);
-    if let Some(report) = report {
-        let doubts = report.doubts.iter().map(concerns::redaction);
-        found.extend(doubts.map(|concern| Doubt::MissedRows.because(concern)));
-        found.extend(report.idle.iter().map(|idle| {
-            let doubt = if idle.has_nothing_to_hide { Doubt::NoPersons } else { Doubt::IdleRule };
-            doubt.because(concerns::redaction(&idle.message))
-        }));
-    }
-    found.extend(new.about_rules(history).map(|concern| Doubt::IdleRule.because(concern)));
+    let mut findings = new.privacy_findings(history);
+    findings.extend(new.redaction_findings());
+    findings
+        .extend(new.rule_change_concerns(history).map(|concern| Doubt::IdleRule.because(concern)));
 
     match &history.public {
-        Some(_) if !new.is_submitted || history.is_same_as(&new.file.edition) => return found,
-        Some(public) => found.extend(new.about_replacement(public, history)),
-        None => found.extend(new.about_addition(history)),
+        Some(_) if !new.is_submitted || history.is_same_as(&new.file.edition) => return findings,
+        Some(public) => findings.extend(new.replacement_findings(public, history)),
+        None => findings.extend(new.new_file_findings(history)),
     }
-    found.extend(new.about_series(history));
-    found
+    findings.extend(new.series_findings(history));
+    findings
 }
 
 /// Returns the findings about an edition's place in its table's calendar.
-fn about_period(history: &History) -> Vec<Finding> {
+fn period_findings(history: &History) -> Vec<Finding> {
     let dating = &history.dating;
     let mut found = Vec::new();
     if let Some(part) = &dating.part {
@@ -107,28 +102,46 @@ impl Submission<'_> {
         Shape::of(self.file)
     }
 
+    /// Returns the doubts that have come up while it was redacted.
+    fn redaction_findings(self) -> Vec<Finding> {
+        let Some(redacted) = self.file.redacted() else { return Vec::new() };
+        let mut findings = Vec::new();
+        for message in &redacted.report.doubts {
+            findings.push(Doubt::MissedRows.because(concerns::redaction(message)));
+        }
+        for idle in &redacted.report.idle {
+            let doubt = if idle.has_nothing_to_hide { Doubt::NoPersons } else { Doubt::IdleRule };
+            findings.push(doubt.because(concerns::redaction(&idle.message)));
+        }
+        findings
+    }
+
     /// Explains what a change of rules would leave public.
-    fn about_rules(self, history: &History) -> impl Iterator<Item = Concern> {
+    fn rule_change_concerns(self, history: &History) -> impl Iterator<Item = Concern> {
         let rules = &self.file.rules;
         let mut found: Vec<_> = rules.ended.iter().map(concerns::ended_rule).collect();
 
-        let mut idle = self.file.redacted().into_iter().flat_map(|redacted| &redacted.report.idle);
-        let has_untested =
+        // A rule that hides nothing in the public edition may still match rows of the earlier ones.
+        let has_idle_rule = self.file.redacted().is_some_and(|redacted| {
+            redacted.report.idle.iter().any(|rule| !rule.has_nothing_to_hide)
+        });
+        let has_untested_editions =
             history.public.as_ref().is_some_and(|public| public.has_unredacted_editions);
-        if has_untested && rules.rewrites.is_some() && idle.any(|rule| !rule.has_nothing_to_hide) {
+        let redacts_public_edition = rules.rewrites.is_some();
+        if redacts_public_edition && has_idle_rule && has_untested_editions {
             found.push(concerns::untested_editions());
         }
         found.into_iter()
     }
 
-    fn about_privacy(self, history: &History) -> Vec<Finding> {
-        let is_known = history.is_same_as(&self.file.edition)
+    fn privacy_findings(self, history: &History) -> Vec<Finding> {
+        let was_accepted = history.is_same_as(&self.file.edition)
             || history.contract.contract.accepts_privacy_findings(self.profile);
         let doubt = if self.file.rules.rewrites.is_some() {
             Doubt::MissedRows
         } else if !self.is_submitted {
             return Vec::new();
-        } else if is_known {
+        } else if was_accepted {
             Doubt::AcceptedPrivacy
         } else {
             Doubt::Privacy
@@ -138,134 +151,160 @@ impl Submission<'_> {
     }
 
     /// Checks the next edition of a shared file.
-    fn about_replacement(self, public: &PublicEdition, history: &History) -> Vec<Finding> {
+    fn replacement_findings(self, public: &PublicEdition, history: &History) -> Vec<Finding> {
         let old = Shape { outlines: &public.edition.tables, schemas: &public.schemas };
         let approved = Shape { outlines: &[], schemas: &public.approved_schemas };
         let new = self.shape();
         let contract = &history.contract.contract;
 
-        let mut found = Vec::from_iter(self.failure(Some(&old), history));
-        found.extend(
+        let mut findings = Vec::from_iter(self.check_failed_export(Some(&old), history));
+        findings.extend(
             concerns::partial(Some(&old), &new).map(|concern| Doubt::Partial.because(concern)),
         );
-        let left = concerns::left_specifications(&approved, &new, self.specifications);
-        let changes = concerns::broken_off(&new, self.content).into_iter().chain(left);
-        found.extend(changes.map(|concern| Doubt::Change.because(concern)));
-        found.extend(self.deviations(contract.check(self.profile), Doubt::Change, history));
+        let left_specifications =
+            concerns::left_specifications(&approved, &new, self.specifications);
+        let changes =
+            concerns::broken_off(&new, self.content).into_iter().chain(left_specifications);
+        findings.extend(changes.map(|concern| Doubt::Change.because(concern)));
+        findings.extend(self.deviation_findings(
+            contract.check(self.profile),
+            Doubt::Change,
+            history,
+        ));
         if !contract.has_table() && new.has_rows() && !self.is_public_link {
-            found.push(Doubt::Unverified.because(concerns::not_comparable()));
+            findings.push(Doubt::Unverified.because(concerns::not_comparable()));
         }
-        found
+        findings
     }
 
     /// Checks a file that has no public edition.
-    fn about_addition(self, history: &History) -> Vec<Finding> {
+    fn new_file_findings(self, history: &History) -> Vec<Finding> {
         let contract = &history.contract.contract;
-        let mut found = Vec::from_iter(self.failure(None, history));
-        if found.iter().all(|finding| finding.doubt != Doubt::FailedExport) {
+        let mut findings = Vec::from_iter(self.check_failed_export(None, history));
+        if findings.iter().all(|finding| finding.doubt != Doubt::FailedExport) {
             let partial = concerns::partial(None, &self.shape());
-            found.extend(partial.map(|concern| Doubt::Partial.because(concern)));
+            findings.extend(partial.map(|concern| Doubt::Partial.because(concern)));
         }
         if self.file.lacks_total {
-            found.push(Doubt::UnlikeSeries.because(concerns::missing_total()));
+            findings.push(Doubt::UnlikeSeries.because(concerns::missing_total()));
         }
 
-        found.extend(if history.is_next_file {
+        if history.is_next_file {
             let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
             let mut deviations = contract.check_next_file(self.profile, &others);
             // The first days of a period have few rows.
-            deviations
-                .retain(|deviation| !(history.dating.is_running && deviation.rule == Rule::Rows));
-            self.deviations(deviations, Doubt::UnlikeSeries, history)
+            if history.dating.is_running {
+                deviations.retain(|deviation| deviation.rule != Rule::Rows);
+            }
+            findings.extend(self.deviation_findings(deviations, Doubt::UnlikeSeries, history));
         } else {
-            self.deviations(contract.check(self.profile), Doubt::Change, history)
-        });
-        found
+            findings.extend(self.deviation_findings(
+                contract.check(self.profile),
+                Doubt::Change,
+                history,
+            ));
+        }
+        findings
     }
 
     /// Checks that sums over its series would not count rows twice.
-    fn about_series(self, history: &History) -> Vec<Finding> {
+    fn series_findings(self, history: &History) -> Vec<Finding> {
         // `a.csv` and `a.json` are meant to have the same rows.
         let is_other_table = |other: &&Sibling| stem(&other.name) != stem(&self.file.name);
         let others: Vec<&Sibling> = history.series.iter().filter(is_other_table).collect();
 
-        let own = &history.contract.contract;
-        let copy = history.copy_of.as_deref().map(concerns::copy_of);
-        let overlap = || {
-            let is_known =
-                |other: &Sibling| history.public.is_some() && own.overlaps(&other.contract);
-            let mut new = others.iter().filter(|other| !is_known(other) && !other.has_moved_on);
-            let is_first_edition = history.public.is_none();
-            let check = |other: &&Sibling| {
-                let most = own.check_overlap(&other.contract, &other.name, self.profile);
-                if most.is_none() && history.dating.adds_up && is_first_edition {
-                    return own.check_shared_rows(&other.contract, &other.name, self.profile);
-                }
-                most
-            };
-            new.find_map(check).map(Concern::from)
-        };
-
-        let mut found = about_period(history);
+        let mut findings = period_findings(history);
         if !history.dating.has_calendar {
             let period = self.repeated_period(&others, history);
-            found.extend(period.map(|concern| Doubt::SharedPeriod.because(concern)));
+            findings.extend(period.map(|concern| Doubt::SharedPeriod.because(concern)));
         }
         // A doubled period explains the repeated rows.
-        if history.dating.doubles.is_empty()
-            && let Some(concern) = copy.or_else(overlap)
-        {
-            found.push(Doubt::UnlikeSeries.because(concern));
+        if history.dating.doubles.is_empty() {
+            let repeated_rows = match &history.copy_of {
+                Some(original) => Some(concerns::copy_of(original)),
+                None => self.repeated_rows(&others, history),
+            };
+            findings.extend(repeated_rows.map(|concern| Doubt::UnlikeSeries.because(concern)));
         }
-        found
+        findings
+    }
+
+    /// Returns a concern if it newly repeats the rows of another file.
+    fn repeated_rows(self, others: &[&Sibling], history: &History) -> Option<Concern> {
+        let contract = &history.contract.contract;
+        let is_first_edition = history.public.is_none();
+        for other in others {
+            let overlapped_before = !is_first_edition && contract.overlaps(&other.contract);
+            if overlapped_before || other.has_moved_on {
+                continue;
+            }
+
+            let mut deviation = contract.check_overlap(&other.contract, &other.name, self.profile);
+            // Where the periods add up, no row belongs in two parts.
+            if deviation.is_none() && history.dating.adds_up && is_first_edition {
+                deviation = contract.check_shared_rows(&other.contract, &other.name, self.profile);
+            }
+            if let Some(deviation) = deviation {
+                return Some(deviation.into());
+            }
+        }
+        None
     }
 
     /// Returns a concern if it newly covers days of another file, in a series without a calendar. Their
     /// rows may all differ, as in a correction.
     fn repeated_period(self, others: &[&Sibling], history: &History) -> Option<Concern> {
-        let own = self.file.contents.about.period.as_ref()?;
-        let dated = others.iter().filter_map(|other| Some((other.period.as_ref()?, &*other.name)));
+        let new_period = self.file.contents.about.period.as_ref()?;
+        let dated_files =
+            others.iter().filter_map(|other| Some((other.period.as_ref()?, &*other.name)));
         let replaced = history.public.as_ref().and_then(|public| public.period.as_ref());
         let mut published: Vec<_> =
-            dated.clone().map(|(period, _)| period).chain(replaced).collect();
+            dated_files.clone().map(|(period, _)| period).chain(replaced).collect();
         published.sort();
 
         // Ledgers with late entries always intersect, and files for different places are always nested.
-        [intersect, are_nested].into_iter().find_map(|overlap| {
-            let mut neighbours = published.iter().zip(published.iter().skip(1));
-            let is_usual = neighbours.any(|(period, next)| overlap(period, next));
-            let covered = dated.clone().filter(|(period, _)| !is_usual && overlap(own, period));
-            let names: Vec<&str> = covered.map(|(_, name)| name).collect();
-            (!names.is_empty()).then(|| concerns::repeated_period(&names.join(", ")))
-        })
+        for overlaps in [intersect, are_nested] {
+            let is_usual_in_series =
+                published.array_windows().any(|[period, next]| overlaps(period, next));
+            if is_usual_in_series {
+                continue;
+            }
+
+            let overlapping =
+                dated_files.clone().filter(|(period, _)| overlaps(new_period, period));
+            let names: Vec<&str> = overlapping.map(|(_, name)| name).collect();
+            if !names.is_empty() {
+                return Some(concerns::repeated_period(&names.join(", ")));
+            }
+        }
+        None
     }
 
     /// Returns a finding if the file looks like the result of a failed export.
-    fn failure(self, old: Option<&Shape<'_>>, history: &History) -> Option<Finding> {
+    fn check_failed_export(self, old: Option<&Shape<'_>>, history: &History) -> Option<Finding> {
         let new = self.shape();
         let contract = &history.contract;
         let failure = concerns::failure(self.content);
-        let mut expected = old.map_or_default(|old| old.columns(0));
-        expected.extend(contract.contract.column_names().map(concerns::folded));
-        if expected.is_empty() {
-            return self.failure_without_table(contract.is_table);
+        let mut expected_columns = old.map_or_default(|old| old.columns(0));
+        expected_columns.extend(contract.contract.column_names().map(concerns::folded));
+        if expected_columns.is_empty() {
+            return self.check_export_without_columns(contract.is_table);
         }
 
         let is_renamed = self.file.replaces.is_some();
-        if new.has_any_column(&expected) {
+        if new.has_any_column(&expected_columns) {
             let columns = new.columns(0);
-            let mut known = contract.contract.column_names().map(concerns::folded);
-            let has_other_header = !known.all(|name| columns.contains(&name));
-            if old.is_some_and(Shape::has_rows)
-                && !new.has_rows()
-                && has_other_header
-                && !is_renamed
-            {
+            let mut contract_columns = contract.contract.column_names().map(concerns::folded);
+            let has_other_header = !contract_columns.all(|name| columns.contains(&name));
+            let has_lost_rows = old.is_some_and(Shape::has_rows) && !new.has_rows();
+            if has_lost_rows && has_other_header && !is_renamed {
                 return Some(Doubt::FailedExport.because(concerns::only_another_header()));
             }
             // Some systems export their tables as HTML.
-            let is_page = self.content == ContentKind::WebPage;
-            return if is_page { None } else { Some(Doubt::Unverified.because(failure?)) };
+            if self.content == ContentKind::WebPage {
+                return None;
+            }
+            return failure.map(|failure| Doubt::Unverified.because(failure));
         }
 
         if let Some(failure) = failure {
@@ -279,8 +318,9 @@ impl Submission<'_> {
         Some(doubt.because(concerns::nothing_left()))
     }
 
-    /// Like [`Self::failure`], if no columns are known. `was_table` is true if they have been erased.
-    fn failure_without_table(self, was_table: bool) -> Option<Finding> {
+    /// Like [`Self::check_failed_export`], if no columns are known. `was_table` is true if they
+    /// have been erased.
+    fn check_export_without_columns(self, was_table: bool) -> Option<Finding> {
         let new = self.shape();
         if let Some(failure) = concerns::failure(self.content) {
             let is_html_table = self.content == ContentKind::WebPage && new.has_rows();
@@ -290,57 +330,54 @@ impl Submission<'_> {
             return Some(doubt.because(failure));
         }
 
-        if self.content != ContentKind::Other || new.outlines.is_empty() || new.has_rows() {
-            None
-        } else if was_table && new.columns(0).len() == 1 {
-            Some(Doubt::FailedExport.because(concerns::only_a_line()))
-        } else {
-            (!self.is_declared).then(|| Doubt::OneLine.because(concerns::only_a_line()))
+        let is_only_header =
+            self.content == ContentKind::Other && !new.outlines.is_empty() && !new.has_rows();
+        if !is_only_header {
+            return None;
         }
+        if was_table && new.columns(0).len() == 1 {
+            return Some(Doubt::FailedExport.because(concerns::only_a_line()));
+        }
+        (!self.is_declared).then(|| Doubt::OneLine.because(concerns::only_a_line()))
     }
 
-    /// Turns the deviations that are not known to be intended into findings. Most get the `usual` doubt.
-    fn deviations(self, found: Vec<Deviation>, usual: Doubt, history: &History) -> Vec<Finding> {
-        let is_restated = self.has_schema && !history.contract.confirmed.is_empty();
-        let is_redacted_unseen = self.file.redacted.is_some() && !self.file.rules.is_changed;
-        let doubt = |rule: Rule| match rule {
-            Rule::Columns | Rule::NewColumns | Rule::Types | Rule::Wording if is_restated => {
-                if is_redacted_unseen && rule == Rule::NewColumns {
-                    Doubt::MovedCells
-                } else {
-                    Doubt::Restated
-                }
-            }
+    /// Turns the deviations that are not known to be intended into findings. Most get the
+    /// `default_doubt`.
+    fn deviation_findings(
+        self,
+        deviations: Vec<Deviation>,
+        default_doubt: Doubt,
+        history: &History,
+    ) -> Vec<Finding> {
+        let has_new_schema = self.has_schema && !history.contract.confirmed.is_empty();
+        let is_redacted_by_old_rules = self.file.redacted.is_some() && !self.file.rules.is_changed;
+        let doubt_for = |rule: Rule| match rule {
+            // Private cells may have moved to where the old rules do not hide them.
             Rule::NewColumns | Rule::Swaps | Rule::Damage | Rule::Encoding
-                if is_redacted_unseen =>
+                if is_redacted_by_old_rules =>
             {
                 Doubt::MovedCells
             }
-            _ => usual,
+            Rule::Columns | Rule::NewColumns | Rule::Types | Rule::Wording if has_new_schema => {
+                Doubt::Restated
+            }
+            _ => default_doubt,
         };
 
         let unintended =
-            found.into_iter().filter(|deviation| !self.is_intended(deviation, history));
-        unintended.map(|deviation| doubt(deviation.rule).because(deviation.into())).collect()
+            deviations.into_iter().filter(|deviation| !self.is_intended(deviation, history));
+        unintended.map(|deviation| doubt_for(deviation.rule).because(deviation.into())).collect()
     }
 
     fn is_intended(self, deviation: &Deviation, history: &History) -> bool {
         let contract = &history.contract;
         let rules = &self.file.rules;
         let hides_more = rules.hides_more() && (rules.is_changed || contract.approved.is_some());
-        let submitted = self.file.submitted().file;
-        let delivery = history.delivery.filter(|delivery| delivery.fetched == submitted);
-        let is_same_original =
-            contract.approved == Some(delivery.map_or(submitted, |delivery| delivery.edition));
-        if hides_more && is_same_original {
+        if hides_more && self.is_approved_original(history) {
             return true;
         }
 
-        // The first line of a document is read as the name of its only column.
-        let extension = self.file.name.rsplit('.').next().unwrap_or_default().to_lowercase();
-        let is_prose = ["txt", "md"].contains(&extension.as_str())
-            && contract.contract.column_names().count() == 1
-            && self.shape().columns(0).len() == 1;
+        let is_prose = self.is_prose(history);
         // Whoever has just written a rule for a column has seen that column.
         let has_rule =
             |name: &String| rules.after.redaction.rules.iter().any(|rule| rule.names_column(name));
@@ -355,5 +392,23 @@ impl Submission<'_> {
             Rule::Contacts => self.is_public_link,
             rule => history.settings.relaxes(rule),
         }
+    }
+
+    /// Returns whether the approved edition was made from the same submitted bytes.
+    fn is_approved_original(self, history: &History) -> bool {
+        let submitted = self.file.submitted().file;
+        let published_as = match history.delivery {
+            Some(delivery) if delivery.fetched == submitted => delivery.edition,
+            _ => submitted,
+        };
+        history.contract.approved == Some(published_as)
+    }
+
+    /// Returns whether it is a text document, whose first line is read as the name of its only column.
+    fn is_prose(self, history: &History) -> bool {
+        let extension = self.file.name.rsplit('.').next().unwrap_or_default().to_lowercase();
+        ["txt", "md"].contains(&extension.as_str())
+            && history.contract.contract.column_names().count() == 1
+            && self.shape().columns(0).len() == 1
     }
 }

@@ -136,7 +136,8 @@ impl Publisher {
         if !held.is_original {
             return Ok((held.name, Draft::waiting(path)));
         }
-        let plan = Box::pin(self.prepare_held_with(id, false, None, Language::English)).await?;
+        let plan =
+            Box::pin(self.prepare_answered(id, Answers::default(), Language::English)).await?;
         match plan.redaction_misfit() {
             Some(_) => Err(plan.refusal()),
             None => Ok((held.name, plan.file.received.draft)),
@@ -238,20 +239,31 @@ impl Publisher {
                 self.discard_held(held.dataset, &held.name, held.edition).await?;
             }
             PendingEdition::Published(UnreviewedChange { dataset, name, previous, .. }) => {
-                match self.make_current(dataset, &name, previous, Language::English).await {
-                    Err(CommitError::Publish(PublishError::Sensitive { .. })) => {
-                        let reason = "the previous edition has rows that this redacted one lacks";
-                        let hint = format!(
-                            "if they may be public, restore it from the trash: \
-                             `dela trash restore {previous} --force`"
-                        );
-                        return Err(refused(reason, hint).into());
-                    }
-                    reverted => drop(reverted?),
-                }
+                self.undo_change(dataset, &name, previous).await?;
             }
         }
         Ok(pending)
+    }
+
+    /// Undoes a published change by making the `previous` edition current.
+    async fn undo_change(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        previous: FileId,
+    ) -> Result<(), CommitError> {
+        match self.make_current(dataset, name, previous, Language::English).await {
+            Ok(_) => Ok(()),
+            Err(CommitError::Publish(PublishError::Sensitive { .. })) => {
+                let reason = "the previous edition has rows that this redacted one lacks";
+                let hint = format!(
+                    "if they may be public, restore it from the trash: \
+                     `dela trash restore {previous} --force`"
+                );
+                Err(refused(reason, hint).into())
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// Deletes a held edition, if the file still has it. That works while the node cannot sign.
@@ -267,9 +279,11 @@ impl Publisher {
             let state = this.own_files.follow(dataset)?;
             this.own_files.discard(dataset, &name, hash)?;
 
+            // The link checker knows the file by its link's name, which a renaming does not change.
             let file = state.hold_named(&name).map(|(file, _)| file).or(state.file(&name));
-            let link = file.and_then(|file| file.link.as_ref()).map_or(&name, |link| &link.name);
-            Ok(this.index.links().update_file(&dataset, link, LinkEntry::end_hold)?)
+            let link = file.and_then(|file| file.link.as_ref());
+            let link_name = link.map_or(&name, |link| &link.name);
+            Ok(this.index.links().update_file(&dataset, link_name, LinkEntry::end_hold)?)
         })
         .await
     }
@@ -321,7 +335,7 @@ impl Review {
                 held.push(edition);
             }
             for file in state.public_files() {
-                published.extend(self.unreviewed(dataset, &state, file)?);
+                published.extend(self.unreviewed_change(dataset, &state, file)?);
             }
         }
 
@@ -331,13 +345,15 @@ impl Review {
     }
 
     /// Returns how the newest edition of a file differs from its baseline.
-    fn unreviewed(
+    fn unreviewed_change(
         &self,
         dataset: EntityId,
         state: &State,
         file: &File,
     ) -> Result<Option<UnreviewedChange>, PublishError> {
-        let Some((baseline, newest)) = file.baseline().zip(file.newest()) else { return Ok(None) };
+        let (Some(baseline), Some(newest)) = (file.baseline(), file.newest()) else {
+            return Ok(None);
+        };
         if newest == baseline.edition {
             return Ok(None);
         }
@@ -375,7 +391,7 @@ impl Review {
         let state = self.own_files.follow(*dataset)?;
         let key = state.file(name).ok_or_else(|| PublishError::NoFile(name.clone()))?.key;
         let mut stored = self.current_contract(*dataset, &file, &state)?;
-        self.learn_shared(&mut stored, *dataset, name, newest)?;
+        self.learn_from_edition(&mut stored, *dataset, name, newest)?;
         self.save_contract(*dataset, key, &stored)?;
         self.own_files.note(*dataset, Event::Approve { name: name.clone() })
     }

@@ -76,8 +76,8 @@ impl Review {
         let mut history = History { settings: state.guard, ..History::default() };
         history.delivery = state.file(name).and_then(|file| file.job.as_ref()?.delivered);
         if let Origin::Job { job, name, .. } = &plan.options.origin {
-            let own = state.job_file(job, name, &self.own_files.removals(dataset));
-            history.is_overruled = own.is_overruled();
+            let job_file = state.job_file(job, name, &self.own_files.removals(dataset));
+            history.is_overruled = job_file.is_overruled();
         }
 
         if let Some(signed) = files.iter().find(|file| file.name == *name) {
@@ -93,62 +93,92 @@ impl Review {
         }
 
         history.dating = grouping::dating(self, dataset, &files, plan)?;
-
-        let listed = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
-        let candidate = Candidate::new(&plan.options, Appearance::of(&listed));
-        for file in series_of(&self.index, dataset, &files, &candidate)? {
-            let mut known = self.current_contract(dataset, file, &state)?;
-            if history.series.is_empty() {
-                self.learn_nested_fields(&mut known, dataset, file, plan)?;
-            }
-            let submitted = Some(new.submitted().file);
-            let newest = file.newest().map(|edition| edition.file);
-            history.series.push(Sibling {
-                has_moved_on: known.approved == submitted && newest != submitted,
-                name: file.name.clone(),
-                period: period_of(file, &self.files),
-                contract: known.contract,
-            });
-        }
-
-        if history.public.is_none()
-            && let Some(predecessor) = history.series.first()
-        {
-            let has_bytes = |file: &&DataFile| {
-                file.newest().is_some_and(|edition| edition.file == new.edition.file)
-            };
-            history.copy_of = files.iter().find(has_bytes).map(|file| file.name.clone());
-            if !history.contract.contract.has_table() {
-                history.contract.contract = predecessor.contract.clone();
-                history.is_next_file = true;
-
-                let key = DatasetKey { agency: self.index.own(), dataset };
-                let table = self.index.groups_among(key, &files)?.table_of(&predecessor.name);
-                let renamed = table.map_or_default(|table| table.renamed);
-                let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
-                history.contract.contract.follow_headings(&plan.profile, &renamed);
-                history.contract.contract.follow_series(&plan.profile, &others);
-            }
+        history.series = self.siblings(dataset, &files, &state, plan)?;
+        if history.public.is_none() {
+            self.start_from_predecessor(&mut history, dataset, &files, plan)?;
         }
         Ok(history)
+    }
+
+    /// Reads the other files of a planned edition's series, its predecessor first.
+    fn siblings(
+        &self,
+        dataset: EntityId,
+        files: &[DataFile],
+        state: &State,
+        plan: &EditionPlan,
+    ) -> Result<Vec<Sibling>, PublishError> {
+        let new = &plan.file;
+        let new_file = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
+        let candidate = Candidate::new(&plan.options, Appearance::of(&new_file));
+        let submitted = Some(new.submitted().file);
+
+        let mut siblings = Vec::new();
+        for file in series_of(&self.index, dataset, files, &candidate)? {
+            let mut stored = self.current_contract(dataset, file, state)?;
+            let is_predecessor = siblings.is_empty();
+            if is_predecessor {
+                self.learn_nested_fields(&mut stored, dataset, file, plan)?;
+            }
+
+            let newest = file.newest().map(|edition| edition.file);
+            siblings.push(Sibling {
+                has_moved_on: stored.approved == submitted && newest != submitted,
+                name: file.name.clone(),
+                period: period_of(file, &self.files),
+                contract: stored.contract,
+            });
+        }
+        Ok(siblings)
+    }
+
+    /// Completes the history of a new file in a series: notes whether it copies another file, and
+    /// gives it its predecessor's contract unless it has one of its own.
+    fn start_from_predecessor(
+        &self,
+        history: &mut History,
+        dataset: EntityId,
+        files: &[DataFile],
+        plan: &EditionPlan,
+    ) -> Result<(), PublishError> {
+        let Some(predecessor) = history.series.first() else { return Ok(()) };
+        let has_same_bytes = |file: &&DataFile| {
+            file.newest().is_some_and(|edition| edition.file == plan.file.edition.file)
+        };
+        history.copy_of = files.iter().find(has_same_bytes).map(|file| file.name.clone());
+
+        let contract = &mut history.contract.contract;
+        if contract.has_table() {
+            return Ok(());
+        }
+        contract.clone_from(&predecessor.contract);
+        history.is_next_file = true;
+
+        let key = DatasetKey { agency: self.index.own(), dataset };
+        let table = self.index.groups_among(key, files)?.table_of(&predecessor.name);
+        let renamed_columns = table.map_or_default(|table| table.renamed);
+        let others: Vec<_> = history.series.iter().map(|other| &other.contract).collect();
+        contract.follow_headings(&plan.profile, &renamed_columns);
+        contract.follow_series(&plan.profile, &others);
+        Ok(())
     }
 
     /// Lets a contract from an earlier release learn the nested fields of its last edition, if the new
     /// edition has any.
     fn learn_nested_fields(
         &self,
-        known: &mut FileContract,
+        stored: &mut FileContract,
         dataset: EntityId,
         file: &DataFile,
         plan: &EditionPlan,
     ) -> Result<(), PublishError> {
-        let approved = file.editions.iter().find(|edition| Some(edition.file) == known.approved);
-        let is_needed = plan.profile.has_nested_fields() && known.contract.lacks_nested_fields();
+        let approved = file.editions.iter().find(|edition| Some(edition.file) == stored.approved);
+        let is_needed = plan.profile.has_nested_fields() && stored.contract.lacks_nested_fields();
         if let Some(edition) = approved
             && is_needed
         {
             self.restore_tables(dataset, &file.name, edition)?;
-            known.contract.learn_nested_fields(&self.shared_profile(edition).unwrap_or_default());
+            stored.contract.learn_nested_fields(&self.shared_profile(edition).unwrap_or_default());
         }
         Ok(())
     }
@@ -165,13 +195,7 @@ impl Review {
 
         let file = state.file(&signed.name);
         let doubtful = file.and_then(|file| file.doubtful.clone());
-        let last_good = file.and_then(File::last_good);
-        let first = Baseline { edition: newest.file, since: new.issued_at };
-        let next_doubtful = DoubtfulFile {
-            last_good: last_good.map_or(newest.file, |doubtful| doubtful.last_good),
-            baseline: Some(file.and_then(File::baseline).cloned().unwrap_or(first)),
-            is_private: last_good.is_some_and(|doubtful| doubtful.is_private),
-        };
+        let next_doubtful = doubtful_after(file, newest, new);
 
         let schemas = self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?;
         let approved_schemas =
@@ -185,6 +209,18 @@ impl Review {
             doubtful,
             next_doubtful,
         }))
+    }
+}
+
+/// Returns a file's state if a `new` edition is published despite a concern. Whatever an earlier
+/// doubtful edition has recorded stays, and otherwise `newest` is the edition to go back to.
+fn doubtful_after(file: Option<&File>, newest: &Edition, new: &Edition) -> DoubtfulFile {
+    let earlier = file.and_then(File::last_good);
+    let new_baseline = Baseline { edition: newest.file, since: new.issued_at };
+    DoubtfulFile {
+        last_good: earlier.map_or(newest.file, |doubtful| doubtful.last_good),
+        baseline: Some(file.and_then(File::baseline).cloned().unwrap_or(new_baseline)),
+        is_private: earlier.is_some_and(|doubtful| doubtful.is_private),
     }
 }
 

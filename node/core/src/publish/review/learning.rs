@@ -33,54 +33,63 @@ impl EditionPlan {
 
     /// Returns the file's contract once this edition is published.
     pub(crate) fn next_contract(&self) -> FileContract {
-        let mut next = self.history.contract.clone();
+        let mut stored = self.history.contract.clone();
         let hash = self.file.edition.file;
         if self.options.file.schemas.is_some() {
-            next.confirmed.clear();
+            stored.confirmed.clear();
         }
-        next.keep_confirmed(self.file.schemas());
+        stored.keep_confirmed(self.file.schemas());
 
-        let is_unreviewed = matches!(self.options.submitter, Submitter::Program { .. })
-            && self.next_doubtful().is_some_and(|file| file.baseline.is_some());
-        let is_empty_failure = self.content.is_failure()
-            && !Shape::of(&self.file).has_rows()
-            && self.concerns().iter().any(|concern| concern.kind == ConcernKind::FailedExport);
+        let is_approved = stored.approved == Some(hash);
         if self.history.is_same_as(&self.file.edition) {
-            if self.file.has_new_schema && next.approved == Some(hash) {
-                next.learn(hash, &self.profile, Approval::Reread);
+            if self.file.has_new_schema && is_approved {
+                stored.learn(hash, &self.profile, Approval::Reread);
             }
-        } else if is_unreviewed {
-            next.unreviewed = self.concerns();
-        } else if next.approved == Some(hash) {
-            next.unreviewed.clear();
-        } else if is_empty_failure {
+        } else if self.is_unreviewed_change() {
+            stored.unreviewed = self.concerns();
+        } else if is_approved {
+            stored.unreviewed.clear();
+        } else if self.is_empty_failed_export() {
             // Later editions are compared with the last real table.
-            next.learn(hash, &Profile::default(), Approval::Reviewed);
+            stored.learn(hash, &Profile::default(), Approval::Reviewed);
         } else {
-            self.teach(&mut next);
+            self.learn_as_accepted(&mut stored);
         }
-        next
+        stored
+    }
+
+    /// Returns whether a program publishes it with a change that awaits a person's review.
+    fn is_unreviewed_change(&self) -> bool {
+        matches!(self.options.submitter, Submitter::Program { .. })
+            && self.next_doubtful().is_some_and(|file| file.baseline.is_some())
+    }
+
+    fn is_empty_failed_export(&self) -> bool {
+        self.content.is_failure()
+            && !Shape::of(&self.file).has_rows()
+            && self.concerns().iter().any(|concern| concern.kind == ConcernKind::FailedExport)
     }
 
     /// Makes an accepted edition the one that the next is compared with.
-    fn teach(&self, next: &mut FileContract) {
+    fn learn_as_accepted(&self, stored: &mut FileContract) {
         let is_rewritten = self.file.rules.rewrites.is_some();
         let is_revert = !self.is_submitted && !is_rewritten;
         let is_other_format =
             self.file.edition.tables.is_empty() && self.content != ContentKind::EmptyList;
         // Going back disowns the editions in between.
         if is_revert || is_other_format {
-            next.contract.forget_content();
-            next.contract.forget_habits();
-            next.is_table = false;
+            stored.contract.forget_content();
+            stored.contract.forget_habits();
+            stored.is_table = false;
         }
         // A person's upload may be the correction that takes personal data out.
         if !self.options.submitter.is_unattended() && !self.is_held {
-            next.contract.forget_personal_data();
+            stored.contract.forget_personal_data();
         }
 
-        let has_new_rules = self.file.rules.hides_more() && next.approved.is_some();
-        let has_concerns = self.concerns().iter().any(|it| it.kind != ConcernKind::Redaction);
+        let has_new_rules = self.file.rules.hides_more() && stored.approved.is_some();
+        let has_concerns =
+            self.concerns().iter().any(|concern| concern.kind != ConcernKind::Redaction);
         let approval = if is_rewritten {
             Approval::Reread
         } else if has_concerns || has_new_rules {
@@ -88,9 +97,9 @@ impl EditionPlan {
         } else {
             Approval::Automatic
         };
-        next.learn(self.file.edition.file, &self.profile, approval);
+        stored.learn(self.file.edition.file, &self.profile, approval);
         if self.history.is_next_file {
-            next.contract.begin_next_file();
+            stored.contract.begin_next_file();
         }
     }
 }

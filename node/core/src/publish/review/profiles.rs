@@ -42,8 +42,8 @@ impl Review {
         if self.files.has_dropped_tables(&edition.file)
             && self.files.condition(&edition.file) == Condition::Intact
         {
-            let named = DatasetRef { agency: self.index.own(), dataset };
-            let how = instructions(&self.index, named, name, edition)?;
+            let dataset_ref = DatasetRef { agency: self.index.own(), dataset };
+            let how = instructions(&self.index, dataset_ref, name, edition)?;
             let runtime = Handle::try_current().map_err(io::Error::other)?;
             runtime.block_on(self.tables.read_again(&self.files, (name, edition), how, 0))?;
         }
@@ -54,12 +54,12 @@ impl Review {
     /// agency's files reports and repairs those.
     pub(in crate::publish) fn shared_profile(&self, edition: &Edition) -> Option<Profile> {
         let contents =
-            self.files.contents(&edition.file).ok().filter(|read| !read.is_interrupted)?;
-        let table = |index| match self.files.peek_table(&edition.file, &contents.key, index)? {
-            StoredTable::Found(table) => Ok(Some(table)),
+            self.files.contents(&edition.file).ok().filter(|contents| !contents.is_interrupted)?;
+        let open_table = |index| match self.files.peek_table(&edition.file, &contents.key, index)? {
+            StoredTable::Found(open_table) => Ok(Some(open_table)),
             StoredTable::Absent(_) | StoredTable::Outdated => Ok(None),
         };
-        measure(&self.files.find(&edition.file)?, edition, &contents, table).ok()
+        measure(&self.files.find(&edition.file)?, edition, &contents, open_table).ok()
     }
 }
 
@@ -68,18 +68,19 @@ fn measure(
     path: &Path,
     edition: &Edition,
     contents: &Contents,
-    table: impl Fn(usize) -> io::Result<Option<TableFile>>,
+    open_table: impl Fn(usize) -> io::Result<Option<TableFile>>,
 ) -> io::Result<Profile> {
     let mut tables = Vec::new();
-    let mut columns = 0;
-    while tables.len() < contents.lengths.len() && columns < COLUMNS_MAX {
-        let next =
-            table(tables.len())?.ok_or_else(|| io::Error::other("a stored table is damaged"))?;
-        columns += next.fields().len();
-        tables.push(next);
+    let mut column_count = 0;
+    while tables.len() < contents.lengths.len() && column_count < COLUMNS_MAX {
+        let table = open_table(tables.len())?
+            .ok_or_else(|| io::Error::other("a stored table is damaged"))?;
+        column_count += table.fields().len();
+        tables.push(table);
     }
 
     let file = StoredFile::open(path, &edition.file)?;
+    // The ending may lie across two of the pieces in which a file is read.
     let piece = edition.bytes.saturating_sub(ENDING_BYTES as u64) / PIECE_BYTES;
     let mut ending = [file.piece(piece)?, file.piece(piece + 1)?].concat();
     ending.drain(..ending.len().saturating_sub(ENDING_BYTES));

@@ -139,12 +139,14 @@ impl EditionPlan {
 
     /// Applies the table of verdicts to the plan's findings.
     pub fn verdict(&self) -> Result<Verdict, CommitError> {
-        let stops = self.findings.iter().filter_map(|finding| match self.action(finding.doubt) {
-            Pass | Warn => None,
-            Ask if self.options.anyway => None,
-            action => Some((finding.doubt, action)),
-        });
-        let decisive = stops.min_by_key(|(doubt, _)| *doubt);
+        let blocking_findings =
+            self.findings.iter().filter_map(|finding| match self.action(finding.doubt) {
+                Pass | Warn => None,
+                Ask if self.options.anyway => None,
+                action => Some((finding.doubt, action)),
+            });
+        // The kinds of doubt are declared in the order in which they decide.
+        let decisive = blocking_findings.min_by_key(|(doubt, _)| *doubt);
 
         // Mistyped rules are refused before a hold could store them.
         let has_wrong_rules = decisive.is_some_and(|(doubt, _)| doubt <= Doubt::IdleRule);
@@ -152,24 +154,38 @@ impl EditionPlan {
             return Ok(Verdict::Hold);
         }
 
-        match decisive {
-            Some((Doubt::Misfit, Hold)) if !self.can_wait_for_rules() => Err(self.refusal()),
-            Some((doubt, Hold)) if doubt <= Doubt::MovedCells => Ok(Verdict::Hold),
-            Some((doubt, _)) if doubt <= Doubt::MovedCells => Err(self.refusal()),
-            Some((Doubt::Privacy | Doubt::AcceptedPrivacy, Ask)) if !self.asks_all_at_once() => {
-                let findings = self.file.contents.findings.clone();
-                Err(PublishError::Sensitive { findings, language: self.options.language }.into())
-            }
-            _ => {
-                if let Some(count) = self.options.must_fit {
-                    self.file.demand_fit(count)?;
-                }
-                match decisive {
-                    None => Ok(Verdict::Publish),
-                    Some((_, Hold)) => self.hold_unless_rules_are_added(),
-                    Some(_) => Err(self.refusal()),
-                }
-            }
+        let Some((doubt, action)) = decisive else {
+            self.require_schema_fit()?;
+            return Ok(Verdict::Publish);
+        };
+
+        let is_about_redaction = doubt <= Doubt::MovedCells;
+        if is_about_redaction {
+            let can_be_held = doubt != Doubt::Misfit || self.can_wait_for_rules();
+            return if action == Hold && can_be_held {
+                Ok(Verdict::Hold)
+            } else {
+                Err(self.refusal())
+            };
+        }
+
+        let is_about_privacy = matches!(doubt, Doubt::Privacy | Doubt::AcceptedPrivacy);
+        if is_about_privacy && action == Ask && !self.asks_all_at_once() {
+            let findings = self.file.contents.findings.clone();
+            return Err(
+                PublishError::Sensitive { findings, language: self.options.language }.into()
+            );
+        }
+
+        self.require_schema_fit()?;
+        if action == Hold { self.hold_unless_rules_are_added() } else { Err(self.refusal()) }
+    }
+
+    /// Refuses a file that does not fit the schemas that its submitter requires it to.
+    fn require_schema_fit(&self) -> Result<(), PublishError> {
+        match self.options.must_fit {
+            Some(schema_count) => self.file.demand_fit(schema_count),
+            None => Ok(()),
         }
     }
 
@@ -191,11 +207,8 @@ impl EditionPlan {
             let was_public = self.is_closed_period
                 && *doubt >= Doubt::MissedRows
                 && !matches!(concern.rule, Some(Rule::Rows | Rule::Repeats));
-            !is_harmless
-                && !is_renaming
-                && !was_public
-                && listed.contains(concern)
-                && !was_shown(concern)
+            let needs_review = !is_harmless && !is_renaming && !was_public;
+            needs_review && listed.contains(concern) && !was_shown(concern)
         })
     }
 

@@ -90,12 +90,13 @@ impl OwnFiles {
             .states
             .change(dataset, None, |journal| Ok::<_, PublishError>(journal.cleanup()))?;
         // The state must not name a folder that is gone, nor lack one that is made.
-        let has_trash = effects.iter().any(|effect| matches!(effect, Effect::CopyToTrash { .. }));
-        let mut result = if has_trash { self.states.save(dataset) } else { Ok(()) };
+        let copies_to_trash =
+            effects.iter().any(|effect| matches!(effect, Effect::CopyToTrash { .. }));
+        let mut result = if copies_to_trash { self.states.save(dataset) } else { Ok(()) };
 
         let mut awaiting_trash = BTreeSet::new();
         let mut done = Vec::new();
-        let mut missing = Vec::new();
+        let mut missing_editions = Vec::new();
         for effect in &effects {
             let performed = match effect {
                 Effect::Delete { hash, .. } if awaiting_trash.contains(hash) => continue,
@@ -104,13 +105,16 @@ impl OwnFiles {
                     continue;
                 }
                 Effect::CopyToTrash { hash, entry } => {
-                    let copied = self.copy_to_trash(*hash, entry, &effects);
-                    if matches!(copied, Ok(false)) {
-                        missing.push(Event::DropFromTrash { entry: entry.clone(), hash: *hash });
-                    } else if copied.is_err() {
-                        awaiting_trash.insert(*hash);
+                    let was_found = self.copy_to_trash(*hash, entry, &effects);
+                    match was_found {
+                        Ok(true) => {}
+                        Ok(false) => missing_editions
+                            .push(Event::DropFromTrash { entry: entry.clone(), hash: *hash }),
+                        Err(_) => {
+                            awaiting_trash.insert(*hash);
+                        }
                     }
-                    copied.map(drop)
+                    was_found.map(drop)
                 }
                 other => self.delete(dataset, &stored, other),
             };
@@ -120,18 +124,29 @@ impl OwnFiles {
             result = result.and(performed);
         }
 
+        self.record_cleanup(dataset, done, missing_editions)?;
+        Ok(result?)
+    }
+
+    /// Marks effects as done in the journal, and drops the editions that could not reach the trash.
+    fn record_cleanup(
+        &self,
+        dataset: EntityId,
+        mut done: Vec<Effect>,
+        missing_editions: Vec<Event>,
+    ) -> Result<(), PublishError> {
         let context = self.context(dataset);
         self.states.change(dataset, None, |journal: &mut Journal| {
-            for event in missing {
+            for event in missing_editions {
+                // Such an edition never got there, so there is nothing to delete.
                 if let Event::DropFromTrash { entry, hash } = &event {
                     done.push(Effect::Delete { hash: *hash, place: Place::Trash(entry.clone()) });
                 }
                 journal.note(event, &context)?;
             }
             journal.finish(&done);
-            Ok::<_, PublishError>(())
-        })?;
-        Ok(result?)
+            Ok(())
+        })
     }
 
     /// Returns `false` if the edition is nowhere on this disk.
@@ -165,17 +180,17 @@ impl OwnFiles {
     /// Deletes the released files that are no longer in use, and marks all the deletions as done.
     fn delete_shared(&self, released: &[(EntityId, FileId)]) -> Result<(), PublishError> {
         let hashes: BTreeSet<FileId> = released.iter().map(|(_, hash)| *hash).collect();
-        let unused = &hashes - &self.in_use()?;
+        let unused: BTreeSet<FileId> = hashes.difference(&self.in_use()?).copied().collect();
         self.damage.untrack(&unused);
         self.files.remove(&unused)?;
 
-        for of_dataset in
+        for dataset_files in
             released.chunk_by(|(dataset, _), (next_dataset, _)| dataset == next_dataset)
         {
-            let delete =
+            let deletion =
                 |(_, hash): &(_, FileId)| Effect::Delete { hash: *hash, place: Place::Shared };
-            let done: Vec<Effect> = of_dataset.iter().map(delete).collect();
-            let (dataset, _) = of_dataset[0];
+            let done: Vec<Effect> = dataset_files.iter().map(deletion).collect();
+            let (dataset, _) = dataset_files[0];
             self.states.change(dataset, None, |journal| {
                 journal.finish(&done);
                 Ok::<_, PublishError>(())
@@ -201,15 +216,17 @@ impl OwnFiles {
     pub(in crate::publish) fn drop_recovered(&self, dataset: EntityId) -> Result<(), PublishError> {
         let state = self.states.read(dataset);
         let public = state.public_hashes();
-        let is_back = |hash: &FileId| {
+        let is_public_and_intact = |hash: &FileId| {
             public.contains(hash) && self.files.condition(hash) == Condition::Intact
         };
 
         let recovered = state.trash.iter().filter(|entry| state.is_recovered(entry));
-        for entry in recovered.filter(|entry| entry.hashes().iter().all(is_back)) {
+        for entry in recovered.filter(|entry| entry.hashes().iter().all(is_public_and_intact)) {
             self.note_in_memory(dataset, Event::Recovered { entry: entry.id.clone() })?;
         }
-        for stray in self.strays()?.iter().filter(|stray| stray.editions.iter().all(is_back)) {
+        for stray in
+            self.strays()?.iter().filter(|stray| stray.editions.iter().all(is_public_and_intact))
+        {
             self.trash.delete(&stray.id)?;
         }
         self.forget_check();

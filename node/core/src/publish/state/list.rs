@@ -24,23 +24,26 @@ impl OwnFiles {
         let signed = self.signed(&dataset)?;
         let mut statements = change.statements.clone();
         if let Some(copied) = &change.copied {
-            let files = after
-                .public_files()
-                .zip(copied)
-                .map(|(file, copy)| list_file(file, Some(copy), &[]));
-            let files = files.collect::<Result<Vec<_>, _>>()?;
+            let mut files = Vec::new();
+            for (file, copy) in after.public_files().zip(copied) {
+                files.push(list_file(file, Some(copy), &[])?);
+            }
             if !files.is_empty() || !signed.is_empty() {
                 statements.push(without_files(&Editions { dataset, files }));
             }
             return Ok(statements);
         }
 
-        let read: Vec<&ReadFile> = change.files.iter().collect();
-        let mut editions = Editions { dataset, files: list_files(before, after, &signed, &read)? };
-        self.fit_list(&mut editions, &signed, &read)?;
+        let read_files: Vec<&ReadFile> = change.files.iter().collect();
+        let mut editions =
+            Editions { dataset, files: list_files(before, after, &signed, &read_files)? };
+        self.fit_list(&mut editions, &signed, &read_files)?;
         for (file, listed) in after.public_files().zip(&editions.files) {
-            let new_editions: Vec<&ReadFile> =
-                read.iter().copied().filter(|read_file| read_file.name == file.name).collect();
+            let new_editions: Vec<&ReadFile> = read_files
+                .iter()
+                .copied()
+                .filter(|read_file| read_file.name == file.name)
+                .collect();
             if !new_editions.is_empty() {
                 let signed_name = signed_name(before, file).unwrap_or(&file.name);
                 let names = (signed_name, file.former_names.as_slice());
@@ -63,19 +66,20 @@ impl OwnFiles {
 }
 
 /// Returns the list of a state's public files. The details of each edition come from the `signed` list,
-/// which belongs to the state `before`, or from the files that were `read`.
+/// which belongs to the state `before`, or from the `read_files`.
 pub(in crate::publish) fn list_files(
     before: &State,
     after: &State,
     signed: &[DataFile],
-    read: &[&ReadFile],
+    read_files: &[&ReadFile],
 ) -> Result<Vec<DataFile>, PublishError> {
-    let names: BTreeMap<_, _> = before.public_files().map(|file| (file.key, &file.name)).collect();
+    let former_names: BTreeMap<_, _> =
+        before.public_files().map(|file| (file.key, &file.name)).collect();
     let signed: BTreeMap<_, _> = signed.iter().map(|file| (&file.name, file)).collect();
     let list = |file: &File| {
-        let signed = names.get(&file.key).and_then(|name| signed.get(name).copied());
+        let signed = former_names.get(&file.key).and_then(|name| signed.get(name).copied());
         let new_editions: Vec<&ReadFile> =
-            read.iter().copied().filter(|read_file| read_file.name == file.name).collect();
+            read_files.iter().copied().filter(|read_file| read_file.name == file.name).collect();
         list_file(file, signed, &new_editions)
     };
     after.public_files().map(list).collect()
@@ -89,28 +93,38 @@ fn signed_name<'a>(before: &'a State, file: &File) -> Option<&'a str> {
 fn list_file(
     file: &File,
     signed: Option<&DataFile>,
-    read: &[&ReadFile],
+    read_files: &[&ReadFile],
 ) -> Result<DataFile, PublishError> {
-    if let Some(signed) = signed.filter(|signed| read.is_empty() && file.agrees_with(signed)) {
+    if let Some(signed) = signed.filter(|signed| read_files.is_empty() && file.agrees_with(signed))
+    {
         return Ok(signed.clone());
     }
 
-    let signed = signed.map_or(&[][..], |signed| &signed.editions);
+    let signed_editions = signed.map_or(&[][..], |signed| &signed.editions);
     let mut editions: Vec<Edition> = Vec::new();
-    for own in &file.editions {
-        let old = signed.iter().position(|edition| edition.file == own.hash);
-        let new = read.iter().find(|read| read.edition.file == own.hash);
-        // The same bytes keep their outlines unless they have got another schema.
-        let known = match (old, new) {
-            (Some(0), Some(new)) if !new.has_new_schema => &signed[0],
-            (_, Some(new)) => &new.edition,
-            (Some(old), None) => &signed[old],
+    for edition_state in &file.editions {
+        let signed_position =
+            signed_editions.iter().position(|edition| edition.file == edition_state.hash);
+        let read_file =
+            read_files.iter().find(|read_file| read_file.edition.file == edition_state.hash);
+        let details = match (signed_position, read_file) {
+            // The newest edition keeps its outlines unless it has got another schema.
+            (Some(0), Some(read_file)) if !read_file.has_new_schema => &signed_editions[0],
+            (_, Some(read_file)) => &read_file.edition,
+            (Some(position), None) => &signed_editions[position],
             (None, None) => return Err(dela_dataset::Refusal::Outdated(file.name.clone()).into()),
         };
 
-        let tables = if editions.is_empty() { known.tables.clone() } else { Vec::new() };
-        let media_type = own.media_type.clone();
-        editions.push(Edition { issued_at: own.issued_at, media_type, tables, ..*known });
+        // Only the newest edition is listed with its outlines.
+        let is_newest = editions.is_empty();
+        let tables = if is_newest { details.tables.clone() } else { Vec::new() };
+        let media_type = edition_state.media_type.clone();
+        editions.push(Edition {
+            issued_at: edition_state.issued_at,
+            media_type,
+            tables,
+            ..*details
+        });
     }
     Ok(DataFile { name: file.name.clone(), editions })
 }

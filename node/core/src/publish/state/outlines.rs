@@ -100,41 +100,43 @@ impl OwnFiles {
 
 /// Returns the positions of the files whose outlines may be trimmed, oldest first.
 fn older_files(files: &[DataFile], is_part: &[bool]) -> Vec<usize> {
-    let mut tables: Vec<usize> =
+    let mut positions: Vec<usize> =
         (0..files.len()).filter(|position| files[*position].has_table()).collect();
-    let first_part = tables.iter().find(|position| is_part[**position]);
-    let leading = tables.iter().filter(|position| !is_part[**position]).take(LEADING_FILES);
-    let shown: Vec<usize> = leading.chain(first_part).copied().collect();
+    let first_part = positions.iter().find(|position| is_part[**position]);
+    let leading = positions.iter().filter(|position| !is_part[**position]).take(LEADING_FILES);
+    let shown_on_page: Vec<usize> = leading.chain(first_part).copied().collect();
 
-    tables.sort_by_key(|position| files[*position].newest().map(|newest| newest.issued_at));
-    tables.truncate(tables.len().saturating_sub(RECENT_FILES));
-    tables.retain(|position| !shown.contains(position));
-    tables
+    positions.sort_by_key(|position| files[*position].newest().map(|newest| newest.issued_at));
+    positions.truncate(positions.len().saturating_sub(RECENT_FILES));
+    positions.retain(|position| !shown_on_page.contains(position));
+    positions
 }
 
 impl Trimmer<'_> {
     fn trim(&mut self, position: usize, trim: Trim) -> Result<(), PublishError> {
         let file = &self.editions.files[position];
         let tables = &file.editions[0].tables;
-        let has_more = match (trim, tables.as_slice()) {
+        let can_shrink = match (trim, tables.as_slice()) {
             (Trim::Rows, _) => tables.iter().any(|table| !table.first_rows.is_empty()),
             (Trim::Columns, [only]) => !only.columns.is_empty(),
             // The columns of several sheets show whether those belong together.
             (Trim::Columns, _) => false,
         };
-        if !has_more {
+        if !can_shrink {
             return Ok(());
         }
 
         let has_schema = self.has_schema(file)?;
-        let before = self.size_of(position);
+        let bytes_before = self.size_of(position);
         let shorten = |table: &mut TableOutline| match trim {
-            Trim::Rows => table.first_rows.truncate(usize::from(!has_schema)),
+            Trim::Rows if has_schema => table.first_rows.clear(),
+            // Without a schema, an edition is read by its columns and its first row.
+            Trim::Rows => table.first_rows.truncate(1),
             Trim::Columns if has_schema => table.columns.clear(),
             Trim::Columns => {}
         };
         self.editions.files[position].editions[0].tables.iter_mut().for_each(shorten);
-        self.bytes -= before - self.size_of(position);
+        self.bytes -= bytes_before - self.size_of(position);
         Ok(())
     }
 

@@ -41,9 +41,10 @@ impl OwnFiles {
             return Ok(stored);
         }
 
+        // The records are applied to a copy, since only the holder of the lock may change the state.
         let mut journal = Journal::new(State::clone(&stored));
-        let records = self.records(dataset, description.as_ref(), &stored)?;
-        journal.note(records, &self.context(dataset))?;
+        let records_event = self.records_event(dataset, description.as_ref(), &stored)?;
+        journal.note(records_event, &self.context(dataset))?;
         Ok(DatasetState(Arc::new(journal)))
     }
 
@@ -61,15 +62,16 @@ impl OwnFiles {
         let (stamp, description) = self.stamp(dataset)?;
         let (mut stored, is_current) = self.states.read_since(dataset, stamp);
         if stored.0.proposal().is_some() {
-            self.settle_proposal(dataset)?;
+            self.end_interrupted_proposal(dataset)?;
             stored = self.states.read(dataset);
         } else if is_current {
             return Ok(stored);
         }
 
-        let records = self.records(dataset, description.as_ref(), &stored)?;
+        let records_event = self.records_event(dataset, description.as_ref(), &stored)?;
         let context = self.context(dataset);
-        self.states.change(dataset, Some(stamp), |journal| journal.note(records, &context))?;
+        self.states
+            .change(dataset, Some(stamp), |journal| journal.note(records_event, &context))?;
         Ok(self.states.read(dataset))
     }
 
@@ -153,23 +155,24 @@ impl OwnFiles {
 
     /// Returns the event that brings `state` in line with the signed records. It lists the files
     /// only if the state needs them.
-    fn records(
+    fn records_event(
         &self,
         dataset: EntityId,
         record: Option<&Record>,
         state: &State,
     ) -> Result<Event, IndexError> {
-        let described = record.filter(|record| record.kind() == RecordKind::Dataset);
-        let standing = match (record, described) {
+        let dataset_record = record.filter(|record| record.kind() == RecordKind::Dataset);
+        let standing = match (record, dataset_record) {
             (None, _) => Standing::Unknown,
             (_, None) => Standing::Withdrawn,
             (_, Some(record)) => standing_of(record),
         };
-        let description = described.map(|record| data_encoding::BASE64.encode(record.body()));
+        let description = dataset_record.map(|record| data_encoding::BASE64.encode(record.body()));
 
         let signed = self.signed(&dataset)?;
         let mut records = Records { standing, description, files: None, is_listed: false };
-        if !state.agrees_with(&signed) || (state.lacks_former_names && !signed.is_empty()) {
+        let needs_former_names = state.lacks_former_names && !signed.is_empty();
+        if !state.agrees_with(&signed) || needs_former_names {
             let files = signed.iter().map(|file| self.signed_file_of(dataset, file));
             records.files = Some(files.collect::<Result<_, _>>()?);
             records.is_listed = self.index.own_marks()?.is_listed(&dataset);
@@ -178,8 +181,8 @@ impl OwnFiles {
     }
 
     fn signed_file_of(&self, dataset: EntityId, file: &DataFile) -> Result<SignedFile, IndexError> {
-        let named = DatasetRef { agency: self.index.own(), dataset };
-        let schemas = file_schemas(&self.index, named, &file.name)?;
+        let dataset_ref = DatasetRef { agency: self.index.own(), dataset };
+        let schemas = file_schemas(&self.index, dataset_ref, &file.name)?;
         let editions =
             file.editions.iter().map(|edition| OwnEdition::new(edition, Supplier::Unknown));
         Ok(SignedFile {
@@ -198,8 +201,9 @@ fn standing_of(record: &Record) -> Standing {
         return Standing::Public { is_stated: is_stated_public(&description) };
     }
 
-    let stated = Resource::of(&description).access_rights;
-    let restricted = vocabulary::access_right_iri("restricted").filter(|iri| stated.contains(iri));
+    let stated_rights = Resource::of(&description).access_rights;
+    let restricted =
+        vocabulary::access_right_iri("restricted").filter(|iri| stated_rights.contains(iri));
     Standing::Restricted {
         rights: restricted.or_else(|| vocabulary::access_right_iri("non-public")),
     }

@@ -214,7 +214,8 @@ impl StateStore {
             return Err(io::Error::other(format!("{} cannot be read", path.display())));
         }
 
-        if *cached.journal == Journal::new(State::default()) {
+        let is_empty = *cached.journal == Journal::new(State::default());
+        if is_empty {
             if cached.version.file.is_some() {
                 state_file::remove(&path)?;
             }
@@ -231,22 +232,22 @@ impl StateStore {
     fn load(&self, memory: &mut Memory, dataset: EntityId) -> Cached {
         let path = self.path(dataset);
         let version = FileVersion::of(&path);
-        let known = memory.cache.get(&dataset).cloned();
-        if let Some(known) = &known
-            && known.version == version
-            && !known.is_unreadable
+        let cached_before = memory.cache.get(&dataset).cloned();
+        if let Some(cached_before) = &cached_before
+            && cached_before.version == version
+            && !cached_before.is_unreadable
         {
-            return known.clone();
+            return cached_before.clone();
         }
 
         let stored = JOURNAL.read(&path);
         let is_unreadable = stored.is_err();
         // The cautious state must outlast the damaged file.
         let is_saved = !matches!(stored, Ok(Stored::Lost));
-        let mut journal = match (stored, known) {
+        let mut journal = match (stored, cached_before) {
             (Ok(Stored::Present(journal)), _) => journal,
             (Ok(Stored::Missing), _) => Journal::new(State::default()),
-            (Err(_), Some(known)) if known.is_unreadable => return known,
+            (Err(_), Some(cached_before)) if cached_before.is_unreadable => return cached_before,
             // The check for damage reports both.
             (Ok(Stored::Lost) | Err(_), _) => Journal::new(State::after_damage()),
         };
@@ -324,16 +325,16 @@ impl Summary {
     fn of(cached: &Cached) -> Self {
         let journal = &cached.journal;
         let state = journal.state();
-        let states =
-            || [state].into_iter().chain(journal.proposal().map(|proposal| &proposal.state));
+        let proposed_state = journal.proposal().map(|proposal| &proposal.state);
 
         let mut shared = journal.awaiting_trash();
-        shared.extend(states().flat_map(State::public_hashes));
-        let stored = state.holds().filter(|(_, hold)| hold.is_stored);
+        shared.extend(state.public_hashes());
+        shared.extend(proposed_state.into_iter().flat_map(State::public_hashes));
+        let stored_holds = state.holds().filter(|(_, hold)| hold.is_stored);
         Self {
             shared: shared.into_iter().collect(),
             trash: state.trash.iter().map(|entry| entry.id.clone()).collect(),
-            held: (state.holds().count(), stored.map(|(_, hold)| hold.bytes).sum()),
+            held: (state.holds().count(), stored_holds.map(|(_, hold)| hold.bytes).sum()),
             needs_review: state
                 .files
                 .iter()

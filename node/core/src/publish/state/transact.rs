@@ -78,6 +78,14 @@ pub(super) struct Publication {
 }
 
 impl Publication {
+    fn new(records: [Option<RecordId>; 2], statements: &[Statement]) -> Self {
+        let encode = |statement: &Statement| {
+            let body = data_encoding::BASE64.encode(&statement.body);
+            (statement.iri.clone(), statement.kind.number(), body)
+        };
+        let statements = statements.iter().map(encode).collect();
+        Self { proposed_at: now(), records, statements }
+    }
     fn statements(&self) -> io::Result<Vec<Statement>> {
         let decode = |(iri, kind, body): &(String, u8, String)| {
             let body = data_encoding::BASE64.decode(body.as_bytes()).map_err(io::Error::other)?;
@@ -96,33 +104,36 @@ struct Unsigned {
 
 impl PublishGuard {
     /// Applies events, and performs their effects.
-    pub(crate) async fn transact(&self, mut changes: Vec<Change>) -> Result<(), PublishError> {
+    pub(crate) async fn transact(&self, changes: Vec<Change>) -> Result<(), PublishError> {
         self.publisher.refuse_while_held_for_twin()?;
         let datasets: Vec<EntityId> = changes.iter().map(|change| change.dataset).collect();
-        let signing = async {
-            let (unsigned, changes) = self
-                .blocking(move |this| {
-                    let mut unsigned = Unsigned::default();
-                    for change in &mut changes {
-                        let table_statements = this.table_statements(change)?;
-                        change.statements.extend(table_statements);
-                        this.own_files.begin(change, &mut unsigned)?;
-                        for file in &change.files {
-                            this.review.dates.forget(&file.edition.file);
-                        }
-                    }
-                    Ok((unsigned, changes))
-                })
-                .await?;
-            self.sign_proposed(unsigned).await?;
+        let signing_result = Box::pin(self.propose_and_sign(changes)).await;
+        self.conclude(datasets, signing_result).await
+    }
 
-            // Until now, the uploads were kept for another attempt.
-            for file in changes.into_iter().flat_map(|change| change.files) {
-                file.into_submitted().draft.forget();
-            }
-            Ok(())
-        };
-        self.conclude(datasets, Box::pin(signing).await).await
+    /// Stores a proposal for each change, and signs them all in one publication.
+    async fn propose_and_sign(&self, mut changes: Vec<Change>) -> Result<(), PublishError> {
+        let (unsigned, changes) = self
+            .blocking(move |this| {
+                let mut unsigned = Unsigned::default();
+                for change in &mut changes {
+                    let table_statements = this.table_statements(change)?;
+                    change.statements.extend(table_statements);
+                    this.own_files.begin_proposal(change, &mut unsigned)?;
+                    for file in &change.files {
+                        this.review.dates.forget(&file.edition.file);
+                    }
+                }
+                Ok((unsigned, changes))
+            })
+            .await?;
+        self.sign_proposed(unsigned).await?;
+
+        // Until now, the uploads were kept for another attempt.
+        for file in changes.into_iter().flat_map(|change| change.files) {
+            file.into_submitted().draft.forget();
+        }
+        Ok(())
     }
 
     async fn sign_proposed(&self, unsigned: Unsigned) -> Result<(), PublishError> {
@@ -146,13 +157,13 @@ impl PublishGuard {
             return signing_result;
         }
 
-        let is_done = signing_result.is_ok();
+        let has_succeeded = signing_result.is_ok();
         let concluded = self.blocking(move |this| {
             let own_files = &this.own_files;
             for dataset in &datasets {
-                let is_signed = is_done || own_files.is_signed(*dataset)?;
-                let end = if is_signed { Journal::commit } else { Journal::refuse };
-                own_files.end_proposal(*dataset, end);
+                let is_signed = has_succeeded || own_files.is_signed(*dataset)?;
+                let outcome = if is_signed { Journal::commit } else { Journal::refuse };
+                own_files.end_proposal(*dataset, outcome);
                 own_files.follow(*dataset)?;
                 own_files.drop_recovered(*dataset)?;
             }
@@ -172,12 +183,13 @@ impl PublishGuard {
         let datasets =
             self.blocking(|this| Ok(this.own_files.states.find(|summary| summary.is_proposing)?));
         for dataset in datasets.await? {
-            let unsigned = self.blocking(move |this| this.own_files.repeat(dataset)).await?;
-            let signed = match unsigned {
+            let unsigned =
+                self.blocking(move |this| this.own_files.repeat_proposal(dataset)).await?;
+            let signing_result = match unsigned {
                 Some(unsigned) => self.sign_proposed(unsigned).await,
                 None => Ok(()),
             };
-            match self.conclude(vec![dataset], signed).await {
+            match self.conclude(vec![dataset], signing_result).await {
                 // Its sender has had no confirmation.
                 Err(PublishError::Refused(reason)) => {
                     tracing::warn!(%dataset, %reason, "an interrupted publication was given up");
@@ -206,11 +218,11 @@ impl OwnFiles {
     }
 
     /// Stores a proposal, and performs its decisive effects as far as that needs no signature.
-    fn begin(&self, change: &Change, unsigned: &mut Unsigned) -> Result<(), PublishError> {
+    fn begin_proposal(&self, change: &Change, unsigned: &mut Unsigned) -> Result<(), PublishError> {
         let dataset = change.dataset;
         self.follow(dataset)?;
         let context = self.context(dataset);
-        let records = self.stamp(dataset)?.0.records;
+        let records = self.record_ids(dataset)?;
 
         let propose = |journal: &mut Journal| {
             let mut proposal: Proposal<Publication> =
@@ -220,39 +232,46 @@ impl OwnFiles {
                 statements = self.statements_between(journal.state(), &proposal.state, change)?;
             }
 
-            let encode = |statement: &Statement| {
-                let body = data_encoding::BASE64.encode(&statement.body);
-                (statement.iri.clone(), statement.kind.number(), body)
-            };
-            let stored = statements.iter().map(encode).collect();
-            proposal.publication = Publication { proposed_at: now(), records, statements: stored };
+            proposal.publication = Publication::new(records, &statements);
             let effects = proposal.effects.clone();
             journal.propose(proposal);
             Ok::<_, PublishError>((effects, statements))
         };
         let (effects, statements) = self.states.change(dataset, None, propose)?;
 
-        // `finish` tries again, and reports its failure.
+        // Taking data down goes on without a stored state. `finish` tries again, and reports a failure.
         let saved = self.states.save(dataset);
         if !change.takes_away() {
             saved?;
         }
 
-        for effect in &effects {
-            let Effect::Store { hash, place: Place::Held } = effect else { continue };
-            let closed = change.closed.iter().find(|received| received.file == *hash);
-            if let Some(from) =
-                closed.map(|received| received.draft.path()).or(change.held.as_deref())
-            {
-                self.store_held(dataset, *hash, from)?;
-            }
-        }
+        self.store_held_bytes(change, &effects)?;
         // They are stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         for file in &change.files {
             self.files.keep(&file.received, &file.tables)?;
         }
         unsigned.has_removals |= self.add_removals(&effects)?;
         unsigned.statements.extend(statements);
+        Ok(())
+    }
+
+    /// Returns the ids of the records of a dataset's description and of its list of files.
+    fn record_ids(&self, dataset: EntityId) -> Result<[Option<RecordId>; 2], PublishError> {
+        let (stamp, _) = self.stamp(dataset)?;
+        Ok(stamp.records)
+    }
+
+    /// Stores the bytes of the editions and the closed periods that a change holds.
+    fn store_held_bytes(&self, change: &Change, effects: &[Effect]) -> io::Result<()> {
+        for effect in effects {
+            let Effect::Store { hash, place: Place::Held } = effect else { continue };
+            let closed_period = change.closed.iter().find(|received| received.file == *hash);
+            let path =
+                closed_period.map(|received| received.draft.path()).or(change.held.as_deref());
+            if let Some(path) = path {
+                self.store_held(change.dataset, *hash, path)?;
+            }
+        }
         Ok(())
     }
 
@@ -274,7 +293,7 @@ impl OwnFiles {
 
     /// Repeats the decisive effects of an interrupted proposal, and returns those that are left. A
     /// proposal that must not be repeated is ended.
-    fn repeat(&self, dataset: EntityId) -> Result<Option<Unsigned>, PublishError> {
+    fn repeat_proposal(&self, dataset: EntityId) -> Result<Option<Unsigned>, PublishError> {
         let state = self.states.read(dataset);
         let Some(Proposal { effects, publication, .. }) = state.0.proposal() else {
             return Ok(None);
@@ -290,7 +309,7 @@ impl OwnFiles {
         // A proposal is repeated only if the node has not gone back in time since it was made, its
         // records are unchanged, and its files are still there.
         let is_repeatable = went_back_at < Some(publication.proposed_at)
-            && self.stamp(dataset)?.0.records == publication.records
+            && self.record_ids(dataset)? == publication.records
             && effects.iter().all(is_stored);
         if !is_repeatable {
             let end = if self.is_signed(dataset)? { Journal::commit } else { Journal::abandon };
@@ -303,8 +322,8 @@ impl OwnFiles {
     }
 
     /// Ends an interrupted proposal while the node cannot sign records.
-    pub(super) fn settle_proposal(&self, dataset: EntityId) -> Result<(), PublishError> {
-        if let Some(unsigned) = self.repeat(dataset)? {
+    pub(super) fn end_interrupted_proposal(&self, dataset: EntityId) -> Result<(), PublishError> {
+        if let Some(unsigned) = self.repeat_proposal(dataset)? {
             let is_done = unsigned.statements.is_empty();
             self.end_proposal(dataset, if is_done { Journal::commit } else { Journal::abandon });
         }

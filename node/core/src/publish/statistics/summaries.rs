@@ -46,11 +46,11 @@ impl Publisher {
     #[doc(hidden)]
     pub async fn follow_months(self, stop: CancellationToken) {
         let reporter = SIGNING.reporter();
-        let mut done = None;
+        let mut last_done = None;
         while stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_some() {
-            match self.update_summaries(now(), done).await {
+            match self.update_summaries(now(), last_done).await {
                 Ok(month) => {
-                    done = month.or(done);
+                    last_done = month.or(last_done);
                     reporter.succeeded();
                 }
                 Err(error) if error.is_not_ready() => {}
@@ -69,7 +69,7 @@ impl Publisher {
     async fn update_summaries(
         &self,
         now: Timestamp,
-        done: Option<Month>,
+        last_done: Option<Month>,
     ) -> Result<Option<Month>, PublishError> {
         let mut time = self.index.clock().bounds(now);
         if time.latest == now && is_month_confirmed(&self.index, now) {
@@ -81,45 +81,56 @@ impl Publisher {
         }
 
         let previous = current.before(1);
-        let mut unended = self.blocking(|this| Ok(this.index.own_summary_months()?)).await?;
-        unended.retain(|month| *month >= current);
-        if done == Some(previous) && unended.is_empty() {
-            return Ok(done);
+        let mut signed_too_early =
+            self.blocking(|this| Ok(this.index.own_summary_months()?)).await?;
+        signed_too_early.retain(|month| *month >= current);
+        if last_done == Some(previous) && signed_too_early.is_empty() {
+            return Ok(last_done);
         }
 
         let locked = self.lock_for_publishing().await?;
-        let statements = self.blocking(move |this| {
-            month_ends::record(this, now)?;
-            let history = OwnHistory::read(&this.index)?;
-            let mut statements = Vec::new();
-
-            // Months that a wrong clock had signed early may have ended since.
-            let signed_months = this.index.own_summary_months()?;
-            for month in signed_months.into_iter().filter(|month| *month != previous) {
-                if history.standing(&this.index, month)? == SummaryStanding::Premature {
-                    let iri = MonthlySummary::iri(&month.to_string());
-                    statements.push(Statement::withdraw(&iri, "signed while the clock was wrong"));
-                }
-            }
-
-            let recorded = month_ends::unsigned(this, &history, previous)?;
-            for count in recorded.values() {
-                statements.extend(count.statements(&this.index)?);
-            }
-            if done != Some(previous)
-                && !recorded.contains_key(&previous)
-                && is_due(&this.index, &history, previous, time)?
-            {
-                statements.extend(count_month(&this.index, previous)?.statements(&this.index)?);
-            }
-            Ok(statements)
-        });
-
-        let statements = statements.await?;
+        let statements = self
+            .blocking(move |this| {
+                month_ends::count_and_store(this, now)?;
+                this.summary_statements(previous, last_done == Some(previous), time)
+            })
+            .await?;
         if !statements.is_empty() {
             locked.send(statements).await?;
         }
         Ok(Some(previous))
+    }
+
+    /// Returns the statements that withdraw premature summaries, and sign those up to the month
+    /// `previous`. Reads the disk.
+    fn summary_statements(
+        &self,
+        previous: Month,
+        is_previous_done: bool,
+        time: TimeBounds,
+    ) -> Result<Vec<Statement>, PublishError> {
+        let index = &self.index;
+        let history = OwnHistory::read(index)?;
+        let mut statements = Vec::new();
+
+        // Months that a wrong clock had signed early may have ended since.
+        for month in index.own_summary_months()?.into_iter().filter(|month| *month != previous) {
+            if history.standing(index, month)? == SummaryStanding::Premature {
+                let iri = MonthlySummary::iri(&month.to_string());
+                statements.push(Statement::withdraw(&iri, "signed while the clock was wrong"));
+            }
+        }
+
+        let stored_counts = month_ends::unsigned_counts(self, &history, previous)?;
+        for count in stored_counts.values() {
+            statements.extend(count.statements(index)?);
+        }
+
+        let lacks_previous = !is_previous_done && !stored_counts.contains_key(&previous);
+        if lacks_previous && is_summary_due(index, &history, previous, time)? {
+            statements.extend(count_month(index, previous)?.statements(index)?);
+        }
+        Ok(statements)
     }
 }
 
@@ -202,7 +213,7 @@ fn is_counted(record: &Record) -> bool {
     }
 }
 
-fn is_due(
+fn is_summary_due(
     index: &Index,
     history: &OwnHistory,
     month: Month,
@@ -211,12 +222,14 @@ fn is_due(
     let members = index.members(time.latest)?;
     let was_member =
         members.iter().any(|member| member.id == index.own() && member.belonged_in(month));
-    let too_late = month.end().after(GRACE);
+    let grace_end = month.end().after(GRACE);
     // A change that a fast clock has dated would otherwise block all summaries until that date.
-    let has_changed = history.0.iter().any(|record| {
-        record.is_counted && record.issued_at > too_late && !time.is_future(record.issued_at)
+    let has_changed_since = history.0.iter().any(|record| {
+        record.is_counted && record.issued_at > grace_end && !time.is_future(record.issued_at)
     });
-    Ok(was_member && !has_changed && history.standing(index, month)? != SummaryStanding::Signed)
+    Ok(was_member
+        && !has_changed_since
+        && history.standing(index, month)? != SummaryStanding::Signed)
 }
 
 /// Returns whether another member has signed its head in the month that this node's clock shows.
@@ -266,6 +279,7 @@ fn count_month(index: &Index, month: Month) -> Result<MonthCount, IndexError> {
     let mut summary =
         MonthlySummary::new(month.to_string(), totals.figures.into_iter().flatten().collect());
     summary.specifications.extend(totals.specifications.unwrap_or_default());
+    // A summary has the most used specifications, in the order of their ids.
     summary.specifications.sort_by_key(|(_, count)| Reverse(*count));
     summary.specifications.truncate(SUMMARY_SPECIFICATIONS_MAX);
     summary.specifications.sort();

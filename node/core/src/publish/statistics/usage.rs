@@ -41,7 +41,7 @@ impl Publisher {
             }
 
             let mut statements = vec![counts.statement()];
-            for month in older(&counts.month) {
+            for month in expired_months(&counts.month) {
                 if is_published(&month)? {
                     statements.push(Statement::withdraw(&Counts::iri(&month), "two years old"));
                 }
@@ -58,7 +58,7 @@ impl Publisher {
 }
 
 /// Returns the months whose counts have expired when those of `month` are published.
-fn older(month: &str) -> impl Iterator<Item = String> {
+fn expired_months(month: &str) -> impl Iterator<Item = String> {
     let begin = Day::parse(&format!("{month}-01")).into_iter();
     let older = begin.flat_map(|begin| months_before(begin).skip(MONTHS_PUBLISHED - 1));
     older.take(MONTHS_CHECKED)
@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn counts_stay_for_two_years() {
-        let gone: Vec<String> = older("2026-11").collect();
+        let gone: Vec<String> = expired_months("2026-11").collect();
         assert_eq!(gone.len(), 12);
         assert_eq!(gone[0], "2024-11");
         assert_eq!(gone[11], "2023-12");

@@ -79,10 +79,10 @@ impl EditionFiles {
 
     /// Returns the folder that has an intact, parsed copy of an edition. May read the whole file.
     pub fn local_folder(&self, shared: &SharedEdition) -> Result<Option<Files>, EditionError> {
-        let own = self.publisher.files();
+        let own_files = self.publisher.files();
         let file = &shared.edition.file;
-        if own.condition(file) == Condition::Intact {
-            return Ok(Some(own.clone()));
+        if own_files.condition(file) == Condition::Intact {
+            return Ok(Some(own_files.clone()));
         }
         if self.is_own(shared) {
             return Ok(None);
@@ -136,7 +136,7 @@ impl EditionFiles {
         let key = self.instructions(shared)?.key();
         match files.cached_table(file, &key, index) {
             Some(table) => Ok(Some(table)),
-            None => found(shared, files.table(file, &key, index)?),
+            None => table_unless_outdated(shared, files.table(file, &key, index)?),
         }
     }
 
@@ -149,17 +149,17 @@ impl EditionFiles {
         let how = self.blocking(shared, Self::instructions).await?;
         let (_, table) = self.read(shared, how, index).await?;
         let outdated = || io::Error::other("the tables are outdated directly after they were read");
-        found(shared, table)?.ok_or_else(|| outdated().into())
+        table_unless_outdated(shared, table)?.ok_or_else(|| outdated().into())
     }
 
-    /// Stores an edition's tables as `how` reads them, and returns their folder and one of them.
+    /// Stores an edition's tables as read by the `instructions`. Returns their folder and one table.
     pub(crate) async fn read(
         &self,
         shared: &SharedEdition,
-        how: Instructions,
+        instructions: Instructions,
         index: usize,
     ) -> Result<(Files, StoredTable), EditionError> {
-        let until = Instant::now() + WAIT_MAX;
+        let deadline = Instant::now() + WAIT_MAX;
         let files = match self.blocking(shared, Self::local_folder).await? {
             Some(files) => files,
             None => Box::pin(self.obtain(shared)).await?,
@@ -167,12 +167,12 @@ impl EditionFiles {
 
         let stored = files.clone();
         let file = shared.edition.file;
-        let key = how.key();
+        let key = instructions.key();
         let mut table = blocking(move || stored.table(&file, &key, index)).await?;
         if matches!(table, StoredTable::Outdated) {
             let edition = (shared.name.as_str(), &shared.edition);
-            let read = self.publisher.tables().read_again(&files, edition, how, index);
-            table = timeout_at(until, read).await.map_err(|_| EditionError::Reading)??;
+            let read = self.publisher.tables().read_again(&files, edition, instructions, index);
+            table = timeout_at(deadline, read).await.map_err(|_| EditionError::Reading)??;
         }
         Ok((files, table))
     }
@@ -182,7 +182,7 @@ impl EditionFiles {
     pub(crate) async fn prefetch(
         &self,
         shared: &SharedEdition,
-        how: &Instructions,
+        instructions: &Instructions,
     ) -> Result<bool, EditionError> {
         if self.is_own(shared) {
             return Ok(true);
@@ -200,28 +200,34 @@ impl EditionFiles {
         };
 
         let stored = files.clone();
-        let copies = cache.files().clone();
-        let key = how.key();
-        let unparsed = self.blocking(shared, move |_, _| {
-            if !matches!(stored.peek_table(&file, &key, 0)?, StoredTable::Outdated) {
+        let cached_files = cache.files().clone();
+        let key = instructions.key();
+        let to_parse = self.blocking(shared, move |_, _| {
+            let is_outdated = matches!(stored.peek_table(&file, &key, 0)?, StoredTable::Outdated);
+            if !is_outdated {
                 return Ok(None);
             }
-            copies.make_room_for_tables(&file, bytes)?;
-            Ok(Some((unless_missing(stored.plain(&file))?.ok_or(CacheError::Coming)?, copies, key)))
+            cached_files.make_room_for_tables(&file, bytes)?;
+            let plain_file = unless_missing(stored.plain(&file))?.ok_or(CacheError::Coming)?;
+            Ok(Some((plain_file, cached_files, key)))
         });
-        let Some((plain, copies, key)) = unparsed.await? else { return Ok(true) };
+        let Some((plain_file, cached_files, key)) = to_parse.await? else { return Ok(true) };
 
-        let kind = (name.as_str(), edition.media_type.as_str());
+        let name_and_type = (name.as_str(), edition.media_type.as_str());
         let tables = files.draft();
-        let parsed =
-            self.publisher.readers().contents_unasked(plain.path(), kind, how, tables.path()).await;
-        if parsed.map_err(io::Error::other)?.is_none() {
+        let parsed = self
+            .publisher
+            .readers()
+            .contents_unasked(plain_file.path(), name_and_type, instructions, tables.path())
+            .await;
+        let exceeds_allowance = parsed.map_err(io::Error::other)?.is_none();
+        if exceeds_allowance {
             return Ok(false);
         }
 
         blocking(move || {
             files.replace_tables(&file, &tables, &key, 0)?;
-            copies.shrink_to_budget(&file)
+            cached_files.shrink_to_budget(&file)
         })
         .await?;
         Ok(true)
@@ -248,7 +254,10 @@ impl EditionFiles {
 }
 
 /// Returns `None` if the file must be read again.
-fn found(shared: &SharedEdition, table: StoredTable) -> Result<Option<TableFile>, EditionError> {
+fn table_unless_outdated(
+    shared: &SharedEdition,
+    table: StoredTable,
+) -> Result<Option<TableFile>, EditionError> {
     match table {
         StoredTable::Found(table) => Ok(Some(table)),
         StoredTable::Absent(refusal) => {

@@ -87,7 +87,7 @@ impl KnownSources {
 impl Publisher {
     /// Runs rounds until the driver has stopped.
     pub(crate) async fn run_recovery(&self, cache: Option<&FileCache>) {
-        let mut live = self.index.live();
+        let mut status = self.index.live();
         let damage = self.own_files.damage();
         let mut failed = BTreeSet::new();
         let reporter = CHECKING.reporter();
@@ -98,17 +98,17 @@ impl Publisher {
             if has_new_sources && cache.is_some() {
                 damage.start_recovery();
             }
-            let is_complete = |live: &DriverStatus| !live.is_recovering();
+            let is_complete = |status: &DriverStatus| !status.is_recovering();
             let sources =
-                live.wait_for(is_complete).await.map(|live| KnownSources::from_status(&live));
+                status.wait_for(is_complete).await.map(|status| KnownSources::from_status(&status));
             let Ok(sources) = sources else { return };
 
-            let outcome = self.round(cache, &failed).await;
-            let is_done = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
+            let outcome = self.run_round(cache, &failed).await;
+            let are_all_intact = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
             match outcome {
                 Ok(outcome) => {
                     reporter.succeeded();
-                    if is_done || outcome.recovered > 0 {
+                    if are_all_intact || outcome.recovered > 0 {
                         fruitless_rounds = 0;
                     }
                     failed = outcome.failed;
@@ -116,22 +116,23 @@ impl Publisher {
                 Err(error) if error.is_not_ready() => {}
                 Err(error) => drop(reporter.failed(&error)),
             }
-            if !is_done {
+            if !are_all_intact {
                 fruitless_rounds = fruitless_rounds.saturating_add(1);
             }
 
             let pause =
-                if is_done { CHECK_EVERY } else { CHECKING.backoff.pause(fruitless_rounds) };
-            let rest = REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));
+                if are_all_intact { CHECK_EVERY } else { CHECKING.backoff.pause(fruitless_rounds) };
+            let quiet_time =
+                REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));
             // The catalogue may have been replaced by a newer one from peers or a backup.
             let was_whole = sources.is_whole;
-            let has_changed = |live: &DriverStatus| live.is_whole() != was_whole;
-            let gate_changed = async { live.wait_for(has_changed).await.map(drop) };
+            let has_changed = |status: &DriverStatus| status.is_whole() != was_whole;
+            let completeness_changed = async { status.wait_for(has_changed).await.map(drop) };
             has_new_sources = tokio::select! {
                 () = sleep(pause) => false,
                 () = damage.alarm() => false,
-                () = self.new_source(sources, rest), if !is_done => true,
-                changed = gate_changed => match changed {
+                () = self.wait_for_new_source(sources, quiet_time), if !are_all_intact => true,
+                changed = completeness_changed => match changed {
                     Ok(()) => true,
                     Err(_) => return,
                 },
@@ -142,7 +143,7 @@ impl Publisher {
 
     /// Checks all editions and tries to recover the bad ones. Failures that are in `reported` have
     /// been logged before.
-    async fn round(
+    async fn run_round(
         &self,
         cache: Option<&FileCache>,
         reported: &BTreeSet<FileId>,
@@ -155,10 +156,10 @@ impl Publisher {
         }
 
         // Large files are recovered one at a time.
-        let large = &Mutex::new(());
+        let large_file_lock = &Mutex::new(());
         let attempts = futures::stream::iter(bad).map(|bad: BadFile| async move {
             let is_large = bad.edition.bytes > CONCURRENT_BYTES_MAX;
-            let _alone = if is_large { Some(large.lock().await) } else { None };
+            let _alone = if is_large { Some(large_file_lock.lock().await) } else { None };
             let failure = self.recover_edition(&bad, cache).await.err();
             (bad, failure)
         });
@@ -171,7 +172,8 @@ impl Publisher {
             if let Some(failure) = &failure {
                 let is_new = outcome.failed.insert(file) && !reported.contains(&file);
                 new_failures += usize::from(is_new);
-                log_failure(&bad, failure, is_new && new_failures <= LOGGED_MAX);
+                let logs_as_error = is_new && new_failures <= LOGGED_MAX;
+                log_failure(&bad, failure, logs_as_error);
             } else {
                 outcome.recovered += 1;
             }
@@ -192,58 +194,67 @@ impl Publisher {
 
     /// Checks all the agency's files, in steps.
     async fn check_all(&self) -> Result<FileCheck, PublishError> {
-        let mut left = usize::MAX;
+        let mut unchecked_before = usize::MAX;
         loop {
             let check = self.blocking(move |this| this.own_files.check(Depth::Step)).await?;
-            if check.unchecked == 0 || check.unchecked >= left {
+            let has_stalled = check.unchecked >= unchecked_before;
+            if check.unchecked == 0 || has_stalled {
                 return Ok(check);
             }
-            left = check.unchecked;
+            unchecked_before = check.unchecked;
         }
     }
 
     /// Removes the cached copies that remain after a visitor's request has repaired a file.
     async fn remove_second_copies(&self, cache: &FileCache) -> Result<(), PublishError> {
-        let copies = cache.files().clone();
-        let own = self.index.own().to_string();
+        let cached_files = cache.files().clone();
+        let agency = self.index.own().to_string();
         self.blocking(move |this| {
-            let notes = copies.notes()?.into_iter();
-            let of_own = notes.filter(|(_, note)| note.starts_with(&own)).map(|(file, _)| file);
-            let repaired = of_own.filter(|file| this.files.condition(file) == Condition::Intact);
-            copies.remove(&repaired.collect()).map_err(PublishError::Disk)
+            let notes = cached_files.notes()?.into_iter();
+            let own_copies =
+                notes.filter(|(_, note)| note.starts_with(&agency)).map(|(file, _)| file);
+            let repaired =
+                own_copies.filter(|file| this.files.condition(file) == Condition::Intact);
+            cached_files.remove(&repaired.collect()).map_err(PublishError::Disk)
         })
         .await
     }
 
-    /// Waits for `rest`, and then until a peer has connected or an offer of room has arrived.
-    async fn new_source(&self, mut known: KnownSources, rest: Duration) {
+    /// Waits for `pause`, and then until a peer has connected or an offer of room has arrived.
+    async fn wait_for_new_source(&self, mut known: KnownSources, pause: Duration) {
         let mut live = self.index.live();
-        sleep(rest).await;
+        sleep(pause).await;
         loop {
-            let is_news = |live: &DriverStatus| {
+            let has_news = |live: &DriverStatus| {
                 known.lacks_a_peer_of(live) || live.last_change > known.last_change
             };
-            let summary = |live: &DriverStatus| (known.lacks_a_peer_of(live), live.last_change);
-            let news = live.wait_for(is_news).await.map(|live| summary(&live));
-            let Ok((false, last)) = news else { return };
+            let (has_new_peer, last_change) = match live.wait_for(has_news).await {
+                Ok(live) => (known.lacks_a_peer_of(&live), live.last_change),
+                Err(_) => return,
+            };
+            if has_new_peer {
+                return;
+            }
 
             let since = known.last_change;
-            let has_offer = self.blocking(move |this| {
-                let changes =
-                    this.index.reader().changes_after(since, CHANGES_MAX).unwrap_or_default();
-                let has_offer =
-                    changes.iter().any(|change| change.entity == Offer::entity(&change.agency));
-                Ok(has_offer || changes.len() >= CHANGES_MAX)
-            });
-
-            let has_offer = has_offer.await.unwrap_or(false);
+            let has_offer = self
+                .blocking(move |this| Ok(this.may_have_offer_since(since)))
+                .await
+                .unwrap_or(false);
             // The downloader learns of an offer about this much later.
             sleep(SETTLE).await;
             if has_offer {
                 return;
             }
-            known.last_change = last;
+            known.last_change = last_change;
         }
+    }
+
+    /// Returns whether the changes after a number include an offer of room, or are too many to search.
+    fn may_have_offer_since(&self, change: u64) -> bool {
+        let changes = self.index.reader().changes_after(change, CHANGES_MAX).unwrap_or_default();
+        let has_offer = changes.iter().any(|change| change.entity == Offer::entity(&change.agency));
+        has_offer || changes.len() >= CHANGES_MAX
     }
 }
 

@@ -34,19 +34,19 @@ impl Publisher {
         edition: &Edition,
     ) -> Result<bool, PublishError> {
         let hash = edition.file;
-        let found = self.blocking(move |this| {
+        let spare_copy = self.blocking(move |this| {
             if this.files.condition(&hash) == Condition::Intact {
                 return Ok(None);
             }
-            let places = this.own_files.spare_copies(&hash)?;
-            let mut copies = places.iter().filter_map(|path| this.files.receive_from(path).ok());
+            let paths = this.own_files.spare_copies(&hash)?;
+            let mut copies = paths.iter().filter_map(|path| this.files.receive_from(path).ok());
             Ok(copies.find(|copy| copy.file == hash))
         });
         // A concurrent repair may have taken the cached copy.
-        let Some(received) = found.await? else { return self.is_intact(hash).await };
+        let Some(received) = spare_copy.await? else { return self.is_intact(hash).await };
 
-        let named = DatasetRef { agency: self.index.own(), dataset };
-        let how = instructions(&self.index, named, name, edition)?;
+        let dataset_ref = DatasetRef { agency: self.index.own(), dataset };
+        let how = instructions(&self.index, dataset_ref, name, edition)?;
         let read = self.read_stored(received, name, edition.media_type.clone(), &how).await?;
         let ReadFile { received, tables, .. } = read;
 
@@ -75,16 +75,17 @@ impl Publisher {
             return Err(RecoveryFailure::Hidden);
         }
 
-        let named = DatasetRef { agency: self.index.own(), dataset: *dataset };
-        let checked = cache.clone();
+        let dataset_ref = DatasetRef { agency: self.index.own(), dataset: *dataset };
+        let cache_handle = cache.clone();
         let hash = edition.file;
         // This removes a damaged copy, such as a hard link to the damaged file.
-        blocking(move || checked.has_intact(named, &hash).map_err(PublishError::Disk)).await?;
+        blocking(move || cache_handle.has_intact(dataset_ref, &hash).map_err(PublishError::Disk))
+            .await?;
 
         let mut fetched = Err(CacheError::Coming);
         // The download continues after a wait has timed out, within its own time limit.
         while matches!(fetched, Err(CacheError::Coming)) {
-            fetched = cache.fetch(named, name, edition).await;
+            fetched = cache.fetch(dataset_ref, name, edition).await;
         }
 
         if fetched.is_ok() && self.repair(*dataset, name, edition).await? {
@@ -183,10 +184,14 @@ impl PublishGuard {
         self.blocking(move |this| {
             let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
             let editions = file.map_or_default(|file| file.editions);
-            let place = editions.iter().position(|edition| edition.file == hash);
-            let is_missing =
-                |place: &usize| *place > 0 && this.files.condition(&hash) != Condition::Intact;
-            Ok(place.filter(is_missing).and_then(|place| editions.into_iter().nth(place)))
+            let Some(position) = editions.iter().position(|edition| edition.file == hash) else {
+                return Ok(None);
+            };
+            let is_newest = position == 0;
+            if is_newest || this.files.condition(&hash) == Condition::Intact {
+                return Ok(None);
+            }
+            Ok(editions.into_iter().nth(position))
         })
         .await
     }
@@ -199,20 +204,20 @@ impl PublishGuard {
         plan: EditionPlan,
     ) -> Result<UploadReport, PublishError> {
         let name = plan.file.name.clone();
-        let mut more = UploadNotices::default();
-        more.warnings.push(file_warnings::only_repaired(&name, plan.options.language));
+        let mut notices = UploadNotices::default();
+        notices.warnings.push(file_warnings::only_repaired(&name, plan.options.language));
 
         if !plan.options.dry_run {
             let publisher = &self.publisher;
-            let named = DatasetRef { agency: publisher.index.own(), dataset };
-            let how = instructions(&publisher.index, named, &name, &edition)?;
+            let dataset_ref = DatasetRef { agency: publisher.index.own(), dataset };
+            let how = instructions(&publisher.index, dataset_ref, &name, &edition)?;
             let media_type = edition.media_type.clone();
             let read = publisher.read_stored(plan.file.received, &name, media_type, &how).await?;
             let ReadFile { received, tables, .. } = read;
-            more.repaired =
+            notices.repaired =
                 self.blocking(move |this| this.keep_repaired(dataset, &received, &tables)).await?;
         }
         let base = EditionReport { dataset, name, is_new: false, edition, no_table: None };
-        Ok(Extended { base, more })
+        Ok(Extended { base, more: notices })
     }
 }

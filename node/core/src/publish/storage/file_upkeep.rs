@@ -1,6 +1,7 @@
 //! Background maintenance of the agency's own files: makes their states follow the records, moves
 //! unreferenced files to the trash, and withdraws the files of restricted datasets.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use dela_catalogue::language::words;
@@ -56,7 +57,7 @@ impl Publisher {
             let was_whole = live.borrow_and_update().is_whole();
             let pause = match self.upkeep(was_whole).await {
                 Err(error) if error.is_not_ready() => UPKEEP_RETRY,
-                done => reporter.record(done).unwrap_or(UPKEEP_EVERY),
+                result => reporter.record(result).unwrap_or(UPKEEP_EVERY),
             };
 
             let changed = live.wait_for(|live| live.is_whole() != was_whole);
@@ -68,16 +69,17 @@ impl Publisher {
         }
     }
 
-    async fn upkeep(&self, is_whole: bool) -> Result<(), PublishError> {
+    async fn upkeep(&self, is_catalogue_whole: bool) -> Result<(), PublishError> {
         let own_files = self.own_files.clone();
-        if !is_whole {
+        if !is_catalogue_whole {
             // Nothing can be signed yet, but restricted files must not be served meanwhile.
             let _lock = self.lock().await;
             return blocking(move || own_files.secure_restricted().map(drop)).await;
         }
 
         let locked = self.lock_for_publishing().await?;
-        let (updated, restricted) =
+        // A failed update must not keep restricted files public, so its error is returned last.
+        let (update_result, restricted) =
             blocking(move || Ok((own_files.update_all(), own_files.secure_restricted()))).await?;
 
         let withdrawals: Vec<_> = restricted?.iter().map(withdraw_editions).collect();
@@ -89,7 +91,7 @@ impl Publisher {
             );
             locked.send(withdrawals).await?;
         }
-        updated
+        update_result
     }
 }
 
@@ -118,7 +120,7 @@ impl OwnFiles {
         }
         self.finish_all()?;
 
-        let unused = &self.files.all()? - &self.in_use()?;
+        let unused: BTreeSet<_> = self.files.all()?.difference(&self.in_use()?).copied().collect();
         for orphan in &unused {
             self.trash.add_stray(&self.files, *orphan)?;
         }

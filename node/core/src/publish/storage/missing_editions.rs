@@ -49,7 +49,8 @@ impl OwnFiles {
     fn missing_editions(&self, dataset: &EntityId) -> Result<Vec<(String, FileId)>, PublishError> {
         let mut missing = Vec::new();
         for file in self.state(*dataset)?.public_files() {
-            for edition in file.editions.iter().filter(|it| it.supplier != Supplier::Link) {
+            for edition in file.editions.iter().filter(|edition| edition.supplier != Supplier::Link)
+            {
                 if self.files.find(&edition.hash).is_none() {
                     missing.push((file.name.clone(), edition.hash));
                 }
@@ -73,11 +74,10 @@ impl OwnFiles {
 
         // Just after a restore, an edition is still expected even if an attempt to fetch it has
         // failed.
-        let is_just_restored =
-            RestorePoint::read(reader.removals().data_folder())?.is_some_and(|point| {
-                (point.restored_at..point.restored_at.after(EXPECTED_AFTER_RESTORE))
-                    .contains(&now())
-            });
+        let restore = RestorePoint::read(reader.removals().data_folder())?;
+        let is_just_restored = restore.is_some_and(|RestorePoint { restored_at, .. }| {
+            (restored_at..restored_at.after(EXPECTED_AFTER_RESTORE)).contains(&now())
+        });
 
         let damage = self.damage();
         for (name, hash) in missing {

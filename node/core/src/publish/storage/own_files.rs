@@ -110,22 +110,27 @@ impl OwnFiles {
     /// Returns the names of a dataset's signed files that a person uploaded.
     pub fn uploaded(&self, dataset: &EntityId) -> Result<Vec<String>, PublishError> {
         let state = self.state(*dataset)?;
-        Ok(state.files.iter().filter(|file| file.has_upload()).map(|it| it.name.clone()).collect())
+        Ok(state
+            .files
+            .iter()
+            .filter(|file| file.has_upload())
+            .map(|file| file.name.clone())
+            .collect())
     }
 
     /// Returns the places on this disk that may hold the bytes of a lost or damaged edition.
     pub(crate) fn spare_copies(&self, file: &FileId) -> io::Result<Vec<PathBuf>> {
-        let mut places = Vec::new();
-        if let Some(own) = self.files.find(file)
+        let mut paths = Vec::new();
+        if let Some(own_path) = self.files.find(file)
             && self.files.condition(file) == Condition::Incomplete
         {
-            places.push(own);
+            paths.push(own_path);
         }
-        places.extend(self.trashed()?.into_iter().map(|entry| entry.path(file)));
-        places.push(self.data.join(data_folder::COPIES).join(file.to_string()));
+        paths.extend(self.trashed()?.into_iter().map(|entry| entry.path(file)));
+        paths.push(self.data.join(data_folder::COPIES).join(file.to_string()));
 
-        places.retain(|path| path.is_file());
-        Ok(places)
+        paths.retain(|path| path.is_file());
+        Ok(paths)
     }
 }
 

@@ -116,8 +116,8 @@ impl Publisher {
     /// Returns whether these bytes were removed from one of the agency's datasets as personal data.
     #[doc(hidden)]
     pub fn is_removed_as_personal_data(&self, file: &FileId) -> bool {
-        let is_it = |removal: &Removal| removal.is_personal_data && removal.file == *file;
-        self.own_files.own_removals().is_some_and(|set| set.removals().any(is_it))
+        let is_match = |removal: &Removal| removal.is_personal_data && removal.file == *file;
+        self.own_files.own_removals().is_some_and(|set| set.removals().any(is_match))
     }
 
     /// Waits until the driver has signed and stored the removals.
@@ -154,8 +154,8 @@ impl Publisher {
         for Chosen { dataset, targets, .. } in chosen {
             let is_removed = |hash| targets.iter().any(|target| Some(target.hash) == hash);
             // Their names are unknown, and any of them may have the same personal data.
-            own_files.delete_stray_holds(|of, _, hash| {
-                of == *dataset && (is_personal_data || is_removed(hash))
+            own_files.delete_stray_holds(|owner, _, hash| {
+                owner == *dataset && (is_personal_data || is_removed(hash))
             })?;
             for Target { name, .. } in targets {
                 delete_old_hold(&own_files.data, *dataset, name)?;
@@ -213,27 +213,28 @@ impl PublishGuard {
             let Chosen { dataset, targets, whole_file } = chosen.clone();
             Change::new(dataset, vec![Event::Remove { targets, whole_file, disposal }])
         };
-        let removed = self.transact(chosen.iter().map(change).collect()).await;
+        let mut deleted = self.transact(chosen.iter().map(change).collect()).await;
+        if deleted.is_ok() {
+            let copies = chosen.to_vec();
+            let is_personal_data = disposal == dela_dataset::Disposal::PersonalData;
+            deleted = self
+                .blocking(move |this| this.delete_loose_copies(&copies, is_personal_data))
+                .await;
+        }
 
-        let copies = chosen.to_vec();
-        let is_personal_data = disposal == dela_dataset::Disposal::PersonalData;
-        let deleted = match removed {
-            Ok(()) => {
-                self.blocking(move |this| this.delete_loose_copies(&copies, is_personal_data)).await
-            }
-            Err(error) => Err(error),
-        };
-
+        // The catalogue is updated even if deleting has failed.
         let published = self.publish_removals().await;
         if let Err(error) = &published {
             tracing::warn!(%error, "a file is removed here, but the catalogue is not updated yet");
             self.stop_showing(chosen.iter().map(|chosen| chosen.dataset).collect()).await?;
         }
 
+        let is_pending = published.is_err();
         match deleted {
+            Ok(()) => Ok(is_pending),
             // The bytes are gone, and the upkeep stores the state when there is room.
-            Err(error) if error.is_disk_full() => Ok(published.is_err()),
-            deleted => deleted.map(|()| published.is_err()),
+            Err(error) if error.is_disk_full() => Ok(is_pending),
+            Err(error) => Err(error),
         }
     }
 

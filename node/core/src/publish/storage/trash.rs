@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
-use dela_dataset::{Event, OwnEdition, TrashReason};
+use dela_dataset::{Event, TrashReason};
 use dela_files::has_hash;
 use dela_protocol::api::{TrashList, TrashedFile};
 use dela_protocol::edition::Editions;
@@ -96,21 +96,22 @@ impl Publisher {
 
     /// Finds an entry by its id, the name of its file, or the hash of an edition.
     async fn trashed(&self, name: &str) -> Result<Trashed, TrashError> {
-        let mut found = self.blocking(|this| Ok(this.own_files.trashed()?)).await?;
-        let begins = |id: &str| name.len() >= PREFIX_DIGITS_MIN && id.starts_with(name);
-        if found.iter().any(|trashed| begins(&trashed.id)) {
-            found.retain(|trashed| begins(&trashed.id));
+        let mut entries = self.blocking(|this| Ok(this.own_files.trashed()?)).await?;
+        let has_prefix = |id: &str| name.len() >= PREFIX_DIGITS_MIN && id.starts_with(name);
+        // An id takes precedence over the names of files and the hashes of editions.
+        if entries.iter().any(|trashed| has_prefix(&trashed.id)) {
+            entries.retain(|trashed| has_prefix(&trashed.id));
         } else {
-            found.retain(|trashed| {
+            entries.retain(|trashed| {
                 trashed.origin.as_ref().is_some_and(|origin| origin.entry.name == name)
-                    || trashed.editions.iter().any(|edition| begins(&edition.to_string()))
+                    || trashed.editions.iter().any(|edition| has_prefix(&edition.to_string()))
             });
         }
-        if found.len() > 1 {
-            let ids = found.into_iter().map(|trashed| trashed.id).collect();
+        if entries.len() > 1 {
+            let ids = entries.into_iter().map(|trashed| trashed.id).collect();
             return Err(TrashError::Ambiguous { name: name.to_owned(), ids });
         }
-        found.pop().ok_or_else(|| TrashError::NotFound(name.to_owned()))
+        entries.pop().ok_or_else(|| TrashError::NotFound(name.to_owned()))
     }
 
     /// Returns an entry and the verified path of its newest edition.
@@ -119,9 +120,13 @@ impl Publisher {
         let newest =
             *entry.editions.first().ok_or_else(|| TrashError::NotFound(name.to_owned()))?;
         let path = entry.path(&newest);
-        let checked = path.clone();
-        let view = blocking(move || Ok(has_hash(&checked, &newest).then(|| entry.view()))).await?;
-        Ok((view.ok_or_else(|| TrashError::Damaged(path.clone()))?, path))
+        let path_to_verify = path.clone();
+        let view_if_intact =
+            blocking(move || Ok(has_hash(&path_to_verify, &newest).then(|| entry.view())));
+        match view_if_intact.await? {
+            Some(view) => Ok((view, path)),
+            None => Err(TrashError::Damaged(path)),
+        }
     }
 
     /// Permanently deletes one entry, or all of them. Returns the deleted entries. The files of
@@ -179,9 +184,13 @@ impl OwnFiles {
 
         let own = self.index.own();
         let list = EntityId::of(&own, &Editions::iri(dataset));
-        Ok(self.index.reader().newest_of(&own, &list)?.is_some_and(|record| {
-            let is_earlier = |edition: &OwnEdition| edition.issued_at < record.issued_at();
-            record.issued_at() <= entry.trashed_at && entry.editions.iter().all(is_earlier)
-        }))
+        let Some(list_record) = self.index.reader().newest_of(&own, &list)? else {
+            return Ok(false);
+        };
+
+        // The list lacks the file, although it was signed after all its editions.
+        let listed_at = list_record.issued_at();
+        let postdates_editions = entry.editions.iter().all(|edition| edition.issued_at < listed_at);
+        Ok(postdates_editions && listed_at <= entry.trashed_at)
     }
 }

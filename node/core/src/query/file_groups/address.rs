@@ -60,9 +60,9 @@ impl<'a> FileGroups<'a> {
 
     /// Returns the table that an address leads to.
     pub fn addressed(&self, address: &str) -> Option<Addressed<'a>> {
-        let table = |name: &str| Some(Addressed::Table(Box::new(self.table(name)?)));
+        let table_named = |name: &str| Some(Addressed::Table(Box::new(self.table(name)?)));
         if self.grouping.tables.iter().any(|stated| stated.name == address) {
-            return table(address);
+            return table_named(address);
         }
         if !address.starts_with(PREFIX) {
             return None;
@@ -71,14 +71,14 @@ impl<'a> FileGroups<'a> {
         let is_address = |digest: &Digest| address_text(digest) == address;
         let mut detailed = self.details.tables.iter();
         let heir = detailed.find(|table| table.address.as_ref().is_some_and(is_address));
-        if let Some(found) = heir.and_then(|heir| table(&heir.name)) {
+        if let Some(found) = heir.and_then(|heir| table_named(&heir.name)) {
             return Some(found);
         }
 
         // A table remembers the parts that were removed, so their addresses still lead to it.
         let had_address = |file: &Digest| is_address(&self.own_address(*file));
         match self.grouping.tables.iter().find(|stated| stated.parts.iter().any(had_address)) {
-            Some(stated) => table(&stated.name),
+            Some(stated) => table_named(&stated.name),
             None => self
                 .files
                 .iter()

@@ -3,7 +3,6 @@
 //! Invariant: a state has only editions that are public now. One that was removed, masked or has expired
 //! is in no list, so no hash leads to it.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 
 use dela_protocol::edition::{DataFile, Edition};
@@ -39,7 +38,7 @@ fn sum_of(parts: &[Part<'_>]) -> EditionSum {
 }
 
 /// Returns the first parts, if they have this sum.
-fn first_parts<'a>(parts: &[Part<'a>], wanted: EditionSum) -> Option<Vec<Part<'a>>> {
+fn prefix_with_sum<'a>(parts: &[Part<'a>], wanted: EditionSum) -> Option<Vec<Part<'a>>> {
     let mut sum = EditionSum::default();
     let last = parts.iter().position(|(_, edition)| {
         sum = sum.with(edition.file);
@@ -67,7 +66,8 @@ impl<'a> FileGroups<'a> {
     pub(crate) fn cited_state(&self, name: &str, citation: &Citation) -> Option<CitedState> {
         let parts = self.parts_at(self.table(name).as_ref(), citation.at);
         let is_confirmed = sum_of(&parts) == citation.editions;
-        let parts = if is_confirmed { parts } else { self.regrouped(name, parts, citation)? };
+        let parts =
+            if is_confirmed { parts } else { self.find_cited_parts(name, parts, citation)? };
         Some(CitedState { table: self.state_with(name, &parts)?, is_confirmed })
     }
 
@@ -79,14 +79,18 @@ impl<'a> FileGroups<'a> {
     ) -> Option<MultiFileTable> {
         let files = self.files.iter().filter(|file| table.has(&file.name));
         let files: Vec<_> = files.map(|file| (name_hash(&file.name), file)).collect();
-        let editions = files.iter().flat_map(|(_, file)| &file.editions);
-        let times: BTreeSet<_> = editions.map(|edition| Reverse(edition.issued_at)).collect();
+        let table_edition_at = |at: Timestamp| {
+            edition_of_parts(files.iter().filter_map(|(name, file)| {
+                let (_, edition) = part_at(file, at)?;
+                Some((*name, edition))
+            }))
+        };
 
-        let Reverse(at) = times.into_iter().take(TIMES_TRIED_MAX).find(|Reverse(at)| {
-            let parts =
-                files.iter().filter_map(|(name, file)| Some((*name, part_at(file, *at)?.1)));
-            edition_of_parts(parts) == edition
-        })?;
+        // The table has changed only when one of its files got an edition.
+        let editions = files.iter().flat_map(|(_, file)| &file.editions);
+        let times: BTreeSet<_> = editions.map(|edition| edition.issued_at).collect();
+        let mut latest_times = times.into_iter().rev().take(TIMES_TRIED_MAX);
+        let at = latest_times.find(|at| table_edition_at(*at) == edition)?;
         self.state_with(&table.name, &self.parts_at(Some(table), at))
     }
 
@@ -112,36 +116,40 @@ impl<'a> FileGroups<'a> {
         }
 
         let parts = self.parts_at(self.table(name).as_ref(), citation.at).into_iter();
-        let mut newest: HashMap<_, _> = parts
+        let mut newest_by_file: HashMap<_, _> = parts
             .map(|(file, edition)| (name_hash(&file.name), (edition.issued_at, edition.file)))
             .collect();
+
+        // A removed edition takes its file's place if it was that file's newest at the cited time.
         let stated = self.grouping.tables.iter().find(|table| table.name == name);
         for removal in removals {
             let was_public = (removal.through..=removal.removed_at).contains(&citation.at);
             if was_public && stated.is_none_or(|table| table.parts.contains(&removal.name)) {
                 let removed = (removal.through, removal.file);
-                let known = newest.entry(removal.name).or_insert(removed);
-                *known = removed.max(*known);
+                let newest = newest_by_file.entry(removal.name).or_insert(removed);
+                *newest = removed.max(*newest);
             }
         }
-        EditionSum::of_parts(newest.into_values().map(|(_, edition)| edition)) == citation.editions
+        EditionSum::of_parts(newest_by_file.into_values().map(|(_, edition)| edition))
+            == citation.editions
     }
 
     fn parts_at(&self, table: Option<&MultiFileTable>, at: Timestamp) -> Vec<Part<'a>> {
-        let files = self.files.iter().filter(|file| table.is_some_and(|it| it.has(&file.name)));
+        let files =
+            self.files.iter().filter(|file| table.is_some_and(|table| table.has(&file.name)));
         files.filter_map(|file| part_at(file, at)).collect()
     }
 
     /// Finds the parts of a citation that the times alone do not give. The time at which a file joined or
     /// left a table is not signed, a file from the trash keeps its times, and a clock may have been wrong.
-    fn regrouped(
+    fn find_cited_parts(
         &self,
         name: &str,
         mut parts: Vec<Part<'a>>,
         citation: &Citation,
     ) -> Option<Vec<Part<'a>>> {
-        let wanted = citation.editions;
-        if let Some(found) = first_parts(&parts, wanted) {
+        let cited_sum = citation.editions;
+        if let Some(found) = prefix_with_sum(&parts, cited_sum) {
             return Some(found);
         }
 
@@ -153,11 +161,12 @@ impl<'a> FileGroups<'a> {
             });
         }
         let with_tables = self.files.iter().filter(|file| file.has_table());
-        let all: Vec<_> = with_tables.filter_map(|file| part_at(file, citation.at)).collect();
+        let parts_of_any_table: Vec<_> =
+            with_tables.filter_map(|file| part_at(file, citation.at)).collect();
 
-        first_parts(&parts, wanted)
+        prefix_with_sum(&parts, cited_sum)
             .or_else(|| self.with_one_change(name, &parts, citation))
-            .or_else(|| first_parts(&all, wanted))
+            .or_else(|| prefix_with_sum(&parts_of_any_table, cited_sum))
     }
 
     /// Finds the parts of a citation if they differ from these in only one file.
@@ -171,9 +180,12 @@ impl<'a> FileGroups<'a> {
         let sum = sum_of(parts);
         self.files.iter().find_map(|file| {
             let is_other = |(other, _): &&Part<'_>| other.name != file.name;
-            let present_part = parts.iter().find(|part| !is_other(part));
-            let sum_of_others = present_part.map_or(sum, |(_, edition)| sum.without(edition.file));
+            let sum_of_others = match parts.iter().find(|part| !is_other(part)) {
+                Some((_, edition)) => sum.without(edition.file),
+                None => sum,
+            };
 
+            // The citation has either another edition of this file, or none.
             let is_part = table.has(&file.name);
             let edition = file.editions.iter().find(|edition| {
                 (is_part || edition.issued_at <= citation.at)

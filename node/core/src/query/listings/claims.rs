@@ -44,12 +44,14 @@ impl Index {
         if !marks.has_entries() || member == lister || self.has_left(member) {
             return Ok(Arc::default());
         }
+
+        // If the member is a listed organisation, the lister's files decide its claims too.
         let is_listed = !self.origins_of(marks, member)?.is_empty();
-        let of_lister = if is_listed { self.shown_catalogue(lister) } else { None };
-        let version =
-            (marks.digest(), version_of(&catalogue), of_lister.map(|held| version_of(&held)));
-        if let Some((known, claims)) = self.caches.claims.lock().get(&(*lister, *member))
-            && *known == version
+        let lister_catalogue = if is_listed { self.shown_catalogue(lister) } else { None };
+        let lister_version = lister_catalogue.map(|catalogue| version_of(&catalogue));
+        let version = (marks.digest(), version_of(&catalogue), lister_version);
+        if let Some((cached_version, claims)) = self.caches.claims.lock().get(&(*lister, *member))
+            && *cached_version == version
         {
             return Ok(Arc::clone(claims));
         }
@@ -64,32 +66,34 @@ impl Index {
         (lister, marks): (&AgencyId, &Marks),
         member: &AgencyId,
     ) -> Result<Vec<Claim>, IndexError> {
-        let of_member = self.marks(member)?;
+        let member_marks = self.marks(member)?;
         let identity = self.organisation(member)?;
 
         let mut claims = Vec::new();
-        let mut others = Vec::new();
+        let mut unmatched = Vec::new();
         for record in self.reader().records(member) {
             let record = record?;
             let kind = record.kind();
             let is_entry = dataset_kind(kind).is_some() || kind == RecordKind::Withdrawal;
-            if !is_entry || of_member.is_listed(&record.entity()) || ends_listing(&record) {
+            if !is_entry || member_marks.is_listed(&record.entity()) || ends_listing(&record) {
                 continue;
             }
             let Some(iri) = record.iri().ok().flatten() else { continue };
             let listing = twin_id(&iri, member, lister);
             let Some(publisher) = marks.publisher(&listing) else {
                 if kind == RecordKind::Dataset {
-                    others.push(record.entity());
+                    unmatched.push(record.entity());
                 }
                 continue;
             };
 
             // Two catalogues may give unnamed datasets the same title.
-            let is_chance = generated_part(&iri, member).is_some()
-                && publisher.decision(member) != Some(true)
-                && !publisher.top().1.is(&identity);
-            if !is_chance {
+            let is_same_organisation = || {
+                publisher.decision(member) == Some(true)
+                    || publisher.top_organisation().is(&identity)
+            };
+            let is_coincidence = generated_part(&iri, member).is_some() && !is_same_organisation();
+            if !is_coincidence {
                 claims.push(Claim {
                     listing,
                     entry: record.entity(),
@@ -100,12 +104,12 @@ impl Index {
         }
 
         // A new catalogue system, or an upload, gives a dataset another IRI.
-        let listings = self.listings_for(marks, member, &claims)?;
-        if listings.is_empty() || others.is_empty() {
+        let listings = self.unclaimed_listing_ids(marks, member, &claims)?;
+        if listings.is_empty() || unmatched.is_empty() {
             return Ok(claims);
         }
         let listings = self.dataset_keys(lister, listings)?;
-        for (listing, entry) in successors(&listings, &self.dataset_keys(member, others)?) {
+        for (listing, entry) in successors(&listings, &self.dataset_keys(member, unmatched)?) {
             if let Some(publisher) = marks.publisher(&listing).cloned() {
                 claims.push(Claim { listing, entry, publisher, kind: RecordKind::Dataset });
             }
@@ -121,13 +125,13 @@ impl Index {
     ) -> Result<BTreeMap<&'a Origin, &'a ListedPublisher>, IndexError> {
         let identity = self.organisation(member)?;
         let own = marks.publishers.iter().filter(|publisher| {
-            publisher.decision(member).unwrap_or_else(|| publisher.top().1.is(&identity))
+            publisher.decision(member).unwrap_or_else(|| publisher.top_organisation().is(&identity))
         });
         Ok(own.map(|publisher| (&publisher.origin, &**publisher)).collect())
     }
 
     /// Returns the listed datasets of a member's organisation that are in none of these claims.
-    fn listings_for(
+    fn unclaimed_listing_ids(
         &self,
         marks: &Marks,
         member: &AgencyId,
@@ -156,7 +160,7 @@ impl Index {
             return Ok(0);
         }
         let claims = self.claims((lister, marks), member)?;
-        Ok(self.listings_for(marks, member, &claims)?.len() as u64)
+        Ok(self.unclaimed_listing_ids(marks, member, &claims)?.len() as u64)
     }
 
     /// Returns the names under which other members list this agency's organisation.
@@ -181,16 +185,15 @@ impl Index {
     /// Counts the listings that stay although their lister has confirmed the member that publishes them.
     pub(crate) fn waiting_claims(
         &self,
-        lister: (&AgencyId, &Marks),
+        (lister, marks): (&AgencyId, &Marks),
         member: &AgencyId,
     ) -> Result<u64, IndexError> {
         let mut count = 0;
-        for claim in self.claims(lister, member)?.iter() {
+        for claim in self.claims((lister, marks), member)?.iter() {
             let is_confirmed = claim.publisher.decision(member) == Some(true);
-            count += u64::from(
-                is_confirmed
-                    && self.keeps_rows((lister.0, &claim.listing), (member, &claim.entry))?,
-            );
+            if is_confirmed && self.keeps_rows((lister, &claim.listing), (member, &claim.entry))? {
+                count += 1;
+            }
         }
         Ok(count)
     }
@@ -205,8 +208,9 @@ impl Index {
         let mut counts: BTreeMap<String, (Arc<ListedPublisher>, u64)> = BTreeMap::new();
         for claim in self.claims(lister, member)?.iter() {
             if claim.kind == RecordKind::Dataset && claim.publisher.decision(member).is_none() {
-                let key = claim.publisher.top().1.key.clone();
-                counts.entry(key).or_insert((Arc::clone(&claim.publisher), 0)).1 += 1;
+                let key = claim.publisher.top_organisation().key.clone();
+                let (_, count) = counts.entry(key).or_insert((Arc::clone(&claim.publisher), 0));
+                *count += 1;
             }
         }
         Ok(counts.into_values().collect())
@@ -216,7 +220,7 @@ impl Index {
     #[doc(hidden)]
     pub fn claims_on_own(&self) -> Result<Vec<MemberClaim>, IndexError> {
         let marks = self.own_marks()?;
-        let mut found = Vec::new();
+        let mut claims = Vec::new();
         for member in self.agency_ids() {
             for (publisher, datasets) in self.open_claims((&self.own(), &marks), &member)? {
                 let (name, identity) = publisher.top();
@@ -226,10 +230,10 @@ impl Index {
                 name.clone_into(&mut claim.organisation);
                 claim.datasets = datasets;
                 claim.is_likely = identity.is(&self.organisation(&member)?);
-                found.push(claim);
+                claims.push(claim);
             }
         }
-        found.sort_by(|one, other| one.member_name.cmp(&other.member_name));
-        Ok(found)
+        claims.sort_by(|one, other| one.member_name.cmp(&other.member_name));
+        Ok(claims)
     }
 }

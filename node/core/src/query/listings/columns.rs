@@ -56,8 +56,10 @@ impl Index {
     ) -> Result<Option<TableSchema>, IndexError> {
         let Some(newest) = file.newest() else { return Ok(None) };
         let schemas = self.file_schemas(dataset, &file.name)?;
-        let signed =
-            schemas.as_ref().and_then(|all| all.of(&newest.file)).and_then(EditionSchema::decode);
+        let signed = schemas
+            .as_ref()
+            .and_then(|schemas| schemas.of(&newest.file))
+            .and_then(EditionSchema::decode);
         Ok(signed
             .and_then(|schema| schema.tables.into_iter().next())
             .or_else(|| outlined_table(file)))
@@ -73,8 +75,10 @@ impl Index {
     ) -> Result<bool, IndexError> {
         let Some(newest) = file.newest() else { return Ok(false) };
         let schemas = self.file_schemas(dataset, &file.name)?;
-        let signed =
-            schemas.as_ref().and_then(|all| all.of(&newest.file)).and_then(EditionSchema::decode);
+        let signed = schemas
+            .as_ref()
+            .and_then(|schemas| schemas.of(&newest.file))
+            .and_then(EditionSchema::decode);
         Ok(signed.is_some_and(|schema| fits_none(definition, &schema.tables, newest.tables.len())))
     }
 

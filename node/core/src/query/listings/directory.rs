@@ -58,8 +58,11 @@ impl Index {
         self.caches.listed_publishers.get(self.now()?, (), || Ok(self.count_publishers()?.into()))
     }
 
-    fn count_publishers(&self) -> Result<Vec<CountedPublisher>, IndexError> {
-        let mut listings: Vec<(AgencyId, Arc<ListedPublisher>, u64)> = Vec::new();
+    /// Returns each present lister's publishers, with the number of their datasets there.
+    fn datasets_by_lister_and_publisher(
+        &self,
+    ) -> Result<Vec<(AgencyId, Arc<ListedPublisher>, u64)>, IndexError> {
+        let mut listings = Vec::new();
         for (lister, marks) in self.listers()?.iter().filter(|(lister, _)| !self.has_left(lister)) {
             let mut counts: BTreeMap<&str, (&Arc<ListedPublisher>, u64)> = BTreeMap::new();
             for (_, publisher) in marks.entries().filter(|(mark, _)| mark.is_dataset) {
@@ -70,6 +73,11 @@ impl Index {
                 listings.push((*lister, Arc::clone(publisher), count));
             }
         }
+        Ok(listings)
+    }
+
+    fn count_publishers(&self) -> Result<Vec<CountedPublisher>, IndexError> {
+        let mut listings = self.datasets_by_lister_and_publisher()?;
         if listings.is_empty() {
             return Ok(Vec::new());
         }
@@ -79,8 +87,8 @@ impl Index {
             let (_, identity) = publisher.top();
             (publisher.organisation.is_department, identity.number.is_none())
         });
-        let tops = listings.iter().map(|(_, publisher, _)| publisher.top());
-        let identities: Vec<&Organisation> = tops.map(|(_, identity)| identity).collect();
+        let identities: Vec<&Organisation> =
+            listings.iter().map(|(_, publisher, _)| publisher.top_organisation()).collect();
         let groups = Organisation::group(&identities);
         let members = self.member_identities()?;
 
@@ -113,16 +121,17 @@ impl Index {
         let mut list = OrganisationList::default();
         for counted in self.listed_publishers()?.iter() {
             let (name, identity) = counted.publisher.top();
-            let mut one = ListedOrganisation::default();
-            name.clone_into(&mut one.name);
-            one.number.clone_from(&identity.number);
-            one.municipality = identity.municipal_code().map(str::to_owned);
-            one.datasets = counted.most_datasets();
-            one.listed_by = counted.datasets.keys().map(name_of).collect::<Result<_, _>>()?;
-            one.member = counted.member.as_ref().map(name_of).transpose()?;
-            one.email.clone_from(&counted.publisher.origin.email);
-            one.homepage.clone_from(&counted.publisher.origin.homepage);
-            list.organisations.push(one);
+            let mut organisation = ListedOrganisation::default();
+            name.clone_into(&mut organisation.name);
+            organisation.number.clone_from(&identity.number);
+            organisation.municipality = identity.municipal_code().map(str::to_owned);
+            organisation.datasets = counted.most_datasets();
+            organisation.listed_by =
+                counted.datasets.keys().map(name_of).collect::<Result<_, _>>()?;
+            organisation.member = counted.member.as_ref().map(name_of).transpose()?;
+            organisation.email.clone_from(&counted.publisher.origin.email);
+            organisation.homepage.clone_from(&counted.publisher.origin.homepage);
+            list.organisations.push(organisation);
         }
 
         for (name, main) in &self.own_marks()?.decisions.aliases {

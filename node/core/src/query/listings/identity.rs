@@ -102,11 +102,11 @@ impl DatasetKeys {
         self.identifiers.len() + self.urls.len() + self.files.len()
     }
 
-    fn likeness(&self, other: &Self, shared: u64, is_one_catalogue: bool) -> Likeness {
-        if self.identifiers.contains(&shared) {
+    fn likeness(&self, other: &Self, shared_key: u64, is_one_catalogue: bool) -> Likeness {
+        if self.identifiers.contains(&shared_key) {
             return Likeness::Same;
         }
-        let (own, others) = if self.urls.contains(&shared) {
+        let (own_keys, other_keys) = if self.urls.contains(&shared_key) {
             (&self.urls, &other.urls)
         } else {
             (&self.files, &other.files)
@@ -115,9 +115,9 @@ impl DatasetKeys {
         // A catalogue can describe two layers of one archive as two datasets.
         if is_one_catalogue && self.title != other.title {
             Likeness::Overlapping
-        } else if own == others {
+        } else if own_keys == other_keys {
             Likeness::Same
-        } else if own.is_subset(others) && !is_one_catalogue {
+        } else if own_keys.is_subset(other_keys) && !is_one_catalogue {
             Likeness::Continued
         } else {
             Likeness::Overlapping
@@ -135,27 +135,41 @@ pub(crate) fn pairs<C: PartialEq>(datasets: &[(C, &DatasetKeys)]) -> Vec<Pair> {
         }
     }
 
-    let mut found: BTreeMap<(usize, usize), Likeness> = BTreeMap::new();
+    let mut likeness_by_pair: BTreeMap<(usize, usize), Likeness> = BTreeMap::new();
     for (key, owners) in &owners {
         if !(2..=OWNERS_MAX).contains(&owners.len()) {
             continue;
         }
-        for (place, first) in owners.iter().enumerate() {
-            for second in &owners[place + 1..] {
-                let [(catalogue, keys), (other_catalogue, other)] =
-                    [&datasets[*first], &datasets[*second]];
-                // The key counts only if no third dataset in either catalogue has it.
-                let is_beside =
-                    |owner: &&usize| [catalogue, other_catalogue].contains(&&datasets[**owner].0);
-                if owners.iter().filter(is_beside).count() == 2 {
-                    let likeness = keys.likeness(other, *key, catalogue == other_catalogue);
-                    let known = found.entry((*first, *second)).or_insert(likeness);
-                    *known = likeness.max(*known);
-                }
+        for (&first, &second) in unordered_pairs(owners) {
+            let (first_catalogue, first_keys) = &datasets[first];
+            let (second_catalogue, second_keys) = &datasets[second];
+
+            // The key counts only if no third dataset in either catalogue has it.
+            let is_in_either = |owner: &&usize| {
+                let (catalogue, _) = &datasets[**owner];
+                catalogue == first_catalogue || catalogue == second_catalogue
+            };
+            if owners.iter().filter(is_in_either).count() != 2 {
+                continue;
             }
+
+            let is_one_catalogue = first_catalogue == second_catalogue;
+            let likeness = first_keys.likeness(second_keys, *key, is_one_catalogue);
+            let closest = likeness_by_pair.entry((first, second)).or_insert(likeness);
+            *closest = likeness.max(*closest);
         }
     }
-    found.into_iter().map(|((first, second), likeness)| Pair { first, second, likeness }).collect()
+    likeness_by_pair
+        .into_iter()
+        .map(|((first, second), likeness)| Pair { first, second, likeness })
+        .collect()
+}
+
+/// Returns each item together with every later one.
+fn unordered_pairs<T>(items: &[T]) -> impl Iterator<Item = (&T, &T)> {
+    let with_later =
+        |(position, first)| items.iter().skip(position + 1).map(move |second| (first, second));
+    items.iter().enumerate().flat_map(with_later)
 }
 
 /// Pairs each of the `earlier` datasets with the one of the `later` that has taken its place.
@@ -163,16 +177,25 @@ pub(crate) fn successors<T: Copy + Ord>(
     earlier: &[(T, DatasetKeys)],
     later: &[(T, DatasetKeys)],
 ) -> BTreeMap<T, T> {
-    let sides = [(false, earlier), (true, later)].into_iter();
-    let all: Vec<_> =
-        sides.flat_map(|(side, list)| list.iter().map(move |(_, keys)| (side, keys))).collect();
+    // The two lists are compared as two catalogues, with the earlier one first.
+    let earlier_keys = earlier.iter().map(|(_, keys)| ("earlier", keys));
+    let later_keys = later.iter().map(|(_, keys)| ("later", keys));
+    let datasets: Vec<_> = earlier_keys.chain(later_keys).collect();
 
-    let mut found = pairs(&all);
-    found.retain(|pair| {
-        pair.likeness > Likeness::Overlapping && all[pair.first].0 != all[pair.second].0
+    let mut matches = pairs(&datasets);
+    matches.retain(|pair| {
+        let spans_both_lists = pair.first < earlier.len() && pair.second >= earlier.len();
+        spans_both_lists && pair.likeness > Likeness::Overlapping
     });
-    found.sort_by_key(|pair| pair.likeness);
-    found.iter().map(|pair| (earlier[pair.first].0, later[pair.second - earlier.len()].0)).collect()
+
+    // The closest match of a dataset comes last, and so replaces the others.
+    matches.sort_by_key(|pair| pair.likeness);
+    let ids_of = |pair: &Pair| {
+        let (earlier_id, _) = earlier[pair.first];
+        let (later_id, _) = later[pair.second - earlier.len()];
+        (earlier_id, later_id)
+    };
+    matches.iter().map(ids_of).collect()
 }
 
 impl Index {
@@ -182,13 +205,13 @@ impl Index {
         agency: &AgencyId,
         datasets: impl IntoIterator<Item = EntityId>,
     ) -> Result<Vec<(EntityId, DatasetKeys)>, IndexError> {
-        let mut found = Vec::new();
+        let mut keys = Vec::new();
         for dataset in datasets {
             let Some(description) = self.visible_dataset(agency, &dataset)? else { continue };
             let files = self.public_files(agency, &dataset)?;
-            found.push((dataset, DatasetKeys::of(&description).with_files(&files)));
+            keys.push((dataset, DatasetKeys::of(&description).with_files(&files)));
         }
-        Ok(found)
+        Ok(keys)
     }
 }
 

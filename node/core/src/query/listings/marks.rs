@@ -69,21 +69,25 @@ impl Marks {
 
     fn add_batch(&mut self, batch: MarkBatch, origins: &mut BTreeMap<Origin, usize>) {
         for group in batch.groups {
-            let count = origins.len();
-            let total =
+            let origin_count = origins.len();
+            let mark_count =
                 self.entries.len() + self.yielded.len() + group.entries.len() + group.yielded.len();
-            let has_room = count < LISTED_PUBLISHERS_MAX || origins.contains_key(&group.origin);
-            if !has_room || total > LISTED_ENTRIES_MAX {
+            let has_room =
+                origin_count < LISTED_PUBLISHERS_MAX || origins.contains_key(&group.origin);
+            if !has_room || mark_count > LISTED_ENTRIES_MAX {
                 continue;
             }
 
-            let publisher = *origins.entry(group.origin).or_insert(count);
-            let record = self.records.len();
+            let publisher_index = *origins.entry(group.origin).or_insert(origin_count);
+            let record_index = self.records.len();
             for mark in group.entries {
-                self.entries.insert(mark.entry, MarkedEntry { mark, publisher, record });
+                self.entries.insert(
+                    mark.entry,
+                    MarkedEntry { mark, publisher: publisher_index, record: record_index },
+                );
             }
             for (listing, entry) in group.yielded {
-                self.yielded.insert(listing, (publisher, entry));
+                self.yielded.insert(listing, (publisher_index, entry));
             }
         }
     }

@@ -79,7 +79,7 @@ impl ListedPublisher {
             }
         }
         apply_aliases(&mut publishers, &Aliases::new(decisions));
-        unify(&mut publishers);
+        unify_names_and_decisions(&mut publishers);
         publishers.into_iter().map(Arc::new).collect()
     }
 
@@ -105,6 +105,11 @@ impl ListedPublisher {
         }
     }
 
+    /// Returns the identity of the whole organisation, also for a department.
+    pub(crate) fn top_organisation(&self) -> &Organisation {
+        self.parent.as_ref().unwrap_or(&self.organisation)
+    }
+
     /// Returns the origin by which a decision names the whole organisation.
     pub(crate) fn top_origin(&self) -> Origin {
         let mut origin = Origin::default();
@@ -119,7 +124,7 @@ impl ListedPublisher {
         let folded = fold(typed);
         [&self.name, &self.qualified_name()].into_iter().any(|name| fold(name) == folded)
             || self.organisation.is_named(typed)
-            || self.top().1.is_named(typed)
+            || self.top_organisation().is_named(typed)
     }
 
     /// Returns the lister's answer to whether a member is this organisation.
@@ -160,7 +165,7 @@ fn apply_aliases(publishers: &mut [ListedPublisher], aliases: &Aliases) {
 }
 
 /// Gives each organisation one name and one set of decisions, and different ones different names.
-fn unify(publishers: &mut [ListedPublisher]) {
+fn unify_names_and_decisions(publishers: &mut [ListedPublisher]) {
     let mut ordered: Vec<&mut ListedPublisher> = publishers.iter_mut().collect();
     // The first publisher of each group names it. The order prefers a whole organisation to a
     // department, then one with an organisation number, and then the shortest name.
@@ -177,24 +182,25 @@ fn unify(publishers: &mut [ListedPublisher]) {
         ordered.iter().map(|publisher| &publisher.organisation).collect();
     let groups = Organisation::group(&identities);
 
-    let mut firsts: BTreeMap<usize, ListedPublisher> = BTreeMap::new();
-    let mut namesakes: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+    let mut leader_by_group: BTreeMap<usize, ListedPublisher> = BTreeMap::new();
+    let mut groups_by_name: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
     for (publisher, group) in ordered.iter().zip(&groups) {
-        let first = firsts.entry(*group).or_insert_with(|| (**publisher).clone());
-        first.decisions.extend(&publisher.decisions);
-        namesakes.entry(fold(&first.name)).or_default().insert(*group);
+        let leader = leader_by_group.entry(*group).or_insert_with(|| (**publisher).clone());
+        leader.decisions.extend(&publisher.decisions);
+        groups_by_name.entry(fold(&leader.name)).or_default().insert(*group);
     }
 
     for (publisher, group) in ordered.into_iter().zip(&groups) {
-        let Some(first) = firsts.get(group) else { continue };
-        publisher.decisions.clone_from(&first.decisions);
+        let Some(leader) = leader_by_group.get(group) else { continue };
+        publisher.decisions.clone_from(&leader.decisions);
         if publisher.organisation.is_department {
             continue;
         }
-        let is_ambiguous = namesakes.get(&fold(&first.name)).is_some_and(|groups| groups.len() > 1);
-        publisher.name = if is_ambiguous { first.qualified_name() } else { first.name.clone() };
+        let is_ambiguous =
+            groups_by_name.get(&fold(&leader.name)).is_some_and(|groups| groups.len() > 1);
+        publisher.name = if is_ambiguous { leader.qualified_name() } else { leader.name.clone() };
         publisher.organisation =
-            first.organisation.clone().with_names([publisher.origin.publisher.name.as_str()]);
+            leader.organisation.clone().with_names([publisher.origin.publisher.name.as_str()]);
     }
 }
 
@@ -222,18 +228,20 @@ impl Marks {
     /// Adds to an entry's properties the name under which its publisher is shown, and a listed
     /// publisher's contact if the entry has none.
     pub(crate) fn complete(&self, entry: &EntityId, resource: &mut Resource) {
-        let named = resource.publisher.iter().position(|agent| main_name(&agent.name).is_some());
+        let first_named =
+            resource.publisher.iter().position(|agent| main_name(&agent.name).is_some());
         let Some(listed) = self.publisher(entry) else {
-            if let Some(agent) = named.and_then(|index| resource.publisher.get_mut(index))
+            // An entry that is not listed only gets the main name of an alias.
+            if let Some(agent) = first_named.and_then(|index| resource.publisher.get_mut(index))
                 && let Some(main) = self.aliases.main_name(names_of(agent))
             {
-                put_first(agent, main);
+                show_name_first(agent, main);
             }
             return;
         };
 
         let Origin { publisher, email, homepage, .. } = &listed.origin;
-        if named.is_none() {
+        if first_named.is_none() {
             resource.publisher = vec![Agent {
                 iri: publisher.iri.clone(),
                 name: Vec::new(),
@@ -241,8 +249,8 @@ impl Marks {
                 homepage: Vec::from_iter(homepage.clone()),
             }];
         }
-        if let Some(agent) = resource.publisher.get_mut(named.unwrap_or(0)) {
-            put_first(agent, &listed.name);
+        if let Some(agent) = resource.publisher.get_mut(first_named.unwrap_or(0)) {
+            show_name_first(agent, &listed.name);
         }
         if resource.contact_point.is_empty() && (email.is_some() || homepage.is_some()) {
             resource.contact_point.push(Contact {
@@ -255,7 +263,7 @@ impl Marks {
 }
 
 /// Makes a name the one that is shown for an agent. Its other names can still be searched for.
-fn put_first(agent: &mut Agent, name: &str) {
+fn show_name_first(agent: &mut Agent, name: &str) {
     if Text::in_languages(&agent.name, &["sv", "en"]).map(str::trim) != Some(name) {
         agent.name.insert(0, Text { text: name.to_owned(), language: Some("sv".to_owned()) });
     }
@@ -281,10 +289,10 @@ impl Index {
         }
 
         let signer = self.organisation(agency)?;
-        let named = resource.publisher.iter().find_map(|agent| {
+        let named_publisher = resource.publisher.iter().find_map(|agent| {
             Some((agent, main_name(&agent.name)?, Organisation::of_agent(agent)?))
         });
-        let Some((agent, name, identity)) = named else {
+        let Some((agent, name, identity)) = named_publisher else {
             let iri = resource.publisher.iter().find_map(|agent| agent.iri.clone());
             let name = self.profile(agency)?.name;
             return Ok(Attribution {

@@ -32,7 +32,8 @@ pub(crate) fn twin_id(iri: &str, from: &AgencyId, to: &AgencyId) -> EntityId {
 /// Returns whether a record is the withdrawal of an entry that its agency only listed.
 pub(super) fn ends_listing(record: &Record) -> bool {
     record.kind() == RecordKind::Withdrawal
-        && Withdrawal::decode(record.body()).is_ok_and(|it| it.reason == NO_LONGER_LISTED)
+        && Withdrawal::decode(record.body())
+            .is_ok_and(|withdrawal| withdrawal.reason == NO_LONGER_LISTED)
 }
 
 /// The order of the listings of one dataset. The least counts.
@@ -70,29 +71,30 @@ impl VisibleReader {
         let listings = self.listings();
         let entry = EntityId::of(agency, iri);
         let marks = self.marks(agency)?;
-        let own = marks.publisher(&entry);
-        if own.is_none() && !listings.has_departed(agency) {
+        let listed_publisher = marks.publisher(&entry);
+        if listed_publisher.is_none() && !listings.has_departed(agency) {
             return Ok(false);
         }
 
-        for (other, theirs) in listings.listers(self)?.iter().filter(|(other, _)| other != agency) {
+        for (other, other_marks) in
+            listings.listers(self)?.iter().filter(|(other, _)| other != agency)
+        {
             let twin = twin_id(iri, agency, other);
-            let Some(publisher) = theirs.publisher(&twin) else { continue };
-            let Some(rank) = self.rank(other, &twin, listings.has_departed(other))? else {
+            let Some(twin_publisher) = other_marks.publisher(&twin) else { continue };
+            let Some(twin_rank) = self.rank(other, &twin, listings.has_departed(other))? else {
                 continue;
             };
-            let counts = match own {
-                None => !rank.has_left && publisher.decision(agency) == Some(true),
+            let is_shown_instead = if let Some(listed_publisher) = listed_publisher {
                 // Two catalogues may give unnamed datasets the same title.
-                Some(own)
-                    if generated_part(iri, agency).is_some()
-                        && !own.organisation.is(&publisher.organisation) =>
-                {
-                    false
-                }
-                Some(_) => Some(rank) < self.rank(agency, &entry, listings.has_departed(agency))?,
+                let is_coincidence = generated_part(iri, agency).is_some()
+                    && !listed_publisher.organisation.is(&twin_publisher.organisation);
+                !is_coincidence
+                    && Some(twin_rank) < self.rank(agency, &entry, listings.has_departed(agency))?
+            } else {
+                // A member that has left gives way to a lister that has confirmed it.
+                !twin_rank.has_left && twin_publisher.decision(agency) == Some(true)
             };
-            if counts {
+            if is_shown_instead {
                 return Ok(true);
             }
         }
@@ -115,9 +117,10 @@ impl VisibleReader {
                 let members = marks.decisions.members.iter().filter(|decision| decision.is_same);
                 twins.extend(members.map(|decision| twin_id(&iri, &agency, &decision.member)));
             } else {
-                twins.extend(
-                    Some(twin_id(&iri, &agency, lister)).filter(|twin| marks.is_listed(twin)),
-                );
+                let twin = twin_id(&iri, &agency, lister);
+                if marks.is_listed(&twin) {
+                    twins.insert(twin);
+                }
             }
         }
         twins.into_iter().collect()
@@ -138,9 +141,9 @@ impl Index {
             let Some(record) = self.parts.reader.newest(&entry)? else { continue };
             // A lister can redirect only its own id, which its withdrawal or the IRI proves.
             let iri = record.iri().ok().flatten().unwrap_or_default();
-            if self.reader().newest_position(&lister, listing).is_some()
-                || twin_id(&iri, &record.agency(), &lister) == *listing
-            {
+            let is_listers_id = self.reader().newest_position(&lister, listing).is_some()
+                || twin_id(&iri, &record.agency(), &lister) == *listing;
+            if is_listers_id {
                 return Ok(Some(entry));
             }
         }
@@ -202,26 +205,32 @@ impl Index {
     ) -> Result<bool, IndexError> {
         // An attachment outlasts a file that is down, and a listing that is left out for a time.
         let attachment = self.parts.reader.signed_attachment(lister, *listing)?;
-        let mut listed = self.specifications_claiming(&attachment.specifications)?;
+        let mut listing_specifications =
+            self.specifications_claiming(&attachment.specifications)?;
         if !self.public_files(lister, listing)?.is_empty() {
-            listed.extend(self.specifications_of(lister, listing)?);
+            listing_specifications.extend(self.specifications_of(lister, listing)?);
         }
-        if listed.is_empty()
-            || self
-                .visible_dataset(member, entry)?
-                .is_none_or(|description| vocabulary::is_restricted(&description))
-        {
+        if listing_specifications.is_empty() {
+            return Ok(false);
+        }
+
+        let description = self.visible_dataset(member, entry)?;
+        let is_closed =
+            description.is_none_or(|description| vocabulary::is_restricted(&description));
+        if is_closed {
             return Ok(false);
         }
 
         if self.public_files(member, entry)?.is_empty() {
-            let editions = EntityId::of(member, &Editions::iri(entry));
-            return Ok(self.reader().newest_position(member, &editions).is_none());
+            // A member that has had a list of files has removed them on purpose.
+            let file_list = EntityId::of(member, &Editions::iri(entry));
+            let has_had_files = self.reader().newest_position(member, &file_list).is_some();
+            return Ok(!has_had_files);
         }
 
-        let followed = self.specifications_of(member, entry)?;
-        for specification in &listed {
-            if followed.iter().all(|other| other.id != specification.id)
+        let member_specifications = self.specifications_of(member, entry)?;
+        for specification in &listing_specifications {
+            if member_specifications.iter().all(|other| other.id != specification.id)
                 || self.lacks_mapping((member, entry), &attachment, specification)?
             {
                 return Ok(true);

@@ -53,19 +53,20 @@ impl Directory {
         let mut cached = self.0.lock();
         cached.labels.update(index.reader())?;
 
-        let mut names = BTreeMap::new();
+        let mut agency_names = BTreeMap::new();
         for catalogue in
             cached.labels.records.keys().filter_map(|agency| index.shown_catalogue(agency))
         {
-            names.insert(catalogue.id(), index.profile_of(&catalogue)?.name);
+            agency_names.insert(catalogue.id(), index.profile_of(&catalogue)?.name);
         }
 
         let is_visible = |agency: &AgencyId, id: &EntityId| {
-            names.contains_key(agency) && !index.hidden().hides(id)
+            agency_names.contains_key(agency) && !index.hidden().hides(id)
         };
-        let selected = select(&cached.labels.records, is_visible);
-        let wanted: BTreeSet<RecordId> = selected.iter().map(|(.., label)| label.record).collect();
-        cached.decoded.retain(|record, _| wanted.contains(record));
+        let selected = select_within_limits(&cached.labels.records, is_visible);
+        let selected_records: BTreeSet<RecordId> =
+            selected.iter().map(|(.., label)| label.record).collect();
+        cached.decoded.retain(|record, _| selected_records.contains(record));
 
         let mut list = Vec::new();
         for (agency, id, label) in selected {
@@ -79,7 +80,7 @@ impl Directory {
                 }
             };
             let Some(specification) = decoded else { continue };
-            if let Some(name) = names.get(&agency)
+            if let Some(name) = agency_names.get(&agency)
                 && *name != specification.agency_name
             {
                 Arc::make_mut(specification).agency_name.clone_from(name);
@@ -99,24 +100,30 @@ fn is_specification(record: &Record) -> bool {
 
 /// Selects the visible records that fit the limits: each agency's first, then each one's second,
 /// and so on. Within a round, smaller records come first.
-fn select(
+fn select_within_limits(
     records: &BTreeMap<AgencyId, BTreeMap<EntityId, Label>>,
     is_visible: impl Fn(&AgencyId, &EntityId) -> bool,
 ) -> Vec<(AgencyId, EntityId, Label)> {
     let mut ranked = Vec::new();
-    for (agency, of_agency) in records {
-        let visible = of_agency.iter().filter(|(id, _)| is_visible(agency, id));
-        let first = visible.take(SPECIFICATIONS_PER_AGENCY_MAX).enumerate();
-        ranked.extend(first.map(|(round, (id, label))| (round, (*agency, *id, *label))));
+    for (agency, labels) in records {
+        let visible = labels.iter().filter(|(id, _)| is_visible(agency, id));
+        for (round, (id, label)) in visible.take(SPECIFICATIONS_PER_AGENCY_MAX).enumerate() {
+            ranked.push((round, *agency, *id, *label));
+        }
     }
-    ranked.sort_by_key(|(round, (.., label))| (*round, label.bytes));
-    let mut bytes = 0_usize;
-    let ranked = ranked.into_iter().map(|(_, record)| record).take(SPECIFICATIONS_MAX);
-    let fitting = ranked.take_while(|(.., label)| {
-        bytes += label.bytes;
-        bytes <= SPECIFICATIONS_BYTES_MAX
-    });
-    fitting.collect()
+    // Agencies take turns, so that one with many cannot displace the first ones of another.
+    ranked.sort_by_key(|(round, _, _, label)| (*round, label.bytes));
+
+    let mut selected = Vec::new();
+    let mut total_bytes = 0;
+    for (_, agency, id, label) in ranked.into_iter().take(SPECIFICATIONS_MAX) {
+        total_bytes += label.bytes;
+        if total_bytes > SPECIFICATIONS_BYTES_MAX {
+            break;
+        }
+        selected.push((agency, id, label));
+    }
+    selected
 }
 
 /// Decodes a record, or logs why it is left out.
@@ -169,7 +176,10 @@ mod tests {
         records: &BTreeMap<AgencyId, BTreeMap<EntityId, Label>>,
         agency: AgencyId,
     ) -> usize {
-        select(records, |_, _| true).iter().filter(|(owner, ..)| *owner == agency).count()
+        select_within_limits(records, |_, _| true)
+            .iter()
+            .filter(|(owner, ..)| *owner == agency)
+            .count()
     }
 
     #[test]

@@ -10,7 +10,7 @@ use dela_protocol::id::AgencyId;
 
 use super::participants::Entrant;
 use super::{DatasetKey, Participant, Specification};
-use crate::query::listings::identity::{Likeness, pairs};
+use crate::query::listings::identity::{Likeness, Pair, pairs};
 use crate::query::{Index, IndexError};
 
 /// A listing whose rows may also come from another dataset of the same organisation.
@@ -49,7 +49,9 @@ impl Index {
         let identities = groups.iter().map(|group| self.identity_behind(&group[0]));
         let identities = identities.collect::<Result<Vec<_>, _>>()?;
         for positions in by_organisation(&Vec::from_iter(&identities)) {
-            if groups[positions[0]][0].participant.is_listed {
+            let first_group = &groups[positions[0]];
+            let has_listing = first_group[0].participant.is_listed;
+            if has_listing {
                 self.join_within(groups, &positions)?;
             }
         }
@@ -63,7 +65,7 @@ impl Index {
         };
         match listed.confirmed().find(|member| self.is_present(member)) {
             Some(member) => self.organisation(member),
-            None => Ok(listed.top().1.clone()),
+            None => Ok(listed.top_organisation().clone()),
         }
     }
 
@@ -74,21 +76,9 @@ impl Index {
         groups: &mut [Vec<Entrant>],
         positions: &[usize],
     ) -> Result<(), IndexError> {
-        let mut keys_by_agency = Vec::new();
-        for entrant in positions.iter().map(|position| &groups[*position][0]) {
-            let DatasetKey { agency, dataset } = entrant.participant.named;
-            let keys = entrant
-                .candidate
-                .identity
-                .clone()
-                .with_files(&self.public_files(&agency, &dataset)?);
-            keys_by_agency.push((agency, keys));
-        }
-
+        // This has the group that each of the compared ones is a part of by now.
         let mut joined_to: Vec<usize> = positions.to_vec();
-        let keys_by_agency: Vec<_> =
-            keys_by_agency.iter().map(|(agency, keys)| (agency, keys)).collect();
-        for pair in pairs(&keys_by_agency) {
+        for pair in self.pairs_among(groups, positions)? {
             let first = joined_to[pair.first];
             let second = joined_to[pair.second];
             let (Some(listing), Some(other)) = (groups[first].first(), groups[second].first())
@@ -123,6 +113,22 @@ impl Index {
         Ok(())
     }
 
+    /// Compares the first entrants of the groups at `positions`, and returns those that share a key.
+    fn pairs_among(
+        &self,
+        groups: &[Vec<Entrant>],
+        positions: &[usize],
+    ) -> Result<Vec<Pair>, IndexError> {
+        let mut keys_by_agency = Vec::new();
+        for entrant in positions.iter().map(|position| &groups[*position][0]) {
+            let DatasetKey { agency, dataset } = entrant.participant.named;
+            let files = self.public_files(&agency, &dataset)?;
+            keys_by_agency.push((agency, entrant.candidate.identity.clone().with_files(&files)));
+        }
+        let borrowed: Vec<_> = keys_by_agency.iter().map(|(agency, keys)| (agency, keys)).collect();
+        Ok(pairs(&borrowed))
+    }
+
     /// Returns the listings in a specification's table whose rows may be there twice, if `agency` has
     /// signed one of the two datasets.
     pub(crate) fn suspected_doubles(
@@ -137,9 +143,9 @@ impl Index {
         let mut doubles = Vec::new();
         for positions in by_organisation(&identities) {
             let group = || positions.iter().map(|position| &participants[*position]);
-            if !group().any(|participant| participant.is_listed)
-                || !group().any(|participant| participant.named.agency == *agency)
-            {
+            let has_listing = group().any(|participant| participant.is_listed);
+            let involves_agency = group().any(|participant| participant.named.agency == *agency);
+            if !has_listing || !involves_agency {
                 continue;
             }
             let mut with_files = Vec::new();
@@ -160,39 +166,54 @@ impl Index {
         Ok(doubles)
     }
 
+    /// Returns whether two datasets have the same file, with a table that follows a specification. A
+    /// shared code list is no part of that table.
+    fn shares_fitting_file(
+        &self,
+        listing: DatasetKey,
+        files: &[DataFile],
+        other_files: &[DataFile],
+        specification: &Specification,
+    ) -> Result<bool, IndexError> {
+        let hash = |file: &DataFile| file.newest().map(|edition| edition.file);
+        let definition = &specification.definition;
+
+        let mut has_fitting_file = false;
+        for file in files {
+            if other_files.iter().any(|other| hash(other) == hash(file)) {
+                let table = self.main_table((&listing.agency, &listing.dataset), file)?;
+                has_fitting_file |=
+                    table.is_some_and(|table| definition.mapping(&table).is_usable(definition));
+            }
+        }
+        Ok(has_fitting_file)
+    }
+
     fn double_of(
         &self,
         (listing, files): (&Participant, &[DataFile]),
         others: &[(&Participant, Vec<DataFile>)],
         specification: &Specification,
     ) -> Result<Option<SuspectedDouble>, IndexError> {
-        let named = listing.named;
-        let listed = self.marks(&named.agency)?.publisher(&named.dataset).cloned();
+        let listing_key = listing.named;
+        let listed_publisher =
+            self.marks(&listing_key.agency)?.publisher(&listing_key.dataset).cloned();
         let mut double: Option<SuspectedDouble> = None;
-        for (other, other_files) in others.iter().filter(|(other, _)| other.named != named) {
-            let hash = |file: &DataFile| file.newest().map(|edition| edition.file);
-            let shared = files
-                .iter()
-                .filter(|file| other_files.iter().any(|theirs| hash(theirs) == hash(file)));
-
-            // A shared code list is no part of the table.
-            let mut shares_file = false;
-            for file in shared {
-                let table = self.main_table((&named.agency, &named.dataset), file)?;
-                let definition = &specification.definition;
-                shares_file |=
-                    table.is_some_and(|table| definition.mapping(&table).is_usable(definition));
-            }
+        for (other, other_files) in others.iter().filter(|(other, _)| other.named != listing_key) {
+            let shares_file =
+                self.shares_fitting_file(listing_key, files, other_files, specification)?;
 
             // A new export of the same rows has other bytes.
-            let decision =
-                listed.as_ref().and_then(|publisher| publisher.decision(&other.named.agency));
+            let decision = listed_publisher
+                .as_ref()
+                .and_then(|publisher| publisher.decision(&other.named.agency));
             let is_denied = decision == Some(false);
             let is_own_export = !other.is_listed && other.is_agency && !is_denied;
-            if shares_file && !is_denied || is_own_export && double.is_none() {
+            // A shared file is the stronger sign, so it replaces an earlier suspicion.
+            if (shares_file && !is_denied) || (is_own_export && double.is_none()) {
                 double = Some(SuspectedDouble {
                     publisher: listing.publisher.clone(),
-                    listing: named,
+                    listing: listing_key,
                     other: other.named,
                     is_other_listed: other.is_listed,
                     shares_file,

@@ -60,27 +60,28 @@ impl Index {
     /// to a copy.
     pub(super) fn without_doubles(
         &self,
-        mut all: Vec<Arc<Specification>>,
+        mut specifications: Vec<Arc<Specification>>,
     ) -> Result<Vec<Arc<Specification>>, IndexError> {
         let mut doubles = BTreeSet::new();
-        for copy in &all {
+        for copy in &specifications {
             for (author, iri) in copy.inherited_iris() {
                 let original = EntityId::of(&author, iri);
-                if all.iter().all(|other| other.id != original) {
+                if specifications.iter().all(|other| other.id != original) {
                     continue;
                 }
-                let stated = self.copy_statement(&copy.agency, &EntityId::of(&copy.agency, iri))?;
-                let Some(stated) = stated else { continue };
+                let handover =
+                    self.copy_statement(&copy.agency, &EntityId::of(&copy.agency, iri))?;
+                let Some(handover) = handover else { continue };
 
                 if self.named_successor(&author) == Some(copy.agency) {
                     doubles.insert(original);
-                } else if self.is_unconsented(&copy.agency, &stated)? {
+                } else if self.is_unconsented(&copy.agency, &handover)? {
                     doubles.insert(copy.id);
                 }
             }
         }
-        all.retain(|specification| !doubles.contains(&specification.id));
-        Ok(all)
+        specifications.retain(|specification| !doubles.contains(&specification.id));
+        Ok(specifications)
     }
 
     /// Returns the successors of all specifications that have one, by their former ids.
@@ -109,13 +110,15 @@ impl Index {
                     continue;
                 }
                 let has_left = leavers.contains(&former_author);
-                let Some(claim) = self.claim(successor, &former_author, &iri, has_left)? else {
+                let Some(claim) =
+                    self.ground_of_succession(successor, &former_author, &iri, has_left)?
+                else {
                     continue;
                 };
-                let is_best = successions
+                let is_strongest = successions
                     .get(&former)
                     .is_none_or(|rival| (claim, successor.id) < (rival.claim, rival.successor.id));
-                if is_best {
+                if is_strongest {
                     let successor = Arc::clone(successor);
                     successions.insert(former, Succession { former_author, successor, claim });
                 }
@@ -126,7 +129,7 @@ impl Index {
 
     /// Returns the ground on which a specification succeeds the one with `iri`. While the former
     /// author is a member, only a named successor or a consent counts.
-    fn claim(
+    fn ground_of_succession(
         &self,
         successor: &Specification,
         former_author: &AgencyId,

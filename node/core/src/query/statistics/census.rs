@@ -36,6 +36,15 @@ pub(crate) struct Census {
     requests: Arc<Requests>,
 }
 
+/// Returns a hash that changes whenever a note is added, edited or withdrawn.
+fn hash_of_notes(notes: &[Facts]) -> blake3::Hash {
+    let mut hasher = blake3::Hasher::new();
+    for note in notes {
+        hasher.update(note.id.as_bytes()).update(&note.signed_at.as_millis().to_be_bytes());
+    }
+    hasher.finalize()
+}
+
 impl Index {
     /// Counts the current records, with the deadlines that had passed at a time.
     pub(crate) fn census(&self, at: Timestamp) -> Result<Arc<Census>, IndexError> {
@@ -46,9 +55,10 @@ impl Index {
     fn take_census(&self, at: Timestamp) -> Result<Census, IndexError> {
         let mut totals = BTreeMap::new();
         let mut notes = Vec::new();
-        let mut add = |entry: &Facts, is_waiting| {
-            let of_agency = totals.entry(entry.agency).or_insert(Totals::ZERO);
-            for (count, (figure, _)) in of_agency.figures.iter_mut().flatten().zip(&Figure::ALL) {
+        let mut count_entry = |entry: &Facts, is_waiting| {
+            let agency_totals = totals.entry(entry.agency).or_insert(Totals::ZERO);
+            for (count, (figure, _)) in agency_totals.figures.iter_mut().flatten().zip(&Figure::ALL)
+            {
                 *count += u32::from(figure.counts(entry, is_waiting, at));
             }
         };
@@ -57,38 +67,25 @@ impl Index {
             if entry.note.is_some() {
                 notes.push(entry);
             } else {
-                add(&entry, None);
+                count_entry(&entry, None);
             }
         })?;
 
         notes.sort_by_key(|note| (note.agency, note.signed_at, note.id));
-        let mut version = blake3::Hasher::new();
-        for note in &notes {
-            version.update(note.id.as_bytes()).update(&note.signed_at.as_millis().to_be_bytes());
-        }
-
         let request_notes: Vec<_> =
             notes.iter().filter(|note| note.note == Some(NoteKind::Request)).collect();
         let by_member = || request_notes.chunk_by(|one, next| one.agency == next.agency);
-        let requests = self.caches.census.requests.get((at, version.finalize()), (), || {
-            let mut requests = Requests::new();
-            for of_member in by_member() {
-                for note in of_member.iter().rev().take(REQUESTS_PER_MEMBER_MAX) {
-                    if let Some(is_waiting) = self.is_waiting(&note.id)? {
-                        requests.insert(note.id, is_waiting);
-                    }
-                }
-            }
-            Ok::<_, IndexError>(Arc::new(requests))
+        let requests = self.caches.census.requests.get((at, hash_of_notes(&notes)), (), || {
+            self.look_up_requests(by_member()).map(Arc::new)
         })?;
         for note in &notes {
-            add(note, requests.get(&note.id).copied());
+            count_entry(note, requests.get(&note.id).copied());
         }
 
         for specification in self.specifications()? {
             for (agency, _) in self.sharing_rows(&specification)? {
-                let of_agency = totals.entry(agency).or_insert(Totals::ZERO);
-                let counts = of_agency.specifications.get_or_insert_default();
+                let agency_totals = totals.entry(agency).or_insert(Totals::ZERO);
+                let counts = agency_totals.specifications.get_or_insert_default();
                 *counts.entry(specification.id).or_default() += 1;
             }
         }
@@ -96,6 +93,22 @@ impl Index {
         let has_uncounted_requests =
             by_member().any(|requests| requests.len() > REQUESTS_PER_MEMBER_MAX);
         Ok(Census { totals, has_uncounted_requests, requests })
+    }
+
+    /// Finds out which of each member's newest requests are waiting.
+    fn look_up_requests<'a>(
+        &self,
+        by_member: impl Iterator<Item = &'a [&'a Facts]>,
+    ) -> Result<Requests, IndexError> {
+        let mut requests = Requests::new();
+        for oldest_first in by_member {
+            for note in oldest_first.iter().rev().take(REQUESTS_PER_MEMBER_MAX) {
+                if let Some(is_waiting) = self.is_waiting(&note.id)? {
+                    requests.insert(note.id, is_waiting);
+                }
+            }
+        }
+        Ok(requests)
     }
 
     /// Returns the entries that a figure counts, newest first.
@@ -106,17 +119,18 @@ impl Index {
         at: Timestamp,
     ) -> Result<Vec<EntityId>, IndexError> {
         let census = self.census(at)?;
-        let mut found = Vec::new();
+        let mut counted = Vec::new();
         self.visit_facts(&mut |entry| {
-            if agency.is_none_or(|id| *id == entry.agency)
-                && figure.counts(&entry, census.requests.get(&entry.id).copied(), at)
-                && !self.has_left(&entry.agency)
-            {
-                found.push((entry.signed_at, entry.id));
+            if agency.is_some_and(|id| *id != entry.agency) {
+                return;
+            }
+            let is_waiting = census.requests.get(&entry.id).copied();
+            if figure.counts(&entry, is_waiting, at) && !self.has_left(&entry.agency) {
+                counted.push((entry.signed_at, entry.id));
             }
         })?;
-        found.sort_unstable();
-        Ok(found.into_iter().rev().map(|(_, id)| id).collect())
+        counted.sort_unstable();
+        Ok(counted.into_iter().rev().map(|(_, id)| id).collect())
     }
 
     fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), IndexError> {

@@ -45,27 +45,27 @@ fn churn_of(before: u64, after: u64, seen: AgencyChurn) -> Churn {
 
 impl Index {
     /// Returns the statistics of all catalogues for `date`. `since` is the log position of the
-    /// previous count, and `held` has the size of each complete catalogue at that time.
+    /// previous count, and `sizes_before` has the size of each complete catalogue at that time.
     pub fn today(
         &self,
         date: &str,
         since: Option<LogPosition>,
-        held: &BTreeMap<AgencyId, u64>,
+        sizes_before: &BTreeMap<AgencyId, u64>,
     ) -> Result<Today, IndexError> {
         self.demand_ready()?;
         let (catalogues, through) = self.parts.reader.catalogues_through();
-        let counted = LogPosition { origin: self.parts.reader.origin(), through };
+        let counted_through = LogPosition { origin: self.parts.reader.origin(), through };
 
         // Counting restarts if the position belongs to another log, or the log has pruned changes
         // that were not counted.
         let first = self.parts.reader.first_change()?;
         let since = since.filter(|since| {
-            let is_in_this_log = since.origin == counted.origin && since.through <= through;
+            let is_in_this_log = since.origin == counted_through.origin && since.through <= through;
             let is_pruned = since.through.saturating_add(1) < first;
             is_in_this_log && !is_pruned
         });
-        let seen = match since {
-            Some(since) => self.count_changed(since.through, through, held)?,
+        let changed_entities = match since {
+            Some(since) => self.count_changed(since.through, through, sizes_before)?,
             None => BTreeMap::new(),
         };
 
@@ -75,10 +75,10 @@ impl Index {
             let id = catalogue.id();
             let churn = if since.is_some()
                 && is_whole(catalogue)
-                && let Some(before) = held.get(&id)
+                && let Some(before) = sizes_before.get(&id)
             {
-                let seen = seen.get(&id).copied().unwrap_or_default();
-                Some(churn_of(*before, catalogue.live_count, seen))
+                let changed_entities = changed_entities.get(&id).copied().unwrap_or_default();
+                Some(churn_of(*before, catalogue.live_count, changed_entities))
             } else {
                 None
             };
@@ -96,17 +96,17 @@ impl Index {
             ..point(date, &self.tally(None)?)
         };
         points.insert(0, (None, with_churn(federation, total_churn)));
-        Ok(Today { counted, points })
+        Ok(Today { counted: counted_through, points })
     }
 
-    /// Counts the changed entities of the agencies in `held`, in a range of the change log.
+    /// Counts the changed entities of the agencies in `sizes_before`, in a range of the change log.
     fn count_changed(
         &self,
         after: u64,
         through: u64,
-        held: &BTreeMap<AgencyId, u64>,
+        sizes_before: &BTreeMap<AgencyId, u64>,
     ) -> Result<BTreeMap<AgencyId, AgencyChurn>, IndexError> {
-        let mut seen: BTreeMap<AgencyId, AgencyChurn> = BTreeMap::new();
+        let mut churn_by_agency: BTreeMap<AgencyId, AgencyChurn> = BTreeMap::new();
         let mut after = after;
         while after < through {
             let changes = self.parts.reader.changes_after(after, CHANGES_PER_STEP)?;
@@ -114,19 +114,21 @@ impl Index {
             after = last.number;
             let of_interest = changes
                 .iter()
-                .filter(|change| change.number <= through && held.contains_key(&change.agency))
+                .filter(|change| {
+                    change.number <= through && sizes_before.contains_key(&change.agency)
+                })
                 .map(|change| (change.agency, change.entity));
             let distinct: BTreeSet<(AgencyId, EntityId)> = of_interest.collect();
             for (agency, entity) in distinct {
                 let Some(record) = self.parts.reader.newest(&entity)? else { continue };
-                let seen = seen.entry(agency).or_default();
+                let churn = churn_by_agency.entry(agency).or_default();
                 match record.kind() {
-                    RecordKind::Withdrawal => seen.withdrawn += 1,
-                    _ => seen.live += 1,
+                    RecordKind::Withdrawal => churn.withdrawn += 1,
+                    _ => churn.live += 1,
                 }
             }
         }
-        Ok(seen)
+        Ok(churn_by_agency)
     }
 }
 

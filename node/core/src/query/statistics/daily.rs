@@ -31,7 +31,7 @@ static RECORDING: Work = Work {
 /// Records the daily statistics of an index until `stop` is cancelled.
 pub async fn follow(index: Index, history: History, stop: CancellationToken) {
     let arrivals = arrivals::follow(index.clone(), &stop);
-    let mut recorder = Recorder { index, history, seen: None };
+    let mut recorder = Recorder { index, history, last_recorded: None };
     let mut last = recorder.clone();
     tokio::join!(arrivals, RECORDING.repeat(&stop, move || recorder.step()));
 
@@ -44,7 +44,7 @@ struct Recorder {
     index: Index,
     history: History,
     /// The date and the last change at the time of the last update.
-    seen: Option<(String, u64)>,
+    last_recorded: Option<(String, u64)>,
 }
 
 impl Recorder {
@@ -59,24 +59,25 @@ impl Recorder {
             return Ok(RETRY);
         }
 
-        let state = (day.to_string(), self.index.last_change().map_err(io::Error::other)?);
-        if self.seen.as_ref() == Some(&state) {
+        let date = day.to_string();
+        let state = (date.clone(), self.index.last_change().map_err(io::Error::other)?);
+        if self.last_recorded.as_ref() == Some(&state) {
             return Ok(PERIOD);
         }
 
-        let (since, held) = self.history.counted();
+        let (since, sizes_before) = self.history.counted();
         let indexed = self.index.demand_ready().and_then(|()| self.index.await_search());
         if matches!(indexed, Ok(false)) {
             return Ok(RETRY);
         }
-        match indexed.and_then(|_| self.index.today(&state.0, since, &held)) {
+        match indexed.and_then(|_| self.index.today(&date, since, &sizes_before)) {
             Ok(today) => self.history.record(today)?,
             Err(IndexError::Rebuilding { .. } | IndexError::Recovering { .. }) => return Ok(RETRY),
             Err(error) => return Err(io::Error::other(error)),
         }
 
         self.index.keep_finished_months(time.earliest)?;
-        self.seen = Some(state);
+        self.last_recorded = Some(state);
         Ok(PERIOD)
     }
 }

@@ -138,30 +138,31 @@ impl Figure {
 
     /// Returns whether it counts an entry at a time. `is_waiting` is known for requests.
     pub(crate) fn counts(self, entry: &Facts, is_waiting: Option<bool>, at: Timestamp) -> bool {
-        let [readable, compliant, download, access] = *INDICATORS;
-        let has = |marks: u64| entry.marks & marks == marks;
+        let [readable_mark, compliant_mark, download_mark, access_mark] = *INDICATORS;
+        let has_marks = |marks: u64| entry.marks & marks == marks;
         match self {
             Self::Reuses => entry.note == Some(NoteKind::Use),
             Self::Answered => is_waiting == Some(false),
             Self::Waiting => is_waiting == Some(true),
             _ if entry.note.is_some() => false,
             Self::Datasets => true,
-            Self::Open => has(1 << Marks::OPEN_LICENCE),
-            Self::MachineReadable => has(readable),
-            Self::Reusable => has(readable | 1 << Marks::OPEN_LICENCE),
+            Self::Open => has_marks(1 << Marks::OPEN_LICENCE),
+            Self::MachineReadable => has_marks(readable_mark),
+            Self::Reusable => has_marks(readable_mark | 1 << Marks::OPEN_LICENCE),
             Self::Scheduled => entry.overdue_at.is_some(),
             Self::Fresh => entry.overdue_at.is_some_and(|overdue_at| at <= overdue_at),
             Self::Licensed => entry.has_licence,
-            Self::Compliant => has(compliant),
-            Self::Mandatory => has(1 << Marks::MANDATORY),
-            Self::OpenFormat => has(1 << Marks::OPEN_FORMAT),
+            Self::Compliant => has_marks(compliant_mark),
+            Self::Mandatory => has_marks(1 << Marks::MANDATORY),
+            Self::OpenFormat => has_marks(1 << Marks::OPEN_FORMAT),
             Self::DownloadOrApi => {
-                entry.distribution_marks & download != 0 || has(1 << Marks::SERVICE)
+                entry.distribution_marks & download_mark != 0 || has_marks(1 << Marks::SERVICE)
             }
-            Self::DownloadUrl => entry.distribution_marks & download != 0,
-            Self::AccessUrl => entry.distribution_marks & access != 0,
-            Self::HighValue => has(1 << Marks::HIGH_VALUE),
-            _ => self.category().is_some_and(|section| entry.categories >> section & 1 == 1),
+            Self::DownloadUrl => entry.distribution_marks & download_mark != 0,
+            Self::AccessUrl => entry.distribution_marks & access_mark != 0,
+            Self::HighValue => has_marks(1 << Marks::HIGH_VALUE),
+            // The others are the categories of high-value datasets, each with a bit of its own.
+            _ => self.category().is_some_and(|section| (entry.categories >> section) & 1 == 1),
         }
     }
 }

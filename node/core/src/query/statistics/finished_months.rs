@@ -199,19 +199,19 @@ impl Index {
         &self,
     ) -> Result<Vec<(KeptSpecification, Timestamp)>, IndexError> {
         let successors = self.specification_successors()?;
-        let kept = |specification: Arc<Specification>| {
-            let former = successors
+        let to_kept = |specification: Arc<Specification>| {
+            let predecessors = successors
                 .iter()
                 .filter(|(_, succession)| succession.successor.id == specification.id);
             let kept = KeptSpecification {
                 id: specification.id,
-                other_ids: former.map(|(id, _)| *id).collect(),
+                other_ids: predecessors.map(|(id, _)| *id).collect(),
                 title: specification.title.clone(),
                 author: specification.agency_name.clone(),
             };
             (kept, specification.issued_at)
         };
-        Ok(self.specifications()?.into_iter().map(kept).collect())
+        Ok(self.specifications()?.into_iter().map(to_kept).collect())
     }
 
     /// Brings the recent months up to date, and saves them.

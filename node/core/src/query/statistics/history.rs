@@ -130,14 +130,14 @@ impl History {
         let bytes = bytes.unwrap_or_default();
 
         let mut days = Days::new();
-        let mut lines = 0_usize;
-        let mut reached = None;
+        let mut line_count = 0_usize;
+        let mut counted_through = None;
         for line in bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-            lines += 1;
+            line_count += 1;
             match serde_json::from_slice::<HistoryLine>(line) {
                 Ok(HistoryLine { agency, counted, point }) => {
-                    reached = counted.or(reached);
-                    put(days.entry(agency).or_default(), point);
+                    counted_through = counted.or(counted_through);
+                    insert_or_replace(days.entry(agency).or_default(), point);
                 }
                 Err(error) => {
                     tracing::warn!(%error, "skipped an unreadable line in the history file");
@@ -146,7 +146,8 @@ impl History {
         }
 
         drop_oldest(&mut days);
-        let stored = Mutex::new(StoredHistory { days, lines, counted: reached });
+        let stored =
+            Mutex::new(StoredHistory { days, lines: line_count, counted: counted_through });
         Self { inner: Arc::new(Inner { file: Some(file.to_owned()), stored }) }
     }
 
@@ -156,13 +157,13 @@ impl History {
         stored
             .days
             .get(&agency.copied())
-            .map_or_default(|own| through(own, &current_date()).to_vec())
+            .map_or_default(|days| days_through(days, &current_date()).to_vec())
     }
 
     /// Returns an agency's last day up to and including `date`.
     pub(crate) fn at(&self, agency: AgencyId, date: &str) -> Option<HistoryPoint> {
         let stored = self.inner.stored.lock();
-        through(stored.days.get(&Some(agency))?, date).last().cloned()
+        days_through(stored.days.get(&Some(agency))?, date).last().cloned()
     }
 
     /// Returns the log position up to which changes were counted, and the number of records that
@@ -170,30 +171,31 @@ impl History {
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
         let stored = self.inner.stored.lock();
         let today = current_date();
-        let held = stored.days.iter().filter_map(|(agency, own)| {
-            let records = through(own, &today).last().and_then(|last| last.records);
+        let record_counts = stored.days.iter().filter_map(|(agency, days)| {
+            let records = days_through(days, &today).last().and_then(|last| last.records);
             Some(((*agency)?, records?))
         });
-        (stored.counted, held.collect())
+        (stored.counted, record_counts.collect())
     }
 
     /// Sums the changes on and after `date`, for each agency and for the federation.
     pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
         let stored = self.inner.stored.lock();
         let today = current_date();
-        let sum = |own: &Vec<HistoryPoint>| {
-            let recent = through(own, &today).iter().rev().take_while(|point| *point.date >= *date);
+        let sum = |days: &Vec<HistoryPoint>| {
+            let recent =
+                days_through(days, &today).iter().rev().take_while(|point| *point.date >= *date);
             recent.fold(Churn::default(), |sum, point| sum.and(churn_of(point)))
         };
-        stored.days.iter().map(|(agency, own)| (*agency, sum(own))).collect()
+        stored.days.iter().map(|(agency, days)| (*agency, sum(days))).collect()
     }
 
     /// Returns the first day on which changes were counted, of an agency or of
     /// the federation.
     pub fn counted_since(&self, agency: Option<&AgencyId>) -> Option<String> {
         let stored = self.inner.stored.lock();
-        let own = stored.days.get(&agency.copied())?;
-        own.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
+        let days = stored.days.get(&agency.copied())?;
+        days.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
     }
 
     /// Saves today's statistics, adding their changes to those from earlier in the day. If
@@ -201,48 +203,66 @@ impl History {
     pub fn record(&self, today: Today) -> io::Result<()> {
         let mut stored = self.inner.stored.lock();
         let Today { counted, points } = today;
-        let mut states: Vec<(Option<AgencyId>, HistoryPoint)> = Vec::new();
-        for (agency, point) in points {
-            let last = stored.days.get(&agency).and_then(|own| through(own, &point.date).last());
-            let point = match last {
-                Some(last) if last.date == point.date => with_earlier_changes(last, point),
-                _ => point,
-            };
-            if !last.is_some_and(|last| is_same(last, &point)) {
-                states.push((agency, point));
-            }
-        }
+        let new_points = points_to_store(&stored.days, points);
 
-        if states.is_empty() {
+        if new_points.is_empty() {
             stored.counted = Some(counted);
             return Ok(());
         }
 
         if let Some(file) = &self.inner.file {
-            let points = states.iter().map(|(agency, point)| (*agency, point));
-            let lines = text(points, Some(counted))?;
-            let mut log = OpenOptions::new().create(true).append(true).open(file)?;
-            let length = log.metadata()?.len();
-            // Half a line would also spoil the next one.
-            log.write_all(&lines).or_else(|error| log.set_len(length).and(Err(error)))?;
+            let points = new_points.iter().map(|(agency, point)| (*agency, point));
+            append(file, &encode_lines(points, Some(counted))?)?;
         }
 
         stored.counted = Some(counted);
-        stored.lines += states.len();
-        for (agency, point) in states {
-            put(stored.days.entry(agency).or_default(), point);
+        stored.lines += new_points.len();
+        for (agency, point) in new_points {
+            insert_or_replace(stored.days.entry(agency).or_default(), point);
         }
         drop_oldest(&mut stored.days);
 
-        let count: usize = stored.days.values().map(Vec::len).sum();
-        if let Some(file) = &self.inner.file
-            && stored.lines > count.saturating_mul(2).saturating_add(REPLACED_MIN)
-        {
+        let current_lines: usize = stored.days.values().map(Vec::len).sum();
+        let is_mostly_replaced =
+            stored.lines > current_lines.saturating_mul(2).saturating_add(REPLACED_MIN);
+        if is_mostly_replaced && let Some(file) = &self.inner.file {
             rewrite(file, &stored.days, stored.counted)?;
-            stored.lines = count;
+            stored.lines = current_lines;
         }
         Ok(())
     }
+}
+
+/// Returns the points that need a line, each with the changes from earlier in its day.
+fn points_to_store(
+    days: &Days,
+    points: Vec<(Option<AgencyId>, HistoryPoint)>,
+) -> Vec<(Option<AgencyId>, HistoryPoint)> {
+    let mut changed = Vec::new();
+    for (agency, point) in points {
+        let last =
+            days.get(&agency).and_then(|agency_days| days_through(agency_days, &point.date).last());
+        let point = match last {
+            Some(last) if last.date == point.date => with_earlier_changes(last, point),
+            _ => point,
+        };
+        if !last.is_some_and(|last| adds_nothing(last, &point)) {
+            changed.push((agency, point));
+        }
+    }
+    changed
+}
+
+/// Appends lines to the file, whole or not at all.
+fn append(file: &Path, lines: &[u8]) -> io::Result<()> {
+    let mut log = OpenOptions::new().create(true).append(true).open(file)?;
+    let length_before = log.metadata()?.len();
+    if let Err(error) = log.write_all(lines) {
+        // Half a line would also spoil the next one.
+        log.set_len(length_before)?;
+        return Err(error);
+    }
+    Ok(())
 }
 
 /// Returns a day's changes. Missing counts are zero.
@@ -273,12 +293,12 @@ fn current_date() -> String {
 }
 
 /// Returns the days up to and including `date`.
-fn through<'a>(days: &'a [HistoryPoint], date: &str) -> &'a [HistoryPoint] {
+fn days_through<'a>(days: &'a [HistoryPoint], date: &str) -> &'a [HistoryPoint] {
     &days[..days.partition_point(|day| *day.date <= *date)]
 }
 
 /// Adds a day in its place, or replaces it.
-fn put(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
+fn insert_or_replace(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
     match days.binary_search_by(|day| day.date.cmp(&point.date)) {
         Ok(place) => days[place] = point,
         Err(place) => days.insert(place, point),
@@ -287,7 +307,7 @@ fn put(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
 
 /// Returns whether `point` needs no line: it equals `last` on the same day, or it has the same
 /// totals and no changes on a later day.
-fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
+fn adds_nothing(last: &HistoryPoint, point: &HistoryPoint) -> bool {
     let as_last = HistoryPoint { date: last.date.clone(), ..point.clone() };
     if last.date == point.date {
         return as_last == *last;
@@ -298,22 +318,22 @@ fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
 
 /// Drops the oldest days in excess of [`ROWS_MAX`].
 fn drop_oldest(days: &mut Days) {
-    let stored: usize = days.values().map(Vec::len).sum();
-    if stored <= ROWS_MAX {
+    let row_count: usize = days.values().map(Vec::len).sum();
+    if row_count <= ROWS_MAX {
         return;
     }
     let mut dates: Vec<String> = days.values().flatten().map(|point| point.date.clone()).collect();
     dates.sort_unstable();
-    if let Some(first) = dates.get(stored - ROWS_MAX) {
-        for own in days.values_mut() {
-            own.retain(|point| point.date >= *first);
+    if let Some(oldest_kept_date) = dates.get(row_count - ROWS_MAX) {
+        for agency_days in days.values_mut() {
+            agency_days.retain(|point| point.date >= *oldest_kept_date);
         }
     }
 }
 
 /// Serialises points as lines of the file. Only the federation's last line has the log position,
 /// and it is written last.
-fn text<'a>(
+fn encode_lines<'a>(
     points: impl Iterator<Item = (Option<AgencyId>, &'a HistoryPoint)>,
     counted: Option<LogPosition>,
 ) -> io::Result<Vec<u8>> {
@@ -334,8 +354,10 @@ fn text<'a>(
 
 /// Rewrites the file atomically, without replaced lines.
 fn rewrite(file: &Path, days: &Days, counted: Option<LogPosition>) -> io::Result<()> {
-    let points = days.iter().flat_map(|(agency, own)| own.iter().map(|point| (*agency, point)));
-    atomic_file::replace(file, &text(points, counted)?)
+    let points = days
+        .iter()
+        .flat_map(|(agency, agency_days)| agency_days.iter().map(|point| (*agency, point)));
+    atomic_file::replace(file, &encode_lines(points, counted)?)
 }
 
 #[cfg(test)]

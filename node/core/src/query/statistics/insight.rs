@@ -57,7 +57,7 @@ impl Index {
             points: confirmed_points(&tally),
             points_max: POINTS_MAX,
             ratings: Ratings { excellent, good, sufficient, bad },
-            changed_in: years(&tally),
+            changed_in: datasets_by_year(&tally),
             history: self.parts.history.of(agency),
         })
     }
@@ -70,17 +70,17 @@ impl Index {
         after: Option<&AgencyId>,
     ) -> Result<AgencyInsightList, IndexError> {
         self.demand_ready()?;
-        let lately = self.lately();
+        let recent_churn = self.lately();
         let tallies = self.parts.search.tallies().map_err(IndexError::Search)?;
         let mut agencies = Vec::new();
         for catalogue in self.catalogues() {
             let id = catalogue.id();
             let tally = tallies.of(Some(&id)).cloned().unwrap_or_default();
-            let churn = lately.get(&Some(id)).copied().unwrap_or_default();
+            let churn = recent_churn.get(&Some(id)).copied().unwrap_or_default();
             agencies.push(agency_insight(id, self.profile_of(&catalogue)?.name, &tally, churn));
         }
 
-        order(&mut agencies, sort);
+        sort_agencies(&mut agencies, sort);
         let total = agencies.len() as u64;
         let (agencies, next) =
             page_of_agencies(agencies, |agency| agency.id, after.copied(), limit)?;
@@ -147,7 +147,7 @@ fn agency_insight(id: AgencyId, name: String, tally: &Tally, churn: Churn) -> Ag
 }
 
 /// Sorts agencies. Ties are ordered by name, then by id.
-fn order(agencies: &mut [AgencyInsight], sort: InsightSort) {
+fn sort_agencies(agencies: &mut [AgencyInsight], sort: InsightSort) {
     let by_name = |agency: &AgencyInsight| (agency.name.to_lowercase(), agency.id);
     agencies.sort_by_cached_key(by_name);
     let changes = |agency: &AgencyInsight| agency.created + agency.changed + agency.withdrawn;
@@ -161,7 +161,7 @@ fn order(agencies: &mut [AgencyInsight], sort: InsightSort) {
 }
 
 /// Returns the number of datasets for each year up to the current one, without gaps.
-fn years(tally: &Tally) -> Vec<YearCount> {
+fn datasets_by_year(tally: &Tally) -> Vec<YearCount> {
     let this = calendar::Day::of(now()).year();
     let Some(first) = tally.years.keys().next() else { return Vec::new() };
     let count = |year: u32| tally.years.get(&year).copied().unwrap_or_default();

@@ -122,7 +122,7 @@ impl Index {
         council: &Federation,
         now: Timestamp,
     ) -> Result<Vec<Member>, IndexError> {
-        let mut steps = steps_of_all(council);
+        let mut steps = membership_steps(council);
         let mut members = Vec::new();
         for (id, admitted) in council.members() {
             let profile = match self.shown_catalogue(id) {
@@ -134,7 +134,7 @@ impl Index {
                 _ => admitted.card.statement().name.clone(),
             };
             let steps = steps.remove(id).unwrap_or_default();
-            let terms = terms(steps, is_gone(&admitted.standing), now);
+            let terms = terms_from_steps(steps, is_gone(&admitted.standing), now);
             members.push(Member { id: *id, name, terms });
         }
         Ok(members)
@@ -160,7 +160,7 @@ pub(crate) const fn is_gone(standing: &Standing) -> bool {
 }
 
 /// Returns each agency's admissions, revocations and resignations, with their times.
-fn steps_of_all(council: &Federation) -> BTreeMap<AgencyId, Vec<(Timestamp, Step)>> {
+fn membership_steps(council: &Federation) -> BTreeMap<AgencyId, Vec<(Timestamp, Step)>> {
     let mut steps: BTreeMap<AgencyId, Vec<_>> = BTreeMap::new();
     let mut cards = Vec::new();
     if let Some(first) = council.first_charter() {
@@ -206,16 +206,22 @@ fn passed_at(state: &MotionState<'_>) -> Option<Timestamp> {
 
 /// Joins an agency's steps into terms. Their signers' clocks may disagree on their order, so its
 /// present standing decides how the last term ends.
-fn terms(mut steps: Vec<(Timestamp, Step)>, has_left: bool, now: Timestamp) -> Vec<Term> {
+fn terms_from_steps(
+    mut steps: Vec<(Timestamp, Step)>,
+    has_left: bool,
+    now: Timestamp,
+) -> Vec<Term> {
     steps.sort();
     let last_month = Month::of(steps.last().map_or(now, |(at, _)| now.min(*at)));
-    let standing = if has_left { Step::Leaves } else { Step::Joins };
+
+    // The signers' clocks may disagree on the order, so the present standing is the last step.
+    let final_step = if has_left { Step::Leaves } else { Step::Joins };
     let months = steps.into_iter().map(|(at, step)| (Month::of(at.min(now)), step));
 
     let mut terms: Vec<Term> = Vec::new();
-    for (month, step) in months.chain([(last_month, standing)]) {
-        let open = terms.last_mut().filter(|term| term.left.is_none());
-        match (step, open) {
+    for (month, step) in months.chain([(last_month, final_step)]) {
+        let open_term = terms.last_mut().filter(|term| term.left.is_none());
+        match (step, open_term) {
             (Step::Joins, None) => terms.push(Term { joined: month, left: None }),
             (Step::Leaves, Some(term)) => term.left = Some(month),
             (Step::Joins, Some(_)) | (Step::Leaves, None) => {}
@@ -236,7 +242,7 @@ mod tests {
         let member = Member {
             id: AgencyId::from_bytes([1; AgencyId::BYTES]),
             name: String::new(),
-            terms: terms(steps.collect(), has_left, month(12).end()),
+            terms: terms_from_steps(steps.collect(), has_left, month(12).end()),
         };
         (1..=12).filter(|number| member.belonged_in(month(*number))).collect()
     }

@@ -17,7 +17,7 @@ const COUNTED_MAX: usize = 1_000;
 /// The organisations of each agency, by whether they are listed and by their keys.
 pub(crate) type Counts = BTreeMap<AgencyId, BTreeMap<(bool, String), CountedOrganisation>>;
 
-fn counted<'a>(
+fn organisation_entry<'a>(
     counts: &'a mut Counts,
     agency: AgencyId,
     (name, identity): (&str, &Organisation),
@@ -38,16 +38,19 @@ impl Index {
     /// Counts the organisations that each agency lists, or has rows for, now.
     pub(crate) fn count_organisations(&self) -> Result<Counts, IndexError> {
         let mut counts = Counts::new();
-        let mut keys = BTreeMap::new();
+        let mut listed_by_key = BTreeMap::new();
         for listed in self.listed_publishers()?.iter() {
             let (name, identity) = listed.publisher.top();
-            let identity =
-                listed.member.map_or(Ok(identity.clone()), |id| self.organisation(&id))?;
+            let identity = match listed.member {
+                Some(member) => self.organisation(&member)?,
+                None => identity.clone(),
+            };
             for (lister, datasets) in &listed.datasets {
-                let one = counted(&mut counts, *lister, (name, &identity), true);
-                one.listed_datasets += u32::try_from(*datasets).unwrap_or(0);
+                let is_listed = true;
+                let entry = organisation_entry(&mut counts, *lister, (name, &identity), is_listed);
+                entry.listed_datasets += u32::try_from(*datasets).unwrap_or(0);
             }
-            keys.insert(identity.key.clone(), identity);
+            listed_by_key.insert(identity.key.clone(), identity);
         }
 
         for specification in self.specifications()? {
@@ -55,14 +58,16 @@ impl Index {
                 self.organisations_with_rows(&specification)?
             {
                 // Two listers may know an organisation by different identifiers.
-                let known = keys
+                let known = listed_by_key
                     .get(&identity.key)
-                    .or_else(|| keys.values().find(|known| known.is(&identity)));
+                    .or_else(|| listed_by_key.values().find(|known| known.is(&identity)));
                 let identity = if is_listed { known.unwrap_or(&identity) } else { &identity };
-                let one = counted(&mut counts, agency, (&name, identity), is_listed);
-                one.listed_datasets = one.listed_datasets.max(u32::from(is_listed));
-                if !one.specifications.contains(&specification.id) {
-                    one.specifications.push(specification.id);
+                let entry = organisation_entry(&mut counts, agency, (&name, identity), is_listed);
+                if is_listed {
+                    entry.listed_datasets = entry.listed_datasets.max(1);
+                }
+                if !entry.specifications.contains(&specification.id) {
+                    entry.specifications.push(specification.id);
                 }
             }
         }
@@ -73,20 +78,19 @@ impl Index {
     /// for itself, which its summary already shows.
     pub(crate) fn own_organisations(&self) -> Result<Vec<CountedOrganisation>, IndexError> {
         let own_key = self.organisation(&self.own())?.key;
-        let mut organisations: Vec<_> = self
-            .count_organisations()?
-            .remove(&self.own())
-            .unwrap_or_default()
-            .into_values()
-            .collect();
-        if organisations
+        let by_key = self.count_organisations()?.remove(&self.own()).unwrap_or_default();
+        let mut organisations: Vec<_> = by_key.into_values().collect();
+
+        let is_only_itself = organisations
             .iter()
-            .all(|counted| counted.listed_datasets == 0 && counted.key == own_key)
-        {
+            .all(|counted| counted.listed_datasets == 0 && counted.key == own_key);
+        if is_only_itself {
             return Ok(Vec::new());
         }
+
+        // If there are too many, those that follow a specification stay, and then the largest.
         organisations.sort_by_key(|counted| {
-            (counted.specifications.is_empty(), u32::MAX - counted.listed_datasets)
+            (counted.specifications.is_empty(), core::cmp::Reverse(counted.listed_datasets))
         });
         organisations.truncate(COUNTED_MAX);
         Ok(organisations)

@@ -94,7 +94,11 @@ impl Index {
     ) -> Result<Option<Timestamp>, IndexError> {
         let uses = &mut self.caches.summaries.lock().uses;
         uses.update(self.reader())?;
-        Ok(uses.of(agency).filter(|it| it.month == month).map(|it| it.issued_at).max())
+        Ok(uses
+            .of(agency)
+            .filter(|signed| signed.month == month)
+            .map(|signed| signed.issued_at)
+            .max())
     }
 
     /// Returns the few figures that this node's own history has for the end of a day.

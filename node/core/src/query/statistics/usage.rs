@@ -111,7 +111,7 @@ impl Index {
         dataset: Option<&EntityId>,
         today: Day,
     ) -> Result<UsageTotals, IndexError> {
-        let months = self.months(today)?;
+        let months = self.monthly_totals(today)?;
         let months = months.iter().map(|(_, month)| month.of(Some(agency), dataset));
         Ok(months.fold(UsageTotals::default(), UsageTotals::and))
     }
@@ -128,34 +128,16 @@ impl Index {
             self.catalogue(agency)?;
         }
 
-        let months = self.months(today)?;
-        let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
-        for (_, month) in &months {
-            for (publisher, datasets) in &month.datasets {
-                if agency.is_some_and(|wanted| wanted != publisher) {
-                    continue;
-                }
-                for (dataset, used) in datasets {
-                    // An agency's own report leaves out the datasets that it only lists for others.
-                    if agency.is_none() || !month.listed.contains(dataset) {
-                        let sum = by_dataset.entry(*dataset).or_default();
-                        *sum = sum.and(*used);
-                    }
-                }
-            }
-        }
-
-        let mut by_dataset: Vec<(EntityId, UsageTotals)> = by_dataset.into_iter().collect();
-        by_dataset.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
+        let months = self.monthly_totals(today)?;
         let mut datasets = Vec::new();
-        for (dataset, used) in by_dataset {
+        for (dataset, used) in most_used_datasets(&months, agency) {
             if datasets.len() >= limit {
                 break;
             }
             datasets.extend(self.named_uses(dataset, used)?);
         }
 
-        let report = report(&months, agency, None);
+        let report = monthly_report(&months, agency, None);
         Ok(CountReport { agency: agency.copied(), datasets, ..report })
     }
 
@@ -164,22 +146,23 @@ impl Index {
         let Described { record, .. } = self.described(name)?;
         let agency = record.agency();
         let dataset = record.entity();
-        let months = self.months(today)?;
+        let months = self.monthly_totals(today)?;
 
         let mut counted = Vec::new();
-        for (name, _) in months
-            .iter()
-            .rev()
-            .filter(|(_, month)| month.of(Some(&agency), Some(&dataset)).counted_by > 0)
-        {
+        for (month_name, totals) in months.iter().rev() {
+            if totals.of(Some(&agency), Some(&dataset)).counted_by == 0 {
+                continue;
+            }
             for catalogue in self.catalogues() {
-                let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
-                let place = counts.datasets.binary_search_by_key(&dataset, |entry| entry.dataset);
-                let Some(entry) = place.ok().and_then(|place| counts.datasets.get(place)) else {
+                let Some(counts) = self.counts_of(&catalogue.id(), month_name)? else { continue };
+                let position =
+                    counts.datasets.binary_search_by_key(&dataset, |entry| entry.dataset);
+                let Some(entry) = position.ok().and_then(|position| counts.datasets.get(position))
+                else {
                     continue;
                 };
                 counted.push(CountedUses {
-                    month: name.clone(),
+                    month: month_name.clone(),
                     agency: catalogue.id(),
                     agency_name: self.profile_of(&catalogue)?.name,
                     uses: entry.uses,
@@ -187,7 +170,7 @@ impl Index {
             }
         }
 
-        let report = report(&months, Some(&agency), Some(&dataset));
+        let report = monthly_report(&months, Some(&agency), Some(&dataset));
         let used = UsageTotals { uses: report.uses, counted_by: report.counted_by };
         let datasets = self.named_uses(dataset, used)?.into_iter().collect();
         Ok(CountReport {
@@ -206,7 +189,7 @@ impl Index {
 
     fn find_failed_searches(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
         let mut by_words: BTreeMap<String, Sought> = BTreeMap::new();
-        for (name, month) in self.months(today)? {
+        for (name, month) in self.monthly_totals(today)? {
             for (words, (days, counted_by)) in &month.searches {
                 let entry = by_words.entry(words.clone()).or_insert_with(|| Sought {
                     words: words.clone(),
@@ -268,7 +251,7 @@ impl Index {
     }
 
     /// Returns the totals of the last twelve complete months, oldest first.
-    fn months(&self, today: Day) -> Result<Vec<(String, Arc<MonthTotals>)>, IndexError> {
+    fn monthly_totals(&self, today: Day) -> Result<Vec<(String, Arc<MonthTotals>)>, IndexError> {
         let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
         names.reverse();
         // The lock is held while summing, so that concurrent requests share the result.
@@ -291,28 +274,29 @@ impl Index {
     fn changed_months(
         &self,
         after: u64,
-        names: &[String],
+        months: &[String],
     ) -> Result<(u64, BTreeSet<String>), IndexError> {
         let reader = &self.parts.reader;
         // On the first scan, or if the log has been pruned past `after`, any month may have
         // changed.
         if after == 0 || after.saturating_add(1) < reader.first_change()? {
-            return Ok((reader.last_change()?, names.iter().cloned().collect()));
+            return Ok((reader.last_change()?, months.iter().cloned().collect()));
         }
         let mut through = after;
         let mut changed = BTreeSet::new();
-        let mut entities: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
+        let mut counts_records_by_agency: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
         loop {
             let changes = reader.changes_after(through, CHANGES_PER_STEP)?;
             let Some(last) = changes.last() else { return Ok((through, changed)) };
             through = last.number;
             for change in changes {
                 let entity_of = |month: &String| EntityId::of(&change.agency, &Counts::iri(month));
-                let by_month = entities
+                let by_month = counts_records_by_agency
                     .entry(change.agency)
-                    .or_insert_with(|| names.iter().map(entity_of).collect());
-                if let Some(place) = by_month.iter().position(|entity| *entity == change.entity) {
-                    changed.insert(names[place].clone());
+                    .or_insert_with(|| months.iter().map(entity_of).collect());
+                if let Some(position) = by_month.iter().position(|entity| *entity == change.entity)
+                {
+                    changed.insert(months[position].clone());
                 }
             }
         }
@@ -341,37 +325,39 @@ impl Index {
         counts: Counts,
         publishers: &mut BTreeMap<EntityId, AgencyId>,
     ) -> Result<(), IndexError> {
-        let mut all = counts.others;
-        for one in counts.datasets {
-            all.add(one.uses);
-            let known = publishers.get(&one.dataset).copied();
-            let found = known.or_else(|| self.parts.reader.agency_of(&one.dataset));
-            let Some(agency) = found else { continue };
-            if known.is_none() && publishers.len() < DATASETS_MAX {
-                publishers.insert(one.dataset, agency);
+        let mut all_uses = counts.others;
+        for entry in counts.datasets {
+            all_uses.add(entry.uses);
+            let cached_publisher = publishers.get(&entry.dataset).copied();
+            let publisher =
+                cached_publisher.or_else(|| self.parts.reader.agency_of(&entry.dataset));
+            let Some(agency) = publisher else { continue };
+            if cached_publisher.is_none() && publishers.len() < DATASETS_MAX {
+                publishers.insert(entry.dataset, agency);
             }
-            let own = month.datasets.entry(agency).or_default();
-            match own.get_mut(&one.dataset) {
-                Some(used) => used.add(one.uses),
+            let agency_datasets = month.datasets.entry(agency).or_default();
+            match agency_datasets.get_mut(&entry.dataset) {
+                Some(used) => used.add(entry.uses),
                 None if month.count < DATASETS_MAX => {
                     month.count += 1;
-                    if self.marks(&agency)?.is_listed(&one.dataset) {
-                        month.listed.insert(one.dataset);
+                    if self.marks(&agency)?.is_listed(&entry.dataset) {
+                        month.listed.insert(entry.dataset);
                     }
-                    own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
+                    agency_datasets
+                        .insert(entry.dataset, UsageTotals { uses: entry.uses, counted_by: 1 });
                 }
                 None => {}
             }
         }
-        month.all.add(all);
+        month.all.add(all_uses);
 
-        for one in counts.searches {
+        for search in counts.searches {
             let is_full = month.searches.len() >= SEARCHES_MAX;
-            if is_full && !month.searches.contains_key(&one.words) {
+            if is_full && !month.searches.contains_key(&search.words) {
                 continue;
             }
-            let (days, counted_by) = month.searches.entry(one.words).or_default();
-            *days += u64::from(one.days);
+            let (days, counted_by) = month.searches.entry(search.words).or_default();
+            *days += u64::from(search.days);
             *counted_by += 1;
         }
         Ok(())
@@ -404,8 +390,34 @@ impl Index {
     }
 }
 
+/// Sums the uses of each dataset of one agency, or of all, over some months. The most used is first.
+fn most_used_datasets(
+    months: &[(String, Arc<MonthTotals>)],
+    agency: Option<&AgencyId>,
+) -> Vec<(EntityId, UsageTotals)> {
+    let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
+    for (_, month) in months {
+        for (publisher, datasets) in &month.datasets {
+            if agency.is_some_and(|wanted| wanted != publisher) {
+                continue;
+            }
+            for (dataset, used) in datasets {
+                // An agency's own report leaves out the datasets that it only lists for others.
+                if agency.is_none() || !month.listed.contains(dataset) {
+                    let sum = by_dataset.entry(*dataset).or_default();
+                    *sum = sum.and(*used);
+                }
+            }
+        }
+    }
+
+    let mut ranked: Vec<_> = by_dataset.into_iter().collect();
+    ranked.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
+    ranked
+}
+
 /// Returns a report with the monthly totals and no list of datasets.
-fn report(
+fn monthly_report(
     months: &[(String, Arc<MonthTotals>)],
     agency: Option<&AgencyId>,
     dataset: Option<&EntityId>,

@@ -17,7 +17,7 @@ use dela_tables::specification::iri_key;
 
 use super::{absolute_iri, refused};
 use crate::publish::descriptions::messages::{finding, localised};
-use crate::publish::listing::attachments::checked;
+use crate::publish::listing::attachments::attachment_statement;
 use crate::publish::{PublishError, PublishGuard, Publisher, refused_form};
 use crate::query::specifications::{Specification, SpecificationError};
 use crate::query::{DatasetName, Index};
@@ -54,44 +54,53 @@ impl Publisher {
             return Err(refused(message, "name only those that the file follows"));
         }
 
-        self.blocking(move |this| {
-            let index = &this.index;
-            let description = match dataset {
-                Some(id) => Some(index.described(&DatasetName::Id(id))?.description),
-                None => None,
-            };
-            let stated = match &description {
-                Some(description) => index.followed_iris(&index.own(), description)?,
-                None => Vec::new(),
-            };
+        self.blocking(move |this| this.resolve_joining(dataset, &names, language)).await
+    }
 
-            let mut seen: BTreeSet<String> = stated.iter().map(|iri| iri_key(iri)).collect();
-            let mut joining = Joining::default();
-            for name in &names {
-                let iri = iri_of(name, index)?;
-                let claimants = index.specifications_claiming(core::slice::from_ref(&iri))?;
-                if joining.follow(claimants) == 0 {
-                    joining.warnings.push(unclaimed(&iri, language));
-                }
-                if seen.insert(iri_key(&iri)) {
-                    joining.iris.push(iri);
-                }
-            }
-            joining.follow(index.specifications_claiming(&stated)?);
+    /// Does the work of [`Self::plan_joining`]. Reads the disk.
+    fn resolve_joining(
+        &self,
+        dataset: Option<EntityId>,
+        names: &[String],
+        language: Language,
+    ) -> Result<Joining, PublishError> {
+        let index = &self.index;
+        let description = match dataset {
+            Some(id) => Some(index.described(&DatasetName::Id(id))?.description),
+            None => None,
+        };
+        let followed_iris = match &description {
+            Some(description) => index.followed_iris(&index.own(), description)?,
+            None => Vec::new(),
+        };
 
-            // Dela makes IRIs that begin with `urn:dela:`. A dataset with another IRI may have been
-            // imported, and the next import would then undo the change.
-            if !joining.iris.is_empty()
-                && let Some(id) = dataset
-                && let Some(description) = description
-                && !this.needs_attachment(&id)?
-                && !description.iri().starts_with("urn:dela:")
-            {
-                joining.warnings.push(may_be_imported(description.iri(), language));
+        let mut seen: BTreeSet<String> = followed_iris.iter().map(|iri| iri_key(iri)).collect();
+        let mut joining = Joining::default();
+        for name in names {
+            let iri = specification_iri(name, index)?;
+            let claimants = index.specifications_claiming(core::slice::from_ref(&iri))?;
+            if claimants.is_empty() {
+                joining.warnings.push(unclaimed_warning(&iri, language));
             }
-            Ok(joining)
-        })
-        .await
+            joining.add_specifications(claimants);
+            if seen.insert(iri_key(&iri)) {
+                joining.iris.push(iri);
+            }
+        }
+        joining.add_specifications(index.specifications_claiming(&followed_iris)?);
+
+        if joining.iris.is_empty() {
+            return Ok(joining);
+        }
+        let (Some(id), Some(description)) = (dataset, description) else { return Ok(joining) };
+
+        // Dela makes IRIs that begin with `urn:dela:`. A dataset with another IRI may have been
+        // imported, and the next import would then undo the change.
+        let is_composed_here = description.iri().starts_with("urn:dela:");
+        if !self.needs_attachment(&id)? && !is_composed_here {
+            joining.warnings.push(reimport_warning(description.iri(), language));
+        }
+        Ok(joining)
     }
 
     /// Adds `dcterms:conformsTo` with these IRIs to one of the agency's datasets.
@@ -100,16 +109,18 @@ impl Publisher {
             return Ok(());
         }
         let locked = self.lock_for_publishing().await?;
-        let attached = iris.clone();
-        let attachment = self.blocking(move |this| {
+        // A description that a source manages cannot change, so its links go in an attachment.
+        let attached_iris = iris.clone();
+        let plan_attachment = move |this: &Self| {
             if !this.needs_attachment(&dataset)? {
                 return Ok(None);
             }
-            checked(&this.attached_to(dataset, &attached)?).map(Some)
-        });
+            attachment_statement(&this.attached_to(dataset, &attached_iris)?).map(Some)
+        };
+        let attachment = self.blocking(plan_attachment).await?;
+        let new_description = locked.joining_statement(dataset, iris).await?;
 
-        let statements = attachment.await?.into_iter().chain(locked.joined(dataset, iris).await?);
-        locked.send(statements.collect()).await?;
+        locked.send(attachment.into_iter().chain(new_description).collect()).await?;
         drop(locked);
         self.wait_for_participants().await
     }
@@ -123,7 +134,7 @@ impl Publisher {
 impl PublishGuard {
     /// Returns the statement that adds `dcterms:conformsTo` with these IRIs to a dataset, if there
     /// are any. Fails unless the dataset is the agency's own and is published.
-    pub(in crate::publish) async fn joined(
+    pub(in crate::publish) async fn joining_statement(
         &self,
         dataset: EntityId,
         iris: Vec<String>,
@@ -133,30 +144,29 @@ impl PublishGuard {
         if iris.is_empty() || self.blocking(move |this| this.is_listed(&dataset)).await? {
             return Ok(None);
         }
-        let joined = self.blocking(move |this| {
+        let description = self.blocking(move |this| {
             with_conforms_to(this.index.described(&name)?.description, &iris)
         });
-        Ok(Some(Statement::describe(RecordKind::Dataset, &joined.await?)))
+        Ok(Some(Statement::describe(RecordKind::Dataset, &description.await?)))
     }
 }
 
 impl Joining {
-    /// Adds the specifications that are not listed yet, and returns how many were given.
-    fn follow(&mut self, specifications: Vec<Arc<Specification>>) -> usize {
-        let count = specifications.len();
-        for one in specifications {
-            if self.specifications.iter().all(|listed| listed.id != one.id) {
-                self.specifications.push(one);
+    /// Adds the specifications that are not listed yet.
+    fn add_specifications(&mut self, specifications: Vec<Arc<Specification>>) {
+        for specification in specifications {
+            if self.specifications.iter().all(|listed| listed.id != specification.id) {
+                self.specifications.push(specification);
             }
         }
-        count
     }
 }
 
 /// Returns the IRI that a name stands for: itself, or the main IRI of the specification with that
 /// id.
-fn iri_of(name: &str, index: &Index) -> Result<String, PublishError> {
-    if address_meant(name).contains(':') {
+fn specification_iri(name: &str, index: &Index) -> Result<String, PublishError> {
+    let is_iri = address_meant(name).contains(':');
+    if is_iri {
         return absolute_iri(name);
     }
     match index.specification(name) {
@@ -180,7 +190,7 @@ pub fn with_conforms_to(
 
     let existing = description
         .triples()
-        .map(|(subject, key, object)| (subject.clone(), key.to_owned(), object.clone()));
+        .map(|(subject, property, object)| (subject.clone(), property.to_owned(), object.clone()));
     let dataset = Node::Iri(description.iri().to_owned());
     let added = iris.iter().map(|iri| {
         (dataset.clone(), term::DCTERMS_CONFORMS_TO.to_owned(), Object::Iri(iri.clone()))
@@ -189,7 +199,7 @@ pub fn with_conforms_to(
     joined.map_err(|error| refused_form(&error.into()))
 }
 
-fn unclaimed(iri: &str, language: Language) -> Finding {
+fn unclaimed_warning(iri: &str, language: Language) -> Finding {
     let message = localised(
         language,
         format!("ingen specifikation använder {iri} ännu"),
@@ -206,7 +216,7 @@ fn unclaimed(iri: &str, language: Language) -> Finding {
     finding("unknown-specification", iri, message, why, remedy, language)
 }
 
-fn may_be_imported(iri: &str, language: Language) -> Finding {
+fn reimport_warning(iri: &str, language: Language) -> Finding {
     let message = words(
         "om datamängden importeras från en fil igen måste filen också ha dcterms:conformsTo",
         "if you import this dataset from a file again, that file must have dcterms:conformsTo too",

@@ -26,8 +26,9 @@ impl Publisher {
         }
         let locked = self.lock_for_publishing().await?;
         self.own_dataset(DatasetName::Id(dataset)).await?;
-        let left = self.blocking(move |this| this.without_specification(dataset, &specification));
-        if let Some(statement) = left.await? {
+        let unlinking =
+            self.blocking(move |this| this.without_specification(dataset, &specification));
+        if let Some(statement) = unlinking.await? {
             locked.send(vec![statement]).await?;
         }
         drop(locked);
@@ -41,7 +42,7 @@ impl Publisher {
         specification: &Specification,
     ) -> Result<Option<Statement>, PublishError> {
         let Some((kind, published)) = self.published_entry(&dataset)? else { return Ok(None) };
-        let unlinked = without(&published, |iri| specification.claims(iri))
+        let unlinked = without_links(&published, |iri| specification.claims(iri))
             .map_err(|error| refused_form(&error.into()))?;
         Ok((unlinked != published).then(|| Statement::describe(kind, &unlinked)))
     }
@@ -49,7 +50,7 @@ impl Publisher {
 
 /// Returns a description without its links to a specification, and without the statements that
 /// only those links led to.
-fn without(
+fn without_links(
     description: &Description,
     is_claimed: impl Fn(&str) -> bool,
 ) -> Result<Description, DescriptionError> {
@@ -57,23 +58,24 @@ fn without(
         property == term::DCTERMS_CONFORMS_TO && object.text().is_some_and(&is_claimed)
     };
 
-    let mut seen = BTreeSet::new();
-    let mut kept = Vec::new();
-    let mut pending = vec![Node::Iri(description.iri().to_owned())];
-    while let Some(node) = pending.pop() {
+    // Walking the graph from the dataset also drops the triples that only those links led to.
+    let mut visited = BTreeSet::new();
+    let mut kept_triples = Vec::new();
+    let mut to_visit = vec![Node::Iri(description.iri().to_owned())];
+    while let Some(node) = to_visit.pop() {
         let Some(subject) = description.subject(&node) else { continue };
-        if !seen.insert(node.clone()) {
+        if !visited.insert(node.clone()) {
             continue;
         }
         for property in &subject.properties {
             let predicate = property.predicate.as_ref();
             for object in property.objects.iter().filter(|object| !is_link(predicate, object)) {
-                pending.extend(object.as_node());
-                kept.push((node.clone(), predicate.to_owned(), object.clone()));
+                to_visit.extend(object.as_node());
+                kept_triples.push((node.clone(), predicate.to_owned(), object.clone()));
             }
         }
     }
-    Description::new(description.iri(), kept)
+    Description::new(description.iri(), kept_triples)
 }
 
 #[cfg(test)]
@@ -101,7 +103,7 @@ mod tests {
         ];
         let whole = description_of(&[&unrelated[..], &about_the_specification[..]].concat());
 
-        let remaining = without(&whole, |iri| iri == "urn:spec").unwrap();
+        let remaining = without_links(&whole, |iri| iri == "urn:spec").unwrap();
 
         assert_eq!(remaining, description_of(&unrelated));
     }

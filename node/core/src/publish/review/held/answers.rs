@@ -53,6 +53,25 @@ impl Answers {
             || !self.same_columns.is_empty()
             || self.ends_with_total
     }
+
+    /// Takes out the change of redaction rules. Returns the rules that are added together with the
+    /// other answers. Any other change goes to `options` as it is.
+    fn split_redaction(
+        &mut self,
+        options: &mut EditionOptions,
+    ) -> Vec<dela_tables::redaction::Rule> {
+        match self.redaction.take() {
+            Some(RedactionChange::Rename { columns, added }) => {
+                self.same_columns.extend(columns);
+                added
+            }
+            Some(RedactionChange::Add(rules)) if self.are_given() => rules,
+            other => {
+                options.redaction = other;
+                Vec::new()
+            }
+        }
+    }
 }
 
 impl Publisher {
@@ -68,55 +87,63 @@ impl Publisher {
         options.anyway = answers.anyway;
         options.period = answers.period;
         if let Some(target) = answers.replaces.take() {
-            let (held, _) = self.find_held(id).await?;
-            if held.closed_file.is_some() {
-                let hint = "accept it without --replaces, and then remove any file that it repeats";
-                return Err(refused("a closed period replaces no file", hint).into());
-            }
+            self.refuse_closed_period(id).await?;
             self.redirect_hold(&mut options, target).await?;
         }
 
-        let mut added = Vec::new();
-        match answers.redaction.take() {
-            Some(RedactionChange::Rename { columns, added: rules }) => {
-                answers.same_columns.extend(columns);
-                added = rules;
-            }
-            Some(RedactionChange::Add(rules)) if answers.are_given() => added = rules,
-            other => options.redaction = other,
-        }
+        let added_rules = answers.split_redaction(&mut options);
 
-        let mut correction = None;
-        let mut footer = None;
         require_distinct(&answers.same_columns)?;
         options.same_columns.clone_from(&answers.same_columns);
-        let is_renamed = !answers.same_columns.is_empty();
-        if answers.ends_with_total || is_renamed && self.needs_schema(&options).await? {
+        let renames_columns = !answers.same_columns.is_empty();
+
+        // Some answers become a schema, which needs a first reading of the file.
+        let mut correction = None;
+        let mut footer = None;
+        if answers.ends_with_total || (renames_columns && self.needs_schema(&options).await?) {
             let mut file = Box::pin(self.read_with_headings(received, &options, &answers)).await?;
             if answers.ends_with_total {
-                let before = main_of(&file)?;
+                let with_total = confirmed_main_table(&file)?;
                 let was_asked = options.accepted.iter().flatten().any(Concern::is_total_row);
                 file = Box::pin(self.read_without_total(file, was_asked)).await?;
-                let after = main_of(&file)?;
-                footer = Some(after.dialect.clone());
-                correction = Some(SchemaCorrection::between(before, after));
+                let without_total = confirmed_main_table(&file)?;
+                footer = Some(without_total.dialect.clone());
+                correction = Some(SchemaCorrection::between(with_total, without_total));
                 options.accepted.get_or_insert_default().push(concerns::text_below_table());
             }
-            options.file.schemas = Some(with_main_and_footer(main_of(&file)?, file.schemas()));
+            options.file.schemas =
+                Some(with_main_and_footer(confirmed_main_table(&file)?, file.schemas()));
             received = file.received;
         }
-        if options.redaction.is_none() && (is_renamed || footer.is_some() || !added.is_empty()) {
+
+        let affects_rules = renames_columns || footer.is_some() || !added_rules.is_empty();
+        if affects_rules && options.redaction.is_none() {
             let columns = answers.same_columns.clone();
-            options.redaction = Some(RedactionChange::Answered { columns, footer, added });
+            options.redaction =
+                Some(RedactionChange::Answered { columns, footer, added: added_rules });
         }
 
         let plan = Box::pin(self.prepare(EditionSource::New(received), options)).await?;
         let plan = self
-            .blocking(move |this| this.require_known(&plan, &answers.same_columns).map(|()| plan))
+            .blocking(move |this| {
+                this.require_known_columns(&plan, &answers.same_columns).map(|()| plan)
+            })
             .await?;
+
+        // The other parts of its table end with a row of totals too.
         let sibling = plan.history.series.first().map(|other| other.name.clone());
         let (Some(sibling), Some(correction)) = (sibling, correction) else { return Ok(plan) };
         Ok(Box::pin(self.with_corrected_parts(plan, &sibling, &correction)).await?)
+    }
+
+    /// Fails if a held edition is the last of a closed period, which can replace no file.
+    async fn refuse_closed_period(&self, id: &str) -> Result<(), CommitError> {
+        let (held, _) = self.find_held(id).await?;
+        if held.closed_file.is_some() {
+            let hint = "accept it without --replaces, and then remove any file that it repeats";
+            return Err(refused("a closed period replaces no file", hint).into());
+        }
+        Ok(())
     }
 
     /// Publishes a held edition as one of another file. Further findings refuse it, because holding it
@@ -136,14 +163,11 @@ impl Publisher {
         let dataset = held.dataset;
         let name = held.name.clone();
         let hash = held.edition;
-        let is_left = self.blocking(move |this| {
-            Ok(this
-                .own_files
-                .state(dataset)?
-                .hold_named(&name)
-                .is_some_and(|(_, it)| it.hash == hash))
+        let is_still_held = self.blocking(move |this| {
+            let state = this.own_files.state(dataset)?;
+            Ok(state.hold_named(&name).is_some_and(|(_, hold)| hold.hash == hash))
         });
-        if is_left.await? {
+        if is_still_held.await? {
             self.discard_held(dataset, &held.name, hash).await?;
         }
         Ok(())
@@ -153,13 +177,13 @@ impl Publisher {
     async fn needs_schema(&self, options: &EditionOptions) -> Result<bool, PublishError> {
         let Some(dataset) = options.dataset else { return Ok(true) };
         let candidate = Candidate::new(options, None);
-        let is_alone = self.blocking(move |this| {
+        let is_only_part = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?;
-            let named = DatasetKey { agency: this.index.own(), dataset };
-            let parts = candidate.stated_table(&this.index.groups_among(named, &files)?);
+            let dataset_key = DatasetKey { agency: this.index.own(), dataset };
+            let parts = candidate.stated_table(&this.index.groups_among(dataset_key, &files)?);
             Ok(parts.iter().all(|part| part == candidate.name()))
         });
-        if is_alone.await? || options.file.schemas.is_some() {
+        if is_only_part.await? || options.file.schemas.is_some() {
             return Ok(true);
         }
         let inherited = Box::pin(self.inherited_schemas(options)).await?;
@@ -167,34 +191,33 @@ impl Publisher {
     }
 
     /// Refuses a mistyped name, which would otherwise become a column of its own. Reads the disk.
-    fn require_known(
+    fn require_known_columns(
         &self,
         plan: &EditionPlan,
         same_columns: &[(String, String)],
     ) -> Result<(), PublishError> {
         let Some(dataset) = plan.options.dataset else { return Ok(()) };
         let files = self.own_files.signed(&dataset)?;
-        let outlines =
-            files.iter().filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
-        let names = outlines.flat_map(|table| &table.columns).map(|column| column.name.as_str());
-        let sibling_contracts = plan.history.series.iter().map(|other| &other.contract);
-        let contracts = sibling_contracts.chain([&plan.history.contract.contract]);
-        let known: BTreeSet<String> =
-            names.chain(contracts.flat_map(Contract::column_names)).map(column_key).collect();
+        let known_keys = known_column_keys(&files, plan);
 
         // A column that is left out is known only to its rule.
         let rules = &plan.file.rules.after.redaction.rules;
-        let own: Vec<String> =
+        let file_columns: Vec<String> =
             plan.file.source_tables().into_iter().flat_map(|table| table.columns).collect();
-        let has = |name: &str| own.iter().any(|own| column_key(own) == column_key(name));
+        let file_has =
+            |name: &str| file_columns.iter().any(|column| column_key(column) == column_key(name));
+
         for (name, heading) in same_columns {
-            if !own.is_empty() && !has(heading) {
-                return Err(no_heading(heading));
-            } else if has(name) && column_key(name) != column_key(heading) {
-                return Err(has_both(name, heading));
-            } else if !known.contains(&column_key(name))
-                && !rules.iter().any(|rule| rule.names_column(name))
-            {
+            if !file_columns.is_empty() && !file_has(heading) {
+                return Err(missing_heading_error(heading));
+            }
+            if file_has(name) && column_key(name) != column_key(heading) {
+                return Err(both_columns_error(name, heading));
+            }
+
+            let is_known = known_keys.contains(&column_key(name))
+                || rules.iter().any(|rule| rule.names_column(name));
+            if !is_known {
                 return Err(refused(
                     format!(
                         "No rule names the column “{name}”, and no file of the dataset has it."
@@ -219,14 +242,15 @@ impl Publisher {
             return Err(PublishError::NoFile(target));
         }
 
-        let own = options.file.replaces.as_ref().unwrap_or(&options.name);
-        if *own == target {
+        let present_name = options.file.replaces.as_ref().unwrap_or(&options.name);
+        if *present_name == target {
             return Ok(());
         }
 
         // Links to the replaced file go on working if it keeps its name.
-        let name = name_of_replacement(&options.name, &target, true, &files);
-        if is_public(own) && name != target {
+        let prefers_old_name = true;
+        let name = name_of_replacement(&options.name, &target, prefers_old_name, &files);
+        if is_public(present_name) && name != target {
             return Err(refused(
                 format!("the held edition has another format than \"{target}\""),
                 "save it with `dela held save`, and upload it with `dela put --replaces`",
@@ -260,9 +284,9 @@ impl Publisher {
             }
         }
 
-        let kind = (options.name.as_str(), options.media_type.as_deref());
-        let file = self.read_by(received, kind, &Instructions::Carried(schemas)).await?;
-        let mut main = main_of(&file)?;
+        let name_and_type = (options.name.as_str(), options.media_type.as_deref());
+        let file = self.read_by(received, name_and_type, &Instructions::Carried(schemas)).await?;
+        let mut main = confirmed_main_table(&file)?;
         for (known, heading) in &answers.same_columns {
             give_known_name(&mut main, known, heading)?;
         }
@@ -312,7 +336,7 @@ impl Publisher {
             ));
         }
 
-        let mut main = main_of(&file)?;
+        let mut main = confirmed_main_table(&file)?;
         main.dialect.footer_rows = Some(main.dialect.footer_rows.unwrap_or_default() + 1);
         main.dialect.footer_label = None;
         // The label of the total may have made a column of dates or numbers look like text.
@@ -333,6 +357,15 @@ impl Publisher {
     }
 }
 
+/// Returns the keys of the columns in a dataset's files, and in the contracts of a plan's series.
+fn known_column_keys(files: &[DataFile], plan: &EditionPlan) -> BTreeSet<String> {
+    let outlines = files.iter().filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
+    let names = outlines.flat_map(|table| &table.columns).map(|column| column.name.as_str());
+    let sibling_contracts = plan.history.series.iter().map(|other| &other.contract);
+    let contracts = sibling_contracts.chain([&plan.history.contract.contract]);
+    names.chain(contracts.flat_map(Contract::column_names)).map(column_key).collect()
+}
+
 /// Like [`with_main`], but the table ends where `main` says.
 fn with_main_and_footer(main: TableSchema, read: &[TableSchema]) -> Vec<TableSchema> {
     let footer_rows = main.dialect.footer_rows.filter(|rows| *rows > 0);
@@ -344,7 +377,7 @@ fn with_main_and_footer(main: TableSchema, read: &[TableSchema]) -> Vec<TableSch
 }
 
 /// Returns the schema that confirms a file's main table as it was read.
-fn main_of(file: &ReadFile) -> Result<TableSchema, PublishError> {
+fn confirmed_main_table(file: &ReadFile) -> Result<TableSchema, PublishError> {
     let mut main = file.schemas().first().cloned().ok_or_else(|| {
         refused(format!("\"{}\" has no table", file.name), "accept it without these answers")
     })?;
@@ -353,14 +386,14 @@ fn main_of(file: &ReadFile) -> Result<TableSchema, PublishError> {
     Ok(main)
 }
 
-fn no_heading(heading: &str) -> PublishError {
+fn missing_heading_error(heading: &str) -> PublishError {
     refused(
         format!("the held edition has no column \"{}\"", heading.escape_debug()),
         "give the known name first, and then the new heading",
     )
 }
 
-fn has_both(one: &str, other: &str) -> PublishError {
+fn both_columns_error(one: &str, other: &str) -> PublishError {
     refused(
         format!("the held edition has both \"{one}\" and \"{other}\""),
         "two columns of one file cannot be the same",
@@ -368,11 +401,11 @@ fn has_both(one: &str, other: &str) -> PublishError {
 }
 
 fn require_distinct(same_columns: &[(String, String)]) -> Result<(), PublishError> {
-    for (place, (known, heading)) in same_columns.iter().enumerate() {
-        for (other_known, other) in &same_columns[..place] {
+    for (index, (known, heading)) in same_columns.iter().enumerate() {
+        for (other_known, other_heading) in &same_columns[..index] {
             if column_key(known) == column_key(other_known) {
-                return Err(has_both(other, heading));
-            } else if column_key(heading) == column_key(other) {
+                return Err(both_columns_error(other_heading, heading));
+            } else if column_key(heading) == column_key(other_heading) {
                 return Err(refused(
                     format!("\"{heading}\" cannot be both \"{other_known}\" and \"{known}\""),
                     "give each heading one name",
@@ -385,15 +418,15 @@ fn require_distinct(same_columns: &[(String, String)]) -> Result<(), PublishErro
 
 /// Gives the column with a new heading the name that it has in the table.
 fn give_known_name(main: &mut TableSchema, known: &str, heading: &str) -> Result<(), PublishError> {
-    let has_heading = |name: &str| {
+    let position_of = |name: &str| {
         main.columns.iter().position(|column| column_key(header(column)) == column_key(name))
     };
-    let place = has_heading(heading).ok_or_else(|| no_heading(heading))?;
-    if has_heading(known).is_some_and(|other| other != place) {
-        return Err(has_both(known, heading));
+    let position = position_of(heading).ok_or_else(|| missing_heading_error(heading))?;
+    if position_of(known).is_some_and(|other| other != position) {
+        return Err(both_columns_error(known, heading));
     }
 
-    let column = &mut main.columns[place];
+    let column = &mut main.columns[position];
     if column.header.is_none() {
         let heading = core::mem::replace(&mut column.name, known.to_owned());
         for key in main.primary_key.iter_mut().filter(|key| **key == heading) {

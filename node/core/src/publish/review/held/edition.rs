@@ -96,6 +96,7 @@ impl HeldEdition {
         hold: &Hold,
     ) -> io::Result<Self> {
         let details = HoldDetails::of(hold)?;
+        let closed_file_name = || state.closed_file(hold).map_or_default(|file| file.name.clone());
         Ok(Self {
             dataset,
             name: hold.name.clone(),
@@ -103,9 +104,7 @@ impl HeldEdition {
             bytes: hold.bytes,
             media_type: details.media_type.clone(),
             replaces: (file.name != hold.name).then(|| file.name.clone()),
-            closed_file: hold
-                .closed_from
-                .map(|_| state.closed_file(hold).map_or_default(|source| source.name.clone())),
+            closed_file: hold.closed_from.is_some().then(closed_file_name),
             is_linked: hold.supplier == Supplier::Link,
             is_stored: hold.is_stored,
             concerns: details.concerns.clone(),
@@ -125,13 +124,16 @@ impl HeldEdition {
     pub fn may_back_up(bytes: &Path) -> bool {
         let folder = folder_of(bytes);
         let dataset = folder.file_name().unwrap_or_default().to_string_lossy();
-        let Ok(state) = state::peek(folder_of(folder_of(folder)), &dataset) else {
+        // The path is DATA/held/DATASET/HASH.
+        let data_folder = folder_of(folder_of(folder));
+        let Ok(state) = state::peek(data_folder, &dataset) else {
             return import::may_back_up(bytes);
         };
 
         let is_harmless = |(file, hold): (&File, &Hold)| {
             // A closed period was public, like the editions that a new mask moves to the trash.
-            (hold.closed_from.is_some() || !state.is_original(file, hold))
+            let is_unredacted = hold.closed_from.is_none() && state.is_original(file, hold);
+            !is_unredacted
                 && HoldDetails::of(hold).is_ok_and(|details| !details.has_privacy_finding())
         };
         let mut holds =

@@ -30,18 +30,27 @@ pub enum Question {
     ClosedPeriod,
 }
 
+/// Returns whether no answer can settle a concern without a look at the edition's rows.
+fn needs_look_at_rows(concern: &Concern) -> bool {
+    // New tables and nested fields have no columns of their own.
+    let has_unknown_content = concern.rule == Some(Rule::NewColumns) && concern.columns.is_empty();
+    concern.kind != ConcernKind::SharpChange
+        || concern.rule == Some(Rule::Contacts)
+        || has_unknown_content
+}
+
 impl HeldEdition {
     /// Returns the questions that it raises. There are none if it has a concern that needs a look at its
     /// rows, such as a privacy finding.
     pub fn questions(&self) -> Vec<Question> {
-        let needs_look = |concern: &Concern| {
-            // New tables and nested fields have no columns of their own.
-            let is_unknown = concern.rule == Some(Rule::NewColumns) && concern.columns.is_empty();
-            concern.kind != ConcernKind::SharpChange
-                || concern.rule == Some(Rule::Contacts)
-                || is_unknown
-        };
-        if !self.is_stored || self.concerns.iter().any(needs_look) {
+        if !self.is_stored || self.concerns.iter().any(needs_look_at_rows) {
+            return Vec::new();
+        }
+
+        let missing_columns = self.columns_breaking(Rule::Columns);
+        let new_columns = self.columns_breaking(Rule::NewColumns);
+        // A column that replaces none is unknown, and so may be private.
+        if new_columns.len() > missing_columns.len().min(COLUMNS_MAX) {
             return Vec::new();
         }
 
@@ -49,35 +58,40 @@ impl HeldEdition {
         if self.closed_file.is_some() {
             questions.push(Question::ClosedPeriod);
         }
-        for concern in &self.concerns {
-            match (concern.rule, &concern.other_part, &concern.period) {
-                (_, Some(_), _) if self.closed_file.is_some() => {}
-                (_, Some(other), _) => questions.push(Question::Replaces(other.clone())),
-                (Some(Rule::Rows), _, Some(period)) => {
-                    questions.push(Question::IsWhole(period.clone()));
-                }
-                _ if concern.is_unknown_period() => questions.push(Question::Period),
-                _ if concern.is_total_row() => questions.push(Question::Total),
-                _ => {}
-            }
-        }
+        questions.extend(self.concerns.iter().filter_map(|concern| self.question_about(concern)));
 
-        let columns_of = |rule| {
-            let own = self.concerns.iter().filter(move |concern| concern.rule == Some(rule));
-            own.flat_map(|concern| concern.columns.clone()).collect::<Vec<_>>()
-        };
-        let known = columns_of(Rule::Columns);
-        let new = columns_of(Rule::NewColumns);
-        // A column that replaces none is unknown, and so may be private.
-        if new.len() > known.len().min(COLUMNS_MAX) {
-            return Vec::new();
-        }
-        for (place, heading) in new.into_iter().enumerate() {
-            // The missing column in the same order is the likeliest.
-            let mut known = known.clone();
-            known[..=place].rotate_right(1);
+        for (position, heading) in new_columns.into_iter().enumerate() {
+            // The missing column in the same order is the likeliest, so it comes first.
+            let mut known = missing_columns.clone();
+            known[..=position].rotate_right(1);
             questions.push(Question::SameColumn { heading, known });
         }
         questions
+    }
+
+    /// Returns the question that settles a concern about a period or a row of totals.
+    fn question_about(&self, concern: &Concern) -> Option<Question> {
+        if let Some(other_part) = &concern.other_part {
+            // A closed period replaces no file.
+            return self.closed_file.is_none().then(|| Question::Replaces(other_part.clone()));
+        }
+
+        if concern.rule == Some(Rule::Rows)
+            && let Some(period) = &concern.period
+        {
+            Some(Question::IsWhole(period.clone()))
+        } else if concern.is_unknown_period() {
+            Some(Question::Period)
+        } else if concern.is_total_row() {
+            Some(Question::Total)
+        } else {
+            None
+        }
+    }
+
+    /// Returns the columns that its concerns about one rule name.
+    fn columns_breaking(&self, rule: Rule) -> Vec<String> {
+        let concerns = self.concerns.iter().filter(|concern| concern.rule == Some(rule));
+        concerns.flat_map(|concern| concern.columns.clone()).collect()
     }
 }

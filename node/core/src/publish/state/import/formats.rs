@@ -207,25 +207,25 @@ fn convert_job(path: PathBuf, mut job: Value) -> serde_json::Result<OldJob> {
     let held_at = held_run.map(Timestamp::deserialize).transpose()?;
 
     let mut targets = Vec::new();
-    let mut single = convert_target(&mut job)?;
+    let mut single_file = convert_target(&mut job)?;
     if series.is_none() {
-        single.held_at = single.held_at.or(held_at);
-        targets.push((name, single));
+        single_file.held_at = single_file.held_at.or(held_at);
+        targets.push((name, single_file));
     }
 
     // An interruption for personal data follows from the removal that no person has seen.
     let series = series.unwrap_or_default();
-    let is_interrupted = series.interruption == Some(Interruption::PersonalData);
+    let awaits_removal_review = series.interruption == Some(Interruption::PersonalData);
     let members = job.pointer_mut("/series/members").and_then(Value::as_object_mut);
     for (name, member) in members.into_iter().flat_map(Map::iter_mut) {
         let mut target = convert_target(&mut member["state"])?;
-        if !is_interrupted {
+        if !awaits_removal_review {
             target.interruption = target.interruption.max(series.interruption);
         }
         targets.push((name.clone(), target));
     }
 
-    let reviewed_removal = if is_interrupted { None } else { series.known_removal };
+    let reviewed_removal = if awaits_removal_review { None } else { series.known_removal };
     Ok(OldJob { path, id, dataset, targets, reviewed_removal, converted: job })
 }
 

@@ -21,6 +21,7 @@ use super::formats::{
     OldManifest, OldTrashLabel, RULES,
 };
 use super::{OldDataset, feeds};
+use crate::publish::storage::removal::shared_edition::SharedEdition;
 
 /// The longest pause between two files of one withdrawal. Each got its own time in the trash.
 const SAME_ACTION_WITHIN: Duration = Duration::from_secs(5);
@@ -33,18 +34,19 @@ pub(super) struct Import<'a> {
     pub(super) contracts: BTreeMap<Digest, OldContract>,
 }
 
-/// A damaged store counts only if this `is_first` import, because a person may have dealt with it since.
+/// A damaged store counts only in the first import, because a person may have dealt with it since.
 pub(super) fn merge(
     state: &mut State,
     old: &OldDataset,
     removals: &Removals,
-    is_first: bool,
+    is_first_import: bool,
 ) -> io::Result<()> {
     let mut import = Import { state, removals, contracts: BTreeMap::new() };
     // A later release has stored its contracts under keys, and not under names.
-    if is_first {
+    if is_first_import {
         for path in &old.contracts {
-            if let Some((name, contract)) = name_of(path).zip(CONTRACT.read(path)?.present()) {
+            let contract = CONTRACT.read(path)?.present();
+            if let (Some(name), Some(contract)) = (name_hash_in(path), contract) {
                 import.contracts.insert(name, contract);
             }
         }
@@ -54,39 +56,30 @@ pub(super) fn merge(
         import.add_manifest(MANIFEST.read(&path)?.present().unwrap_or_default());
     }
     for name in import.contracts.keys().copied().collect::<Vec<_>>() {
-        import.unnamed_file(name);
+        import.ensure_unnamed_file(name);
     }
     for path in paths_in(old, "guards") {
         match GUARD.read(&path)? {
             Stored::Present(guard) => import.add_guard(guard),
-            Stored::Lost if is_first => {
+            Stored::Lost if is_first_import => {
                 import.state.guard.holds_uploads = true;
                 import.state.may_be_restricted = true;
             }
             Stored::Lost | Stored::Missing => {}
         }
     }
-    import.add_rules(&read_rules(&paths_in(old, "redactions"), is_first)?);
+    import.add_rules(&read_rules(&paths_in(old, "redactions"), is_first_import)?);
 
-    if is_first {
+    if is_first_import {
         for path in paths_in(old, "expired") {
-            for old in EXPIRED.read(&path)?.present().unwrap_or_default() {
-                let file = import.owner(&old.name, old.issued_at);
-                let edition = ExpiredEdition {
-                    file,
-                    name: old.name,
-                    hash: old.file,
-                    issued_at: old.issued_at,
-                };
-                import.state.expired.push(edition);
-            }
+            import.add_expired(EXPIRED.read(&path)?.present().unwrap_or_default());
         }
     }
     import.add_trash(&old.trash)?;
     for (_, hold) in &old.holds {
         import.add_hold(hold)?;
     }
-    feeds::add(&mut import, &old.jobs, &old.links);
+    feeds::add_jobs_and_links(&mut import, &old.jobs, &old.links);
     Ok(())
 }
 
@@ -102,19 +95,19 @@ fn paths_in(old: &OldDataset, folder: &str) -> Vec<PathBuf> {
 }
 
 /// Reads the hash of a file's name from `DATASET-NAME`.
-fn name_of(path: &Path) -> Option<Digest> {
+fn name_hash_in(path: &Path) -> Option<Digest> {
     path.file_name()?.to_str()?.split_once('-')?.1.parse().ok()
 }
 
 /// Returns the old rules, with each file under the key of its name.
-fn read_rules(paths: &[PathBuf], is_first: bool) -> io::Result<RuleList> {
+fn read_rules(paths: &[PathBuf], is_first_import: bool) -> io::Result<RuleList> {
     let mut list = RuleList::default();
     for path in paths {
-        let Some(name) = name_of(path) else {
+        let Some(name) = name_hash_in(path) else {
             // The list of 0.5.0 replaces any files of 0.4.0.
             match RULES.read(path)? {
                 Stored::Present(list) => return Ok(list),
-                Stored::Lost => list.was_lost = is_first,
+                Stored::Lost => list.was_lost = is_first_import,
                 Stored::Missing => {}
             }
             continue;
@@ -122,7 +115,7 @@ fn read_rules(paths: &[PathBuf], is_first: bool) -> io::Result<RuleList> {
 
         let (old, is_lost) = match FILE_RULES.read(path)? {
             Stored::Present(old) => (old, false),
-            Stored::Lost if is_first => (OldFileRules::default(), true),
+            Stored::Lost if is_first_import => (OldFileRules::default(), true),
             Stored::Lost | Stored::Missing => continue,
         };
         let OldFileRules { redaction, changed_at, tightened_at, merged_at } = old;
@@ -137,15 +130,16 @@ fn read_rules(paths: &[PathBuf], is_first: bool) -> io::Result<RuleList> {
 impl Import<'_> {
     /// Returns the position of the file with a name, and adds that file if there is none.
     pub(super) fn file(&mut self, name: &str) -> usize {
-        self.unnamed_file(name_hash(name));
+        self.ensure_unnamed_file(name_hash(name));
         self.state.ensure_file(name, None)
     }
 
-    fn unnamed_file(&mut self, name: Digest) -> usize {
+    fn ensure_unnamed_file(&mut self, name: Digest) -> usize {
         // A contract and a hold were purged together, and only the contract noted when.
         let contract = self.contracts.get(&name);
-        let known = contract.map_or_else(|| self.removals.last_of(name), |it| it.known_removal);
-        self.state.ensure_unnamed_file(name, known)
+        let known_removal =
+            contract.map_or_else(|| self.removals.last_of(name), |contract| contract.known_removal);
+        self.state.ensure_unnamed_file(name, known_removal)
     }
 
     /// Returns the position of the file that has a name, or had it and one of some editions.
@@ -171,7 +165,7 @@ impl Import<'_> {
     }
 
     /// Returns the file that an edition which is no longer public belongs to.
-    fn owner(&mut self, name: &str, issued_at: Timestamp) -> Option<FileKey> {
+    fn owner_of_edition(&mut self, name: &str, issued_at: Timestamp) -> Option<FileKey> {
         if let Some(file) = self.state.public_file(name) {
             let is_earlier_file = self.removals.retracting(name, issued_at).next().is_some();
             return (!is_earlier_file).then_some(file.key);
@@ -223,10 +217,22 @@ impl Import<'_> {
         }
     }
 
+    fn add_expired(&mut self, editions: Vec<SharedEdition>) {
+        for old in editions {
+            let file = self.owner_of_edition(&old.name, old.issued_at);
+            self.state.expired.push(ExpiredEdition {
+                file,
+                name: old.name,
+                hash: old.file,
+                issued_at: old.issued_at,
+            });
+        }
+    }
+
     fn add_rules(&mut self, old: &RuleList) {
         self.state.rules.was_lost |= old.was_lost;
         for file in &old.files {
-            let position = self.unnamed_file(file.key.first_name());
+            let position = self.ensure_unnamed_file(file.key.first_name());
             let key = self.state.files[position].key;
             self.state.rules.merge(key, old, file.key);
         }
@@ -245,9 +251,9 @@ impl Import<'_> {
             }
             description = origin.description.clone().or(description);
 
-            let present = editions_in(folder)?;
+            let on_disk = editions_in(folder)?;
             let kept = origin.file.editions.iter().filter(|edition| {
-                present.contains(&edition.file) || stored.contains(&edition.file)
+                on_disk.contains(&edition.file) || stored.contains(&edition.file)
             });
             let editions: Vec<_> =
                 kept.map(|edition| OwnEdition::new(edition, Supplier::Unknown)).collect();
@@ -255,26 +261,17 @@ impl Import<'_> {
 
             // A file that left whole is not the one that has its name now.
             let name = origin.file.name.clone();
-            let is_part = matches!(
+            let is_only_some_editions = matches!(
                 reason,
                 TrashReason::Removed | TrashReason::Superseded | TrashReason::Unlisted
             );
-            let file = self.owner(&name, newest.issued_at);
+            let file = self.owner_of_edition(&name, newest.issued_at);
             let file = file.filter(|key| {
-                is_part || self.state.file_by_key(*key).is_some_and(|owner| !owner.is_public())
+                is_only_some_editions
+                    || self.state.file_by_key(*key).is_some_and(|owner| !owner.is_public())
             });
 
-            let is_together = |last: &&TrashEntry| {
-                last.reason == *reason
-                    && last.name != name
-                    && trashed_at.since(last.trashed_at) <= SAME_ACTION_WITHIN
-            };
-            let left_at = self
-                .state
-                .trash
-                .last()
-                .filter(is_together)
-                .map_or(*trashed_at, |last| last.left_at);
+            let left_at = self.departure_time(&name, *reason, *trashed_at);
             let entry = TrashEntry {
                 id,
                 file,
@@ -288,6 +285,15 @@ impl Import<'_> {
         }
         self.state.description = self.state.description.take().or(description);
         Ok(())
+    }
+
+    /// Returns when a file left its dataset. Files that left together share the time of the first.
+    fn departure_time(&self, name: &str, reason: TrashReason, trashed_at: Timestamp) -> Timestamp {
+        let Some(last) = self.state.trash.last() else { return trashed_at };
+        let is_same_action = last.reason == reason
+            && last.name != name
+            && trashed_at.since(last.trashed_at) <= SAME_ACTION_WITHIN;
+        if is_same_action { last.left_at } else { trashed_at }
     }
 
     fn add_hold(&mut self, old: &OldHold) -> io::Result<()> {

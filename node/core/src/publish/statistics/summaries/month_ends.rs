@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{MonthCount, OwnHistory, SummaryStanding, count_month};
 use crate::publish::{PublishError, Publisher};
+use crate::query::Index;
 use crate::query::statistics::months::Month;
 
 const FILE_NAME: &str = "month-ends";
@@ -48,7 +49,7 @@ impl Publisher {
         let month = Month::of(now).0;
         // A failure must not stop a publication. The monthly task repeats this, and reports it.
         if self.counted_month.load(Ordering::Relaxed) != month
-            && self.blocking(move |this| record(this, now)).await.is_ok()
+            && self.blocking(move |this| count_and_store(this, now)).await.is_ok()
         {
             self.counted_month.store(month, Ordering::Relaxed);
         }
@@ -56,29 +57,26 @@ impl Publisher {
 }
 
 /// Counts each unsigned month since whose end the catalogue has not changed. Reads the disk.
-pub(super) fn record(publisher: &Publisher, now: Timestamp) -> Result<(), PublishError> {
+pub(super) fn count_and_store(publisher: &Publisher, now: Timestamp) -> Result<(), PublishError> {
     let index = &publisher.index;
     let current = Month::of(now);
-    let signed = index.own_summary_months()?;
-    let own = index.members(now)?.into_iter().find(|member| member.id == index.own());
-    let is_wanted = |month: &Month| {
-        !signed.contains(month) && own.as_ref().is_some_and(|own| own.belonged_in(*month))
+    let signed_months = index.own_summary_months()?;
+    let own_member = index.members(now)?.into_iter().find(|member| member.id == index.own());
+    let is_unsigned = |month: &Month| {
+        !signed_months.contains(month)
+            && own_member.as_ref().is_some_and(|member| member.belonged_in(*month))
     };
-    let wanted: Vec<Month> =
-        (1..=MONTHS_MAX).map(|back| current.before(back)).take_while(is_wanted).collect();
+    let unsigned_months: Vec<Month> = (1..=MONTHS_MAX)
+        .map(|months_ago| current.before(months_ago))
+        .take_while(is_unsigned)
+        .collect();
 
     let stored = FILE.read(&path(publisher))?.present().unwrap_or_default();
     let mut counts = stored.clone();
-    counts.retain(|count| wanted.contains(&Month(count.month)));
-    if !wanted.is_empty() {
-        let history = OwnHistory::read(index)?;
-        let time = index.clock().bounds(now);
-        let changes = history
-            .0
-            .iter()
-            .filter(|record| record.is_counted && !time.is_future(record.issued_at));
-        let changed_at = changes.map(|record| record.issued_at).max();
-        for month in wanted.into_iter().filter(|month| changed_at < Some(month.end())) {
+    counts.retain(|count| unsigned_months.contains(&Month(count.month)));
+    if !unsigned_months.is_empty() {
+        let changed_at = last_counted_change(index, now)?;
+        for month in unsigned_months.into_iter().filter(|month| changed_at < Some(month.end())) {
             let MonthCount { summary, organisations } = count_month(index, month)?;
             counts.retain(|count| count.month != month.0);
             counts.push(MonthEnd {
@@ -97,8 +95,17 @@ pub(super) fn record(publisher: &Publisher, now: Timestamp) -> Result<(), Publis
     Ok(())
 }
 
+/// Returns when the figures last changed. Records that are dated in the future do not count.
+fn last_counted_change(index: &Index, now: Timestamp) -> Result<Option<Timestamp>, PublishError> {
+    let OwnHistory(records) = OwnHistory::read(index)?;
+    let time = index.clock().bounds(now);
+    let changes =
+        records.iter().filter(|record| record.is_counted && !time.is_future(record.issued_at));
+    Ok(changes.map(|record| record.issued_at).max())
+}
+
 /// Returns the counts up to the month `last` that are still true and unsigned. Reads the disk.
-pub(super) fn unsigned(
+pub(super) fn unsigned_counts(
     publisher: &Publisher,
     history: &OwnHistory,
     last: Month,
@@ -106,10 +113,10 @@ pub(super) fn unsigned(
     let mut summaries = BTreeMap::new();
     for count in FILE.read(&path(publisher))?.present().unwrap_or_default() {
         let month = Month(count.month);
-        if month <= last
-            && !history.has_changed_within(month, count.position)
-            && history.standing(&publisher.index, month)? != SummaryStanding::Signed
-        {
+        if month > last || history.has_changed_within(month, count.position) {
+            continue;
+        }
+        if history.standing(&publisher.index, month)? != SummaryStanding::Signed {
             let mut summary = MonthlySummary::new(month.to_string(), count.figures);
             summary.specifications = count.specifications;
             summaries.insert(month, MonthCount { summary, organisations: count.organisations });

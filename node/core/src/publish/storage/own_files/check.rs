@@ -1,10 +1,11 @@
 //! Checks that every file the agency has signed is on the disk and intact.
 
+use std::io;
 use std::time::{Duration, Instant};
 
 use dela_dataset::TrashReason;
 use dela_files::Condition;
-use dela_protocol::edition::Edition;
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
 
 use super::{DatasetVisibility, OwnFiles, RecoveryState, Trashed};
@@ -71,12 +72,34 @@ impl OwnFiles {
             (Depth::Step, _) => Duration::from_secs(2),
         };
 
+        let mut check = self.start_check()?;
+
+        for (dataset, files) in self.all_signed()? {
+            if !matches!(self.standing(&dataset)?, DatasetVisibility::Public) {
+                continue;
+            }
+            for file in files {
+                self.check_file(dataset, file, hashing_max, &mut check);
+            }
+        }
+
+        // A file may have been removed while the others were hashed.
+        check.bad.retain(|bad| match self.signed(&bad.dataset) {
+            Ok(files) => super::hashes(&files).contains(&bad.edition.file),
+            Err(_) => true,
+        });
+        *self.last_check.lock() = Some(check.clone());
+        Ok(check)
+    }
+
+    /// Returns a check that has counted the trash, but no edition yet.
+    fn start_check(&self) -> io::Result<FileCheck> {
         let needs_no_decision = |entry: &Trashed| {
             matches!(entry.reason(), TrashReason::Superseded | TrashReason::Removed)
         };
         let (superseded, trash): (Vec<_>, Vec<_>) =
             self.trashed()?.into_iter().partition(needs_no_decision);
-        let mut check = FileCheck {
+        Ok(FileCheck {
             at: Instant::now(),
             editions: 0,
             unchecked: 0,
@@ -84,48 +107,43 @@ impl OwnFiles {
             trashed: trash.len(),
             superseded: superseded.len(),
             trashed_bytes: trash.iter().map(Trashed::bytes).sum(),
-        };
+        })
+    }
 
-        for (dataset, files) in self.all_signed()? {
-            if !matches!(self.standing(&dataset)?, DatasetVisibility::Public) {
-                continue;
-            }
-            for file in files {
-                for (age, edition) in file.editions.into_iter().enumerate() {
-                    check.editions += 1;
-                    let condition = if check.at.elapsed() < hashing_max {
-                        Some(self.files.condition_within(&edition.file, HASHED_EVERY))
-                    } else {
-                        self.files.known_condition(&edition.file, HASHED_EVERY)
-                    };
-                    match condition {
-                        None => check.unchecked += 1,
-                        Some(Condition::Intact) => self.damage.record(edition.file, None),
-                        Some(condition) => {
-                            self.damage.report(&edition.file);
-                            let recovery = self.damage.recovery_of(&edition.file);
-                            let name = file.name.clone();
-                            let is_newest = age == 0;
-                            check.bad.push(BadFile {
-                                dataset,
-                                name,
-                                edition,
-                                is_newest,
-                                condition,
-                                recovery,
-                            });
-                        }
-                    }
+    /// Adds a file's editions to a check. Once that has run for `hashing_max`, nothing is hashed.
+    fn check_file(
+        &self,
+        dataset: EntityId,
+        file: DataFile,
+        hashing_max: Duration,
+        check: &mut FileCheck,
+    ) {
+        for (position, edition) in file.editions.into_iter().enumerate() {
+            check.editions += 1;
+            let condition = if check.at.elapsed() < hashing_max {
+                Some(self.files.condition_within(&edition.file, HASHED_EVERY))
+            } else {
+                self.files.known_condition(&edition.file, HASHED_EVERY)
+            };
+
+            match condition {
+                None => check.unchecked += 1,
+                Some(Condition::Intact) => self.damage.record(edition.file, None),
+                Some(condition) => {
+                    self.damage.report(&edition.file);
+                    let recovery = self.damage.recovery_of(&edition.file);
+                    let name = file.name.clone();
+                    let is_newest = position == 0;
+                    check.bad.push(BadFile {
+                        dataset,
+                        name,
+                        edition,
+                        is_newest,
+                        condition,
+                        recovery,
+                    });
                 }
             }
         }
-
-        // A file may have been removed while the others were hashed.
-        check.bad.retain(|bad| {
-            let signed = self.signed(&bad.dataset).map(|files| super::hashes(&files));
-            signed.map_or(true, |signed| signed.contains(&bad.edition.file))
-        });
-        *self.last_check.lock() = Some(check.clone());
-        Ok(check)
     }
 }

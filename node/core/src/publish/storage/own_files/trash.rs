@@ -70,7 +70,7 @@ impl Trashed {
 
     /// Returns the size of all its editions.
     pub(crate) fn bytes(&self) -> u64 {
-        let sizes = self.editions.iter().filter_map(|one| self.path(one).metadata().ok());
+        let sizes = self.editions.iter().filter_map(|edition| self.path(edition).metadata().ok());
         sizes.map(|metadata| metadata.len()).sum()
     }
 
@@ -128,21 +128,22 @@ impl OwnFiles {
             return Ok(Vec::new());
         }
 
-        let known = BTreeSet::from_iter(self.states.collect(|_, summary| summary.trash.clone())?);
+        let described_ids =
+            BTreeSet::from_iter(self.states.collect(|_, summary| summary.trash.clone())?);
         let mut strays = Vec::new();
         for folder in folders {
             let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            if known.contains(&id) {
+            if described_ids.contains(&id) {
                 continue;
             }
             let metadata = unless_missing(folder.symlink_metadata())?.filter(fs::Metadata::is_dir);
             let Some(metadata) = metadata else { continue };
             // The folder's modification time stands in for the time at which it entered the trash.
-            let age = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+            let since_epoch = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
 
             let editions = Vec::from_iter(editions_in(&folder)?);
             if !editions.is_empty() {
-                let since = Timestamp::default().after(age);
+                let since = Timestamp::default().after(since_epoch);
                 strays.push(Trashed { id, editions, origin: None, since, folder });
             }
         }
@@ -166,14 +167,14 @@ impl Trash {
         self.0.join(id)
     }
 
-    /// Adds an edition to an entry, durably, from the shared files or from one of the `former` entries.
-    /// Returns whether the entry has it afterwards.
+    /// Adds an edition to an entry, durably, from the shared files or from one of the entries
+    /// in `former_ids`. Returns whether the entry has it afterwards.
     pub(crate) fn add<'a>(
         &self,
         files: &Files,
         id: &str,
         hash: FileId,
-        former: impl Iterator<Item = &'a str>,
+        former_ids: impl Iterator<Item = &'a str>,
     ) -> io::Result<bool> {
         let folder = self.folder(id);
         let name = hash.to_string();
@@ -183,13 +184,13 @@ impl Trash {
                 create_private(&folder)?;
                 files.link_into(&hash, &folder)
             })?;
-            for made in [&folder, &self.0, folder_of(&self.0)] {
-                atomic_file::sync_folder(made)?;
+            for changed_folder in [&folder, &self.0, folder_of(&self.0)] {
+                atomic_file::sync_folder(changed_folder)?;
             }
             return Ok(true);
         }
 
-        for source in former.map(|id| self.folder(id)) {
+        for source in former_ids.map(|id| self.folder(id)) {
             for name in [format!("{name}{TABLES}"), name.clone()] {
                 if source.join(&name).exists() {
                     link_privately(&source.join(&name), &folder.join(&name))?;
@@ -211,7 +212,10 @@ impl Trash {
         let folder = self.folder(id);
         let name = hash.to_string();
         for path in list_folder(&folder)? {
-            if path.file_name().is_some_and(|it| it.to_string_lossy().starts_with(&name)) {
+            if path
+                .file_name()
+                .is_some_and(|file_name| file_name.to_string_lossy().starts_with(&name))
+            {
                 fs::remove_file(path)?;
             }
         }

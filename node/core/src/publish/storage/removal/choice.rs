@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dela_dataset::{Disposal, State, Target};
+use dela_dataset::{Disposal, Removals, State, Target};
 use dela_protocol::id::{EntityId, FileId};
 
 use super::{RemovalRequest, former};
@@ -35,8 +35,10 @@ impl OwnFiles {
 
         let mut targets = state.targets(name, *edition, disposal, &removals);
         if targets.is_empty() && disposal == Disposal::PersonalData {
-            let left = self.left_behind(&edition.iter().copied().collect());
-            targets.extend(left.filter(|(owner, _)| *owner == dataset).map(|(_, target)| target));
+            // A former federation may still hold an edition that this node no longer has.
+            let left_behind = self.left_behind(&edition.iter().copied().collect());
+            let of_dataset = left_behind.filter(|(owner, _)| *owner == dataset);
+            targets.extend(of_dataset.map(|(_, target)| target));
         }
         if targets.is_empty() {
             let is_in_trash = !state.targets(name, *edition, Disposal::Erase, &removals).is_empty();
@@ -47,30 +49,44 @@ impl OwnFiles {
         }
 
         // Other files may still have the bytes of this file's expired editions.
-        let mut wanted: BTreeSet<FileId> = targets.iter().map(|target| target.hash).collect();
+        let mut removed_hashes: BTreeSet<FileId> =
+            targets.iter().map(|target| target.hash).collect();
         if edition.is_none() {
-            let mut past = state.expired_of(name);
-            let of_dataset =
-                former::left_behind(&self.data).into_iter().filter(|(owner, _)| *owner == dataset);
-            for left in of_dataset.flat_map(|(_, editions)| editions) {
-                if left.name == *name && removals.retracting(name, left.issued_at).next().is_none()
-                {
-                    past.insert(left.file);
-                }
-            }
-            wanted.extend(&past & &self.kept_hashes()?);
+            let past_editions = self.past_editions(dataset, name, &state, &removals);
+            removed_hashes.extend(past_editions.intersection(&self.kept_hashes()?));
         }
 
-        let mut copies = self.copies_of(&wanted)?;
-        let own = copies.remove(&dataset).unwrap_or_default();
-        targets.retain(|target| !own.contains(target));
-        targets.extend(own);
+        // Personal data are removed from every dataset that has the same bytes.
+        let mut copies = self.copies_of(&removed_hashes)?;
+        let own_copies = copies.remove(&dataset).unwrap_or_default();
+        targets.retain(|target| !own_copies.contains(target));
+        targets.extend(own_copies);
         let others = copies.into_iter().map(|(dataset, targets)| Chosen {
             dataset,
             targets,
             whole_file: None,
         });
         Ok([Chosen { dataset, targets, whole_file }].into_iter().chain(others).collect())
+    }
+
+    /// Returns a file's editions that have expired, or were left in a former federation.
+    fn past_editions(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        state: &State,
+        removals: &Removals,
+    ) -> BTreeSet<FileId> {
+        let mut hashes = state.expired_of(name);
+        let of_dataset =
+            former::left_behind(&self.data).into_iter().filter(|(owner, _)| *owner == dataset);
+        for edition in of_dataset.flat_map(|(_, editions)| editions) {
+            let is_retracted = || removals.retracting(name, edition.issued_at).next().is_some();
+            if edition.name == name && !is_retracted() {
+                hashes.insert(edition.file);
+            }
+        }
+        hashes
     }
 
     /// Returns the hashes of the editions that any dataset shares or has in the trash.
@@ -107,19 +123,19 @@ impl OwnFiles {
         &self,
         wanted: &BTreeSet<FileId>,
     ) -> impl Iterator<Item = (EntityId, Target)> + use<> {
-        let mut found = Vec::new();
+        let mut targets = Vec::new();
         for (dataset, editions) in former::left_behind(&self.data) {
-            for left in editions.into_iter().filter(|left| wanted.contains(&left.file)) {
+            for edition in editions.into_iter().filter(|edition| wanted.contains(&edition.file)) {
                 let target = Target {
-                    name: left.name,
-                    hash: left.file,
-                    bytes: left.bytes,
-                    issued_at: left.issued_at,
+                    name: edition.name,
+                    hash: edition.file,
+                    bytes: edition.bytes,
+                    issued_at: edition.issued_at,
                 };
-                found.push((dataset, target));
+                targets.push((dataset, target));
             }
         }
-        found.into_iter()
+        targets.into_iter()
     }
 
     /// Finds one of the agency's datasets, also if it is withdrawn or hidden, or only the trash has it.
@@ -141,13 +157,13 @@ impl OwnFiles {
         &self,
         name: &DatasetName,
     ) -> Result<Option<EntityId>, PublishError> {
-        let mut found = self.states.find(|summary| !summary.trash.is_empty())?;
-        found.retain(|dataset| match name {
+        let mut datasets = self.states.find(|summary| !summary.trash.is_empty())?;
+        datasets.retain(|dataset| match name {
             DatasetName::Id(id) => dataset == id,
             DatasetName::Prefix(prefix) => dataset.to_string().starts_with(prefix),
             DatasetName::Iri(iri) => *dataset == EntityId::of(&self.index.own(), iri),
         });
-        Ok(if found.len() == 1 { found.pop() } else { None })
+        Ok(if datasets.len() == 1 { datasets.pop() } else { None })
     }
 }
 
@@ -161,7 +177,9 @@ fn nothing_to_remove(state: &State, request: &RemovalRequest, is_in_trash: bool)
     // Such a name still leads visitors to the file, which must not seem to be gone. Removing it
     // instead could delete editions that the request did not mean.
     let renamed = state.public_files().find(|file| file.former_names.contains(name));
-    if let (Some(file), None) = (renamed, state.public_file(name)) {
+    if let Some(file) = renamed
+        && state.public_file(name).is_none()
+    {
         return refused(
             format!("{name} is still shared, and is now named {}", file.name),
             "nothing was removed; use its current name, with an edition to remove only that",

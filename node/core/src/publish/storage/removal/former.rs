@@ -37,13 +37,15 @@ impl SharedAtMove {
 /// Returns the editions that were shared at each move, by dataset.
 pub(super) fn left_behind(data: &Path) -> Vec<(EntityId, Vec<SharedEdition>)> {
     let mut all = Vec::new();
-    for left in LeftFederation::all(data) {
-        let Some(mut list) = SHARED_AT_MOVE.load(&left.folder.join(data_folder::REMOVALS)) else {
+    for federation in LeftFederation::all(data) {
+        let Some(mut list) = SHARED_AT_MOVE.load(&federation.folder.join(data_folder::REMOVALS))
+        else {
             continue;
         };
         for edition in list.shared.values_mut().flatten() {
+            // The lists of releases up to 0.3.0 have no times.
             if edition.issued_at.as_millis() == 0 {
-                edition.issued_at = left.left_at().unwrap_or_else(dela_os::clock::now);
+                edition.issued_at = federation.left_at().unwrap_or_else(dela_os::clock::now);
             }
         }
         all.extend(list.shared);
@@ -100,12 +102,12 @@ impl<'a> FormerHolder<'a> {
     /// Describes the federation, if it may hold one of these removed editions, or earlier editions
     /// that are retracted from these datasets.
     pub(crate) fn view(&self, datasets: &[EntityId], files: &[FileId]) -> Option<FormerFederation> {
-        let view = self.left.view(self.set, files);
+        let summary = self.left.view(self.set, files);
         if !self.retractions.iter().any(|retraction| datasets.contains(&retraction.dataset)) {
-            return view;
+            return summary;
         }
-        let mut view = view.unwrap_or_else(|| FormerFederation::new(self.left.name(), true));
-        view.is_delivered &= !self.waiting_datasets().any(|dataset| datasets.contains(&dataset));
-        Some(view)
+        let mut summary = summary.unwrap_or_else(|| FormerFederation::new(self.left.name(), true));
+        summary.is_delivered &= !self.waiting_datasets().any(|dataset| datasets.contains(&dataset));
+        Some(summary)
     }
 }

@@ -62,12 +62,11 @@ impl Publisher {
         let mut links = self.paused_links().links;
         let set = self.own_files.own_removals();
         links.retain(|link| {
-            let mut removals = set.iter().flat_map(|set| set.removals());
-            let dataset = link.dataset;
-            let name = name_hash(&self.name_of_link_file(dataset, &link.name));
-            !removals.any(|removal| {
-                removal.is_personal_data && (removal.dataset, removal.name) == (dataset, name)
-            })
+            let name = name_hash(&self.name_of_link_file(link.dataset, &link.name));
+            let had_personal_data = set.iter().flat_map(|set| set.removals()).any(|removal| {
+                removal.is_personal_data && removal.dataset == link.dataset && removal.name == name
+            });
+            !had_personal_data
         });
         self.resume(&links).await
     }
@@ -77,9 +76,9 @@ impl Publisher {
             return Ok(());
         }
 
-        let file =
+        let dataset_and_name =
             |link: &PausedLink| (link.dataset, self.name_of_link_file(link.dataset, &link.name));
-        let files: Vec<_> = links.iter().map(file).collect();
+        let files: Vec<_> = links.iter().map(dataset_and_name).collect();
         self.own_files.change_removals(|set| {
             for (dataset, name) in &files {
                 set.resume(*dataset, name);
@@ -87,13 +86,13 @@ impl Publisher {
         })?;
         self.save_removals().await?;
 
-        let state = self.index.links().clone();
+        let link_states = self.index.links().clone();
         let links = links.to_vec();
         blocking(move || {
             for link in links {
-                state.update_file(&link.dataset, &link.name, |entry| entry.resume(now()))?;
+                link_states.update_file(&link.dataset, &link.name, |entry| entry.resume(now()))?;
             }
-            state.refresh();
+            link_states.refresh();
             Ok(())
         })
         .await

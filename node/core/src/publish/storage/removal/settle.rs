@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_catalogue::language::words;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::record::RecordKind;
+use dela_protocol::record::{RecordKind, Statement};
 use tokio::time::{Instant, sleep};
 
 use crate::publish::editions::without_files;
@@ -35,19 +35,21 @@ impl Publisher {
     pub(in crate::publish) async fn settle_removals(&self) {
         let live = self.index.live();
         let reporter = SETTLING.reporter();
-        let mut seen = None;
+        let mut last_state = None;
         let mut retry_at = None::<Instant>;
 
         loop {
             let revision = self.index.reader().removals().revision_of(&self.index.own());
             let may_publish = live.borrow().is_whole();
             let state = (revision, may_publish, self.own_files.is_complete());
-            let is_due = seen.replace(state) != Some(state)
-                || retry_at.is_some_and(|at| at <= Instant::now());
+            let has_changed = last_state != Some(state);
+            last_state = Some(state);
+
+            let is_due = has_changed || retry_at.is_some_and(|at| at <= Instant::now());
             if is_due && self.own_files.own_removals().is_some() {
                 let pause = match Box::pin(self.settle()).await {
                     Err(error) if error.is_not_ready() => Some(RETRY),
-                    settled => reporter.record(settled),
+                    result => reporter.record(result),
                 };
                 retry_at = pause.map(|pause| Instant::now() + pause);
             }
@@ -62,6 +64,36 @@ impl Publisher {
     }
 }
 
+impl Publisher {
+    /// Returns the lists of files without the removed editions, and their calendars. Reads the disk.
+    fn statements_after_removals(&self) -> Result<Vec<Statement>, PublishError> {
+        let Some(set) = self.own_files.own_removals() else { return Ok(Vec::new()) };
+        let mut affected_datasets = self.index.reader().covered_records(&set)?;
+
+        // Only the newest edition is signed with its tables, and that may be another one now.
+        let files = affected_datasets.iter_mut().flat_map(|affected| &mut affected.remaining.files);
+        for newest in files.filter_map(|file| file.editions.first_mut()) {
+            if newest.tables.is_empty() {
+                newest.tables = self.files.contents(&newest.file).unwrap_or_default().tables;
+            }
+        }
+
+        let mut statements = Vec::new();
+        for affected in &mut affected_datasets {
+            self.own_files.trim_list(&mut affected.remaining, &[])?;
+            let mut lists =
+                affected.records.iter().filter(|record| record.kind() == RecordKind::Editions);
+            let signed_list = lists.find_map(|record| Editions::decode(record.body()).ok());
+            if let Some(signed_list) = signed_list {
+                statements
+                    .extend(self.calendars_after_removal(&signed_list.files, &affected.remaining)?);
+            }
+            statements.push(without_files(&affected.remaining));
+        }
+        Ok(statements)
+    }
+}
+
 impl OwnFiles {
     /// Gives the signed removals their consequences in every state that they may concern.
     pub(in crate::publish) fn purge(&self) -> Result<(), PublishError> {
@@ -70,8 +102,10 @@ impl OwnFiles {
             set.removals().map(|removal| removal.dataset).collect();
         datasets.extend(set.retractions().map(|retraction| retraction.dataset));
         // Any dataset may have a private copy of personal data.
-        datasets
-            .extend(self.states.find(|summary| !summary.trash.is_empty() || summary.held.0 > 0)?);
+        datasets.extend(self.states.find(|summary| {
+            let (held_count, _) = summary.held;
+            held_count > 0 || !summary.trash.is_empty()
+        })?);
 
         for dataset in datasets.into_iter().filter(|dataset| !self.is_proposing(*dataset)) {
             self.follow(dataset)?;
@@ -82,51 +116,25 @@ impl OwnFiles {
     /// Deletes personal data among the bytes that no state describes.
     pub(in crate::publish) fn purge_strays(&self) -> Result<(), PublishError> {
         let Some(set) = self.own_removals() else { return Ok(()) };
-        let personal = set.removals().filter(|removal| removal.is_personal_data);
-        let personal: BTreeSet<FileId> = personal.map(|removal| removal.file).collect();
+        let personal_data = set.removals().filter(|removal| removal.is_personal_data);
+        let personal_data: BTreeSet<FileId> = personal_data.map(|removal| removal.file).collect();
 
         for stray in self.strays()? {
-            for hash in stray.editions.iter().filter(|hash| personal.contains(hash)) {
+            for hash in stray.editions.iter().filter(|hash| personal_data.contains(hash)) {
                 self.trash.delete_last(&stray.id, *hash)?;
             }
         }
         self.forget_check();
-        Ok(self
-            .delete_stray_holds(|_, _, hash| hash.is_some_and(|hash| personal.contains(&hash)))?)
+        Ok(self.delete_stray_holds(|_, _, hash| {
+            hash.is_some_and(|hash| personal_data.contains(&hash))
+        })?)
     }
 }
 
 impl PublishGuard {
     /// Replaces the records that still list removed editions.
     pub(super) async fn publish_removals(&self) -> Result<(), PublishError> {
-        let statements = self.blocking(move |this| {
-            let Some(set) = this.own_files.own_removals() else { return Ok(Vec::new()) };
-            let mut covered_datasets = this.index.reader().covered_records(&set)?;
-            // Only the newest edition is signed with its tables, and that may be another one now.
-            let files =
-                covered_datasets.iter_mut().flat_map(|covered| &mut covered.remaining.files);
-            for newest in files.filter_map(|file| file.editions.first_mut()) {
-                if newest.tables.is_empty() {
-                    newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
-                }
-            }
-
-            let mut statements = Vec::new();
-            for covered in &mut covered_datasets {
-                this.own_files.trim_list(&mut covered.remaining, &[])?;
-                let mut lists =
-                    covered.records.iter().filter(|record| record.kind() == RecordKind::Editions);
-                if let Some(listed) = lists.find_map(|record| Editions::decode(record.body()).ok())
-                {
-                    statements
-                        .extend(this.calendars_after_removal(&listed.files, &covered.remaining)?);
-                }
-                statements.push(without_files(&covered.remaining));
-            }
-            Ok(statements)
-        });
-
-        let statements = statements.await?;
+        let statements = self.blocking(Publisher::statements_after_removals).await?;
         if statements.is_empty() {
             return Ok(());
         }

@@ -48,14 +48,14 @@ impl OwnFiles {
     /// Retracts the withdrawn ones among these lists, and exempts the others.
     fn follow_lists(&self, lists: &ReplacedLists) -> Result<(), PublishError> {
         let mut retractions = Vec::new();
-        let mut shared = Vec::new();
-        for (dataset, before) in lists {
+        let mut still_shared = Vec::new();
+        for (dataset, earlier_list_at) in lists {
             match self.list_record(dataset)? {
                 Some((RecordKind::Withdrawal, at)) => {
                     // The clock may have been set back since the earlier list.
-                    retractions.push(Retraction::of_dataset(*dataset, at.max(*before)));
+                    retractions.push(Retraction::of_dataset(*dataset, at.max(*earlier_list_at)));
                 }
-                Some((_, at)) => shared.push((*dataset, at)),
+                Some((_, at)) => still_shared.push((*dataset, at)),
                 None => {}
             }
         }
@@ -65,7 +65,7 @@ impl OwnFiles {
         }
         Ok(self.change_removals(|set| {
             set.retract(&retractions, now());
-            for (dataset, signed_at) in &shared {
+            for (dataset, signed_at) in &still_shared {
                 set.exempt_list(*dataset, *signed_at, now());
             }
         })?)

@@ -18,14 +18,14 @@ use crate::publish::{EditionOptions, EditionSource, PublishError, Publisher, Sub
 use crate::query::DatasetName;
 use crate::query::similar_files::Appearance;
 
-fn options(dataset: EntityId, name: &str, request: &RecoverRequest) -> EditionOptions {
+fn restore_options(dataset: EntityId, name: &str, request: &RecoverRequest) -> EditionOptions {
     let mut options =
         EditionOptions::new(Some(dataset), name, Submitter::Reviewer, request.language);
     options.anyway = request.anyway;
     options
 }
 
-fn stays_in_trash(name: &str, language: Language) -> Finding {
+fn stays_in_trash_warning(name: &str, language: Language) -> Finding {
     let finding = concerns::restored_under_new_rules().finding(name, language);
     Finding { severity: Severity::Warning, remedy: String::new(), ..finding }
 }
@@ -44,13 +44,14 @@ impl Publisher {
         let tables = newest.source_tables();
         let columns = tables.first().map(|main| main.columns.iter().map(String::as_str));
         let appearance = columns.map(|columns| Appearance::new(&newest.name, columns));
-        let candidate = Candidate::new(&options(dataset, &newest.name, request), appearance);
+        let candidate =
+            Candidate::new(&restore_options(dataset, &newest.name, request), appearance);
 
-        let own = origin.as_ref().filter(|origin| origin.dataset == dataset);
-        let owner = own.and_then(|origin| origin.entry.file);
-        let today = self
+        let origin_in_dataset = origin.as_ref().filter(|origin| origin.dataset == dataset);
+        let former_file = origin_in_dataset.and_then(|origin| origin.entry.file);
+        let current_rules = self
             .blocking(move |this| {
-                this.redactor.rules_on_return(dataset, owner, &candidate, &tables)
+                this.redactor.rules_on_return(dataset, former_file, &candidate, &tables)
             })
             .await?;
 
@@ -64,8 +65,8 @@ impl Publisher {
         }
 
         let is_applied = |rule| returning.applied.iter().any(|known| known.covers(rule));
-        if !today.rules.iter().all(is_applied) {
-            returning.missing_rules = Some(today);
+        if !current_rules.rules.iter().all(is_applied) {
+            returning.missing_rules = Some(current_rules);
         }
         Ok(())
     }
@@ -79,16 +80,17 @@ impl Publisher {
         request: &RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
         let Returning { way, mut files, missing_rules, .. } = returning;
-        let mut options = options(dataset, way.name(), request);
+        let mut options = restore_options(dataset, way.name(), request);
         options.redaction = missing_rules.map(|rules| RedactionChange::Copy(Box::new(rules)));
         if let WayBack::AsNewest { from, .. } = way {
             options.file.replaces = Some(from);
         }
 
-        let source = EditionSource::New(files.swap_remove(0).received);
+        let newest = files.swap_remove(0);
+        let source = EditionSource::New(newest.received);
         let plan = Box::pin(self.prepare(source, options)).await?;
         let mut report = Box::pin(self.commit(plan)).await.map_err(PublishError::from)?;
-        report.more.warnings.push(stays_in_trash(&report.base.name, request.language));
+        report.more.warnings.push(stays_in_trash_warning(&report.base.name, request.language));
         Ok(report)
     }
 
@@ -98,11 +100,9 @@ impl Publisher {
         trashed: &Trashed,
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
-        let (origin, edition) = trashed
-            .origin
-            .as_ref()
-            .zip(trashed.editions.first())
-            .ok_or(TrashError::UnknownOrigin)?;
+        let (Some(origin), Some(edition)) = (&trashed.origin, trashed.editions.first()) else {
+            return Err(TrashError::UnknownOrigin);
+        };
         if request.dataset.is_some() || request.name.is_some() {
             let reason = "an earlier edition of a redacted file can only return to that file";
             let hint = "restore it without a dataset or a name, or save it and upload it";
@@ -111,7 +111,7 @@ impl Publisher {
 
         let dataset = self.own_dataset(DatasetName::Id(origin.dataset)).await?;
         let name = origin.state.present_name(origin.entry.file, &origin.entry.name);
-        let options = options(dataset, name, &request);
+        let options = restore_options(dataset, name, &request);
         Ok(self.revert(options, *edition).await.map_err(PublishError::from)?)
     }
 }

@@ -43,7 +43,7 @@ impl Publisher {
         name: &str,
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
-        if let [found] = &self.to_recover(name, &request).await?[..]
+        if let [found] = &self.entries_to_recover(name, &request).await?[..]
             && found.reason() == TrashReason::Superseded
         {
             return Box::pin(self.recover_superseded(found, request)).await;
@@ -51,7 +51,7 @@ impl Publisher {
 
         let locked = self.lock_for_publishing().await?;
         self.blocking(|this| this.own_files.purge()).await?;
-        let entries = self.to_recover(name, &request).await?;
+        let entries = self.entries_to_recover(name, &request).await?;
         let mut editions = entries.iter().flat_map(|trashed| &trashed.editions);
         if !request.anyway && editions.any(|edition| self.is_removed_as_personal_data(edition)) {
             return Err(TrashError::PersonalData);
@@ -88,27 +88,28 @@ impl Publisher {
                 Err(error) => return Err(error),
             }
         }
-        Ok(self.summarise(dataset, reports, names, is_dataset_back, &request).await?)
+        Ok(self.combine_reports(dataset, reports, names, is_dataset_back, &request).await?)
     }
 
     /// Returns whether a restriction keeps a file in the trash from its dataset.
     #[doc(hidden)]
     pub async fn is_closed_to(&self, name: &str, request: &RecoverRequest) -> bool {
-        let Ok(entries) = self.to_recover(name, request).await else { return false };
+        let Ok(entries) = self.entries_to_recover(name, request).await else { return false };
         let Ok((dataset, description)) = self.destination(request, &entries[0]).await else {
             return false;
         };
         let description = description.as_ref().map(description_of);
-        let open = self.blocking(move |this| this.require_open(&dataset, description.as_ref()));
-        matches!(open.await, Err(PublishError::Dataset { .. }))
+        let openness = self.blocking(move |this| this.require_open(&dataset, description.as_ref()));
+        matches!(openness.await, Err(PublishError::Dataset { .. }))
     }
 
     /// Finds the entry with a name, or else the entries of the dataset with that id.
-    async fn to_recover(
+    async fn entries_to_recover(
         &self,
         name: &str,
         request: &RecoverRequest,
     ) -> Result<Vec<Trashed>, TrashError> {
+        // A name that matches no entry may be the id of a dataset.
         let not_found = match self.trashed(name).await {
             Err(error @ TrashError::NotFound(_)) if name.len() >= PREFIX_DIGITS_MIN => error,
             found => return Ok(vec![found?]),
@@ -165,16 +166,18 @@ impl Publisher {
             way => way.map_err(PublishError::from)?,
         };
 
+        // A repair only brings back bytes, so it signs no schema and needs no rules.
+        let is_repair = matches!(way, WayBack::AsRepair(_));
         let mut files = Vec::new();
         for edition in &editions {
             let mut file = self.read_trashed(&trashed, edition, way.name()).await?;
-            file.has_new_schema &= !matches!(way, WayBack::AsRepair(_));
+            file.has_new_schema &= !is_repair;
             files.push(file.meant(request.anyway, request.language)?);
         }
 
         let mut returning =
             Returning { trashed, way, files, applied: Vec::new(), missing_rules: None };
-        if !matches!(returning.way, WayBack::AsRepair(_)) {
+        if !is_repair {
             self.compare_rules(dataset, &mut returning, request).await?;
         }
         // The difference between two editions of a redacted file could show what is hidden.
@@ -209,21 +212,21 @@ impl Publisher {
         let (received, how) =
             stored.await?.ok_or_else(|| TrashError::Damaged(trashed.path(&hash)))?;
 
-        let is_known = trashed.origin.is_some();
-        let media_type = is_known.then_some(edition.media_type.as_str());
+        let has_known_origin = trashed.origin.is_some();
+        let media_type = has_known_origin.then_some(edition.media_type.as_str());
         let mut file = self.read_by(received, (name, media_type), &how).await?;
-        if is_known {
+        if has_known_origin {
             file.edition.issued_at = edition.issued_at;
         }
         Ok(file)
     }
 
     /// Returns the report of the last file, with the warnings of all.
-    async fn summarise(
+    async fn combine_reports(
         &self,
         dataset: EntityId,
         reports: Vec<UploadReport>,
-        names: Vec<String>,
+        restored_names: Vec<String>,
         is_dataset_back: bool,
         request: &RecoverRequest,
     ) -> Result<UploadReport, PublishError> {
@@ -236,19 +239,19 @@ impl Publisher {
             .ok_or(PublishError::Stopped)?;
 
         if is_dataset_back {
-            let left =
+            let withdrawn =
                 self.blocking(move |this| Ok(this.own_files.last_withdrawal(dataset))).await?;
-            let left = left.into_iter().filter_map(|trashed| Some(trashed.origin?.entry.name));
-            let left: Vec<String> = left.filter(|name| !names.contains(name)).collect();
-            if names.len() == 1 && !left.is_empty() {
-                report.more.warnings.push(file_warnings::left_in_trash(
-                    dataset,
-                    &left,
-                    request.language,
-                ));
+            let withdrawn_names =
+                withdrawn.into_iter().filter_map(|trashed| Some(trashed.origin?.entry.name));
+            let still_in_trash: Vec<String> =
+                withdrawn_names.filter(|name| !restored_names.contains(name)).collect();
+            if restored_names.len() == 1 && !still_in_trash.is_empty() {
+                let warning =
+                    file_warnings::left_in_trash(dataset, &still_in_trash, request.language);
+                report.more.warnings.push(warning);
             }
         }
-        report.more.restored_files = names;
+        report.more.restored_files = restored_names;
         Ok(report)
     }
 }
@@ -272,11 +275,11 @@ impl PublishGuard {
         let mut change = Change::new(dataset, Vec::new());
         change.statements.extend(description);
         let mut reports = Vec::new();
-        let mut moved = Vec::new();
+        let mut from_other_datasets = Vec::new();
         for Returning { trashed, way, files, applied, .. } in returning {
-            let origin = trashed.origin.as_ref().map(|origin| origin.dataset);
-            let mut report = report_of(dataset, &way, &files[0], request);
-            if self.blocking(move |this| this.own_files.has_missed_changes(origin)).await? {
+            let origin_dataset = trashed.origin.as_ref().map(|origin| origin.dataset);
+            let mut report = restore_report(dataset, &way, &files[0], request);
+            if self.blocking(move |this| this.own_files.has_missed_changes(origin_dataset)).await? {
                 let warning = file_warnings::from_backup(way.name(), request.language);
                 report.more.warnings.insert(0, warning);
             }
@@ -292,14 +295,14 @@ impl PublishGuard {
                 rules: applied,
             }));
             change.files.extend(files.into_iter().rev());
-            if origin != Some(dataset) {
-                moved.push(trashed);
+            if origin_dataset != Some(dataset) {
+                from_other_datasets.push(trashed);
             }
         }
 
         self.transact(vec![change]).await?;
         self.blocking(move |this| {
-            moved.iter().try_for_each(|trashed| this.own_files.drop_moved(trashed))
+            from_other_datasets.iter().try_for_each(|trashed| this.own_files.drop_moved(trashed))
         })
         .await?;
         Ok(reports)
@@ -323,15 +326,17 @@ impl OwnFiles {
 
     /// Returns whether a dataset or its files last changed between a restored backup and its restore.
     fn has_missed_changes(&self, dataset: Option<EntityId>) -> Result<bool, PublishError> {
-        let point = RestorePoint::read(&self.data)?;
-        let (Some(dataset), Some(point)) = (dataset, point) else { return Ok(false) };
+        let restore_point = RestorePoint::read(&self.data)?;
+        let (Some(dataset), Some(restore_point)) = (dataset, restore_point) else {
+            return Ok(false);
+        };
 
         let reader = self.index.reader();
         let own = self.index.own();
         let list = EntityId::of(&own, &Editions::iri(&dataset));
         let records = [reader.newest_of(&own, &dataset)?, reader.newest_of(&own, &list)?];
-        let missed = point.state_at..=point.restored_at;
-        Ok(records.iter().flatten().any(|record| missed.contains(&record.issued_at())))
+        let backup_to_restore = restore_point.state_at..=restore_point.restored_at;
+        Ok(records.iter().flatten().any(|record| backup_to_restore.contains(&record.issued_at())))
     }
 }
 
@@ -367,15 +372,15 @@ impl Trashed {
     }
 }
 
-fn report_of(
+fn restore_report(
     dataset: EntityId,
     way: &WayBack,
     newest: &ReadFile,
     request: &RecoverRequest,
 ) -> UploadReport {
-    let mut more = UploadNotices::default();
-    more.repaired = matches!(way, WayBack::AsRepair(_));
-    more.warnings = newest.warnings(request.language);
+    let mut notices = UploadNotices::default();
+    notices.repaired = matches!(way, WayBack::AsRepair(_));
+    notices.warnings = newest.warnings(request.language);
     let base = EditionReport {
         dataset,
         name: way.name().to_owned(),
@@ -383,7 +388,7 @@ fn report_of(
         edition: newest.edition.clone(),
         no_table: None,
     };
-    Extended { base, more }
+    Extended { base, more: notices }
 }
 
 /// Returns the instructions by which an edition with these stored contents was read.

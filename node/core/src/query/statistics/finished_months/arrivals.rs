@@ -42,8 +42,8 @@ impl Index {
     #[doc(hidden)]
     pub fn save_arrived_figures(&self, examined: Option<u64>) -> io::Result<u64> {
         // The daily task covers what the store had at startup.
-        let last = self.last_change().map_err(io::Error::other)?;
-        let examined = examined.map_or(last, |examined| examined.min(last));
+        let last_change = self.last_change().map_err(io::Error::other)?;
+        let examined = examined.map_or(last_change, |examined| examined.min(last_change));
         match self.demand_ready() {
             Ok(()) => {}
             Err(IndexError::Rebuilding { .. } | IndexError::Recovering { .. }) => {

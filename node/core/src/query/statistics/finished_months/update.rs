@@ -115,18 +115,18 @@ impl<'a> Update<'a> {
         kept: &FinishedMonth,
         previous: &FinishedMonth,
     ) -> Result<KeptMember, IndexError> {
-        let mut entry = match kept.members.get(&member.id) {
-            Some(known) if kept.is_reported || !self.summaries.contains_key(&member.id) => {
-                known.clone()
-            }
-            known => {
-                let organisation = self.organisation(member)?;
-                KeptMember {
-                    name: member.name.clone(),
-                    is_municipality: organisation.is_municipality(),
-                    key: organisation.key,
-                    summary: known.and_then(|known| known.summary.clone()),
-                }
+        // A member's details are frozen once the month is reported, or its records are gone.
+        let known = kept.members.get(&member.id);
+        let is_frozen = kept.is_reported || !self.summaries.contains_key(&member.id);
+        let mut entry = if is_frozen && let Some(known) = known {
+            known.clone()
+        } else {
+            let organisation = self.organisation(member)?;
+            KeptMember {
+                name: member.name.clone(),
+                is_municipality: organisation.is_municipality(),
+                key: organisation.key,
+                summary: known.and_then(|known| known.summary.clone()),
             }
         };
 
@@ -160,13 +160,14 @@ impl<'a> Update<'a> {
     ) -> Result<Option<KeptSummary>, IndexError> {
         let newest = signed.range(..=month).next_back();
         if let Some(kept) = kept {
-            let stands = match newest {
+            // The kept summary stays unless a signed one replaces it, or its signer withdraws it.
+            let is_still_valid = match newest {
                 Some((month, totals)) if *month >= kept.month => {
                     *month == kept.month && **totals == kept.totals()
                 }
                 _ => !self.is_withdrawn(agency, kept.month)?,
             };
-            if stands {
+            if is_still_valid {
                 return Ok(Some(kept));
             }
         }
@@ -215,21 +216,14 @@ impl<'a> Update<'a> {
     /// Adds the specifications that existed in a month. After its report, only a revised summary can
     /// bring in another.
     fn add_specifications(&self, month: Month, next: &mut FinishedMonth, previous: &FinishedMonth) {
-        let summaries = next.members.values().filter_map(|member| member.summary.as_ref());
-        let mut followed: BTreeSet<EntityId> = BTreeSet::new();
-        for summary in summaries {
-            followed.extend(summary.specifications.keys());
-            followed.extend(
-                summary.organisations.iter().flat_map(|organisation| &organisation.specifications),
-            );
-        }
+        let followed = followed_specifications(next);
 
         // One whose author has left may be known only from the month before.
         let earlier = previous.specifications.iter().map(|specification| (specification, false));
         let current = self
             .specifications
             .iter()
-            .map(|(specification, since)| (specification, *since < month.end()));
+            .map(|(specification, signed_at)| (specification, *signed_at < month.end()));
         for (specification, existed) in current.chain(earlier) {
             let is_known = |id: &&EntityId| {
                 followed.contains(*id)
@@ -238,14 +232,16 @@ impl<'a> Update<'a> {
             let known_ids: Vec<EntityId> = specification.ids().filter(is_known).copied().collect();
             let is_followed = specification.ids().any(|id| followed.contains(id));
 
-            let mut same = next.specifications.iter_mut();
-            if let Some(kept) = same.find(|kept| specification.ids().any(|id| kept.has_id(id))) {
+            let mut kept_specifications = next.specifications.iter_mut();
+            if let Some(kept) =
+                kept_specifications.find(|kept| specification.ids().any(|id| kept.has_id(id)))
+            {
                 for id in known_ids {
                     if !kept.has_id(&id) {
                         kept.other_ids.push(id);
                     }
                 }
-            } else if is_followed || existed && !next.is_reported {
+            } else if is_followed || (existed && !next.is_reported) {
                 let other_ids =
                     known_ids.into_iter().filter(|id| *id != specification.id).collect();
                 next.specifications.push(KeptSpecification { other_ids, ..specification.clone() });
@@ -280,6 +276,18 @@ impl<'a> Update<'a> {
     }
 }
 
+/// Returns the specifications that any summary of a month names.
+fn followed_specifications(month: &FinishedMonth) -> BTreeSet<EntityId> {
+    let mut followed = BTreeSet::new();
+    for summary in month.members.values().filter_map(|member| member.summary.as_ref()) {
+        followed.extend(summary.specifications.keys());
+        for organisation in &summary.organisations {
+            followed.extend(&organisation.specifications);
+        }
+    }
+    followed
+}
+
 /// Returns whether a member's part of a month has changed after a report, or has been replaced.
 fn is_revised(month: Month, id: &AgencyId, kept: &FinishedMonth, next: &FinishedMonth) -> bool {
     let summary =
@@ -287,9 +295,13 @@ fn is_revised(month: Month, id: &AgencyId, kept: &FinishedMonth, next: &Finished
     let uses = |figures: &FinishedMonth| {
         figures.uses.get(id).map(|uses| (uses.all, uses.by_publisher.clone()))
     };
-    let before = summary(kept);
+    let summary_before = summary(kept);
+    let has_other_summary = summary_before != summary(next);
     if kept.is_reported {
-        return before != summary(next) || uses(kept) != uses(next);
+        return has_other_summary || uses(kept) != uses(next);
     }
-    before != summary(next) && before.flatten().is_some_and(|summary| summary.month == month)
+
+    // Before a report, the arrival of the month's own summary is no revision.
+    let had_own_summary = summary_before.flatten().is_some_and(|summary| summary.month == month);
+    has_other_summary && had_own_summary
 }
