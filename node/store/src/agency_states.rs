@@ -22,6 +22,6 @@ impl SledStore {
     pub fn set_agency_state(&self, agency: &AgencyId, state: &[u8]) -> Result<(), StoreError> {
         let trees = self.shared.tables.trees();
         let written = trees.and_then(|trees| Ok(trees.meta.insert(key(agency), state)?));
-        self.shared.check_damage(written).map(drop)
+        self.shared.note_damage(written).map(drop)
     }
 }

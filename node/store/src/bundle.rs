@@ -37,6 +37,9 @@ const PACKED_BYTES_MAX: usize = 8 * 1024;
 /// The maximum number of records in a bundle, whose count is stored in one byte.
 const RECORDS_MAX: usize = u8::MAX as usize;
 
+/// The size of the count and the codec, with which a value begins.
+const PREFIX_BYTES: usize = 2;
+
 const HEADER_BYTES: usize = 18;
 
 /// Flags in the codec byte: the record's own signature is not yet verified; the signature is
@@ -80,31 +83,33 @@ type UnpackedBytes = Arc<Vec<u8>>;
 #[derive(Debug)]
 pub(crate) struct PackedRecord<'a> {
     pub(crate) header: RecordHeader,
-    place: RecordRange,
+    range: RecordRange,
     bundle: &'a Bundle,
 }
 
 impl Bundle {
     /// Parses an entry of the `records` table.
     pub(crate) fn read(key: &[u8], value: &sled::IVec) -> Result<Self, TableError> {
-        let last = tables::key_position(key)?;
-        // The first byte is the number of records in a bundle, or the record's kind in format 1.
-        let [first, codec, rest @ ..] = &**value else { return Err(damaged()) };
+        let last = tables::position_in_key(key)?;
+        let [count_or_kind, codec, body @ ..] = &**value else { return Err(invalid_bundle()) };
 
-        let is_single_record = codec & BUNDLE == 0;
-        let (headers, packed_start) = if is_single_record {
-            let header = RecordHeader { position: last, kind: *first, standing: standing(*codec) };
-            (vec![(header, None)], 2)
+        // Format 1 stores one record in each value, and begins with its kind instead of a count.
+        let is_format_1 = codec & BUNDLE == 0;
+        let (headers, packed_start) = if is_format_1 {
+            let standing = decode_standing(*codec);
+            let header = RecordHeader { position: last, kind: *count_or_kind, standing };
+            (vec![(header, None)], PREFIX_BYTES)
         } else {
-            let bytes = rest.get(..usize::from(*first) * HEADER_BYTES).ok_or_else(damaged)?;
-            (decode_headers(bytes)?, 2 + bytes.len())
+            let headers_length = usize::from(*count_or_kind) * HEADER_BYTES;
+            let encoded_headers = body.get(..headers_length).ok_or_else(invalid_bundle)?;
+            (decode_headers(encoded_headers)?, PREFIX_BYTES + headers_length)
         };
 
         let is_ordered =
             headers.is_sorted_by(|(previous, _), (next, _)| previous.position < next.position);
         let ends_at_key = headers.last().is_some_and(|(header, _)| header.position == last);
         if !is_ordered || !ends_at_key {
-            return Err(damaged());
+            return Err(invalid_bundle());
         }
 
         Ok(Self {
@@ -119,11 +124,11 @@ impl Bundle {
     /// Returns its records in order of position.
     pub(crate) fn records(&self) -> impl Iterator<Item = PackedRecord<'_>> {
         let headers = self.headers.iter().cloned();
-        headers.map(|(header, place)| PackedRecord { header, place, bundle: self })
+        headers.map(|(header, range)| PackedRecord { header, range, bundle: self })
     }
 
     /// Drops the records up to and including `position`.
-    pub(crate) fn after(mut self, position: Position) -> Self {
+    pub(crate) fn without_records_through(mut self, position: Position) -> Self {
         self.headers.retain(|(header, _)| header.position > position);
         self
     }
@@ -165,7 +170,7 @@ impl<'a> PackedRecord<'a> {
     /// Returns the record's signed bytes.
     pub(crate) fn bytes(&self) -> Result<&'a [u8], TableError> {
         let all = self.bundle.unpacked()?;
-        self.place.clone().map_or(Some(all), |place| all.get(place)).ok_or_else(damaged)
+        self.range.clone().map_or(Some(all), |range| all.get(range)).ok_or_else(invalid_bundle)
     }
 
     /// Decompresses and decodes the record.
@@ -177,32 +182,52 @@ impl<'a> PackedRecord<'a> {
 
 /// Decodes a bundle's headers, each with its record's range in the decompressed bytes.
 fn decode_headers(bytes: &[u8]) -> Result<Vec<(RecordHeader, RecordRange)>, TableError> {
-    let (encoded, _) = bytes.as_chunks::<HEADER_BYTES>();
-    let mut headers = Vec::with_capacity(encoded.len());
-    let mut begin = 0_usize;
+    let (encoded_headers, _) = bytes.as_chunks::<HEADER_BYTES>();
+    let mut headers = Vec::with_capacity(encoded_headers.len());
 
-    // The bytes `a` to `d` are the record's length, and `bits` is its standing.
-    for [position @ .., a, b, c, d, kind, bits] in encoded {
-        let position = tables::read_position(position)?;
-        let length = usize::try_from(u32::from_be_bytes([*a, *b, *c, *d]));
-        let end = begin.saturating_add(length.unwrap_or(usize::MAX));
-        let header = RecordHeader { position, kind: *kind, standing: standing(*bits) };
-        headers.push((header, Some(begin..end)));
-        begin = end;
+    // The records lie back to back, so each starts where the previous one ends.
+    let mut start = 0_usize;
+    for encoded in encoded_headers {
+        let (header, record_length) = decode_header(encoded)?;
+        let end = start.saturating_add(record_length);
+        headers.push((header, Some(start..end)));
+        start = end;
     }
 
     Ok(headers)
 }
 
-const fn standing(bits: u8) -> Standing {
-    match bits & (UNVERIFIED | QUARANTINED) {
+/// Decodes one header, and returns it with the length of its record.
+fn decode_header(encoded: &[u8; HEADER_BYTES]) -> Result<(RecordHeader, usize), TableError> {
+    let [position @ .., length_0, length_1, length_2, length_3, kind, flags] = *encoded;
+    let position = tables::decode_position(&position)?;
+    let length = u32::from_be_bytes([length_0, length_1, length_2, length_3]);
+
+    let header = RecordHeader { position, kind, standing: decode_standing(flags) };
+    Ok((header, usize::try_from(length).unwrap_or(usize::MAX)))
+}
+
+/// Appends the header of a record of `length` bytes to a bundle's value.
+fn encode_header(header: &RecordHeader, length: usize, value: &mut Vec<u8>) {
+    let flags = match header.standing {
+        Standing::Verified => 0,
+        Standing::Unverified => UNVERIFIED,
+        Standing::Quarantined => QUARANTINED,
+    };
+    value.extend(tables::encode_position(header.position));
+    value.extend(u32::try_from(length).unwrap_or(u32::MAX).to_be_bytes());
+    value.extend([header.kind, flags]);
+}
+
+const fn decode_standing(flags: u8) -> Standing {
+    match flags & (UNVERIFIED | QUARANTINED) {
         0 => Standing::Verified,
         UNVERIFIED => Standing::Unverified,
         _ => Standing::Quarantined,
     }
 }
 
-fn damaged() -> TableError {
+fn invalid_bundle() -> TableError {
     tables::damaged("a bundle of records is invalid")
 }
 
@@ -223,7 +248,7 @@ struct DecompressedBundle {
 }
 
 /// Encoded bundles, each with the position of its last record, which is its key.
-type FinishedBundles = std::vec::IntoIter<(Position, Vec<u8>)>;
+pub(crate) type FinishedBundles = std::vec::IntoIter<(Position, Vec<u8>)>;
 
 impl<'a> Bundler<'a> {
     pub(crate) const fn new(packer: &'a mut Packer) -> Self {
@@ -232,19 +257,12 @@ impl<'a> Bundler<'a> {
 
     /// Adds a record. If it cannot join the open bundle, that bundle is closed and returned.
     pub(crate) fn add(&mut self, header: RecordHeader, record: &[u8]) -> FinishedBundles {
-        // Profiles get bundles of their own, because one page of search results reads the profiles
-        // of fifty agencies. So do withdrawals, because one head can prune any number of them, and
-        // that must not rewrite all other records.
-        let separate_kinds = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
-        let group =
-            |header: &RecordHeader| Some(header.kind).filter(|kind| separate_kinds.contains(kind));
-        let starts_group =
-            self.headers.last().is_some_and(|(last, _)| group(last) != group(&header));
+        let fits_kind = self.headers.last().is_none_or(|(last, _)| may_share_bundle(last, &header));
         let is_full =
             self.records.len() + record.len() > BYTES_MAX || self.headers.len() == RECORDS_MAX;
-
         let finished =
-            if starts_group || is_full { self.close() } else { FinishedBundles::default() };
+            if !fits_kind || is_full { self.close() } else { FinishedBundles::default() };
+
         self.headers.push((header, record.len()));
         self.records.extend_from_slice(record);
         finished
@@ -252,15 +270,26 @@ impl<'a> Bundler<'a> {
 
     /// Closes and returns the open bundle.
     pub(crate) fn close(&mut self) -> FinishedBundles {
-        let finished = pack(self.packer, &self.headers, &self.records);
+        let finished = encode_bundles(self.packer, &self.headers, &self.records);
         self.headers.clear();
         self.records.clear();
         finished.into_iter()
     }
 }
 
+/// Returns whether the kinds of two records allow them to be in one bundle.
+///
+/// Profiles get bundles of their own, because one page of search results reads the profiles of
+/// fifty agencies. So do withdrawals, because one head can prune any number of them, and that must
+/// not rewrite all other records.
+fn may_share_bundle(first: &RecordHeader, second: &RecordHeader) -> bool {
+    let separate_kinds = [RecordKind::Profile, RecordKind::Withdrawal].map(RecordKind::number);
+    let is_separate = |header: &RecordHeader| separate_kinds.contains(&header.kind);
+    first.kind == second.kind || !(is_separate(first) || is_separate(second))
+}
+
 /// Encodes records as one bundle, or as several if they compress poorly.
-fn pack(
+fn encode_bundles(
     packer: &mut Packer,
     headers: &[(RecordHeader, usize)],
     records: &[u8],
@@ -268,23 +297,21 @@ fn pack(
     let Some((last, _)) = headers.last() else { return Vec::new() };
     let (codec, packed) = packer.pack(records);
 
+    // Records that compress poorly are split in half until each bundle is small enough.
     if packed.len() > PACKED_BYTES_MAX && headers.len() > 1 {
-        let (first, second) = headers.split_at(headers.len() / 2);
-        let (first_records, second_records) =
-            records.split_at(first.iter().map(|(_, length)| length).sum());
-        return [pack(packer, first, first_records), pack(packer, second, second_records)].concat();
+        let (left_headers, right_headers) = headers.split_at(headers.len() / 2);
+        let left_length = left_headers.iter().map(|(_, length)| length).sum();
+        let (left_records, right_records) = records.split_at(left_length);
+
+        let left_bundles = encode_bundles(packer, left_headers, left_records);
+        let right_bundles = encode_bundles(packer, right_headers, right_records);
+        return [left_bundles, right_bundles].concat();
     }
 
-    let mut value = vec![u8::try_from(headers.len()).unwrap_or(u8::MAX), codec | BUNDLE];
+    let record_count = u8::try_from(headers.len()).unwrap_or(u8::MAX);
+    let mut value = vec![record_count, codec | BUNDLE];
     for (header, length) in headers {
-        let bits = match header.standing {
-            Standing::Verified => 0,
-            Standing::Unverified => UNVERIFIED,
-            Standing::Quarantined => QUARANTINED,
-        };
-        value.extend(tables::position_value(header.position));
-        value.extend(u32::try_from(*length).unwrap_or(u32::MAX).to_be_bytes());
-        value.extend([header.kind, bits]);
+        encode_header(header, *length, &mut value);
     }
     value.extend(packed);
     vec![(last.position, value)]

@@ -9,14 +9,15 @@
 
 use std::ffi::OsString;
 use std::io::{Read as _, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
 
 use dela_os::subprocess::{Program, Role};
 use dela_protocol::id::FederationId;
 
 use crate::folder::Folder;
-use crate::{Options, StoreError, attempt};
+use crate::tables::CheckDepth;
+use crate::{Options, StoreError, try_open_tables};
 
 /// How much of the subprocess's stderr is kept for the log.
 const STDERR_BYTES_MAX: u64 = 4 * 1024;
@@ -24,16 +25,18 @@ const STDERR_BYTES_MAX: u64 = 4 * 1024;
 /// The argument that makes the subprocess read the whole store.
 const DEEP: &str = "deep";
 
-/// Opens the store in `dir` in a subprocess, which also reads all of it if `deep` is set. Fails if
-/// the subprocess crashes.
+/// Opens and checks the store in `dir` in a subprocess. Fails if the subprocess crashes.
 pub(crate) fn run_in_subprocess(
     program: Program,
     dir: &Path,
     federation: &FederationId,
-    deep: bool,
+    depth: CheckDepth,
 ) -> Result<(), StoreError> {
     let spawned = program.command(Role::Examiner).and_then(|mut command| {
-        command.arg(dir).arg(federation.to_string()).args(deep.then_some(DEEP));
+        command.arg(dir).arg(federation.to_string());
+        if depth == CheckDepth::Deep {
+            command.arg(DEEP);
+        }
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
     });
     let mut examiner = spawned.map_err(|error| StoreError::io(dir, error))?;
@@ -61,12 +64,20 @@ pub fn examine(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
         drop(writeln!(std::io::stderr(), "expected a store path and a federation id"));
         return ExitCode::FAILURE;
     };
-    let deep = arguments.next().is_some_and(|word| word == DEEP);
+    let is_deep = arguments.next().is_some_and(|argument| argument == DEEP);
+    let depth = if is_deep { CheckDepth::Deep } else { CheckDepth::Quick };
+
     // Errors are ignored here. The node runs into the same error and reports it.
-    drop(Folder::locked_by_parent(dir.into()).and_then(|folder| {
-        let tables = attempt(&folder, &federation, Options::default(), deep)?.tables;
-        let flushed = tables.trees().and_then(|trees| Ok(trees.db.flush()?));
-        flushed.map_err(|error| error.of(folder.dir()))
-    }));
+    drop(open_and_flush(dir.into(), &federation, depth));
     ExitCode::SUCCESS
+}
+
+fn open_and_flush(
+    dir: PathBuf,
+    federation: &FederationId,
+    depth: CheckDepth,
+) -> Result<(), StoreError> {
+    let folder = Folder::locked_by_parent(dir)?;
+    let tables = try_open_tables(&folder, federation, Options::default(), depth)?.tables;
+    tables.flush().map(drop).map_err(|error| error.into_store_error(folder.dir()))
 }

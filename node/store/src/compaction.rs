@@ -7,7 +7,7 @@
 use std::ffi::OsString;
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
-use std::process::{self, ExitCode, Stdio};
+use std::process::{self, ExitCode, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::time::Instant;
 use std::{fs, thread};
@@ -17,9 +17,9 @@ use dela_os::disk::{folder_bytes, space};
 use dela_os::subprocess::{Program, Role};
 use dela_protocol::time::Timestamp;
 
-use crate::bundle::{Bundle, Bundler};
+use crate::bundle::{Bundle, Bundler, FinishedBundles};
 use crate::compression::Packer;
-use crate::error::{StoreError, at};
+use crate::error::{StoreError, io_error_at};
 use crate::folder::{Condition, Folder};
 use crate::fsync::EngineFiles;
 use crate::tables::{TableError, Trees};
@@ -41,10 +41,10 @@ const SPARE_BYTES: u64 = 512 * 1024 * 1024;
 const REWRITE_SPARE_BYTES: u64 = 8 * 1024 * 1024;
 
 /// The marker file that holds the store's size after its last compaction.
-const COMPACTED: &str = "compacted";
+const COMPACTED_MARKER: &str = "compacted";
 
 /// The marker file that requests a compaction at the next start.
-const GROWN: &str = "grown";
+const GROWN_MARKER: &str = "grown";
 
 /// The key in the table `meta` of the time of the last routine rewrite.
 const ROUTINE_REWRITE: &str = "routine rewrite";
@@ -65,23 +65,26 @@ pub struct Compacted {
 /// Fails if a node is using the store, if it is damaged, or if the disk has no space for both
 /// copies. The old store is then unchanged.
 pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
-    let folder = Folder::take(dir)?;
+    let folder = Folder::lock(dir)?;
     if !folder.holds_store() {
         return Ok(Compacted { before: 0, now: 0 });
     }
-    if folder.begin()? == Condition::Damaged {
+    if folder.begin_open()? == Condition::Damaged {
         return Err(StoreError::damaged(dir, "an earlier read failed"));
     }
 
-    let before = folder_bytes(dir).map_err(at(dir))?;
-    let copied = write_copy(dir, |new| copy(dir, new));
-    folder.end()?;
+    let old_bytes = folder_bytes(dir).map_err(io_error_at(dir))?;
+    let copied = write_copy(dir, |copy_dir| copy_closed_store(dir, copy_dir));
+    // A failed copy is no sign of damage, so it must not count as an unfinished open.
+    folder.finish_open()?;
+    let copy_bytes = copied?;
 
-    let now = copied?.min(before);
-    let swapped = if now < before { swap::commit(dir) } else { swap::abandon(dir) };
-    swapped.map_err(at(dir))?;
-    note_compacted(dir, now).map_err(at(dir))?;
-    Ok(Compacted { before, now })
+    let swapped = if copy_bytes < old_bytes { swap::commit(dir) } else { swap::abandon(dir) };
+    swapped.map_err(io_error_at(dir))?;
+
+    let new_bytes = copy_bytes.min(old_bytes);
+    note_compacted(dir, new_bytes).map_err(io_error_at(dir))?;
+    Ok(Compacted { before: old_bytes, now: new_bytes })
 }
 
 /// Writes a durable copy of the store in `dir` with `fill`, and returns its size.
@@ -89,18 +92,20 @@ fn write_copy(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<(), TableError>,
 ) -> Result<u64, StoreError> {
-    let new = swap::begin(dir).map_err(at(dir))?;
-    let filled = fill(&new).map_err(|error| error.of(dir));
-    let synced =
-        filled.and_then(|()| swap::sync(dir).and_then(|()| folder_bytes(&new)).map_err(at(&new)));
-    // If this fails too, the next attempt or the next start deletes the copy.
-    synced.inspect_err(|_| drop(swap::abandon(dir)))
+    let copy_dir = swap::begin(dir).map_err(io_error_at(dir))?;
+    let fill_and_sync = || {
+        fill(&copy_dir).map_err(|error| error.into_store_error(dir))?;
+        swap::sync(dir).map_err(io_error_at(&copy_dir))?;
+        folder_bytes(&copy_dir).map_err(io_error_at(&copy_dir))
+    };
+    // If the deletion fails too, the next attempt or the next start deletes the copy.
+    fill_and_sync().inspect_err(|_| drop(swap::abandon(dir)))
 }
 
 /// Records the store's size, so that the next compaction waits until it has grown.
 fn note_compacted(dir: &Path, bytes: u64) -> io::Result<()> {
-    unless_missing(fs::remove_file(dir.join(GROWN)))?;
-    fs::write(dir.join(COMPACTED), format!("{bytes}\n"))
+    unless_missing(fs::remove_file(dir.join(GROWN_MARKER)))?;
+    fs::write(dir.join(COMPACTED_MARKER), format!("{bytes}\n"))
 }
 
 impl SledStore {
@@ -118,33 +123,43 @@ impl SledStore {
 
     fn rewrite_with(
         &self,
-        commit: fn(&Path) -> io::Result<()>,
+        swap_in_copy: fn(&Path) -> io::Result<()>,
     ) -> Result<Result<(), StoreError>, StoreError> {
-        let shared = &self.shared;
-        let dir = shared.folder.dir();
-        let bytes = match self.copy_if_there_is_room() {
+        // An outer error leaves the store unusable. After an inner one, it is unchanged.
+        let dir = self.shared.folder.dir();
+        let copy_bytes = match self.copy_if_there_is_room() {
             Ok(bytes) => bytes,
             Err(error) => return Ok(Err(error)),
         };
 
-        let mut engine = shared.tables.engine.write();
+        // Dropping the trees closes the engine. Readers wait for the lock until it is open again.
+        let mut engine = self.shared.tables.engine.write();
         *engine = Err(io::ErrorKind::Other);
-        let closed = wait_until_closed(dir).map_err(|error| error.of(dir));
-        let swapped = if closed.is_ok() { commit(dir) } else { Ok(()) };
+        let closed = wait_until_closed(dir).map_err(|error| error.into_store_error(dir));
+        let swapped = if closed.is_ok() { swap_in_copy(dir) } else { Ok(()) };
 
-        let opened =
-            swapped.map_err(sled::Error::Io).and_then(|()| open_engine(dir, self.cache_bytes));
-        let trees = opened.map_err(TableError::from).and_then(Trees::open);
-        if let Err(TableError::Engine(sled::Error::Io(cause))) = &trees {
+        let reopened = match swapped {
+            Ok(()) => self.reopen_trees(),
+            Err(error) => Err(sled::Error::Io(error).into()),
+        };
+        if let Err(TableError::Engine(sled::Error::Io(cause))) = &reopened {
             // Later calls must give the same cause, because a node restarts after a full disk.
             *engine = Err(cause.kind());
         }
-        *engine = Ok(Arc::new(shared.check_damage(trees)?));
+        *engine = Ok(Arc::new(self.shared.note_damage(reopened)?));
         drop(engine);
+        *self.files.lock() = EngineFiles::open(dir).map_err(io_error_at(dir))?;
 
-        *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
-        let abandoned = swap::abandon(dir).map_err(at(dir));
-        Ok(closed.and(abandoned).and_then(|()| note_compacted(dir, bytes).map_err(at(dir))))
+        // The copy is still there if the engine did not close.
+        let cleaned_up = swap::abandon(dir).map_err(io_error_at(dir));
+        if let Err(error) = closed.and(cleaned_up) {
+            return Ok(Err(error));
+        }
+        Ok(note_compacted(dir, copy_bytes).map_err(io_error_at(dir)))
+    }
+
+    fn reopen_trees(&self) -> Result<Trees, TableError> {
+        Trees::open(open_engine(self.shared.folder.dir(), self.cache_bytes)?)
     }
 
     /// Returns when the store was last rewritten for removals that could wait.
@@ -162,13 +177,14 @@ impl SledStore {
         let millis = at.as_millis().to_be_bytes();
         let trees = self.shared.tables.trees();
         let written = trees.and_then(|trees| Ok(trees.meta.insert(ROUTINE_REWRITE, &millis)?));
-        self.shared.check_damage(written).map(drop)
+        self.shared.note_damage(written).map(drop)
     }
 
     fn copy_if_there_is_room(&self) -> Result<u64, StoreError> {
         let dir = self.shared.folder.dir();
-        swap::abandon(dir).map_err(at(dir))?;
-        let needed = folder_bytes(dir).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
+        swap::abandon(dir).map_err(io_error_at(dir))?;
+        let needed =
+            folder_bytes(dir).map_err(io_error_at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
         if space(dir).is_ok_and(|(free, _)| free < needed) {
             return Err(StoreError::DiskFull { dir: dir.to_owned() });
         }
@@ -176,18 +192,24 @@ impl SledStore {
     }
 }
 
-/// Requests a compaction at the next start if the store is much larger than necessary. `held` is
-/// the total uncompressed size of its records.
-pub(crate) fn note_growth(dir: &Path, held: u64) -> io::Result<()> {
-    let last = fs::read_to_string(dir.join(COMPACTED)).ok();
-    let last = last.and_then(|text| text.trim().parse().ok());
-    if is_grown(folder_bytes(dir)?, held, last) { fs::write(dir.join(GROWN), "") } else { Ok(()) }
+/// Requests a compaction at the next start if the store is much larger than necessary.
+/// `record_bytes` is the total uncompressed size of its records.
+pub(crate) fn note_growth(dir: &Path, record_bytes: u64) -> io::Result<()> {
+    let compacted_bytes = fs::read_to_string(dir.join(COMPACTED_MARKER)).ok();
+    let compacted_bytes = compacted_bytes.and_then(|text| text.trim().parse().ok());
+    if is_grown(folder_bytes(dir)?, record_bytes, compacted_bytes) {
+        fs::write(dir.join(GROWN_MARKER), "")
+    } else {
+        Ok(())
+    }
 }
 
 /// Returns whether compaction would free much space. A store in which nothing was replaced takes
-/// less than half of `held`. `last` is the size after the last compaction.
-fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
-    bytes >= GROWN_BYTES_MIN && bytes >= held && bytes / 2 >= last.unwrap_or(0) / 4 * 3
+/// less than half of `record_bytes`. `compacted_bytes` is the size after the last compaction.
+fn is_grown(bytes: u64, record_bytes: u64, compacted_bytes: Option<u64>) -> bool {
+    bytes >= GROWN_BYTES_MIN
+        && bytes >= record_bytes
+        && bytes / 2 >= compacted_bytes.unwrap_or(0) / 4 * 3
 }
 
 /// Compacts the store in `dir` if it is marked as grown and the disk has space for two copies.
@@ -196,26 +218,21 @@ fn is_grown(bytes: u64, held: u64, last: Option<u64>) -> bool {
 /// subprocess, because the engine may abort on corrupt data. After a failure the store is
 /// unchanged, and compaction is retried once it has grown further.
 pub fn compact_grown(program: Program, dir: &Path) {
-    let mark = dir.join(GROWN);
-    if !mark.exists() {
+    let marker = dir.join(GROWN_MARKER);
+    if !marker.exists() {
         return;
     }
 
-    let Ok((before, free)) = folder_bytes(dir).and_then(|bytes| Ok((bytes, space(dir)?.0))) else {
-        return;
-    };
-    if free < before.saturating_add(SPARE_BYTES) || fs::remove_file(&mark).is_err() {
+    let Ok(before) = folder_bytes(dir) else { return };
+    let Ok((free_bytes, _)) = space(dir) else { return };
+    let has_room_for_copy = free_bytes >= before.saturating_add(SPARE_BYTES);
+    if !has_room_for_copy || fs::remove_file(&marker).is_err() {
         return;
     }
 
     tracing::info!(bytes = before, "the store has grown; compacting it before the node starts");
     let started_at = Instant::now();
-    let written = program.command(Role::Compactor).and_then(|mut command| {
-        let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
-        // The child exits when its stdin closes, which also happens if this process dies.
-        let _stdin = child.stdin.take();
-        child.wait()
-    });
+    let written = run_compactor(program, dir);
 
     match (written, folder_bytes(dir)) {
         (Ok(status), Ok(bytes)) if status.success() => {
@@ -223,11 +240,20 @@ pub fn compact_grown(program: Program, dir: &Path) {
         }
         (written, _) => {
             tracing::warn!(?written, "cannot compact the store; it is unchanged");
-            if let Err(error) = fs::write(dir.join(COMPACTED), format!("{before}\n")) {
+            // With this size on record, the next attempt waits until the store has grown further.
+            if let Err(error) = fs::write(dir.join(COMPACTED_MARKER), format!("{before}\n")) {
                 tracing::debug!(%error, "compaction will be retried at the next start");
             }
         }
     }
+}
+
+fn run_compactor(program: Program, dir: &Path) -> io::Result<ExitStatus> {
+    let mut command = program.command(Role::Compactor)?;
+    let mut child = command.arg(dir).stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
+    // The child exits when its stdin closes, which also happens if this process dies.
+    let _stdin = child.stdin.take();
+    child.wait()
 }
 
 /// The entry point of the subprocess that [`compact_grown`] starts.
@@ -239,19 +265,18 @@ pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
         process::exit(1);
     });
 
-    let compacted = arguments.next().map(|dir| compact(Path::new(&dir)));
-    match compacted {
-        Some(Ok(_)) => ExitCode::SUCCESS,
-        Some(Err(error)) => {
+    let Some(dir) = arguments.next() else { return ExitCode::FAILURE };
+    match compact(Path::new(&dir)) {
+        Ok(_) => ExitCode::SUCCESS,
+        Err(error) => {
             drop(writeln!(io::stderr(), "{error}"));
             ExitCode::FAILURE
         }
-        None => ExitCode::FAILURE,
     }
 }
 
 /// Copies all trees, and closes both stores.
-fn copy(from: &Path, to: &Path) -> Result<(), TableError> {
+fn copy_closed_store(from: &Path, to: &Path) -> Result<(), TableError> {
     copy_trees(&open_engine(from, CACHE_BYTES)?, to)?;
     wait_until_closed(from)
 }
@@ -263,7 +288,7 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
         let source = old.open_tree(&name)?;
         let target = new.open_tree(&name)?;
         let is_complete = if name == tables::RECORDS.as_bytes() {
-            rebundle(&source, &target)?;
+            copy_into_full_bundles(&source, &target)?;
             count_records(&target)? == count_records(&source)?
         } else {
             for entry in &source {
@@ -285,11 +310,11 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
 /// Waits for the engine's background threads to exit. Until then they write to files by path, so
 /// its files must not be replaced.
 fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
-    let begun = Instant::now();
+    let started_at = Instant::now();
     while !is_unlocked(dir) {
-        if begun.elapsed() > UNLOCK_TIMEOUT {
-            let held = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
-            return Err(sled::Error::Io(held).into());
+        if started_at.elapsed() > UNLOCK_TIMEOUT {
+            let timeout = io::Error::new(io::ErrorKind::TimedOut, "the store is still locked");
+            return Err(sled::Error::Io(timeout).into());
         }
         thread::sleep(UNLOCK_POLL);
     }
@@ -297,34 +322,49 @@ fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
 }
 
 /// Copies all records, regrouping them into full bundles.
-fn rebundle(source: &sled::Tree, target: &sled::Tree) -> Result<(), TableError> {
+fn copy_into_full_bundles(source: &sled::Tree, target: &sled::Tree) -> Result<(), TableError> {
     let mut packer = Packer::for_compaction().map_err(sled::Error::Io)?;
     let mut bundler = Bundler::new(&mut packer);
     let mut pending = Vec::new();
     let mut agency = 0;
-    let keyed = |number| move |(last, value)| (tables::record_key(number, last), value);
 
     for entry in source {
         let (key, value) = entry?;
-        let previous_agency = core::mem::replace(&mut agency, tables::key_number(&key)?);
-        if agency != previous_agency {
-            pending.extend(bundler.close().map(keyed(previous_agency)));
+
+        // A bundle holds the records of only one agency.
+        let entry_agency = tables::agency_number_in_key(&key)?;
+        if entry_agency != agency {
+            pending.extend(with_keys(agency, bundler.close()));
+            agency = entry_agency;
         }
+
         for record in Bundle::read(&key, &value)?.records() {
-            pending.extend(bundler.add(record.header, record.bytes()?).map(keyed(agency)));
+            let finished = bundler.add(record.header, record.bytes()?);
+            pending.extend(with_keys(agency, finished));
         }
         if pending.len() >= BUNDLES_AT_ONCE {
-            write_once(target, core::mem::take(&mut pending))?;
+            insert_keys_then_values(target, core::mem::take(&mut pending))?;
         }
     }
 
-    pending.extend(bundler.close().map(keyed(agency)));
-    write_once(target, pending)
+    pending.extend(with_keys(agency, bundler.close()));
+    insert_keys_then_values(target, pending)
+}
+
+/// Turns an agency's bundles into entries of the `records` table.
+fn with_keys(
+    agency_number: u32,
+    bundles: FinishedBundles,
+) -> impl Iterator<Item = ([u8; 16], Vec<u8>)> {
+    bundles.map(move |(last, value)| (tables::record_key(agency_number, last), value))
 }
 
 /// Inserts all keys with empty values first, then the real values. The engine rewrites a page with
 /// all its values when it splits, so this way each real value is written only once.
-fn write_once(table: &sled::Tree, entries: Vec<([u8; 16], Vec<u8>)>) -> Result<(), TableError> {
+fn insert_keys_then_values(
+    table: &sled::Tree,
+    entries: Vec<([u8; 16], Vec<u8>)>,
+) -> Result<(), TableError> {
     for (key, _) in &entries {
         table.insert(key, &[])?;
     }
@@ -411,7 +451,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let store_bytes = GROWN_BYTES_MIN;
         fs::File::create(dir.path().join("db")).unwrap().set_len(store_bytes).unwrap();
-        let marker = dir.path().join(GROWN);
+        let marker = dir.path().join(GROWN_MARKER);
 
         let many_record_bytes = store_bytes * 2;
         note_growth(dir.path(), many_record_bytes).unwrap();

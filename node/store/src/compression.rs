@@ -80,6 +80,12 @@ pub fn packed_bytes(records: &[Record]) -> io::Result<usize> {
     Ok(total_bytes)
 }
 
+/// Returns the decompressed size that a zstd frame's header claims.
+fn declared_size(frame: &[u8]) -> Option<usize> {
+    let size = zstd::zstd_safe::get_frame_content_size(frame).ok().flatten()?;
+    usize::try_from(size).ok()
+}
+
 /// Decompresses a stored value. The output is limited to the maximum size of a record, whatever
 /// size the frame header claims.
 pub(crate) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
@@ -93,9 +99,8 @@ pub(crate) fn unpack(codec: u8, bytes: &[u8]) -> io::Result<Vec<u8>> {
                 Some(unpacker) => unpacker,
                 None => slot.insert(Decompressor::with_prepared_dictionary(&DECODER_1)?),
             };
-            let declared_size = zstd::zstd_safe::get_frame_content_size(bytes).ok().flatten();
-            let declared_size = declared_size.and_then(|length| usize::try_from(length).ok());
-            unpacker.decompress(bytes, declared_size.unwrap_or(usize::MAX).min(RECORD_BYTES_MAX))
+            let capacity = declared_size(bytes).unwrap_or(usize::MAX).min(RECORD_BYTES_MAX);
+            unpacker.decompress(bytes, capacity)
         }),
         _ => Err(io::Error::other(format!("a record uses the unknown codec {codec}"))),
     }

@@ -12,7 +12,7 @@ use dela_os::atomic_file::{folder_of, replace, sync_folder, unless_missing, with
 use dela_os::data_folder::damage::DAMAGED;
 
 use crate::error::StoreError;
-use crate::error::at;
+use crate::error::io_error_at;
 
 /// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delaac\0\x01";
@@ -31,15 +31,17 @@ impl Acts {
 
     /// Returns the acts in the order in which they were added.
     pub(crate) fn read(&self) -> Result<Vec<Vec<u8>>, StoreError> {
-        let bytes = unless_missing(fs::read(&self.path)).map_err(at(&self.path))?;
+        let bytes = unless_missing(fs::read(&self.path)).map_err(io_error_at(&self.path))?;
         let Some(bytes) = bytes else { return Ok(Vec::new()) };
-        let acts = split(&bytes).ok_or_else(|| self.foreign())?;
-        if length(&acts) < bytes.len() as u64 {
+        let acts = decode_acts(&bytes).ok_or_else(|| self.wrong_magic_error())?;
+
+        let is_truncated = file_length(&acts) < bytes.len() as u64;
+        if is_truncated {
             // Nothing shows whether one act is unfinished or many are gone.
             tracing::error!(path = %self.path.display(), "the file is truncated; see `dela doctor`");
-            let kept = replace(&with_suffix(&self.path, DAMAGED), &bytes)
-                .and_then(|()| self.replace(&acts));
-            if let Err(error) = kept {
+            let set_aside = replace(&with_suffix(&self.path, DAMAGED), &bytes);
+            let repaired = set_aside.and_then(|()| self.replace(&acts));
+            if let Err(error) = repaired {
                 tracing::warn!(%error, "cannot set the truncated file aside; the next start tries again");
             }
         }
@@ -48,37 +50,37 @@ impl Acts {
 
     /// Writes the first acts, replacing any existing file.
     pub(crate) fn begin(&self, acts: &[Vec<u8>]) -> Result<(), StoreError> {
-        self.replace(acts).map_err(at(&self.path))
+        self.replace(acts).map_err(io_error_at(&self.path))
     }
 
     /// Adds acts; they are durable when this returns.
     pub(crate) fn add(&self, acts: &[Vec<u8>]) -> Result<(), StoreError> {
-        self.append(acts).map_err(at(&self.path))
+        self.append(acts).map_err(io_error_at(&self.path))
     }
 
     fn append(&self, acts: &[Vec<u8>]) -> io::Result<()> {
         let Some(bytes) = unless_missing(fs::read(&self.path))? else { return self.replace(acts) };
         // Truncate a partly written act, which would otherwise hide all later ones.
-        let intact_bytes = split(&bytes).map_or(0, |stored| length(&stored));
+        let intact_bytes = decode_acts(&bytes).map_or(0, |stored| file_length(&stored));
         let mut file = OpenOptions::new().append(true).open(&self.path)?;
         file.set_len(intact_bytes)?;
 
-        file.write_all(&joined(acts)).inspect_err(|_| drop(file.set_len(intact_bytes)))?;
+        file.write_all(&encode_acts(acts)).inspect_err(|_| drop(file.set_len(intact_bytes)))?;
         file.sync_all()?;
         sync_folder(folder_of(&self.path))
     }
 
     fn replace(&self, acts: &[Vec<u8>]) -> io::Result<()> {
-        replace(&self.path, &[MAGIC.as_slice(), &joined(acts)].concat())
+        replace(&self.path, &[MAGIC.as_slice(), &encode_acts(acts)].concat())
     }
 
-    fn foreign(&self) -> StoreError {
+    fn wrong_magic_error(&self) -> StoreError {
         let what = "not a file of council acts; move it aside to fetch them from peers again";
         StoreError::io(&self.path, io::Error::new(io::ErrorKind::InvalidData, what))
     }
 }
 
-fn joined(acts: &[Vec<u8>]) -> Vec<u8> {
+fn encode_acts(acts: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for act in acts {
         bytes.extend(u32::try_from(act.len()).unwrap_or(u32::MAX).to_be_bytes());
@@ -87,12 +89,12 @@ fn joined(acts: &[Vec<u8>]) -> Vec<u8> {
     bytes
 }
 
-fn length(acts: &[Vec<u8>]) -> u64 {
-    u64::try_from(MAGIC.len() + joined(acts).len()).unwrap_or(u64::MAX)
+fn file_length(acts: &[Vec<u8>]) -> u64 {
+    u64::try_from(MAGIC.len() + encode_acts(acts).len()).unwrap_or(u64::MAX)
 }
 
 /// Returns the complete acts in a file, or `None` if the magic number is wrong.
-fn split(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
+fn decode_acts(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut rest = bytes.strip_prefix(MAGIC)?;
     let mut acts = Vec::new();
     while let Some((length, after)) = rest.split_first_chunk() {

@@ -38,7 +38,7 @@ pub enum StoreError {
         dir: PathBuf,
     },
     /// A file operation failed.
-    #[error("{}: {source}{}", path.display(), hint(source))]
+    #[error("{}: {source}{}", path.display(), permission_hint(source))]
     Io {
         /// The file or folder.
         path: PathBuf,
@@ -79,11 +79,11 @@ pub(crate) fn is_locked(error: &sled::Error) -> bool {
 }
 
 /// Returns a function that converts an I/O error at `path`, for use with `map_err`.
-pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> StoreError {
+pub(crate) fn io_error_at(path: &Path) -> impl Fn(io::Error) -> StoreError {
     move |error| StoreError::io(path, error)
 }
 
-fn hint(error: &io::Error) -> &'static str {
+fn permission_hint(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => {
             ": the user that runs delad must be able to write there"
@@ -115,8 +115,8 @@ impl StoreError {
             }
             sled::Error::Io(source) => Self::io(dir, source),
             sled::Error::Corruption { at, .. } => {
-                let place = at.map_or_else(|| "a file".to_owned(), |at| format!("page {at:?}"));
-                Self::damaged(dir, format!("{place} has a wrong checksum"))
+                let location = at.map_or_else(|| "a file".to_owned(), |at| format!("page {at:?}"));
+                Self::damaged(dir, format!("{location} has a wrong checksum"))
             }
             // Corrupt files cause both: an internal error, or a settings file that seems to belong
             // to another version or to none.

@@ -36,12 +36,13 @@ impl EventNumbers {
         let trees = tables.trees()?;
         let stored = trees.meta.get(KEY)?.unwrap_or_default();
         let mut numbers = Self::decode(&stored);
+
         if let Some((key, value)) = trees.changes.first()? {
-            numbers.forget_before(tables::commit(&key, &value)?.first.saturating_sub(1));
+            let oldest_change = tables::decode_commit(&key, &value)?.first;
+            numbers.forget_before(oldest_change.saturating_sub(1));
         }
-        let random = getrandom::u64()
-            .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
-        numbers.start_range(last_change, random);
+
+        numbers.start_range(last_change, tables::random_u64()?);
         trees.meta.insert(KEY, numbers.encode())?;
         Ok(numbers)
     }
@@ -63,9 +64,14 @@ impl EventNumbers {
             // Releases up to 0.3.0 sent the numbers of the changes themselves.
             self.0.push(Range { after: 0, offset: 0 });
         }
-        let previous = self.0.last().map_or(0, |range| range.offset);
-        let bits = if previous == 0 { FIRST_OFFSET_BITS } else { DISTANCE_BITS };
-        let offset = previous.saturating_add((1 << bits) | (random >> (u64::BITS - bits)));
+
+        // A random gap keeps the new numbers apart from those of any other history.
+        let previous_offset = self.0.last().map_or(0, |range| range.offset);
+        let gap_bits = if previous_offset == 0 { FIRST_OFFSET_BITS } else { DISTANCE_BITS };
+        let gap_min = 1 << gap_bits;
+        let random_part = random >> (u64::BITS - gap_bits);
+        let offset = previous_offset.saturating_add(gap_min | random_part);
+
         // A range without changes is replaced.
         self.0.truncate(self.index_of(last_change) + 1);
         self.0.push(Range { after: last_change, offset });

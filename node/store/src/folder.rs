@@ -23,7 +23,7 @@ use dela_os::data_folder::RESERVE;
 use dela_os::transfer::transfer;
 
 use crate::error::StoreError;
-use crate::error::at;
+use crate::error::io_error_at;
 use crate::swap;
 
 /// The current format version. Increase it for any change that an older delad would misread.
@@ -84,17 +84,17 @@ pub(crate) enum Condition {
 
 impl Folder {
     /// Locks the folder, creating it if necessary, and completes an interrupted rewrite.
-    pub(crate) fn take(dir: &Path) -> Result<Self, StoreError> {
+    pub(crate) fn lock(dir: &Path) -> Result<Self, StoreError> {
         if dir.exists() && !dir.is_dir() {
             return Err(StoreError::NotADirectory { dir: dir.to_owned() });
         }
-        fs::create_dir_all(dir).map_err(at(dir))?;
+        fs::create_dir_all(dir).map_err(io_error_at(dir))?;
 
         let path = with_suffix(dir, LOCK);
-        let lock = File::create(&path).map_err(at(&path))?;
+        let lock = File::create(&path).map_err(io_error_at(&path))?;
         match lock.try_lock() {
             Ok(()) => {
-                swap::recover(dir).map_err(at(dir))?;
+                swap::recover(dir).map_err(io_error_at(dir))?;
                 Ok(Self { dir: dir.to_owned(), _lock: lock })
             }
             Err(TryLockError::WouldBlock) => Err(StoreError::InUse { dir: dir.to_owned() }),
@@ -105,13 +105,13 @@ impl Folder {
     /// Returns a folder that the parent process has already locked.
     pub(crate) fn locked_by_parent(dir: PathBuf) -> Result<Self, StoreError> {
         let path = with_suffix(&dir, LOCK);
-        let lock = File::open(&path).map_err(at(&path))?;
+        let lock = File::open(&path).map_err(io_error_at(&path))?;
         Ok(Self { dir, _lock: lock })
     }
 
     /// Returns whether the engine has written something here.
     pub(crate) fn holds_store(&self) -> bool {
-        self.holds("db")
+        self.has_file("db")
     }
 
     pub(crate) fn dir(&self) -> &Path {
@@ -119,13 +119,19 @@ impl Folder {
     }
 
     /// Records the start of an open, and returns the folder's condition.
-    pub(crate) fn begin(&self) -> Result<Condition, StoreError> {
-        if self.holds(DAMAGED) || !self.check_version()? {
+    pub(crate) fn begin_open(&self) -> Result<Condition, StoreError> {
+        if self.has_file(DAMAGED) || !self.accept_and_update_format()? {
             return Ok(Condition::Damaged);
         }
-        let unfinished = self.read(OPENING)?.map_or(0, |text| text.trim().parse().unwrap_or(1));
-        self.write(OPENING, &format!("{}\n", unfinished + 1))?;
-        Ok(match unfinished {
+
+        let unfinished_opens = match self.read_marker(OPENING)? {
+            // Even an unreadable marker shows that an open has begun.
+            Some(count) => count.trim().parse().unwrap_or(1),
+            None => 0,
+        };
+        self.write_marker(OPENING, &format!("{}\n", unfinished_opens + 1))?;
+
+        Ok(match unfinished_opens {
             0 => Condition::Sound,
             1..UNFINISHED_MAX => Condition::Doubtful,
             _ => Condition::Damaged,
@@ -133,9 +139,9 @@ impl Folder {
     }
 
     /// Records that the open succeeded.
-    pub(crate) fn end(&self) -> Result<(), StoreError> {
+    pub(crate) fn finish_open(&self) -> Result<(), StoreError> {
         let path = self.dir.join(OPENING);
-        fs::remove_file(&path).map_err(at(&path))
+        fs::remove_file(&path).map_err(io_error_at(&path))
     }
 
     /// Records damage found at run time, so that the next open moves the folder aside. If this
@@ -160,17 +166,21 @@ impl Folder {
             .truncate(false)
             .open(&path)
             .and_then(|mut file| file.write_all(&bytes))
-            .map_err(at(&path))
+            .map_err(io_error_at(&path))
     }
 
     /// Reads the flush marker. Returns `None` if it is missing or corrupt.
-    pub(crate) fn flushed(&self) -> Option<FlushMarker> {
+    pub(crate) fn read_flush_marker(&self) -> Option<FlushMarker> {
         let bytes = fs::read(self.dir.join(WITNESS)).ok()?;
-        let (body, checksum) = bytes.split_at_checked(16)?;
-        let (origin, last) = body.split_first_chunk::<8>()?;
-        (blake3::hash(body).as_bytes() == checksum).then_some(FlushMarker {
+        let (body, checksum) = bytes.split_at_checked(2 * size_of::<u64>())?;
+        if blake3::hash(body).as_bytes() != checksum {
+            return None;
+        }
+
+        let (origin, last_change) = body.split_first_chunk::<8>()?;
+        Some(FlushMarker {
             origin: u64::from_be_bytes(*origin),
-            last_change: u64::from_be_bytes(last.try_into().ok()?),
+            last_change: u64::from_be_bytes(last_change.try_into().ok()?),
         })
     }
 
@@ -178,10 +188,10 @@ impl Folder {
     /// were any.
     pub(crate) fn remove_snapshots(&self) -> Result<bool, StoreError> {
         let mut removed = false;
-        for name in self.names()? {
+        for name in self.file_names()? {
             if name.starts_with("snap.") {
                 let path = self.dir.join(name);
-                fs::remove_file(&path).map_err(at(&path))?;
+                fs::remove_file(&path).map_err(io_error_at(&path))?;
                 removed = true;
             }
         }
@@ -190,33 +200,39 @@ impl Folder {
 
     /// Moves the folder aside and creates an empty one. Returns the old folder's new path.
     pub(crate) fn set_aside(&self) -> Result<PathBuf, StoreError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let named = |mark: &str| with_suffix(&self.dir, &format!(".damaged-{now}{mark}"));
-        // The name is only taken if this happens twice in a second, in tests or restart loops.
-        let aside = core::iter::once(named(""))
-            .chain((2..=1_000).map(|again| named(&format!("-{again}"))))
-            .find(|path| !path.exists())
-            .unwrap_or_else(|| named("-more"));
-
-        let renamed = transfer(&self.dir, &aside).and_then(|()| fs::create_dir_all(&self.dir));
-        let synced = renamed.and_then(|()| match self.dir.parent() {
-            Some(parent) => sync_folder(parent),
-            None => Ok(()),
-        });
-        synced.map_err(at(&self.dir))?;
+        let aside = self.unused_path_for_damaged_store();
+        transfer(&self.dir, &aside).map_err(io_error_at(&self.dir))?;
+        fs::create_dir_all(&self.dir).map_err(io_error_at(&self.dir))?;
+        if let Some(parent) = self.dir.parent() {
+            sync_folder(parent).map_err(io_error_at(&self.dir))?;
+        }
         Ok(aside)
     }
 
+    fn unused_path_for_damaged_store(&self) -> PathBuf {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+        let path_with = |suffix: &str| with_suffix(&self.dir, &format!(".damaged-{now}{suffix}"));
+
+        let plain_path = path_with("");
+        if !plain_path.exists() {
+            return plain_path;
+        }
+
+        // The name is only taken if this happens twice in a second, in tests or restart loops.
+        let mut numbered_paths = (2..=1_000).map(|number| path_with(&format!("-{number}")));
+        numbered_paths.find(|path| !path.exists()).unwrap_or_else(|| path_with("-more"))
+    }
+
     /// Returns whether the folder is empty or has a supported format, and updates its version file.
-    fn check_version(&self) -> Result<bool, StoreError> {
-        let Some(text) = self.read(VERSION)? else {
+    fn accept_and_update_format(&self) -> Result<bool, StoreError> {
+        let Some(text) = self.read_marker(VERSION)? else {
             // The version file is written first. Files without one therefore belong to another
             // program, unless they include the engine's log, in which case the version file was
             // lost.
-            let names = self.names()?;
+            let names = self.file_names()?;
             let is_foreign = !names.is_empty() && !names.iter().any(|name| name == "db");
             if !is_foreign {
-                self.write(VERSION, &format!("{FORMAT}\n"))?;
+                self.write_marker(VERSION, &format!("{FORMAT}\n"))?;
             }
             return Ok(!is_foreign);
         };
@@ -229,7 +245,7 @@ impl Folder {
             // tables are opened. The version must be raised first, so that an older delad never
             // reads migrated data.
             Ok(1) => {
-                self.write(VERSION, &format!("{FORMAT}\n"))?;
+                self.write_marker(VERSION, &format!("{FORMAT}\n"))?;
                 tracing::warn!(
                     store = %self.dir.display(),
                     "migrating the store from format 1 to format {FORMAT}; to run an earlier \
@@ -242,12 +258,12 @@ impl Folder {
         }
     }
 
-    fn holds(&self, name: &str) -> bool {
+    fn has_file(&self, name: &str) -> bool {
         self.dir.join(name).exists()
     }
 
-    fn names(&self) -> Result<Vec<String>, StoreError> {
-        let paths = dela_os::atomic_file::list_folder(&self.dir).map_err(at(&self.dir))?;
+    fn file_names(&self) -> Result<Vec<String>, StoreError> {
+        let paths = dela_os::atomic_file::list_folder(&self.dir).map_err(io_error_at(&self.dir))?;
         let names = paths.iter().filter_map(|path| path.file_name());
         Ok(names
             .filter(|name| *name != RESERVE)
@@ -257,14 +273,14 @@ impl Folder {
 
     /// Reads a marker file, or returns `None` if it is missing. Invalid UTF-8 is replaced, so that
     /// a corrupt file fails when it is parsed.
-    fn read(&self, name: &str) -> Result<Option<String>, StoreError> {
+    fn read_marker(&self, name: &str) -> Result<Option<String>, StoreError> {
         let path = self.dir.join(name);
-        let bytes = unless_missing(fs::read(&path)).map_err(at(&path))?;
+        let bytes = unless_missing(fs::read(&path)).map_err(io_error_at(&path))?;
         Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
+    fn write_marker(&self, name: &str, text: &str) -> Result<(), StoreError> {
         let path = self.dir.join(name);
-        replace(&path, text.as_bytes()).map_err(at(&path))
+        replace(&path, text.as_bytes()).map_err(io_error_at(&path))
     }
 }

@@ -50,19 +50,20 @@ impl EngineFiles {
     /// Syncs the blobs that are not yet synced, then the log that refers to them. Returns how many
     /// blobs were synced.
     pub(crate) fn sync(&mut self, blobs: Blobs) -> io::Result<usize> {
-        let folder = self.dir.join(BLOBS);
+        let blob_folder = self.dir.join(BLOBS);
         let mut count = 0;
         for name in blobs.difference(&self.synced) {
-            match File::options().write(true).open(folder.join(name)) {
+            match File::options().write(true).open(blob_folder.join(name)) {
+                Ok(blob) => blob.sync_data()?,
                 // The engine has replaced the page since.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                blob => blob?.sync_data()?,
+                Err(error) => return Err(error),
             }
             count += 1;
         }
 
         if count > 0 {
-            sync_folder(&folder)?;
+            sync_folder(&blob_folder)?;
         }
 
         self.log.sync_data()?;

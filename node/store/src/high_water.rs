@@ -13,17 +13,18 @@ use dela_protocol::record::Position;
 use dela_protocol::store::HighWater;
 
 use crate::error::StoreError;
-use crate::error::at;
-use crate::tables::{position_value, read_position};
+use crate::error::io_error_at;
+use crate::tables::{decode_position, encode_position};
 
 /// The file's magic number, which ends with the format version.
 const MAGIC: &[u8; 8] = b"delahw\0\x01";
-const BODY_BYTES: usize = 8 + 2 * 12;
+const POSITION_BYTES: usize = 12;
+const BODY_BYTES: usize = MAGIC.len() + 2 * POSITION_BYTES;
 const FILE_BYTES: usize = BODY_BYTES + 32;
 
 /// Reads the mark. Without a file, returns the mark of an agency that has never signed.
 pub(crate) fn read(path: &Path) -> Result<HighWater, StoreError> {
-    let bytes = unless_missing(fs::read(path)).map_err(at(path))?;
+    let bytes = unless_missing(fs::read(path)).map_err(io_error_at(path))?;
     let Some(bytes) = bytes else { return Ok(HighWater::default()) };
     decode(&bytes).map_err(|what| StoreError::HighWater { path: path.to_owned(), what })
 }
@@ -43,13 +44,13 @@ pub(crate) fn begin(path: &Path, is_known: bool) -> Result<HighWater, StoreError
 
 /// Writes the mark; it is durable when this returns.
 pub(crate) fn write(path: &Path, mark: HighWater) -> Result<(), StoreError> {
-    replace(path, &encode(mark)).map_err(at(path))
+    replace(path, &encode(mark)).map_err(io_error_at(path))
 }
 
 fn encode(mark: HighWater) -> Vec<u8> {
     let mut bytes = MAGIC.to_vec();
-    bytes.extend(position_value(mark.reserved));
-    bytes.extend(position_value(mark.published));
+    bytes.extend(encode_position(mark.reserved));
+    bytes.extend(encode_position(mark.published));
     let checksum = blake3::hash(&bytes);
     bytes.extend(checksum.as_bytes());
     bytes
@@ -60,12 +61,12 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
         return Err(format!("{} bytes instead of {FILE_BYTES}", bytes.len()));
     };
 
-    let [expected_name @ .., version] = MAGIC;
+    let [expected_name @ .., known_version] = MAGIC;
     let [name @ .., found] = magic;
     if name != expected_name {
         return Err("it is not a high-water mark file".to_owned());
     }
-    if found > version {
+    if found > known_version {
         return Err(format!("version {found}, written by a newer delad"));
     }
 
@@ -77,9 +78,10 @@ fn decode(bytes: &[u8]) -> Result<HighWater, String> {
         return Err("its checksum does not match".to_owned());
     }
 
-    // Two positions of 12 bytes follow the 8 bytes of `MAGIC`.
-    let position = |start: usize| read_position(body.get(start..start + 12)?).ok();
-    match (position(8), position(20)) {
+    let position_at = |start: usize| decode_position(body.get(start..start + POSITION_BYTES)?).ok();
+    let reserved = position_at(MAGIC.len());
+    let published = position_at(MAGIC.len() + POSITION_BYTES);
+    match (reserved, published) {
         (Some(reserved), Some(published)) => Ok(HighWater { reserved, published }),
         _ => Err("it is truncated".to_owned()),
     }

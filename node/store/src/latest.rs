@@ -29,6 +29,9 @@ type Cell = [u8; 1 + EntityId::BYTES];
 /// as its bytes and compare faster.
 type Key = (u64, u64, u32);
 
+/// The cells of the rows that a commit changes, by row key.
+type EditedRows = BTreeMap<[u8; 16], BTreeSet<Cell>>;
+
 /// The position of the newest record, by entity and agency number.
 #[derive(Debug, Default)]
 pub(crate) struct LatestPositions(BTreeMap<Key, Position>);
@@ -42,12 +45,12 @@ impl LatestPositions {
         let mut entries = Vec::new();
         for entry in rows {
             let (key, value) = entry?;
-            let number = tables::key_number(&key)?;
-            let first = tables::key_position(&key)?;
-            for [offset, entity @ ..] in cells(&value)? {
-                let seq = first.seq.saturating_add(u64::from(*offset));
-                let entity_key = key_of(&EntityId::from_bytes(*entity), number);
-                entries.push((entity_key, Position { seq, ..first }));
+            let agency_number = tables::agency_number_in_key(&key)?;
+            let row_start = tables::position_in_key(&key)?;
+            for [offset, entity @ ..] in decode_row(&value)? {
+                let seq = row_start.seq.saturating_add(u64::from(*offset));
+                let entity_key = index_key(&EntityId::from_bytes(*entity), agency_number);
+                entries.push((entity_key, Position { seq, ..row_start }));
             }
         }
 
@@ -56,61 +59,49 @@ impl LatestPositions {
     }
 
     /// Returns the position of an agency's newest record about an entity.
-    pub(crate) fn position(&self, number: u32, entity: &EntityId) -> Option<Position> {
-        self.0.get(&key_of(entity, number)).copied()
+    pub(crate) fn position(&self, agency_number: u32, entity: &EntityId) -> Option<Position> {
+        self.0.get(&index_key(entity, agency_number)).copied()
     }
 
     /// Iterates over the entities from `first` on, each with an agency number and a position.
-    pub(crate) fn onwards(
+    pub(crate) fn iter_from(
         &self,
         first: EntityId,
     ) -> impl Iterator<Item = (EntityId, u32, Position)> {
-        self.0.range(key_of(&first, 0)..).map(|((high, low, number), position)| {
+        self.0.range(index_key(&first, 0)..).map(|((high, low, agency_number), position)| {
             let entity = u128::from(*high) << 64 | u128::from(*low);
-            (EntityId::from_bytes(entity.to_be_bytes()), *number, *position)
+            (EntityId::from_bytes(entity.to_be_bytes()), *agency_number, *position)
         })
     }
 
-    /// Computes the row writes that `moves` require.
-    pub(crate) fn rows_after(
+    /// Computes the row writes that `updates` require.
+    pub(crate) fn row_writes(
         &self,
-        number: u32,
-        moves: &PositionUpdates,
+        agency_number: u32,
+        updates: &PositionUpdates,
         rows: &sled::Tree,
     ) -> Result<Writes, TableError> {
-        let mut changed: BTreeMap<[u8; 16], BTreeSet<Cell>> = BTreeMap::new();
-        for (entity, new_position) in moves {
-            let old_position = self.position(number, entity);
-            // An entity's cell is removed at its old position and inserted at its new one.
-            for (position, is_insertion) in [(old_position, false), (*new_position, true)] {
-                let Some(position) = position else { continue };
-                let (key, cell) = cell(number, position, entity);
-                let row = match changed.entry(key) {
-                    Entry::Occupied(row) => row.into_mut(),
-                    Entry::Vacant(row) => {
-                        let stored = rows.get(key)?.unwrap_or_default();
-                        row.insert(cells(&stored)?.iter().copied().collect())
-                    }
-                };
-                if is_insertion {
-                    row.insert(cell);
-                } else {
-                    row.remove(&cell);
-                }
+        let mut edited_rows = EditedRows::new();
+        for (entity, new_position) in updates {
+            if let Some(old_position) = self.position(agency_number, entity) {
+                let (key, cell) = row_key_and_cell(agency_number, old_position, entity);
+                row_to_edit(&mut edited_rows, key, rows)?.remove(&cell);
+            }
+            if let Some(new_position) = *new_position {
+                let (key, cell) = row_key_and_cell(agency_number, new_position, entity);
+                row_to_edit(&mut edited_rows, key, rows)?.insert(cell);
             }
         }
 
-        let encode_unless_empty =
-            |row: BTreeSet<Cell>| (!row.is_empty()).then(|| row.into_iter().flatten().collect());
-        Ok(changed.into_iter().map(|(key, row)| (key, encode_unless_empty(row))).collect())
+        Ok(edited_rows.into_iter().map(|(key, row)| (key, encode_unless_empty(row))).collect())
     }
 
-    /// Applies `moves` to the index, after their rows have been written.
-    pub(crate) fn apply(&mut self, number: u32, moves: &PositionUpdates) {
-        for (entity, to) in moves {
-            match to {
-                Some(to) => self.0.insert(key_of(entity, number), *to),
-                None => self.0.remove(&key_of(entity, number)),
+    /// Applies `updates` to the index, after their rows have been written.
+    pub(crate) fn apply(&mut self, agency_number: u32, updates: &PositionUpdates) {
+        for (entity, position) in updates {
+            match position {
+                Some(position) => self.0.insert(index_key(entity, agency_number), *position),
+                None => self.0.remove(&index_key(entity, agency_number)),
             };
         }
     }
@@ -126,35 +117,57 @@ pub(crate) fn migrate_format_1(db: &sled::Db, rows: &sled::Tree) -> Result<(), T
     let mut migrated_rows: BTreeMap<[u8; 16], Vec<u8>> = BTreeMap::new();
     for entry in &db.open_tree(FORMAT_1_TABLE)? {
         let (key, value) = entry?;
-        let (entity, number) = tables::key_entity(&key)?;
-        let (key, cell) = cell(number, tables::read_position(&value)?, &entity);
+        let (entity, agency_number) = tables::decode_entity_key(&key)?;
+        let (key, cell) =
+            row_key_and_cell(agency_number, tables::decode_position(&value)?, &entity);
         migrated_rows.entry(key).or_default().extend(cell);
     }
 
     for (key, row) in migrated_rows {
         rows.insert(key, row)?;
     }
+
+    // The old table goes only once the rows are flushed, so an interrupted migration is repeated.
     db.flush()?;
     db.drop_tree(FORMAT_1_TABLE)?;
     db.flush()?;
     Ok(())
 }
 
-fn key_of(entity: &EntityId, number: u32) -> Key {
+fn index_key(entity: &EntityId, agency_number: u32) -> Key {
     let half = |bytes: Option<&[u8; 8]>| bytes.copied().map_or(0, u64::from_be_bytes);
-    (half(entity.as_bytes().first_chunk()), half(entity.as_bytes().last_chunk()), number)
+    (half(entity.as_bytes().first_chunk()), half(entity.as_bytes().last_chunk()), agency_number)
 }
 
 /// Returns the key of the row that covers `position`, and the entity's cell in it.
-fn cell(number: u32, position: Position, entity: &EntityId) -> ([u8; 16], Cell) {
-    let place = (position.seq % ROW) as u8;
-    let mut cell = [place; size_of::<Cell>()];
+fn row_key_and_cell(agency_number: u32, position: Position, entity: &EntityId) -> ([u8; 16], Cell) {
+    let offset = (position.seq % ROW) as u8;
+    let mut cell = [offset; size_of::<Cell>()];
     cell[1..].copy_from_slice(entity.as_bytes());
-    let first = Position { seq: position.seq - u64::from(place), ..position };
-    (tables::record_key(number, first), cell)
+    let row_start = Position { seq: position.seq - u64::from(offset), ..position };
+    (tables::record_key(agency_number, row_start), cell)
 }
 
-fn cells(row: &[u8]) -> Result<&[Cell], TableError> {
+/// Returns a row of `edited_rows`, which is read from the table when it is first needed.
+fn row_to_edit<'a>(
+    edited_rows: &'a mut EditedRows,
+    key: [u8; 16],
+    table: &sled::Tree,
+) -> Result<&'a mut BTreeSet<Cell>, TableError> {
+    match edited_rows.entry(key) {
+        Entry::Occupied(row) => Ok(row.into_mut()),
+        Entry::Vacant(row) => {
+            let stored = table.get(key)?.unwrap_or_default();
+            Ok(row.insert(decode_row(&stored)?.iter().copied().collect()))
+        }
+    }
+}
+
+fn encode_unless_empty(row: BTreeSet<Cell>) -> Option<Vec<u8>> {
+    (!row.is_empty()).then(|| row.into_iter().flatten().collect())
+}
+
+fn decode_row(row: &[u8]) -> Result<&[Cell], TableError> {
     match row.as_chunks() {
         (cells, []) => Ok(cells),
         _ => Err(tables::damaged("a row of entities is invalid")),

@@ -8,6 +8,7 @@
 //! deletes that folder only when a file is removed, because it may hold its cells. Decision 0002
 //! explains why sled was chosen and when to reconsider.
 
+use core::ops::ControlFlow;
 use std::panic::{self, AssertUnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -59,7 +60,7 @@ use fsync::EngineFiles;
 pub use reader::{Change, Reader};
 pub use removals::{CoveredRecords, Erasure, FileList, Removals, Urgency};
 pub use tables::Verified;
-use tables::{Directory, TableError, Tables};
+use tables::{CheckDepth, Directory, TableError, Tables};
 pub use versions::Version;
 
 /// An exclusive lock on a store's folder, released on drop.
@@ -70,7 +71,7 @@ pub struct Hold {
 
 /// Locks the store in `dir`, so that no node can start on it. Fails if one is running.
 pub fn hold(dir: &Path) -> Result<Hold, StoreError> {
-    Ok(Hold { _folder: Folder::take(dir)? })
+    Ok(Hold { _folder: Folder::lock(dir)? })
 }
 
 /// Settings for opening a store.
@@ -147,8 +148,9 @@ impl SledStore {
         options: Options,
     ) -> Result<Opened, StoreError> {
         let mark = high_water::read(high_water)?;
-        let folder = Folder::take(dir)?;
-        if !folder.holds_store() && mark != HighWater::default() {
+        let folder = Folder::lock(dir)?;
+        let has_signed_before = mark != HighWater::default();
+        if !folder.holds_store() && has_signed_before {
             tracing::warn!(
                 dir = %dir.display(),
                 "the store is missing; its records will be fetched from peers"
@@ -156,18 +158,17 @@ impl SledStore {
         }
 
         let (loaded, set_aside) = open_or_set_aside(&folder, &federation, options)?;
-        folder.end()?;
+        folder.finish_open()?;
         let LoadedTables { tables, directory, origin } = loaded;
 
-        let event_numbers =
-            EventNumbers::open(&tables, directory.last_change).map_err(|error| error.of(dir))?;
-        let directory = RwLock::new(directory);
+        let event_numbers = EventNumbers::open(&tables, directory.last_change)
+            .map_err(|error| error.into_store_error(dir))?;
         let packer =
             Packer::for_commits().map_err(|error| StoreError::Engine(error.to_string()))?;
         let removals = Removals::beside(high_water)?;
         let shared = Arc::new(Shared {
             tables,
-            directory,
+            directory: RwLock::new(directory),
             federation,
             origin,
             event_numbers,
@@ -175,22 +176,17 @@ impl SledStore {
             removals,
         });
 
-        let high_water_path = high_water.to_owned();
-        let Options { changes_max, cache_bytes, .. } = options;
-        let acts = Acts::beside(high_water);
         let files = EngineFiles::open(dir).map_err(|error| StoreError::io(dir, error))?;
-        let files = Mutex::new(files);
-
         let store = Self {
             shared,
             packer,
-            changes_max,
-            high_water_path,
+            changes_max: options.changes_max,
+            high_water_path: high_water.to_owned(),
             high_water: mark,
-            acts,
-            files,
+            acts: Acts::beside(high_water),
+            files: Mutex::new(files),
             has_unflushed_commits: AtomicBool::new(false),
-            cache_bytes,
+            cache_bytes: options.cache_bytes,
         };
         Ok(Opened { store, set_aside })
     }
@@ -215,12 +211,13 @@ impl SledStore {
     /// a timer, which limits how much a crash loses.
     #[doc(hidden)]
     pub fn flush_new_writes(&self) -> Result<(), StoreError> {
-        let shared = &self.shared;
+        if self.has_unflushed_commits.load(Ordering::Relaxed) {
+            return self.make_durable();
+        }
+
         // The small writes outside commits are still in the engine's buffer.
-        let flush_engine = || shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?));
-        if self.has_unflushed_commits.load(Ordering::Relaxed)
-            || shared.check_damage(flush_engine())? > 0
-        {
+        let flushed_bytes = self.shared.note_damage(self.shared.tables.flush())?;
+        if flushed_bytes > 0 {
             self.make_durable()?;
         }
         Ok(())
@@ -228,17 +225,19 @@ impl SledStore {
 
     fn make_durable(&self) -> Result<(), StoreError> {
         let shared = &self.shared;
-        let last_commit = shared.check_damage(shared.tables.last_commit())?;
+        let last_commit = shared.note_damage(shared.tables.last_commit())?;
         let last_change = last_commit.map_or(0, |commit| commit.last());
-        let failed = |error| StoreError::io(shared.folder.dir(), error);
+        let io_error = |error| StoreError::io(shared.folder.dir(), error);
 
         let mut files = self.files.lock();
         self.has_unflushed_commits.store(false, Ordering::Relaxed);
-        let blobs = files.blobs().map_err(failed)?;
-        shared.check_damage(shared.tables.trees().and_then(|trees| Ok(trees.db.flush()?)))?;
+        // The flush waits for the blobs that exist by then, so they are listed first.
+        let blobs = files.blobs().map_err(io_error)?;
+        shared.note_damage(shared.tables.flush())?;
+
         // Sync before the flush marker and the high-water mark are written, since they must never
         // be ahead of the disk.
-        files.sync(blobs).map_err(failed)?;
+        files.sync(blobs).map_err(io_error)?;
         shared.folder.write_flush_marker(FlushMarker { origin: shared.origin, last_change })
     }
 
@@ -252,18 +251,19 @@ impl SledStore {
         at: Timestamp,
     ) -> Result<(), StoreError> {
         let shared = &self.shared;
-        let Some(number) = shared.number(agency) else { return Ok(()) };
-        let last = shared.check_damage(commit::note(&shared.tables, number, entity, at))?;
-        shared.directory.write().last_change = last;
+        let Some(agency_number) = shared.agency_number(agency) else { return Ok(()) };
+        let last_change =
+            shared.note_damage(commit::append_to_log(&shared.tables, agency_number, entity, at))?;
+        shared.directory.write().last_change = last_change;
         Ok(())
     }
 
     /// Requests a compaction at the next start if the store is much larger than its records need.
     pub fn note_growth(&self) {
-        let held =
+        let record_bytes =
             self.shared.directory.read().catalogues.iter().map(|catalogue| catalogue.bytes).sum();
         let dir = self.shared.folder.dir();
-        if let Err(error) = compaction::note_growth(dir, held) {
+        if let Err(error) = compaction::note_growth(dir, record_bytes) {
             tracing::debug!(%error, "cannot determine the size of the store");
         }
     }
@@ -305,12 +305,13 @@ fn open_or_set_aside(
     federation: &FederationId,
     options: Options,
 ) -> Result<(LoadedTables, Option<PathBuf>), StoreError> {
-    let condition = folder.begin()?;
+    let condition = folder.begin_open()?;
     if condition != Condition::Damaged {
         // Try with the snapshots first, even after an unfinished open. The engine replaces them
         // atomically, and without one it may treat its whole log as torn and erase it.
-        let deep = condition == Condition::Doubtful;
-        match attempt(folder, federation, options, deep) {
+        let is_doubtful = condition == Condition::Doubtful;
+        let depth = if is_doubtful { CheckDepth::Deep } else { CheckDepth::Quick };
+        match try_open_tables(folder, federation, options, depth) {
             Err(StoreError::Damaged { what, .. }) => {
                 tracing::warn!(what, "the store is damaged; trying to repair it");
             }
@@ -325,7 +326,7 @@ fn open_or_set_aside(
     };
     if had_snapshots {
         // The log may be damaged as well, so everything is read once.
-        match attempt(folder, federation, options, true) {
+        match try_open_tables(folder, federation, options, CheckDepth::Deep) {
             Err(StoreError::Damaged { what, .. }) => {
                 tracing::warn!(what, "the store cannot be repaired");
             }
@@ -334,36 +335,37 @@ fn open_or_set_aside(
     }
 
     let aside = folder.set_aside()?;
-    folder.begin()?;
-    let loaded = attempt(folder, federation, options, false)?;
+    folder.begin_open()?;
+    let loaded = try_open_tables(folder, federation, options, CheckDepth::Quick)?;
     Ok((loaded, Some(aside)))
 }
 
 /// Makes one attempt to open the tables. Some corruption makes the engine panic, even on its
 /// background threads, so the examiner subprocess tries first and crashes in place of the node.
-fn attempt(
+fn try_open_tables(
     folder: &Folder,
     federation: &FederationId,
     options: Options,
-    deep: bool,
+    depth: CheckDepth,
 ) -> Result<LoadedTables, StoreError> {
     let dir = folder.dir();
+    // Some corruption crashes the engine, so a subprocess takes that risk first.
     if let Some(program) = options.examiner
         && folder.holds_store()
     {
-        check::run_in_subprocess(program, dir, federation, deep)?;
+        check::run_in_subprocess(program, dir, federation, depth)?;
     }
 
     let open = || -> Result<LoadedTables, TableError> {
         let tables = Tables::open(open_engine(dir, options.cache_bytes)?)?;
-        let mut directory = tables.directory()?;
-        tables.check(&mut directory, federation, deep)?;
-        let origin = origin(&tables, folder)?;
+        let mut directory = tables.read_directory()?;
+        tables.check(&mut directory, federation, depth)?;
+        let origin = load_or_create_origin(&tables, folder)?;
         Ok(LoadedTables { tables, directory, origin })
     };
     panic::catch_unwind(AssertUnwindSafe(open))
         .unwrap_or_else(|_| Err(tables::damaged("the storage engine panicked while opening it")))
-        .map_err(|error| error.of(dir))
+        .map_err(|error| error.into_store_error(dir))
 }
 
 /// Opens the engine, retrying while its files are locked. The caller holds the folder's lock, so
@@ -372,10 +374,10 @@ fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
     let engine = sled::Config::new().path(dir).cache_capacity(cache_bytes);
     // The engine's own timer would sync its log without the blobs that the log refers to.
     let engine = engine.flush_every_ms(None);
-    let begun = Instant::now();
+    let started_at = Instant::now();
     loop {
         match engine.open() {
-            Err(error) if error::is_locked(&error) && begun.elapsed() < UNLOCK_TIMEOUT => {
+            Err(error) if error::is_locked(&error) && started_at.elapsed() < UNLOCK_TIMEOUT => {
                 thread::sleep(UNLOCK_POLL);
             }
             opened => return opened,
@@ -385,29 +387,32 @@ fn open_engine(dir: &Path, cache_bytes: u64) -> Result<sled::Db, sled::Error> {
 
 /// Returns the store's random id, which is generated for a new store, and checks that no flushed
 /// change is missing.
-fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
+fn load_or_create_origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
     const ORIGIN: &str = "origin";
-    let flushed = folder.flushed();
+    let flush_marker = folder.read_flush_marker();
     let trees = tables.trees()?;
 
     if let Some(bytes) = trees.meta.get(ORIGIN)? {
-        let origin = bytes.as_ref().try_into().map(u64::from_be_bytes);
-        let origin = origin.map_err(|_| tables::damaged("the store's id is invalid"))?;
-        let last_change = tables.last_commit()?.map_or(0, |commit| commit.last());
-        return match flushed {
-            Some(flushed) if flushed.origin != origin || flushed.last_change > last_change => {
-                Err(tables::damaged("changes that were flushed are missing"))
-            }
-            Some(_) | None => Ok(origin),
+        let Ok(origin) = bytes.as_ref().try_into().map(u64::from_be_bytes) else {
+            return Err(tables::damaged("the store's id is invalid"));
         };
+
+        // The engine silently accepts a truncated log, so only the flush marker reveals the loss.
+        let last_change = tables.last_commit()?.map_or(0, |commit| commit.last());
+        if let Some(flushed) = flush_marker
+            && (flushed.origin != origin || flushed.last_change > last_change)
+        {
+            return Err(tables::damaged("changes that were flushed are missing"));
+        }
+        return Ok(origin);
     }
 
-    if flushed.is_some() || !trees.agencies.is_empty() {
+    let is_new_store = flush_marker.is_none() && trees.agencies.is_empty();
+    if !is_new_store {
         return Err(tables::damaged("the store's id is missing"));
     }
 
-    let new_origin = getrandom::u64()
-        .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
+    let new_origin = tables::random_u64()?;
     trees.meta.insert(ORIGIN, &new_origin.to_be_bytes())?;
     trees.db.flush()?;
     Ok(new_origin)
@@ -415,7 +420,7 @@ fn origin(tables: &Tables, folder: &Folder) -> Result<u64, TableError> {
 
 impl TableError {
     /// Converts this into a [`StoreError`] that names the folder.
-    fn of(self, dir: &Path) -> StoreError {
+    fn into_store_error(self, dir: &Path) -> StoreError {
         match self {
             Self::Engine(error) => StoreError::engine(dir, error),
             Self::Damaged(what) => StoreError::damaged(dir, what),
@@ -426,9 +431,9 @@ impl TableError {
 impl Shared {
     /// Converts an error. If it indicates corruption, marks the store as damaged for the next
     /// start.
-    fn check_damage<T>(&self, result: Result<T, TableError>) -> Result<T, StoreError> {
+    fn note_damage<T>(&self, result: Result<T, TableError>) -> Result<T, StoreError> {
         result.map_err(|error| {
-            let error = error.of(self.folder.dir());
+            let error = error.into_store_error(self.folder.dir());
             if let StoreError::Damaged { what, .. } = &error {
                 self.folder.mark_damaged(what);
             }
@@ -439,36 +444,36 @@ impl Shared {
     /// Reads the tables. A panic may leave the engine inconsistent, so it ends the process even if
     /// the caller is a request.
     fn read<T>(&self, read: impl FnOnce() -> Result<T, TableError>) -> Result<T, StoreError> {
-        self.check_damage(OnPanic::Abort.run(read))
+        self.note_damage(OnPanic::Abort.run(read))
     }
 
-    fn number(&self, agency: &AgencyId) -> Option<u32> {
-        self.directory.read().number(agency)
+    fn agency_number(&self, agency: &AgencyId) -> Option<u32> {
+        self.directory.read().agency_number(agency)
     }
 
-    fn agency(&self, number: u32) -> Option<AgencyId> {
-        self.directory.read().id(number)
+    fn agency_id(&self, agency_number: u32) -> Option<AgencyId> {
+        self.directory.read().id(agency_number)
     }
 
-    /// Visits the records after `after`, until `visit` returns false.
-    fn visit(
+    /// Visits the records after `after`, until `visit` breaks.
+    fn visit_records_after(
         &self,
         agency: &AgencyId,
         after: Position,
-        mut visit: impl FnMut(&PackedRecord) -> Result<bool, TableError>,
+        mut visit: impl FnMut(&PackedRecord) -> Result<ControlFlow<()>, TableError>,
     ) -> Result<(), StoreError> {
-        let Some(number) = self.number(agency) else { return Ok(()) };
+        let Some(agency_number) = self.agency_number(agency) else { return Ok(()) };
         let mut walk = || {
-            for bundle in self.tables.bundles_after(number, after) {
+            for bundle in self.tables.bundles_after(agency_number, after) {
                 for packed in bundle?.records() {
-                    if !visit(&packed)? {
+                    if visit(&packed)?.is_break() {
                         return Ok(());
                     }
                 }
             }
             Ok(())
         };
-        self.check_damage(walk())
+        self.note_damage(walk())
     }
 
     /// Returns the records after `after` whose headers pass `is_wanted`, up to `bytes_max` in
@@ -480,19 +485,20 @@ impl Shared {
         bytes_max: usize,
         is_wanted: impl Fn(RecordHeader) -> bool,
     ) -> Result<Vec<Record>, StoreError> {
-        let mut bytes: usize = 0;
+        let mut total_bytes: usize = 0;
         let mut records = Vec::new();
-        self.visit(agency, after, |packed| {
+        self.visit_records_after(agency, after, |packed| {
             if !is_wanted(packed.header) {
-                return Ok(true);
+                return Ok(ControlFlow::Continue(()));
             }
             let record = packed.unpack()?;
-            bytes = bytes.saturating_add(record.bytes().len());
-            if bytes > bytes_max && !records.is_empty() {
-                return Ok(false);
+            total_bytes = total_bytes.saturating_add(record.bytes().len());
+            // The first record is returned whatever its size, so that the caller makes progress.
+            if total_bytes > bytes_max && !records.is_empty() {
+                return Ok(ControlFlow::Break(()));
             }
             records.push(record);
-            Ok(true)
+            Ok(ControlFlow::Continue(()))
         })?;
         Ok(records)
     }
@@ -511,13 +517,15 @@ impl Store for SledStore {
         agency: &AgencyId,
         entity: &EntityId,
     ) -> Result<Option<Position>, StoreError> {
-        let number = self.shared.number(agency);
-        Ok(number.and_then(|number| self.shared.tables.newest.read().position(number, entity)))
+        let agency_number = self.shared.agency_number(agency);
+        Ok(agency_number.and_then(|agency_number| {
+            self.shared.tables.latest_positions.read().position(agency_number, entity)
+        }))
     }
 
     fn record(&self, agency: &AgencyId, position: Position) -> Result<Option<Record>, StoreError> {
-        let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let found = self.shared.check_damage(self.shared.tables.record(number, position))?;
+        let Some(agency_number) = self.shared.agency_number(agency) else { return Ok(None) };
+        let found = self.shared.note_damage(self.shared.tables.record(agency_number, position))?;
         Ok(found.map(|(record, _)| record))
     }
 
@@ -536,16 +544,18 @@ impl Store for SledStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, StoreError> {
-        let checked = self.shared.directory.read().of(agency).map(|catalogue| catalogue.checked);
+        // Records up to `checked` have been verified, although their headers do not show it.
+        let checked =
+            self.shared.directory.read().catalogue_of(agency).map(|catalogue| catalogue.checked);
         let after = after.max(checked.unwrap_or(Position::START));
         let is_wanted = |header: RecordHeader| header.standing == Standing::Unverified;
         let records = self.shared.records_after(agency, after, bytes_max, is_wanted)?;
 
         // Cache the records, because the search indexer reads them once they are verified.
-        if let Some(number) = self.shared.number(agency) {
+        if let Some(agency_number) = self.shared.agency_number(agency) {
             let mut recent = self.shared.tables.recent.lock();
             for record in &records {
-                recent.add(number, record, Standing::Unverified);
+                recent.add(agency_number, record, Standing::Unverified);
             }
         }
         Ok(records)
@@ -558,9 +568,10 @@ impl Store for SledStore {
         count_max: usize,
     ) -> Result<Vec<Position>, StoreError> {
         let mut positions = Vec::new();
-        self.shared.visit(agency, after, |packed| {
+        self.shared.visit_records_after(agency, after, |packed| {
             positions.push(packed.header.position);
-            Ok(positions.len() < count_max)
+            let is_full = positions.len() >= count_max;
+            Ok(if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })?;
         Ok(positions)
     }
@@ -572,12 +583,12 @@ impl Store for SledStore {
     ) -> Result<Vec<Position>, StoreError> {
         let withdrawal = RecordKind::Withdrawal.number();
         let mut positions = Vec::new();
-        self.shared.visit(agency, Position::START, |packed| {
+        self.shared.visit_records_after(agency, Position::START, |packed| {
             let RecordHeader { position, kind, .. } = packed.header;
             if position.seq <= seq && kind == withdrawal {
                 positions.push(position);
             }
-            Ok(true)
+            Ok(ControlFlow::Continue(()))
         })?;
         Ok(positions)
     }
@@ -585,7 +596,7 @@ impl Store for SledStore {
     fn commit(&mut self, batch: Batch) -> Result<(), StoreError> {
         let written = self.write(batch)?;
         *self.has_unflushed_commits.get_mut() = true;
-        self.show(written);
+        self.make_visible(written);
         Ok(())
     }
 
@@ -615,13 +626,13 @@ impl Store for SledStore {
 /// A commit that is written but not yet visible to readers.
 #[derive(Debug)]
 struct PendingCommit {
-    number: u32,
+    agency_number: u32,
     catalogue: Catalogue,
     last_change: u64,
 }
 
 impl SledStore {
-    /// Writes a batch to the tables. [`Self::show`] must follow.
+    /// Writes a batch to the tables. [`Self::make_visible`] must follow.
     fn write(&mut self, batch: Batch) -> Result<PendingCommit, StoreError> {
         let shared = &self.shared;
         let plan = CommitPlan::of(
@@ -631,32 +642,40 @@ impl SledStore {
             &mut self.packer,
             self.changes_max,
         );
-        let plan = shared.check_damage(plan)?;
+        let plan = shared.note_damage(plan)?;
 
+        // Records with cells of removed editions must be marked for erasure before they are
+        // written.
         let added = batch.put.iter().chain(&batch.judged).map(|(record, _)| record);
-        let agency = batch.catalogue.id();
-        let changed = plan.removed.iter().chain(added);
-        shared.removals.observe(&agency, changed);
+        shared.removals.observe(&batch.catalogue.id(), plan.removed.iter().chain(added));
 
-        // For a new agency, hold the lock so that no reader sees its number without its id.
-        let directory = plan.new_agency.map(|agency| (shared.directory.write(), agency));
-        shared.check_damage(plan.write(&shared.tables))?;
-        if let Some((mut directory, agency)) = directory {
-            directory.add(agency);
-            let seen = directory.last_change;
-            directory.set_catalogue(plan.number, batch.catalogue.clone(), seen);
+        if let Some(new_agency) = plan.new_agency {
+            // The lock is held during the write, so that no reader sees the number without its id.
+            let mut directory = shared.directory.write();
+            shared.note_damage(plan.write(&shared.tables))?;
+            directory.add(new_agency);
+            let last_visible_change = directory.last_change;
+            directory.set_catalogue(
+                plan.agency_number,
+                batch.catalogue.clone(),
+                last_visible_change,
+            );
+        } else {
+            shared.note_damage(plan.write(&shared.tables))?;
         }
 
-        let number = plan.number;
-        let last_change = plan.last_change;
-        Ok(PendingCommit { number, catalogue: batch.catalogue, last_change })
+        Ok(PendingCommit {
+            agency_number: plan.agency_number,
+            catalogue: batch.catalogue,
+            last_change: plan.last_change,
+        })
     }
 
     /// Makes a commit visible. The catalogue's `checked` position determines which records readers
     /// see, so it must be updated together with the end of the change log.
-    fn show(&self, written: PendingCommit) {
-        let PendingCommit { number, catalogue, last_change } = written;
-        self.shared.directory.write().set_catalogue(number, catalogue, last_change);
+    fn make_visible(&self, written: PendingCommit) {
+        let PendingCommit { agency_number, catalogue, last_change } = written;
+        self.shared.directory.write().set_catalogue(agency_number, catalogue, last_change);
     }
 }
 

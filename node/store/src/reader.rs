@@ -16,7 +16,7 @@ use dela_protocol::time::Timestamp;
 use crate::bundle::PackedRecord;
 use crate::error::StoreError;
 use crate::removals::Removals;
-use crate::tables::{Directory, TableError, Verified};
+use crate::tables::{CheckDepth, Directory, TableError, Verified};
 use crate::versions::Version;
 use crate::{Shared, tables, versions};
 
@@ -70,7 +70,7 @@ impl Reader {
 
     /// Returns the state of one agency's catalogue.
     pub fn catalogue(&self, agency: &AgencyId) -> Option<Arc<Catalogue>> {
-        self.shared.directory.read().of(agency).cloned()
+        self.shared.directory.read().catalogue_of(agency).cloned()
     }
 
     /// Returns the position of the head of an agency's stored catalogue.
@@ -87,12 +87,12 @@ impl Reader {
     fn find_newest(
         &self,
         entity: &EntityId,
-        is_wanted: impl Fn(u32) -> bool,
+        is_wanted_agency: impl Fn(u32) -> bool,
     ) -> Result<Option<Record>, TableError> {
         let mut fallback = None;
-        for found in self.shared.tables.records_about(entity, is_wanted) {
-            let (number, record, standing) = found?;
-            if !self.shared.is_shown(number, record.position(), standing) {
+        for found in self.shared.tables.records_about(entity, is_wanted_agency) {
+            let (agency_number, record, standing) = found?;
+            if !self.shared.is_visible(agency_number, record.position(), standing) {
                 continue;
             }
             // Verification has proved that a visible record is about the entity that it names. A
@@ -111,22 +111,22 @@ impl Reader {
         agency: &AgencyId,
         entity: &EntityId,
     ) -> Result<Option<Record>, StoreError> {
-        let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        self.shared.read(|| self.find_newest(entity, |found| found == number))
+        let Some(agency_number) = self.shared.agency_number(agency) else { return Ok(None) };
+        self.shared.read(|| self.find_newest(entity, |candidate| candidate == agency_number))
     }
 
     /// Returns the position of an agency's newest record about an entity, without reading it. The
     /// record may not be visible yet.
     pub fn newest_position(&self, agency: &AgencyId, entity: &EntityId) -> Option<Position> {
-        let number = self.shared.number(agency)?;
-        self.shared.tables.newest.read().position(number, entity)
+        let agency_number = self.shared.agency_number(agency)?;
+        self.shared.tables.latest_positions.read().position(agency_number, entity)
     }
 
     /// Returns the agency that owns an entity, without reading the record.
     pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
-        let first = self.shared.tables.newest.read().onwards(*entity).next();
-        let (_, number, _) = first.filter(|(found, ..)| found == entity)?;
-        self.shared.agency(number)
+        let first = self.shared.tables.latest_positions.read().iter_from(*entity).next();
+        let (_, agency_number, _) = first.filter(|(found, ..)| found == entity)?;
+        self.shared.agency_id(agency_number)
     }
 
     /// Returns the entity's versions before `newest`, newest first. Only versions that this node
@@ -137,8 +137,10 @@ impl Reader {
 
     /// Returns the versions of an entity that precede `newest`, the latest first.
     fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
-        let Some(number) = self.shared.number(&newest.agency()) else { return Ok(Vec::new()) };
-        let key = tables::entity_key(&newest.entity(), number);
+        let Some(agency_number) = self.shared.agency_number(&newest.agency()) else {
+            return Ok(Vec::new());
+        };
+        let key = tables::entity_key(&newest.entity(), agency_number);
         let Some(value) = self.shared.tables.trees()?.versions.get(key)? else {
             return Ok(Vec::new());
         };
@@ -169,26 +171,19 @@ impl Reader {
         kind: Option<RecordKind>,
     ) -> impl Iterator<Item = Result<Record, StoreError>> {
         let shared = &*self.shared;
-        let mut records = shared.number(agency).into_iter().flat_map(move |number| {
-            shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
-                let is_shown = |packed: &PackedRecord| {
-                    kind.is_none_or(|kind| kind.number() == packed.header.kind)
-                        && shared.is_shown(number, packed.header.position, packed.header.standing)
-                };
-                match bundle {
-                    Ok(bundle) => {
-                        bundle.records().filter(is_shown).map(|packed| packed.unpack()).collect()
-                    }
-                    Err(error) => vec![Err(error)],
-                }
-            })
-        });
+        let agency_number = shared.agency_number(agency);
+        let mut records =
+            agency_number.into_iter().flat_map(move |number| shared.visible_records(number, kind));
 
-        let records = core::iter::from_fn(move || OnPanic::Abort.run(|| records.next()));
         // The iterator ends after its first error.
-        records.scan(false, |has_failed, record| {
-            let follows_error = core::mem::replace(has_failed, record.is_err());
-            (!follows_error).then(|| shared.check_damage(record))
+        let mut has_failed = false;
+        core::iter::from_fn(move || {
+            let record = OnPanic::Abort.run(|| records.next())?;
+            let follows_error = core::mem::replace(&mut has_failed, record.is_err());
+            if follows_error {
+                return None;
+            }
+            Some(shared.note_damage(record))
         })
     }
 
@@ -205,12 +200,14 @@ impl Reader {
 
     /// Takes the lock again for each entity, so that a slow consumer never blocks a commit.
     fn entities_from(&self, first: EntityId) -> impl Iterator<Item = EntityId> {
-        let mut before = None;
+        let mut previous = None;
         core::iter::from_fn(move || {
-            let newest = self.shared.tables.newest.read();
-            let mut onwards = newest.onwards(before.unwrap_or(first));
-            before = Some(onwards.find(|(entity, ..)| Some(*entity) != before)?.0);
-            before
+            let index = self.shared.tables.latest_positions.read();
+            let mut entities =
+                index.iter_from(previous.unwrap_or(first)).map(|(entity, ..)| entity);
+            let next = entities.find(|entity| Some(*entity) != previous)?;
+            previous = Some(next);
+            Some(next)
         })
     }
 
@@ -229,32 +226,33 @@ impl Reader {
         self.shared.read(|| self.find_changes(number, limit))
     }
 
-    fn find_changes(&self, number: u64, limit: usize) -> Result<Vec<Change>, TableError> {
-        let last = self.shared.directory.read().last_change;
+    fn find_changes(&self, after: u64, limit: usize) -> Result<Vec<Change>, TableError> {
+        let last_visible = self.shared.directory.read().last_change;
         let trees = self.shared.tables.trees()?;
         let log = &trees.changes;
-        let next = number.saturating_add(1).to_be_bytes();
 
-        // The commit that holds the next change may begin before it.
-        let begin = match log.range(..=next).next_back() {
+        // A commit's key is its first change, so the commit with the next change may have a lower
+        // key.
+        let next_change = after.saturating_add(1).to_be_bytes();
+        let start_key = match log.range(..=next_change).next_back() {
             Some(entry) => entry.map(|(key, _)| key)?,
-            None => sled::IVec::from(&next),
+            None => sled::IVec::from(&next_change),
         };
 
         let mut changes = Vec::new();
-        for entry in log.range(begin..) {
+        for entry in log.range(start_key..) {
             let (key, value) = entry?;
-            let commit = tables::commit(&key, &value)?;
-            let agency = self.shared.agency(commit.agency);
-            let agency =
-                agency.ok_or_else(|| tables::damaged("a change refers to an unknown agency"))?;
+            let commit = tables::decode_commit(&key, &value)?;
+            let Some(agency) = self.shared.agency_id(commit.agency) else {
+                return Err(tables::damaged("a change refers to an unknown agency"));
+            };
 
-            for (change_number, entity) in (commit.first..).zip(commit.entities) {
-                if changes.len() >= limit || change_number > last {
+            for (number, entity) in (commit.first..).zip(commit.entities) {
+                if changes.len() >= limit || number > last_visible {
                     return Ok(changes);
                 }
-                if change_number > number {
-                    changes.push(Change { number: change_number, at: commit.at, agency, entity });
+                if number > after {
+                    changes.push(Change { number, at: commit.at, agency, entity });
                 }
             }
         }
@@ -271,7 +269,7 @@ impl Reader {
     pub fn first_change(&self) -> Result<u64, StoreError> {
         let first = self.shared.read(|| {
             let entry = self.shared.tables.trees()?.changes.first()?;
-            entry.map(|(key, value)| tables::commit(&key, &value)).transpose()
+            entry.map(|(key, value)| tables::decode_commit(&key, &value)).transpose()
         })?;
         Ok(first.map_or(1, |commit| commit.first))
     }
@@ -285,27 +283,28 @@ impl Reader {
     /// Returns the number of the first logged change at or after `moment`. If there is none,
     /// returns the number that the next change will get.
     pub fn first_change_since(&self, moment: Timestamp) -> Result<u64, StoreError> {
-        self.shared.read(|| self.find_first_since(moment))
+        self.shared.read(|| self.find_first_change_since(moment))
     }
 
     /// Uses binary search, since the log's times never decrease.
-    fn find_first_since(&self, moment: Timestamp) -> Result<u64, TableError> {
+    fn find_first_change_since(&self, moment: Timestamp) -> Result<u64, TableError> {
         let newest = self.shared.tables.last_commit()?;
         let trees = self.shared.tables.trees()?;
         let log = &trees.changes;
         let Some((key, value)) = log.first()? else { return Ok(1) };
 
-        let mut low = tables::commit(&key, &value)?.first;
+        // The log's times never decrease, so this is a binary search over change numbers.
+        let mut low = tables::decode_commit(&key, &value)?.first;
         let mut high = newest.map_or(low, |commit| commit.last() + 1);
         while low < high {
-            let middle = low.midpoint(high).to_be_bytes();
-            // Entries that were pruned during the search precede the rest of the log.
-            let Some(entry) = log.range(..=middle).next_back() else {
-                low = u64::from_be_bytes(middle) + 1;
+            let middle = low.midpoint(high);
+            let Some(entry) = log.range(..=middle.to_be_bytes()).next_back() else {
+                // Entries that were pruned during the search precede the rest of the log.
+                low = middle + 1;
                 continue;
             };
             let (key, value) = entry?;
-            let commit = tables::commit(&key, &value)?;
+            let commit = tables::decode_commit(&key, &value)?;
             if commit.at < moment {
                 low = commit.last() + 1;
             } else {
@@ -319,8 +318,11 @@ impl Reader {
     pub fn verify(&self) -> Result<Verified, StoreError> {
         let shared = &*self.shared;
         let directory = shared.directory.read();
-        let mut again = Directory { ids: directory.ids.clone(), ..Directory::default() };
-        shared.read(|| shared.tables.check(&mut again, &shared.federation, true))
+        let mut scratch_directory =
+            Directory { ids: directory.ids.clone(), ..Directory::default() };
+        shared.read(|| {
+            shared.tables.check(&mut scratch_directory, &shared.federation, CheckDepth::Deep)
+        })
     }
 
     /// Returns the record at a position.
@@ -329,22 +331,43 @@ impl Reader {
         agency: &AgencyId,
         position: Position,
     ) -> Result<Option<Record>, StoreError> {
-        let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let stored = self.shared.read(|| self.shared.tables.record(number, position))?;
+        let Some(agency_number) = self.shared.agency_number(agency) else { return Ok(None) };
+        let stored = self.shared.read(|| self.shared.tables.record(agency_number, position))?;
         let Some((record, standing)) = stored else { return Ok(None) };
-        Ok(self.shared.is_shown(number, position, standing).then_some(record))
+        Ok(self.shared.is_visible(agency_number, position, standing).then_some(record))
     }
 }
 
 impl Shared {
+    /// Iterates over an agency's visible records of one kind, or of all kinds.
+    fn visible_records(
+        &self,
+        agency_number: u32,
+        kind: Option<RecordKind>,
+    ) -> impl Iterator<Item = Result<Record, TableError>> {
+        let is_wanted = move |packed: &PackedRecord| {
+            let header = packed.header;
+            let has_wanted_kind = kind.is_none_or(|kind| kind.number() == header.kind);
+            has_wanted_kind && self.is_visible(agency_number, header.position, header.standing)
+        };
+
+        let bundles = self.tables.bundles_after(agency_number, Position::START);
+        bundles.flat_map(move |bundle| match bundle {
+            Ok(bundle) => {
+                bundle.records().filter(is_wanted).map(|packed| packed.unpack()).collect()
+            }
+            Err(error) => vec![Err(error)],
+        })
+    }
+
     /// Returns whether a record stored with this standing is visible to readers.
-    fn is_shown(&self, number: u32, position: Position, standing: Standing) -> bool {
+    fn is_visible(&self, agency_number: u32, position: Position, standing: Standing) -> bool {
         match standing {
             Standing::Verified => true,
             Standing::Quarantined => false,
             Standing::Unverified => {
                 let directory = self.directory.read();
-                let catalogue = directory.catalogue(number);
+                let catalogue = directory.catalogue(agency_number);
                 catalogue.is_some_and(|catalogue| position <= catalogue.checked)
             }
         }

@@ -27,16 +27,25 @@ pub(crate) struct RecentCache {
 
 impl RecentCache {
     /// Removes and returns a record. Each is read only once, so the cache of an idle node is empty.
-    pub(crate) fn take(&mut self, number: u32, position: Position) -> Option<(Record, Standing)> {
-        self.records.remove(&(number, position))
+    pub(crate) fn take(
+        &mut self,
+        agency_number: u32,
+        position: Position,
+    ) -> Option<(Record, Standing)> {
+        self.records.remove(&(agency_number, position))
     }
 
-    pub(crate) fn add(&mut self, number: u32, record: &Record, standing: Standing) {
-        let place = (number, record.position());
+    pub(crate) fn evict(&mut self, agency_number: u32, position: Position) {
+        self.records.remove(&(agency_number, position));
+    }
+
+    pub(crate) fn add(&mut self, agency_number: u32, record: &Record, standing: Standing) {
+        let key = (agency_number, record.position());
         let bytes = record.bytes().len();
-        self.records.insert(place, (record.clone(), standing));
-        self.order.push_back((place, bytes));
+        self.records.insert(key, (record.clone(), standing));
+        self.order.push_back((key, bytes));
         self.bytes += bytes;
+
         while self.bytes > BYTES_MAX
             && let Some((oldest, bytes)) = self.order.pop_front()
         {

@@ -104,21 +104,21 @@ impl Removals {
     /// send its removals again.
     pub(crate) fn beside(high_water: &Path) -> Result<Self, StoreError> {
         let folder = atomic_file::folder_of(high_water).join(FOLDER);
-        let state = read(&folder).map_err(|error| StoreError::io(&folder, error))?;
+        let state = load_state(&folder).map_err(|error| StoreError::io(&folder, error))?;
         Ok(Self { folder, state: Mutex::new(state) })
     }
 
     /// Reads one agency's set from a data folder without changing anything, as a process other than
     /// the node must. A damaged file counts as missing; the node reports it.
     pub fn peek(data: &Path, agency: &AgencyId) -> io::Result<Option<RemovalSet>> {
-        let read = |suffix: &str| {
+        let read_file = |suffix: &str| {
             let path = data.join(FOLDER).join(format!("{agency}{suffix}"));
             atomic_file::unless_missing(read_checked(&path)).map(Option::flatten)
         };
-        let removals = read("")?.and_then(|body| RemovalSet::decode(&body).ok());
-        let whole = read(RETRACTIONS)?
+        let removals = read_file("")?.and_then(|body| RemovalSet::decode(&body).ok());
+        let with_retractions = read_file(RETRACTIONS)?
             .and_then(|body| RemovalSet::decode_retractions(&body, removals.as_ref()).ok());
-        Ok(whole.or(removals))
+        Ok(with_retractions.or(removals))
     }
 
     /// Returns the data folder.
@@ -171,26 +171,26 @@ impl Removals {
     pub fn change<T>(&self, agency: &Agency, change: impl Fn(&mut RemovalSet) -> T) -> T {
         let id = agency.id();
         loop {
-            let before = self.of(&id);
+            let snapshot = self.of(&id);
             let empty = RemovalSet::new(agency.clone());
-            let current = before.as_deref().unwrap_or(&empty);
-            let mut set = current.clone();
-            let result = change(&mut set);
-            if set == *current {
+            let old_set = snapshot.as_deref().unwrap_or(&empty);
+            let mut new_set = old_set.clone();
+            let result = change(&mut new_set);
+            if new_set == *old_set {
                 return result;
             }
 
-            let has_new_entries = !set.removals().eq(current.removals())
-                || !set.retractions().eq(current.retractions());
-            let narrowed = set.narrowed_since(current);
-            let added = set.added_since(current);
-            let digests = digests_of(&set);
+            let has_new_entries = !new_set.removals().eq(old_set.removals())
+                || !new_set.retractions().eq(old_set.retractions());
+            let narrowed = new_set.narrowed_since(old_set);
+            let added = new_set.added_since(old_set);
+            let digests = digests_of(&new_set);
 
             let mut state = self.state.lock();
             // `change` ran without the lock, so it is retried if the set has changed meanwhile.
-            let is_unchanged = state.sets.get(&id).map(|stored| &stored.set) == before.as_ref();
+            let is_unchanged = state.sets.get(&id).map(|stored| &stored.set) == snapshot.as_ref();
             if is_unchanged {
-                state.sets.insert(id, StoredSet { set: Arc::new(set), digests });
+                state.sets.insert(id, StoredSet { set: Arc::new(new_set), digests });
                 state.narrowed.extend(narrowed.into_iter().map(|dataset| (id, dataset)));
                 state.unsaved.insert(id);
                 state.revision += 1;
@@ -224,17 +224,17 @@ impl Removals {
             return;
         }
         let Ok(list) = Editions::decode(record.body()) else { return };
-        let removed: BTreeSet<FileId> = set.removals().map(|removal| removal.file).collect();
+        let removed_files: BTreeSet<FileId> = set.removals().map(|removal| removal.file).collect();
         let agency = record.agency();
 
+        // Only files that are still removed are tracked, so the limits on removals apply here too.
         let shared_again = &mut self.state.lock().shared_again;
-        // The limits on removals then apply here too.
-        shared_again.retain(|(owner, file), _| *owner != agency || removed.contains(file));
+        shared_again.retain(|(owner, file), _| *owner != agency || removed_files.contains(file));
 
         let editions = list.files.iter().flat_map(|file| &file.editions);
-        for edition in editions.filter(|edition| removed.contains(&edition.file)) {
-            let latest = shared_again.entry((agency, edition.file)).or_default();
-            *latest = edition.issued_at.max(*latest);
+        for edition in editions.filter(|edition| removed_files.contains(&edition.file)) {
+            let last_shared_at = shared_again.entry((agency, edition.file)).or_default();
+            *last_shared_at = edition.issued_at.max(*last_shared_at);
         }
     }
 
@@ -261,32 +261,40 @@ impl Removals {
     /// Writes the changed sets and their markers. Only the store's owner calls this.
     pub fn save(&self) -> io::Result<()> {
         loop {
-            let (id, set, urgency) = {
-                let mut state = self.state.lock();
-                let Some(id) = state.unsaved.pop_first() else { return Ok(()) };
-                let set = state.sets.get(&id).map(|stored| Arc::clone(&stored.set));
-                (id, set, state.urgency(&id))
-            };
+            let mut state = self.state.lock();
+            let Some(agency) = state.unsaved.pop_first() else { return Ok(()) };
+            let set = state.sets.get(&agency).map(|stored| Arc::clone(&stored.set));
+            let urgency = state.urgency(&agency);
+            drop(state);
 
-            let write = || {
-                if let Some(urgency) = urgency {
-                    atomic_file::replace(&self.marker(&id), urgency.marker())?;
-                }
-                let Some(set) = set else { return Ok(()) };
-                let retractions = self.folder.join(format!("{id}{RETRACTIONS}"));
-                if set.retractions().len() > 0 || retractions.exists() {
-                    write_checked(&retractions, set.encode_retractions())?;
-                }
-                write_checked(&self.folder.join(id.to_string()), set.encode())
-            };
-            // A set that could not be written is tried again at the next save.
-            write().inspect_err(|_| {
-                self.state.lock().unsaved.insert(id);
-            })?;
+            if let Err(error) = self.write_files(&agency, set.as_deref(), urgency) {
+                // A set that could not be written is tried again at the next save.
+                self.state.lock().unsaved.insert(agency);
+                return Err(error);
+            }
         }
     }
 
-    fn marker(&self, agency: &AgencyId) -> PathBuf {
+    /// Writes an agency's marker, retractions and removals, in that order.
+    fn write_files(
+        &self,
+        id: &AgencyId,
+        set: Option<&RemovalSet>,
+        urgency: Option<Urgency>,
+    ) -> io::Result<()> {
+        if let Some(urgency) = urgency {
+            atomic_file::replace(&self.marker_path(id), urgency.marker())?;
+        }
+        let Some(set) = set else { return Ok(()) };
+
+        let retractions_path = self.folder.join(format!("{id}{RETRACTIONS}"));
+        if set.retractions().len() > 0 || retractions_path.exists() {
+            write_checked(&retractions_path, set.encode_retractions())?;
+        }
+        write_checked(&self.folder.join(id.to_string()), set.encode())
+    }
+
+    fn marker_path(&self, agency: &AgencyId) -> PathBuf {
         self.folder.join(format!("{agency}{MARKER}"))
     }
 
@@ -350,10 +358,12 @@ impl Removals {
     /// Takes a snapshot of the agencies and positions that an erasure starting now will cover.
     pub fn begin_erasure(&self, reader: &Reader) -> Erasure {
         let catalogues = reader.catalogues();
-        let heads = catalogues
-            .iter()
-            .map(|catalogue| (catalogue.id(), catalogue.head.as_ref().map(Head::position)));
-        let positions = heads.map(|(id, head)| (id, head.unwrap_or(Position::START))).collect();
+        let mut positions = BTreeMap::new();
+        for catalogue in &catalogues {
+            let head_position = catalogue.head.as_ref().map_or(Position::START, Head::position);
+            positions.insert(catalogue.id(), head_position);
+        }
+
         let state = &mut *self.state.lock();
         state.erasing.take_from(&mut state.marked);
         Erasure { agencies: state.erasing.agencies().collect(), positions }
@@ -371,13 +381,23 @@ impl Removals {
                 state.unsaved.insert(agency);
             } else {
                 // If the deletion fails, the marker only causes another erasure at the next start.
-                fs::remove_file(self.marker(&agency)).ok();
+                fs::remove_file(self.marker_path(&agency)).ok();
             }
         }
     }
 }
 
 impl State {
+    /// Adds the set that was decoded from `path`, or sets the file aside if it held none.
+    fn insert_or_set_aside(&mut self, decoded: Option<RemovalSet>, path: &Path) {
+        if let Some(set) = decoded {
+            let digests = digests_of(&set);
+            self.sets.insert(set.agency().id(), StoredSet { set: Arc::new(set), digests });
+        } else {
+            damage::set_aside(path, &"it is not an intact file of removals");
+        }
+    }
+
     fn note_change(&mut self, agency: AgencyId) {
         self.revision += 1;
         self.revisions.insert(agency, self.revision);
@@ -400,38 +420,34 @@ fn digests_of(set: &RemovalSet) -> Digests {
 }
 
 /// Loads the sets and markers in `folder`, and sets damaged files aside.
-fn read(folder: &Path) -> io::Result<State> {
+fn load_state(folder: &Path) -> io::Result<State> {
     let mut state = State::default();
     let mut paths = atomic_file::list_folder(folder)?;
     // An agency's removals come before its retractions.
     paths.sort();
 
     for path in paths {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let agency_before = |suffix: &str| name.strip_suffix(suffix)?.parse::<AgencyId>().ok();
-        let set = if let Some(agency) = agency_before(MARKER) {
+        if let Some(agency) = agency_in_file_name(&path, MARKER) {
             let urgency = Urgency::from_marker(&fs::read(&path)?);
             state.marked.add(agency, Mark::for_all_files(urgency));
             state.note_change(agency);
-            continue;
-        } else if let Some(agency) = agency_before(RETRACTIONS) {
+        } else if let Some(agency) = agency_in_file_name(&path, RETRACTIONS) {
             let removals = state.sets.get(&agency).map(|stored| &*stored.set);
-            read_checked(&path)?
-                .and_then(|body| RemovalSet::decode_retractions(&body, removals).ok())
-        } else if agency_before("").is_some() {
-            read_checked(&path)?.and_then(|body| RemovalSet::decode(&body).ok())
-        } else {
-            continue;
-        };
-
-        if let Some(set) = set {
-            let digests = digests_of(&set);
-            state.sets.insert(set.agency().id(), StoredSet { set: Arc::new(set), digests });
-        } else {
-            damage::set_aside(&path, &"it is not an intact file of removals");
+            let body = read_checked(&path)?;
+            let set = body.and_then(|body| RemovalSet::decode_retractions(&body, removals).ok());
+            state.insert_or_set_aside(set, &path);
+        } else if agency_in_file_name(&path, "").is_some() {
+            let set = read_checked(&path)?.and_then(|body| RemovalSet::decode(&body).ok());
+            state.insert_or_set_aside(set, &path);
         }
     }
     Ok(state)
+}
+
+/// Returns the agency of a file whose name is an agency id followed by `suffix`.
+fn agency_in_file_name(path: &Path, suffix: &str) -> Option<AgencyId> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.strip_suffix(suffix)?.parse().ok()
 }
 
 /// Writes a file with a checksum at its end.

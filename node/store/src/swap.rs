@@ -60,31 +60,42 @@ pub(crate) fn recover(dir: &Path) -> io::Result<()> {
 
 /// Completes a swap from the stage that the subfolder's name records.
 fn finish(dir: &Path) -> io::Result<()> {
+    // The name of the copy's folder records the stage, so that a swap resumes after a crash.
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);
 
     if complete.try_exists()? {
         sync_folder(dir)?;
-        for path in list_folder(dir)?.into_iter().filter(|path| is_of_engine(path)) {
-            if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
-        }
+        delete_engine_files(dir)?;
         sync_folder(dir)?;
         fs::rename(complete, &moving)?;
     }
 
     if moving.try_exists()? {
         sync_folder(dir)?;
-        for entry in fs::read_dir(&moving)?.collect::<io::Result<Vec<_>>>()? {
-            fs::rename(entry.path(), dir.join(entry.file_name()))?;
-        }
+        move_contents(&moving, dir)?;
         sync_folder(dir)?;
         fs::remove_dir(moving)?;
     }
     Ok(())
 }
 
+fn delete_engine_files(dir: &Path) -> io::Result<()> {
+    for path in list_folder(dir)?.into_iter().filter(|path| is_engine_file(path)) {
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
+    }
+    Ok(())
+}
+
+fn move_contents(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()? {
+        fs::rename(entry.path(), to.join(entry.file_name()))?;
+    }
+    Ok(())
+}
+
 /// Returns whether a path is one of the engine's own files, and not a marker file or `lost+found`.
-fn is_of_engine(path: &Path) -> bool {
+fn is_engine_file(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     ["db", "conf", "blobs"].contains(&&*name) || name.starts_with("snap.")
 }

@@ -80,7 +80,7 @@ pub(crate) struct Tables {
     pub(crate) engine: RwLock<Result<Arc<Trees>, std::io::ErrorKind>>,
     /// A commit holds the write lock, so a reader with the lock finds every record that the index
     /// refers to. Lock order: the [`Directory`] first, then this.
-    pub(crate) newest: RwLock<LatestPositions>,
+    pub(crate) latest_positions: RwLock<LatestPositions>,
     pub(crate) recent: Mutex<RecentCache>,
 }
 
@@ -97,6 +97,15 @@ impl From<sled::Error> for TableError {
     fn from(error: sled::Error) -> Self {
         Self::Engine(error)
     }
+}
+
+/// How much of a store a check reads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CheckDepth {
+    /// Only the small tables.
+    Quick,
+    /// All records as well, which are compared with their catalogues.
+    Deep,
 }
 
 /// The counts from a successful check of a store.
@@ -122,37 +131,42 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    pub(crate) fn number(&self, agency: &AgencyId) -> Option<u32> {
+    pub(crate) fn agency_number(&self, agency: &AgencyId) -> Option<u32> {
         self.numbers.get(agency).copied()
     }
 
-    pub(crate) fn id(&self, number: u32) -> Option<AgencyId> {
-        self.ids.get(usize::try_from(number).ok()?).copied()
+    pub(crate) fn id(&self, agency_number: u32) -> Option<AgencyId> {
+        self.ids.get(usize::try_from(agency_number).ok()?).copied()
     }
 
     /// Returns the number the next new agency gets.
-    pub(crate) fn next(&self) -> u32 {
+    pub(crate) fn next_number(&self) -> u32 {
         u32::try_from(self.ids.len()).unwrap_or(u32::MAX)
     }
 
     /// Adds an agency with the next number.
     pub(crate) fn add(&mut self, agency: AgencyId) {
-        self.numbers.insert(agency, self.next());
+        self.numbers.insert(agency, self.next_number());
         self.ids.push(agency);
     }
 
-    pub(crate) fn catalogue(&self, number: u32) -> Option<&Arc<Catalogue>> {
-        self.catalogues.get(usize::try_from(number).ok()?)
+    pub(crate) fn catalogue(&self, agency_number: u32) -> Option<&Arc<Catalogue>> {
+        self.catalogues.get(usize::try_from(agency_number).ok()?)
     }
 
-    pub(crate) fn of(&self, agency: &AgencyId) -> Option<&Arc<Catalogue>> {
-        self.number(agency).and_then(|number| self.catalogue(number))
+    pub(crate) fn catalogue_of(&self, agency: &AgencyId) -> Option<&Arc<Catalogue>> {
+        self.agency_number(agency).and_then(|agency_number| self.catalogue(agency_number))
     }
 
     /// Stores the new state of a catalogue, and makes the changes up to `last_change` visible.
-    pub(crate) fn set_catalogue(&mut self, number: u32, catalogue: Catalogue, last_change: u64) {
+    pub(crate) fn set_catalogue(
+        &mut self,
+        agency_number: u32,
+        catalogue: Catalogue,
+        last_change: u64,
+    ) {
         self.last_change = last_change;
-        let Ok(index) = usize::try_from(number) else { return };
+        let Ok(index) = usize::try_from(agency_number) else { return };
         match self.catalogues.get_mut(index) {
             Some(held) => *held = Arc::new(catalogue),
             None => self.catalogues.push(Arc::new(catalogue)),
@@ -166,7 +180,7 @@ impl Tables {
         let trees = Trees::open(db)?;
         latest::migrate_format_1(&trees.db, &trees.rows)?;
         Ok(Self {
-            newest: RwLock::new(LatestPositions::read(&trees.rows)?),
+            latest_positions: RwLock::new(LatestPositions::read(&trees.rows)?),
             recent: Mutex::default(),
             engine: RwLock::new(Ok(Arc::new(trees))),
         })
@@ -181,21 +195,28 @@ impl Tables {
         })
     }
 
+    /// Writes the engine's buffer to its log, and returns the number of bytes written.
+    pub(crate) fn flush(&self) -> Result<usize, TableError> {
+        Ok(self.trees()?.db.flush()?)
+    }
+
     /// Reads the agency numbers. [`Self::check`] fills in the catalogues.
-    pub(crate) fn directory(&self) -> Result<Directory, TableError> {
+    pub(crate) fn read_directory(&self) -> Result<Directory, TableError> {
         let mut numbered_ids = Vec::new();
         for entry in &self.trees()?.agencies {
             let (key, value) = entry?;
-            let id = array(&key).map(AgencyId::from_bytes);
-            let number = array(&value).map(u32::from_be_bytes);
-            let pair = number.zip(id).ok_or_else(|| damaged("an agency's number is invalid"))?;
-            numbered_ids.push(pair);
+            let id = to_array(&key).map(AgencyId::from_bytes);
+            let agency_number = to_array(&value).map(u32::from_be_bytes);
+            let (Some(agency_number), Some(id)) = (agency_number, id) else {
+                return Err(damaged("an agency's number is invalid"));
+            };
+            numbered_ids.push((agency_number, id));
         }
         numbered_ids.sort_unstable();
 
         let mut directory = Directory::default();
-        for (number, id) in numbered_ids {
-            if number != directory.next() {
+        for (agency_number, id) in numbered_ids {
+            if agency_number != directory.next_number() {
                 return Err(damaged("the agency numbers have gaps"));
             }
             directory.add(id);
@@ -205,12 +226,12 @@ impl Tables {
     }
 
     /// Reads the state of the catalogue with this agency number.
-    pub(crate) fn catalogue(
+    pub(crate) fn read_catalogue(
         &self,
-        number: u32,
+        agency_number: u32,
         federation: &FederationId,
     ) -> Result<Option<Catalogue>, TableError> {
-        let Some(bytes) = self.trees()?.catalogues.get(number.to_be_bytes())? else {
+        let Some(bytes) = self.trees()?.catalogues.get(agency_number.to_be_bytes())? else {
             return Ok(None);
         };
         Catalogue::decode(&bytes, federation)
@@ -219,16 +240,16 @@ impl Tables {
     }
 
     /// Reads all small tables, so that damage is detected at startup, and loads the catalogues into
-    /// `directory`. With `deep`, also reads all records and checks them against their catalogues.
+    /// `directory`.
     pub(crate) fn check(
         &self,
         directory: &mut Directory,
         federation: &FederationId,
-        deep: bool,
+        depth: CheckDepth,
     ) -> Result<Verified, TableError> {
         let mut verified = Verified::default();
-        for (number, id) in (0..).zip(directory.ids.clone()) {
-            let catalogue = self.catalogue(number, federation)?;
+        for (agency_number, id) in (0..).zip(directory.ids.clone()) {
+            let catalogue = self.read_catalogue(agency_number, federation)?;
             let catalogue = catalogue.ok_or_else(|| damaged("an agency has no catalogue"))?;
             if catalogue.id() != id {
                 return Err(damaged("a catalogue is stored under another agency's number"));
@@ -236,16 +257,17 @@ impl Tables {
 
             verified.agencies += 1;
             let last_change = directory.last_change;
-            directory.set_catalogue(number, catalogue.clone(), last_change);
-            if deep {
-                verified.records += self.check_catalogue(number, catalogue, federation)?;
+            directory.set_catalogue(agency_number, catalogue.clone(), last_change);
+            if depth == CheckDepth::Deep {
+                verified.records +=
+                    self.check_records_with_retry(agency_number, catalogue, federation)?;
             }
         }
 
         if self.trees()?.catalogues.len() != directory.ids.len() {
             return Err(damaged("a catalogue has no agency"));
         }
-        if deep {
+        if depth == CheckDepth::Deep {
             self.check_entities()?;
         }
         // This only checks that the last entry of the change log can be read.
@@ -255,33 +277,36 @@ impl Tables {
 
     /// Checks that the newest record of every entity exists.
     fn check_entities(&self) -> Result<(), TableError> {
-        let newest = self.newest.read();
-        let all = newest.onwards(EntityId::from_bytes([0; EntityId::BYTES]));
-        let mut places: Vec<_> = all.map(|(_, number, position)| (number, position)).collect();
+        let index = self.latest_positions.read();
+        let entries = index.iter_from(EntityId::from_bytes([0; EntityId::BYTES]));
+        let mut record_keys: Vec<_> =
+            entries.map(|(_, agency_number, position)| (agency_number, position)).collect();
         // In this order each page of the engine is read once.
-        places.sort_unstable();
-        for (number, position) in places {
-            let bundle = self.bundle(number, Bound::Included(position))?;
+        record_keys.sort_unstable();
+
+        for (agency_number, position) in record_keys {
+            let bundle = self.first_bundle(agency_number, Bound::Included(position))?;
             let mut records = bundle.iter().flat_map(Bundle::records);
             if !records.any(|packed| packed.header.position == position) {
-                return Err(missing());
+                return Err(missing_record());
             }
         }
         Ok(())
     }
 
     /// Checks the records of a catalogue, and retries if it changed during the check.
-    fn check_catalogue(
+    fn check_records_with_retry(
         &self,
-        number: u32,
+        agency_number: u32,
         mut catalogue: Catalogue,
         federation: &FederationId,
     ) -> Result<u64, TableError> {
         loop {
-            let checked = self.check_records(number, &catalogue);
+            let checked = self.check_records(agency_number, &catalogue);
             let Err(TableError::Damaged(_)) = &checked else { return checked };
 
-            let current = self.catalogue(number, federation)?;
+            // A commit during the check looks like damage, so a changed catalogue is checked again.
+            let current = self.read_catalogue(agency_number, federation)?;
             match current {
                 Some(current) if current != catalogue => catalogue = current,
                 Some(_) | None => return checked,
@@ -289,40 +314,42 @@ impl Tables {
         }
     }
 
-    fn check_records(&self, number: u32, catalogue: &Catalogue) -> Result<u64, TableError> {
-        let mut set = SetDigest::empty();
+    fn check_records(&self, agency_number: u32, catalogue: &Catalogue) -> Result<u64, TableError> {
+        let mut digest = SetDigest::empty();
         let mut count = 0;
-        for bundle in self.bundles_after(number, Position::START) {
+        for bundle in self.bundles_after(agency_number, Position::START) {
             for packed in bundle?.records() {
                 let record = packed.unpack()?;
-                if record.position() != packed.header.position || record.agency() != catalogue.id()
-                {
+                let is_misplaced = record.position() != packed.header.position
+                    || record.agency() != catalogue.id();
+                if is_misplaced {
                     return Err(damaged("a record is stored at the wrong position"));
                 }
-                set.add(&record.id());
+                digest.add(&record.id());
                 count += 1;
             }
         }
 
-        if set != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
+        if digest != catalogue.set || count != catalogue.live_count + catalogue.withdrawal_count {
             return Err(damaged("the records do not match their catalogue"));
         }
         Ok(count)
     }
 
     /// Reads the agency's first bundle whose last position is within the bound `from`.
-    pub(crate) fn bundle(
+    pub(crate) fn first_bundle(
         &self,
-        number: u32,
+        agency_number: u32,
         from: Bound<Position>,
     ) -> Result<Option<Bundle>, TableError> {
-        let end = record_key(number, Position { epoch: u32::MAX, seq: u64::MAX });
-        let begin = from.map(|position| record_key(number, position));
-        if begin == Bound::Excluded(end) {
+        let agency_end = record_key(agency_number, Position { epoch: u32::MAX, seq: u64::MAX });
+        let start = from.map(|position| record_key(agency_number, position));
+        if start == Bound::Excluded(agency_end) {
             return Ok(None);
         }
 
-        let Some(entry) = self.trees()?.records.range((begin, Bound::Included(end))).next() else {
+        let Some(entry) = self.trees()?.records.range((start, Bound::Included(agency_end))).next()
+        else {
             return Ok(None);
         };
         let (key, value) = entry?;
@@ -336,29 +363,37 @@ impl Tables {
     /// where a range scan in progress would miss them.
     pub(crate) fn bundles_after(
         &self,
-        number: u32,
+        agency_number: u32,
         after: Position,
     ) -> impl Iterator<Item = Result<Bundle, TableError>> {
-        let mut next = Some(after);
+        let mut cursor = Some(after);
         core::iter::from_fn(move || {
-            let after = next.take()?;
-            let bundle = self.bundle(number, Bound::Excluded(after)).transpose()?;
-            next = bundle.as_ref().ok().map(|bundle| bundle.last);
-            Some(bundle.map(|bundle| bundle.after(after)))
+            // The cursor stays empty after an error or the last bundle, which ends the iteration.
+            let position = cursor.take()?;
+            match self.first_bundle(agency_number, Bound::Excluded(position)) {
+                Ok(Some(bundle)) => {
+                    cursor = Some(bundle.last);
+                    Some(Ok(bundle.without_records_through(position)))
+                }
+                Ok(None) => None,
+                Err(error) => Some(Err(error)),
+            }
         })
     }
 
     /// Reads the record at a position, with the verification state of its signature.
     pub(crate) fn record(
         &self,
-        number: u32,
+        agency_number: u32,
         position: Position,
     ) -> Result<Option<(Record, Standing)>, TableError> {
-        if let Some(cached) = self.recent.lock().take(number, position) {
+        if let Some(cached) = self.recent.lock().take(agency_number, position) {
             return Ok(Some(cached));
         }
 
-        let Some(bundle) = self.bundle(number, Bound::Included(position))? else { return Ok(None) };
+        let Some(bundle) = self.first_bundle(agency_number, Bound::Included(position))? else {
+            return Ok(None);
+        };
         let Some(packed) = bundle.records().find(|packed| packed.header.position == position)
         else {
             return Ok(None);
@@ -373,22 +408,28 @@ impl Tables {
         entity: &EntityId,
         is_wanted: impl Fn(u32) -> bool,
     ) -> impl Iterator<Item = Result<(u32, Record, Standing), TableError>> {
-        let mut previous_number = None;
+        let mut previous_agency = None;
         core::iter::from_fn(move || {
-            let newest = self.newest.read();
-            let mut candidates = newest.onwards(*entity).take_while(|(id, ..)| id == entity);
-            let (_, number, position) = candidates
-                .find(|(_, number, _)| Some(*number) > previous_number && is_wanted(*number))?;
-            previous_number = Some(number);
-            let stored =
-                self.record(number, position).and_then(|stored| stored.ok_or_else(missing));
-            Some(stored.map(|(record, standing)| (number, record, standing)))
+            // The lock keeps a commit from removing the record before it is read.
+            let index = self.latest_positions.read();
+            let mut entries = index.iter_from(*entity).take_while(|(id, ..)| id == entity);
+            let (_, agency_number, position) = entries.find(|&(_, number, _)| {
+                let is_unvisited = previous_agency.is_none_or(|previous| number > previous);
+                is_unvisited && is_wanted(number)
+            })?;
+            previous_agency = Some(agency_number);
+
+            Some(match self.record(agency_number, position) {
+                Ok(Some((record, standing))) => Ok((agency_number, record, standing)),
+                Ok(None) => Err(missing_record()),
+                Err(error) => Err(error),
+            })
         })
     }
 
     /// Returns the newest entry of the change log.
     pub(crate) fn last_commit(&self) -> Result<Option<Commit>, TableError> {
-        self.trees()?.changes.last()?.map(|(key, value)| commit(&key, &value)).transpose()
+        self.trees()?.changes.last()?.map(|(key, value)| decode_commit(&key, &value)).transpose()
     }
 }
 
@@ -424,9 +465,11 @@ impl Commit {
     fn decode(key: &[u8], value: &[u8]) -> Option<Self> {
         let (at, rest) = value.split_first_chunk::<8>()?;
         let (agency, rest) = rest.split_first_chunk::<4>()?;
-        let (entities, []) = rest.as_chunks::<{ EntityId::BYTES }>() else { return None };
-        let first = array(key).map(u64::from_be_bytes).filter(|first| *first > 0)?;
-        if entities.is_empty() {
+        let (entities, trailing_bytes) = rest.as_chunks::<{ EntityId::BYTES }>();
+        let first = u64::from_be_bytes(to_array(key)?);
+
+        // Changes are numbered from 1, and a commit has at least one.
+        if first == 0 || entities.is_empty() || !trailing_bytes.is_empty() {
             return None;
         }
 
@@ -440,46 +483,46 @@ impl Commit {
 }
 
 /// Decodes an entry of the `changes` table.
-pub(crate) fn commit(key: &[u8], value: &[u8]) -> Result<Commit, TableError> {
+pub(crate) fn decode_commit(key: &[u8], value: &[u8]) -> Result<Commit, TableError> {
     Commit::decode(key, value).ok_or_else(|| damaged("the change log is invalid"))
 }
 
 /// Returns the key of a record.
-pub(crate) fn record_key(number: u32, position: Position) -> [u8; 16] {
+pub(crate) fn record_key(agency_number: u32, position: Position) -> [u8; 16] {
     let mut key = [0; 16];
-    key[..4].copy_from_slice(&number.to_be_bytes());
-    key[4..].copy_from_slice(&position_value(position));
+    key[..4].copy_from_slice(&agency_number.to_be_bytes());
+    key[4..].copy_from_slice(&encode_position(position));
     key
 }
 
 /// Decodes the agency number in a record key.
-pub(crate) fn key_number(key: &[u8]) -> Result<u32, TableError> {
-    let number = key.first_chunk().ok_or_else(|| damaged("a record's key is invalid"))?;
-    Ok(u32::from_be_bytes(*number))
+pub(crate) fn agency_number_in_key(key: &[u8]) -> Result<u32, TableError> {
+    let agency_number = key.first_chunk().ok_or_else(|| damaged("a record's key is invalid"))?;
+    Ok(u32::from_be_bytes(*agency_number))
 }
 
 /// Decodes the position in a record key.
-pub(crate) fn key_position(key: &[u8]) -> Result<Position, TableError> {
-    key.get(4..).map_or_else(|| Err(damaged("a record's key is invalid")), read_position)
+pub(crate) fn position_in_key(key: &[u8]) -> Result<Position, TableError> {
+    key.get(4..).map_or_else(|| Err(damaged("a record's key is invalid")), decode_position)
 }
 
 /// Returns the key of an entity.
-pub(crate) fn entity_key(entity: &EntityId, number: u32) -> [u8; 20] {
+pub(crate) fn entity_key(entity: &EntityId, agency_number: u32) -> [u8; 20] {
     let mut key = [0; 20];
     key[..16].copy_from_slice(entity.as_bytes());
-    key[16..].copy_from_slice(&number.to_be_bytes());
+    key[16..].copy_from_slice(&agency_number.to_be_bytes());
     key
 }
 
 /// Decodes an entity key into the entity id and the agency number.
-pub(crate) fn key_entity(key: &[u8]) -> Result<(EntityId, u32), TableError> {
+pub(crate) fn decode_entity_key(key: &[u8]) -> Result<(EntityId, u32), TableError> {
     let [entity @ .., a, b, c, d] =
-        array::<20>(key).ok_or_else(|| damaged("an entity's key is invalid"))?;
+        to_array::<20>(key).ok_or_else(|| damaged("an entity's key is invalid"))?;
     Ok((EntityId::from_bytes(entity), u32::from_be_bytes([a, b, c, d])))
 }
 
 /// Encodes a position.
-pub(crate) fn position_value(position: Position) -> [u8; 12] {
+pub(crate) fn encode_position(position: Position) -> [u8; 12] {
     let mut value = [0; 12];
     value[..4].copy_from_slice(&position.epoch.to_be_bytes());
     value[4..].copy_from_slice(&position.seq.to_be_bytes());
@@ -487,13 +530,18 @@ pub(crate) fn position_value(position: Position) -> [u8; 12] {
 }
 
 /// Decodes a position.
-pub(crate) fn read_position(value: &[u8]) -> Result<Position, TableError> {
+pub(crate) fn decode_position(value: &[u8]) -> Result<Position, TableError> {
     let [a, b, c, d, seq @ ..] =
-        array::<12>(value).ok_or_else(|| damaged("a position is invalid"))?;
+        to_array::<12>(value).ok_or_else(|| damaged("a position is invalid"))?;
     Ok(Position { epoch: u32::from_be_bytes([a, b, c, d]), seq: u64::from_be_bytes(seq) })
 }
 
-fn missing() -> TableError {
+/// Returns a random number from the operating system.
+pub(crate) fn random_u64() -> Result<u64, TableError> {
+    getrandom::u64().map_err(|error| sled::Error::Io(std::io::Error::other(error)).into())
+}
+
+fn missing_record() -> TableError {
     damaged("an entity's record is missing")
 }
 
@@ -502,7 +550,7 @@ pub(crate) fn damaged(what: &str) -> TableError {
     TableError::Damaged(what.to_owned())
 }
 
-fn array<const N: usize>(bytes: &[u8]) -> Option<[u8; N]> {
+fn to_array<const N: usize>(bytes: &[u8]) -> Option<[u8; N]> {
     bytes.try_into().ok()
 }
 
@@ -518,7 +566,7 @@ mod tests {
         for (catalogue, epoch, seq) in ascending {
             let position = Position { epoch, seq };
             let key = record_key(catalogue, position);
-            assert_eq!(key_position(&key).unwrap(), position);
+            assert_eq!(position_in_key(&key).unwrap(), position);
             keys.push(key);
         }
 

@@ -30,7 +30,7 @@ fn commit_unverified(store: &mut SledStore, publisher: &Publisher, record: &Reco
 /// Runs the timer's flush, and returns the last change that the store's marker file has.
 fn flush_and_read_marker(store: &SledStore) -> Option<u64> {
     store.flush_new_writes().unwrap();
-    store.shared.folder.flushed().map(|marker| marker.last_change)
+    store.shared.folder.read_flush_marker().map(|marker| marker.last_change)
 }
 
 /// The search indexer reads the change log on its own thread. If it saw the change for a verified
@@ -51,7 +51,7 @@ fn a_change_is_not_visible_before_its_record() {
     assert_eq!(reader.changes_after(0, 10).unwrap(), []);
     assert_eq!(reader.last_change().unwrap(), 0);
 
-    store.show(written);
+    store.make_visible(written);
     assert_eq!(reader.newest(&record.entity()).unwrap(), Some(record));
     assert_eq!(reader.changes_after(0, 10).unwrap().len(), 1);
     assert_eq!(reader.last_change().unwrap(), 1);

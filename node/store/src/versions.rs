@@ -38,7 +38,7 @@ impl Version {
     }
 
     fn encode(&self, value: &mut Vec<u8>) {
-        value.extend(tables::position_value(self.position));
+        value.extend(tables::encode_position(self.position));
         value.extend(self.issued_at.as_millis().to_be_bytes());
         value.extend(self.record.as_bytes());
     }
@@ -47,7 +47,7 @@ impl Version {
         let (position, rest) = bytes.split_at_checked(12)?;
         let (time, record) = rest.split_first_chunk::<8>()?;
         Some(Self {
-            position: tables::read_position(position).ok()?,
+            position: tables::decode_position(position).ok()?,
             issued_at: Timestamp::from_millis(u64::from_be_bytes(*time)),
             record: RecordId::from_bytes(record.try_into().ok()?),
         })

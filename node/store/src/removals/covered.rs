@@ -27,6 +27,12 @@ pub struct CoveredRecords {
     pub exposure: Exposure,
 }
 
+/// Returns whether a record has the schema of one of the removed editions.
+fn describes_exposed_edition(record: &Record, exposure: &Exposure) -> bool {
+    let Some(schemas) = record.file_schemas() else { return false };
+    schemas.editions.iter().any(|(file, _)| exposure.files.contains(file))
+}
+
 impl Reader {
     /// Returns the live records that list editions which `set` removes.
     #[doc(hidden)]
@@ -34,7 +40,7 @@ impl Reader {
         let mut datasets: BTreeSet<EntityId> =
             set.removals().map(|removal| removal.dataset).collect();
         datasets.extend(set.retractions().map(|retraction| retraction.dataset));
-        let covered = datasets.iter().map(|dataset| self.covered_in(set, dataset));
+        let covered = datasets.iter().map(|dataset| self.covered_records_of_dataset(set, dataset));
         covered.filter_map(Result::transpose).collect()
     }
 
@@ -46,18 +52,16 @@ impl Reader {
             return Ok(!set.exposure(record).files.is_empty());
         };
         // The same bytes may have been shared again, with a new schema.
-        let covered = self.covered_in(&set, &schemas.dataset)?;
+        let covered = self.covered_records_of_dataset(&set, &schemas.dataset)?;
         Ok(covered.is_some_and(|covered| covered.records.contains(record)))
     }
 
-    fn covered_in(
+    fn covered_records_of_dataset(
         &self,
         set: &RemovalSet,
         dataset: &EntityId,
     ) -> Result<Option<CoveredRecords>, StoreError> {
         let agency = set.agency().id();
-        let newest_about = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
-
         let mut records = Vec::new();
         let (mut remaining, signed_at) = match self.record_or_remainder(&agency, dataset)? {
             Some(FileList::Signed(record)) if record.kind() == RecordKind::Editions => {
@@ -70,19 +74,21 @@ impl Reader {
             Some(FileList::Signed(_)) | None => return Ok(None),
         };
 
-        let before = remaining.files.clone();
+        let listed_files = remaining.files.clone();
         let exposure = set.strip_list(&mut remaining, signed_at);
         if exposure.files.is_empty() {
             return Ok(None);
         }
 
-        let is_exposed = |record: &Record| {
-            let editions = record.file_schemas().into_iter().flat_map(|schemas| schemas.editions);
-            editions.map(|(file, _)| file).any(|file| exposure.files.contains(&file))
-        };
-        for file in before.iter().filter(|file| !remaining.files.contains(file)) {
-            let schemas = newest_about(FileSchemas::iri(dataset, &file.name))?;
-            records.extend(schemas.filter(is_exposed));
+        // The schemas of a file that has lost editions may quote their cells.
+        let affected_files = listed_files.iter().filter(|file| !remaining.files.contains(file));
+        for file in affected_files {
+            let entity = EntityId::of(&agency, &FileSchemas::iri(dataset, &file.name));
+            if let Some(schemas) = self.newest_of(&agency, &entity)?
+                && describes_exposed_edition(&schemas, &exposure)
+            {
+                records.push(schemas);
+            }
         }
         Ok(Some(CoveredRecords { remaining, signed_at, records, exposure }))
     }

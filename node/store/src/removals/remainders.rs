@@ -27,7 +27,7 @@ pub enum FileList {
     Remainder(Editions, Timestamp),
 }
 
-fn key(agency: &AgencyId, dataset: &EntityId) -> Vec<u8> {
+fn remainder_key(agency: &AgencyId, dataset: &EntityId) -> Vec<u8> {
     [PREFIX, agency.as_bytes(), dataset.as_bytes()].concat()
 }
 
@@ -36,7 +36,7 @@ fn decode_key(key: &[u8]) -> Option<(AgencyId, EntityId)> {
     Some((AgencyId::from_bytes(*agency), EntityId::from_bytes(dataset.try_into().ok()?)))
 }
 
-fn decode(dataset: EntityId, value: &[u8]) -> Option<FileList> {
+fn decode_remainder(dataset: EntityId, value: &[u8]) -> Option<FileList> {
     let (millis, body) = value.split_first_chunk()?;
     let files = if body.is_empty() { Vec::new() } else { Editions::decode(body).ok()?.files };
     let signed_at = Timestamp::from_millis(u64::from_be_bytes(*millis));
@@ -64,18 +64,28 @@ impl Reader {
         agency: &AgencyId,
         dataset: &EntityId,
     ) -> Result<Option<FileList>, StoreError> {
-        let signed = || Ok(self.list_record(agency, dataset)?.map(FileList::Signed));
-        if let Some(list) = signed()? {
-            return Ok(Some(list));
+        if let Some(record) = self.list_record(agency, dataset)? {
+            return Ok(Some(FileList::Signed(record)));
         }
-
-        let remainder = self.shared.read(|| {
-            let value = self.shared.tables.trees()?.meta.get(key(agency, dataset))?;
-            let invalid = || damaged("the rest of a list of files is invalid");
-            value.map(|value| decode(*dataset, &value).ok_or_else(invalid)).transpose()
-        })?;
+        if let Some(remainder) = self.read_remainder(agency, dataset)? {
+            return Ok(Some(remainder));
+        }
         // A new record may have replaced the remainder since the first lookup.
-        if remainder.is_some() { Ok(remainder) } else { signed() }
+        Ok(self.list_record(agency, dataset)?.map(FileList::Signed))
+    }
+
+    fn read_remainder(
+        &self,
+        agency: &AgencyId,
+        dataset: &EntityId,
+    ) -> Result<Option<FileList>, StoreError> {
+        self.shared.read(|| {
+            let stored = self.shared.tables.trees()?.meta.get(remainder_key(agency, dataset))?;
+            let Some(value) = stored else { return Ok(None) };
+            let remainder = decode_remainder(*dataset, &value)
+                .ok_or_else(|| damaged("the rest of a list of files is invalid"))?;
+            Ok(Some(remainder))
+        })
     }
 
     fn list_record(
@@ -103,19 +113,32 @@ impl Reader {
     pub fn outdated_remainders(&self) -> Result<Vec<(AgencyId, EntityId)>, StoreError> {
         let mut outdated = Vec::new();
         for (agency, dataset) in self.remainders()? {
-            let is_complete = self.catalogue(&agency).is_some_and(|catalogue| {
-                let head = catalogue.head.as_ref();
-                catalogue.is_checked() && head.is_some_and(|head| catalogue.fulfils(head))
-            });
-            let is_gone = self.catalogue(&agency).is_none_or(|catalogue| catalogue.live_count == 0)
-                || self
-                    .newest_of(&agency, &dataset)?
-                    .is_some_and(|record| record.kind() != RecordKind::Dataset);
-            if is_complete || is_gone || self.list_record(&agency, &dataset)?.is_some() {
+            // A remainder stands in for a signed list, so it is useless if none is still to come.
+            let is_catalogue_complete = self.is_catalogue_complete(&agency);
+            let is_dataset_gone = self.is_dataset_gone(&agency, &dataset)?;
+            if is_catalogue_complete
+                || is_dataset_gone
+                || self.list_record(&agency, &dataset)?.is_some()
+            {
                 outdated.push((agency, dataset));
             }
         }
         Ok(outdated)
+    }
+
+    /// Returns whether all records of an agency's head are stored and verified.
+    fn is_catalogue_complete(&self, agency: &AgencyId) -> bool {
+        let Some(catalogue) = self.catalogue(agency) else { return false };
+        let head = catalogue.head.as_ref();
+        catalogue.is_checked() && head.is_some_and(|head| catalogue.fulfils(head))
+    }
+
+    fn is_dataset_gone(&self, agency: &AgencyId, dataset: &EntityId) -> Result<bool, StoreError> {
+        if self.catalogue(agency).is_none_or(|catalogue| catalogue.live_count == 0) {
+            return Ok(true);
+        }
+        let newest = self.newest_of(agency, dataset)?;
+        Ok(newest.is_some_and(|record| record.kind() != RecordKind::Dataset))
     }
 }
 
@@ -132,16 +155,16 @@ impl SledStore {
         if !remaining.files.is_empty() {
             value.extend(remaining.encode());
         }
-        let key = key(agency, &remaining.dataset);
+        let key = remainder_key(agency, &remaining.dataset);
         let write = || Ok::<_, TableError>(self.shared.tables.trees()?.meta.insert(key, value)?);
-        self.shared.check_damage(write()).map(drop)
+        self.shared.note_damage(write()).map(drop)
     }
 
     /// Deletes the remainder of a dataset's list.
     #[doc(hidden)]
     pub fn drop_remainder(&self, agency: &AgencyId, dataset: &EntityId) -> Result<(), StoreError> {
-        let key = key(agency, dataset);
+        let key = remainder_key(agency, dataset);
         let write = || Ok::<_, TableError>(self.shared.tables.trees()?.meta.remove(key)?);
-        self.shared.check_damage(write()).map(drop)
+        self.shared.note_damage(write()).map(drop)
     }
 }
