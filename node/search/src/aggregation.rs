@@ -103,7 +103,7 @@ impl Tallies {
 #[derive(Debug, Default)]
 pub(crate) struct CachedTallies {
     /// The sums, with the index generation that they were computed from.
-    whole: Mutex<Option<(u64, Arc<Tallies>)>>,
+    totals: Mutex<Option<(u64, Arc<Tallies>)>>,
     segments: SegmentCache<SegmentSums>,
 }
 
@@ -114,7 +114,7 @@ impl Search {
         let generation = searcher.generation().generation_id();
 
         // The lock is held during the computation, so that concurrent callers wait for its result.
-        let mut cached = self.inner.tallies.whole.lock();
+        let mut cached = self.inner.tallies.totals.lock();
         if let Some((cached_generation, tallies)) = &*cached
             && *cached_generation == generation
         {
@@ -122,7 +122,7 @@ impl Search {
         }
 
         let segments = self.inner.tallies.segments.values(&searcher, |_, segment| {
-            let mut sums = TallyOfSegment::new(segment)?;
+            let mut sums = SegmentTallier::new(segment)?;
             for doc in segment.doc_ids_alive() {
                 sums.add(doc);
             }
@@ -131,9 +131,9 @@ impl Search {
 
         let mut tallies = Tallies::default();
         for segment in self.inner.check_damage(segments)? {
-            for (agency, part) in segment.iter() {
-                tallies.all.add(part);
-                tallies.agencies.entry(*agency).or_default().add(part);
+            for (agency, tally) in segment.iter() {
+                tallies.all.add(tally);
+                tallies.agencies.entry(*agency).or_default().add(tally);
             }
         }
 
@@ -146,10 +146,10 @@ impl Search {
 /// The sums of each agency in one segment.
 type SegmentSums = Vec<(AgencyId, Tally)>;
 
-struct TallyOfSegment {
+struct SegmentTallier {
     kind: Option<StrColumn>,
     /// The segment's term ordinals for the kinds dataset, data service and series.
-    kinds: [Option<u64>; 3],
+    kind_ordinals: [Option<u64>; 3],
     agency: Option<StrColumn>,
     licence: Option<StrColumn>,
     format: Option<StrColumn>,
@@ -159,7 +159,7 @@ struct TallyOfSegment {
     form_marks: Column<u64>,
     points: Column<u64>,
     /// The sums of each agency, by its term ordinal.
-    parts: Vec<Option<Box<AgencySums>>>,
+    by_agency: Vec<Option<Box<AgencySums>>>,
 }
 
 /// The sums of an agency in one segment.
@@ -170,26 +170,26 @@ struct AgencySums {
     high_value: BTreeMap<u64, u64>,
 }
 
-impl TallyOfSegment {
+impl SegmentTallier {
     fn new(segment: &SegmentReader) -> tantivy::Result<Self> {
         let columns = segment.fast_fields();
         let kind = columns.str(Term::Kind.name())?;
         // A text column stores ordinals, which differ between segments.
-        let number_of = |wanted: DatasetKind| -> tantivy::Result<Option<u64>> {
+        let ordinal_of = |wanted: DatasetKind| -> tantivy::Result<Option<u64>> {
             let Some(column) = &kind else { return Ok(None) };
             Ok(column.dictionary().term_ord(schema::kind_name(wanted).as_bytes())?)
         };
-        let kinds = [
-            number_of(DatasetKind::Dataset)?,
-            number_of(DatasetKind::DataService)?,
-            number_of(DatasetKind::DatasetSeries)?,
+        let kind_ordinals = [
+            ordinal_of(DatasetKind::Dataset)?,
+            ordinal_of(DatasetKind::DataService)?,
+            ordinal_of(DatasetKind::DatasetSeries)?,
         ];
 
         let agency = columns.str(Term::Agency.name())?;
-        let agencies = agency.as_ref().map_or(0, |column| column.dictionary().num_terms());
+        let agency_count = agency.as_ref().map_or(0, |column| column.dictionary().num_terms());
         Ok(Self {
             kind,
-            kinds,
+            kind_ordinals,
             agency,
             licence: columns.str(Term::Licence.name())?,
             format: columns.str(Term::Format.name())?,
@@ -198,19 +198,19 @@ impl TallyOfSegment {
             marks: columns.u64("marks")?,
             form_marks: columns.u64("form_marks")?,
             points: columns.u64("points")?,
-            parts: core::iter::repeat_with(|| None).take(agencies).collect(),
+            by_agency: core::iter::repeat_with(|| None).take(agency_count).collect(),
         })
     }
 
     fn add(&mut self, doc: DocId) {
         let Some(agency) = first_ordinal(self.agency.as_ref(), doc) else { return };
-        let slot = usize::try_from(agency).ok().and_then(|agency| self.parts.get_mut(agency));
+        let slot = usize::try_from(agency).ok().and_then(|agency| self.by_agency.get_mut(agency));
         let Some(slot) = slot else { return };
         let AgencySums { tally, high_value } = &mut **slot.get_or_insert_default();
 
         let kind = first_ordinal(self.kind.as_ref(), doc);
         let [is_dataset, is_service, is_series] =
-            self.kinds.map(|ordinal| kind.is_some() && kind == ordinal);
+            self.kind_ordinals.map(|ordinal| kind.is_some() && kind == ordinal);
         tally.data_services += u64::from(is_service);
         tally.dataset_series += u64::from(is_series);
         if !is_dataset {
@@ -228,14 +228,15 @@ impl TallyOfSegment {
 
         let points = self.points.first(doc).unwrap_or_default();
         let rating = Rating::of(u32::try_from(points).unwrap_or(u32::MAX));
-        if let Some(place) = Rating::ALL.iter().position(|known| *known == rating)
-            && let Some(count) = tally.ratings.get_mut(place)
+        if let Some(index) = Rating::ALL.iter().position(|known| *known == rating)
+            && let Some(count) = tally.ratings.get_mut(index)
         {
             *count += 1;
         }
 
-        for term in self.high_value.iter().flat_map(|column| column.ords().values_for_doc(doc)) {
-            *high_value.entry(term).or_default() += 1;
+        for category in self.high_value.iter().flat_map(|column| column.ords().values_for_doc(doc))
+        {
+            *high_value.entry(category).or_default() += 1;
         }
         if let Some(year) = self.modified.first(doc).and_then(year) {
             *tally.years.entry(year).or_default() += 1;
@@ -243,21 +244,21 @@ impl TallyOfSegment {
     }
 
     fn finish(self) -> tantivy::Result<SegmentSums> {
-        let mut parts = SegmentSums::new();
-        for (number, part) in (0..).zip(self.parts) {
-            let Some(part) = part else { continue };
-            let AgencySums { mut tally, high_value } = *part;
-            for (term, count) in high_value {
-                if let Some(code) = text_at(self.high_value.as_ref(), term)? {
+        let mut by_agency = SegmentSums::new();
+        for (agency_ordinal, sums) in (0..).zip(self.by_agency) {
+            let Some(sums) = sums else { continue };
+            let AgencySums { mut tally, high_value } = *sums;
+            for (category_ordinal, count) in high_value {
+                if let Some(code) = text_at(self.high_value.as_ref(), category_ordinal)? {
                     tally.high_value.insert(code, count);
                 }
             }
-            let agency = text_at(self.agency.as_ref(), number)?;
+            let agency = text_at(self.agency.as_ref(), agency_ordinal)?;
             if let Some(agency) = agency.and_then(|agency| agency.parse().ok()) {
-                parts.push((agency, tally));
+                by_agency.push((agency, tally));
             }
         }
-        Ok(parts)
+        Ok(by_agency)
     }
 }
 
@@ -285,9 +286,9 @@ impl Tally {
         self.without_licence += other.without_licence;
         self.without_format += other.without_format;
 
-        let add_counts = |sums: &mut [u64], parts: &[u64]| {
-            for (sum, part) in sums.iter_mut().zip(parts) {
-                *sum += part;
+        let add_counts = |sums: &mut [u64], addends: &[u64]| {
+            for (sum, addend) in sums.iter_mut().zip(addends) {
+                *sum += addend;
             }
         };
         add_counts(&mut self.of_datasets, &other.of_datasets);

@@ -79,19 +79,19 @@ impl Analysis {
     }
 
     /// Returns the Swedish stem of a word, unless it is a stop word.
-    pub(crate) fn swedish(&mut self, word: &str) -> Option<String> {
+    pub(crate) fn swedish_stem(&mut self, word: &str) -> Option<String> {
         all(&mut self.swedish, word).pop()
     }
 
     /// Returns the reversed Swedish stem that a word has at the end of a compound. The stemmer
     /// spares the first syllable, so `brunnar` becomes `brunn`, but `dagvattenbrunnar` ends in `brun`.
-    pub(crate) fn ending(&mut self, word: &str) -> Option<String> {
+    pub(crate) fn reversed_compound_ending(&mut self, word: &str) -> Option<String> {
         const FIRST_PART: &str = "stad";
-        Some(reversed(self.swedish(&format!("{FIRST_PART}{word}"))?.strip_prefix(FIRST_PART)?))
+        Some(reversed(self.swedish_stem(&format!("{FIRST_PART}{word}"))?.strip_prefix(FIRST_PART)?))
     }
 
     /// Returns the English stem of a word, unless it is a stop word.
-    pub(crate) fn english(&mut self, word: &str) -> Option<String> {
+    pub(crate) fn english_stem(&mut self, word: &str) -> Option<String> {
         all(&mut self.english, word).pop()
     }
 
@@ -101,7 +101,7 @@ impl Analysis {
     }
 
     /// Returns the non-ASCII words of a text without their diacritics, separated by spaces.
-    pub(crate) fn folded(&mut self, text: &str) -> String {
+    pub(crate) fn fold_non_ascii_words(&mut self, text: &str) -> String {
         let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_ascii());
         words.flat_map(|word| all(&mut self.folded, word)).collect::<Vec<_>>().join(" ")
     }
@@ -120,15 +120,15 @@ pub(crate) fn reversed(word: &str) -> String {
 
 /// Composes letters with the combining diacritics that follow them, as found in the file names of
 /// some systems. The tokenizer would otherwise split words there.
-pub(crate) fn composed(text: &str) -> Cow<'_, str> {
+pub(crate) fn compose_diacritics(text: &str) -> Cow<'_, str> {
     // In UTF-8, all these combining marks begin with this byte.
     if !text.as_bytes().contains(&0xcc) {
         return Cow::Borrowed(text);
     }
 
-    let mut joined = String::with_capacity(text.len());
+    let mut composed = String::with_capacity(text.len());
     for c in text.chars() {
-        let base = joined.chars().next_back();
+        let base = composed.chars().next_back();
         let letter = match (base, c) {
             (Some('a'), '\u{30a}') => 'å',
             (Some('A'), '\u{30a}') => 'Å',
@@ -143,21 +143,21 @@ pub(crate) fn composed(text: &str) -> Cow<'_, str> {
             (Some('a'), '\u{300}') => 'à',
             (Some('A'), '\u{300}') => 'À',
             (_, other) => {
-                joined.push(other);
+                composed.push(other);
                 continue;
             }
         };
-        joined.pop();
-        joined.push(letter);
+        composed.pop();
+        composed.push(letter);
     }
-    Cow::Owned(joined)
+    Cow::Owned(composed)
 }
 
 /// Returns a key that sorts titles in Swedish alphabetical order: å, ä and ö come after z, and
 /// other accents, case and punctuation are ignored. A title without a letter or digit comes last.
 pub(crate) fn sort_key(title: &str) -> String {
     let mut key = String::new();
-    let lower = composed(title).to_lowercase();
+    let lower = compose_diacritics(title).to_lowercase();
     for word in lower.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
         if !key.is_empty() {
             key.push(' ');
@@ -200,26 +200,26 @@ mod tests {
     fn inflected_words_have_the_same_stem() {
         let mut analysis = Analysis::new();
 
-        assert_eq!(analysis.swedish("vägarna"), analysis.swedish("väg"));
-        assert_eq!(analysis.english("roads"), Some("road".to_owned()));
+        assert_eq!(analysis.swedish_stem("vägarna"), analysis.swedish_stem("väg"));
+        assert_eq!(analysis.english_stem("roads"), Some("road".to_owned()));
     }
 
     #[test]
     fn folding_removes_diacritics() {
-        assert_eq!(Analysis::new().folded("Förskolor i Åmossa"), "forskolor amossa");
+        assert_eq!(Analysis::new().fold_non_ascii_words("Förskolor i Åmossa"), "forskolor amossa");
     }
 
     #[test]
     fn stop_words_and_overlong_words_are_dropped() {
         let mut analysis = Analysis::new();
 
-        assert_eq!(analysis.swedish("och"), None);
-        assert_eq!(analysis.folded("data"), "");
-        assert_eq!(analysis.folded(&"ö".repeat(WORD_BYTES_MAX)), "");
+        assert_eq!(analysis.swedish_stem("och"), None);
+        assert_eq!(analysis.fold_non_ascii_words("data"), "");
+        assert_eq!(analysis.fold_non_ascii_words(&"ö".repeat(WORD_BYTES_MAX)), "");
     }
 
     #[test]
     fn decomposed_letters_are_composed() {
-        assert_eq!(composed("fo\u{308}rskola i A\u{30a}mossa"), "förskola i Åmossa");
+        assert_eq!(compose_diacritics("fo\u{308}rskola i A\u{30a}mossa"), "förskola i Åmossa");
     }
 }

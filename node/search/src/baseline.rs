@@ -45,8 +45,8 @@ impl Baseline {
     pub fn of(search: &Search) -> Result<Self, SearchError> {
         let inner = &search.inner;
         let fields = inner.fields;
-        let texts = [fields.title, fields.keyword, fields.body];
-        let stem_fields = texts.iter().flat_map(|field| [field.swedish, field.english]);
+        let weighted_fields = [fields.title, fields.keyword, fields.body];
+        let stem_fields = weighted_fields.iter().flat_map(|field| [field.swedish, field.english]);
         let word_fields =
             stem_fields.chain([fields.title_words, fields.name_words, fields.body_words]);
         let mut parser =
@@ -71,11 +71,11 @@ impl Baseline {
     pub fn query(&self, words: &str, limit: usize) -> Result<usize, SearchError> {
         let query = self.parser.parse_query(words);
         let query = query.map_err(|error| SearchError::Engine(error.to_string()))?;
-        let best = TopDocs::with_limit(limit).order_by_score();
+        let top_hits = TopDocs::with_limit(limit).order_by_score();
         let context = AggContextParams::default();
         let facets = AggregationCollector::from_aggs(self.facets.clone(), context);
-        let found = self.reader.searcher().search(&query, &(best, Count, facets));
-        let (_, count, _) = self.search.inner.check_damage(found)?;
+        let collected = self.reader.searcher().search(&query, &(top_hits, Count, facets));
+        let (_, count, _) = self.search.inner.check_damage(collected)?;
         Ok(count)
     }
 

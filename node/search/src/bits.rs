@@ -5,7 +5,7 @@
 pub(crate) struct Bits(Vec<u64>);
 
 impl Bits {
-    pub(crate) fn below(end: u32) -> Self {
+    pub(crate) fn with_capacity(end: u32) -> Self {
         Self(vec![0; end.div_ceil(u64::BITS) as usize])
     }
 
@@ -33,12 +33,12 @@ impl Bits {
     }
 
     /// Adds the members of a set with the same end.
-    pub(crate) fn unite(&mut self, other: &Self) {
+    pub(crate) fn union_with(&mut self, other: &Self) {
         self.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own |= other);
     }
 
     /// Keeps the members of a set with the same end.
-    pub(crate) fn intersect(&mut self, other: &Self) {
+    pub(crate) fn intersect_with(&mut self, other: &Self) {
         self.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own &= other);
     }
 
@@ -51,7 +51,7 @@ impl Bits {
     }
 
     /// Iterates over the members from `first` on.
-    pub(crate) fn onwards(&self, first: u32) -> impl Iterator<Item = u32> {
+    pub(crate) fn iter_from(&self, first: u32) -> impl Iterator<Item = u32> {
         let mut word = first / u64::BITS;
         let from_first = u64::MAX << (first % u64::BITS);
         let mut bits = self.0.get(word as usize).map_or(0, |bits| bits & from_first);

@@ -15,7 +15,7 @@ use crate::clauses::Terms;
 use crate::dismax::{Reach, for_each_block};
 use crate::schema::Fields;
 use crate::segment_cache::SegmentCache;
-use crate::shortlist::{Entry, Shortlist, add};
+use crate::shortlist::{Entry, Shortlist, add_weighted};
 
 /// How slowly repeats saturate. This is twice the usual value, because the weights raise the frequencies.
 const K1: f32 = 2.4;
@@ -72,9 +72,9 @@ fn field_lengths(segment: &SegmentReader, fields: &Fields) -> tantivy::Result<Ve
     for field in Section::ALL.into_iter().flat_map(|section| section.fields(fields)) {
         let Some(norms) = segment.fieldnorms_readers().get_field(field)? else { continue };
         let Some(length) = lengths.get_mut(field.field_id() as usize) else { continue };
-        for words in segment.doc_ids_alive().map(|doc| norms.fieldnorm(doc)) {
-            length.entries += u64::from(words > 0);
-            length.words += u64::from(words);
+        for word_count in segment.doc_ids_alive().map(|doc| norms.fieldnorm(doc)) {
+            length.entries += u64::from(word_count > 0);
+            length.words += u64::from(word_count);
         }
     }
     Ok(lengths)
@@ -104,69 +104,82 @@ impl<'a> Bm25f<'a> {
 
     /// Returns the inverse document frequency of a word that is in this many entries.
     #[expect(clippy::cast_precision_loss, reason = "a score needs few digits")]
-    pub(crate) fn rarity(&self, entries: u32) -> Score {
+    pub(crate) fn inverse_document_frequency(&self, entries: u32) -> Score {
         let without = self.searcher.num_docs() as f32 - entries as f32;
         ((without + 0.5) / (entries as f32 + 0.5)).ln_1p()
     }
 
     /// Returns the entries that have all these words. This is much faster than scoring them.
-    pub(crate) fn having(&self, words: &[Terms]) -> tantivy::Result<Bits> {
+    pub(crate) fn entries_with_all_words(&self, words: &[Terms]) -> tantivy::Result<Bits> {
         let mut with_all_words: Option<Bits> = None;
         for terms in words {
-            let mut with_word = Bits::below(self.entries());
-            for (first, segment) in segments(self.searcher) {
-                let alive = segment.alive_bitset();
-                let is_alive = move |doc: &&DocId| alive.is_none_or(|alive| alive.is_alive(**doc));
-                for (term, reach) in terms {
-                    for_each_block(segment, term, *reach, IndexRecordOption::Basic, |docs, _| {
-                        with_word.extend(docs.iter().filter(is_alive).map(move |doc| first + doc));
-                    })?;
-                }
-            }
+            let mut with_word = self.entries_with_any_term(terms)?;
             if let Some(with_all_words) = &with_all_words {
-                with_word.intersect(with_all_words);
+                with_word.intersect_with(with_all_words);
             }
             with_all_words = Some(with_word);
         }
         Ok(with_all_words.unwrap_or_default())
     }
 
+    fn entries_with_any_term(&self, terms: &Terms) -> tantivy::Result<Bits> {
+        let mut entries = Bits::with_capacity(self.entries());
+        for (first_entry, segment) in segments(self.searcher) {
+            let alive = segment.alive_bitset();
+            let is_alive = move |doc: &&DocId| alive.is_none_or(|alive| alive.is_alive(**doc));
+            for (term, reach) in terms {
+                for_each_block(segment, term, *reach, IndexRecordOption::Basic, |docs, _| {
+                    entries.extend(docs.iter().filter(is_alive).map(move |doc| first_entry + doc));
+                })?;
+            }
+        }
+        Ok(entries)
+    }
+
     /// Returns the entries of some matches.
     pub(crate) fn entries_of(&self, matches: &Matches) -> Bits {
-        let mut entries = Bits::below(self.entries());
+        let mut entries = Bits::with_capacity(self.entries());
         entries.extend(matches.iter().map(|(entry, _)| *entry));
         entries
     }
 
     /// Returns the strength of each listed entry's weakest word. It is below 1, and zero if one is missing.
-    pub(crate) fn strengths(
+    pub(crate) fn weakest_word_strengths(
         &self,
         words: &[Terms],
-        list: &Shortlist,
+        shortlist: &Shortlist,
     ) -> tantivy::Result<Vec<Score>> {
-        let mut weakest: Option<Vec<f32>> = None;
-        for terms in words {
-            let mut frequencies = self.frequencies(terms, list)?;
-            for (frequency, lowest) in frequencies.iter_mut().zip(weakest.iter().flatten()) {
-                *frequency = frequency.min(*lowest);
+        let Some((first_word, other_words)) = words.split_first() else { return Ok(Vec::new()) };
+
+        let mut lowest_frequencies = self.weighted_frequencies(first_word, shortlist)?;
+        for word in other_words {
+            let frequencies = self.weighted_frequencies(word, shortlist)?;
+            for (lowest, frequency) in lowest_frequencies.iter_mut().zip(frequencies) {
+                *lowest = frequency.min(*lowest);
             }
-            weakest = Some(frequencies);
         }
-        Ok(weakest.unwrap_or_default().into_iter().map(|total| total / (total + K1)).collect())
+
+        let saturate = |frequency: f32| frequency / (frequency + K1);
+        Ok(lowest_frequencies.into_iter().map(saturate).collect())
     }
 
     /// Returns the weighted frequency of one word in each listed entry.
-    fn frequencies(&self, terms: &Terms, list: &Shortlist) -> tantivy::Result<Vec<f32>> {
-        let mut totals = list.zeros();
-        let mut in_section = list.zeros();
+    fn weighted_frequencies(
+        &self,
+        terms: &Terms,
+        shortlist: &Shortlist,
+    ) -> tantivy::Result<Vec<f32>> {
+        let mut totals = shortlist.zero_scores();
+        let mut in_section = shortlist.zero_scores();
+        // Within a section only the best term counts, and the sections add up by weight.
         for section in Section::ALL {
             let fields = section.fields(self.fields);
             let mut is_found = false;
             for (term, reach) in terms.iter().filter(|(term, _)| fields.contains(&term.field())) {
-                is_found |= self.raise_to_term(term, *reach, list, &mut in_section)?;
+                is_found |= self.raise_to_term(term, *reach, shortlist, &mut in_section)?;
             }
             if is_found {
-                add(&mut totals, &in_section, section.weight());
+                add_weighted(&mut totals, &in_section, section.weight());
                 in_section.fill(0.0);
             }
         }
@@ -179,29 +192,33 @@ impl<'a> Bm25f<'a> {
         &self,
         term: &Term,
         reach: Reach,
-        list: &Shortlist,
+        shortlist: &Shortlist,
         frequencies: &mut [f32],
     ) -> tantivy::Result<bool> {
-        let mut is_found = false;
+        let mut is_indexed = false;
         let dilution_per_word = B / self.average_length(term.field());
-        for (first, segment) in segments(self.searcher) {
+        for (first_entry, segment) in segments(self.searcher) {
             let norms = segment.fieldnorms_readers().get_field(term.field())?;
-            let dilution = |doc: DocId| {
-                let words = norms.as_ref().map(|norms| as_float(norms.fieldnorm(doc)));
-                words.map_or(1.0, |words| 1.0 - B + words * dilution_per_word)
+            // This is BM25's length normalisation: a word counts less in a long field.
+            let dilution = |doc: DocId| match &norms {
+                Some(norms) => 1.0 - B + as_float(norms.fieldnorm(doc)) * dilution_per_word,
+                None => 1.0,
             };
+
             for_each_block(segment, term, reach, IndexRecordOption::WithFreqs, |docs, counts| {
-                is_found = true;
+                is_indexed = true;
                 // A local slice stays in registers during the loop.
                 let frequencies = &mut *frequencies;
                 for (position, doc) in docs.iter().enumerate() {
                     // A field without frequencies has each term once.
                     let count = || counts.get(position).copied().unwrap_or(1);
-                    list.raise(frequencies, first + doc, || as_float(count()) / dilution(*doc));
+                    shortlist.raise(frequencies, first_entry + doc, || {
+                        as_float(count()) / dilution(*doc)
+                    });
                 }
             })?;
         }
-        Ok(is_found)
+        Ok(is_indexed)
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a score needs few digits")]
@@ -213,13 +230,13 @@ impl<'a> Bm25f<'a> {
     }
 
     /// Returns the hits of a query, with its scores as their strengths.
-    pub(crate) fn of_query(&self, query: &dyn Query) -> tantivy::Result<Matches> {
+    pub(crate) fn run_query(&self, query: &dyn Query) -> tantivy::Result<Matches> {
         let weight = query.weight(EnableScoring::enabled_from_searcher(self.searcher))?;
         let mut matches = Vec::new();
-        for (first, segment) in segments(self.searcher) {
+        for (first_entry, segment) in segments(self.searcher) {
             weight.for_each(segment, &mut |doc: DocId, score| {
                 if !segment.is_deleted(doc) {
-                    matches.push((first + doc, score));
+                    matches.push((first_entry + doc, score));
                 }
             })?;
         }

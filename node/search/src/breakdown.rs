@@ -39,8 +39,8 @@ pub struct Division {
 /// The counts by agency id, or `None` for all agencies, computed from one index generation.
 #[derive(Debug, Default)]
 pub(crate) struct CachedBreakdowns {
-    of: u64,
-    divisions: BTreeMap<Option<String>, Arc<Division>>,
+    generation: u64,
+    by_agency: BTreeMap<Option<String>, Arc<Division>>,
 }
 
 impl Search {
@@ -51,30 +51,30 @@ impl Search {
         let cache_key = agency.map(str::to_owned);
         {
             let mut cached = self.inner.divisions.lock();
-            if cached.of != generation {
-                *cached = CachedBreakdowns { of: generation, divisions: BTreeMap::new() };
+            if cached.generation != generation {
+                *cached = CachedBreakdowns { generation, by_agency: BTreeMap::new() };
             }
-            if let Some(division) = cached.divisions.get(&cache_key) {
+            if let Some(division) = cached.by_agency.get(&cache_key) {
                 return Ok(Arc::clone(division));
             }
         }
 
-        let division = Arc::new(self.divide(agency)?);
+        let division = Arc::new(self.count_division(agency)?);
         let mut cached = self.inner.divisions.lock();
-        if cached.of == generation {
-            if cached.divisions.len() > CACHED_AGENCIES_MAX {
-                cached.divisions.clear();
+        if cached.generation == generation {
+            if cached.by_agency.len() > CACHED_AGENCIES_MAX {
+                cached.by_agency.clear();
             }
-            cached.divisions.insert(cache_key, Arc::clone(&division));
+            cached.by_agency.insert(cache_key, Arc::clone(&division));
         }
         Ok(division)
     }
 
-    fn divide(&self, agency: Option<&str>) -> Result<Division, SearchError> {
+    fn count_division(&self, agency: Option<&str>) -> Result<Division, SearchError> {
         let kind = schema::kind_name(DatasetKind::Dataset).to_owned();
-        let listed = Condition::Is(Term::Refers, crate::LISTED_BY.to_owned());
+        let is_only_listed = Condition::Is(Term::Refers, crate::LISTED_BY.to_owned());
         let mut conditions =
-            vec![Condition::Is(Term::Kind, kind), Condition::Not(Box::new(listed))];
+            vec![Condition::Is(Term::Kind, kind), Condition::Not(Box::new(is_only_listed))];
         conditions.extend(agency.map(|id| Condition::Is(Term::Agency, id.to_owned())));
 
         let selection = Selection {
@@ -85,13 +85,14 @@ impl Search {
             counted: vec![Term::Licence, Term::Format, Term::Theme],
         };
 
+        // The counts come in the order of `counted`.
         let mut counts = self.select(&selection)?.counts.into_iter();
-        let mut next = || {
+        let mut next_values = || {
             let mut values = counts.next().unwrap_or_default();
             let distinct = u64::try_from(values.len()).unwrap_or(u64::MAX);
             values.truncate(VALUES_MAX);
             Values { distinct, most_frequent: values }
         };
-        Ok(Division { licence: next(), format: next(), theme: next() })
+        Ok(Division { licence: next_values(), format: next_values(), theme: next_values() })
     }
 }

@@ -19,7 +19,7 @@ const OWN_RARITY: Score = 0.25;
 const COMMON_ONE_IN: u32 = 8;
 
 /// The score of an entry that matches without any weight, as by its place alone.
-pub(crate) const LEAST: Score = 1e-3;
+pub(crate) const SCORE_MIN: Score = 1e-3;
 
 /// The terms by which a word is indexed.
 pub(crate) type Terms = Vec<(Term, Reach)>;
@@ -78,9 +78,11 @@ impl<'a> FoundForm<'a> {
     /// Looks up a form, and returns its entries too.
     fn new(form: &'a Form, index: &Bm25f<'_>) -> tantivy::Result<(Self, Bits)> {
         let (strengths, entries) = match form {
-            Form::Text(words, weight) => (Strengths::OfText(words, *weight), index.having(words)?),
+            Form::Text(words, weight) => {
+                (Strengths::OfText(words, *weight), index.entries_with_all_words(words)?)
+            }
             Form::Fixed(query) => {
-                let matches = index.of_query(&**query)?;
+                let matches = index.run_query(&**query)?;
                 let entries = index.entries_of(&matches);
                 (Strengths::Known(matches), entries)
             }
@@ -92,31 +94,35 @@ impl<'a> FoundForm<'a> {
     fn score_max(&self) -> Score {
         self.weigh(match &self.strengths {
             Strengths::OfText(_, weight) => *weight,
-            Strengths::Known(matches) => matches.iter().map(|it| it.1).fold(0.0, Score::max),
+            Strengths::Known(matches) => {
+                matches.iter().map(|(_, strength)| *strength).fold(0.0, Score::max)
+            }
         })
     }
 
     fn weigh(&self, strength: Score) -> Score {
-        higher(self.rarity * strength, LEAST)
+        higher(self.rarity * strength, SCORE_MIN)
     }
 
     /// Raises the scores of the listed entries that have this form.
     fn score(
         &self,
-        list: &Shortlist,
+        shortlist: &Shortlist,
         index: &Bm25f<'_>,
         scores: &mut [Score],
     ) -> tantivy::Result<()> {
         match &self.strengths {
             Strengths::OfText(words, weight) => {
-                for (score, strength) in scores.iter_mut().zip(index.strengths(words, list)?) {
-                    let of_form = if strength > 0.0 { self.weigh(strength * weight) } else { 0.0 };
-                    *score = higher(*score, of_form);
+                let strengths = index.weakest_word_strengths(words, shortlist)?;
+                for (score, strength) in scores.iter_mut().zip(strengths) {
+                    let form_score =
+                        if strength > 0.0 { self.weigh(strength * weight) } else { 0.0 };
+                    *score = higher(*score, form_score);
                 }
             }
             Strengths::Known(matches) => {
                 for (entry, strength) in matches {
-                    list.raise(scores, *entry, || self.weigh(*strength));
+                    shortlist.raise(scores, *entry, || self.weigh(*strength));
                 }
             }
         }
@@ -135,7 +141,7 @@ pub(crate) struct FoundWord<'a> {
 
 impl<'a> FoundWord<'a> {
     pub(crate) fn new(word: &'a WordForms, index: &Bm25f<'_>) -> tantivy::Result<Self> {
-        let mut found = Self::of(word.typed.iter().chain(&word.related), index)?;
+        let mut found = Self::look_up_forms(word.typed.iter().chain(&word.related), index)?;
         let related = found.forms.get_mut(word.typed.len()..).unwrap_or_default();
         let commonest = related.iter().map(|form| form.rarity).fold(Score::MAX, Score::min);
         for form in related {
@@ -146,42 +152,49 @@ impl<'a> FoundWord<'a> {
 
     /// Looks up a place and its wider areas, which all count as rare as the place.
     pub(crate) fn place(forms: &'a [Form], index: &Bm25f<'_>) -> tantivy::Result<Self> {
-        let mut found = Self::of(forms, index)?;
-        let in_place = found.forms.first().map_or(0, |place| place.count);
+        let mut found = Self::look_up_forms(forms, index)?;
+        // The first form is the place itself. Its wider areas count as equally rare.
+        let entries_in_place = found.forms.first().map_or(0, |place| place.count);
         for form in &mut found.forms {
-            form.rarity = index.rarity(in_place);
+            form.rarity = index.inverse_document_frequency(entries_in_place);
         }
-        if in_place == 0 {
+        if entries_in_place == 0 {
             found.with_first_form.clear();
         }
         Ok(found)
     }
 
-    fn of(forms: impl IntoIterator<Item = &'a Form>, index: &Bm25f<'_>) -> tantivy::Result<Self> {
-        let none = || Bits::below(index.entries());
-        let mut found = Self {
+    fn look_up_forms(
+        forms: impl IntoIterator<Item = &'a Form>,
+        index: &Bm25f<'_>,
+    ) -> tantivy::Result<Self> {
+        let empty_set = || Bits::with_capacity(index.entries());
+        let mut word = Self {
             forms: Vec::new(),
-            with_first_form: none(),
-            with_rare_form: none(),
-            with_any_form: none(),
+            with_first_form: empty_set(),
+            with_rare_form: empty_set(),
+            with_any_form: empty_set(),
         };
 
         for form in forms {
             let (mut form, entries) = FoundForm::new(form, index)?;
             // The first form is the word itself, and no other form may count as rarer.
-            let count = form.count.max(found.forms.first().map_or(0, |word| word.count));
-            form.rarity = index.rarity(count);
+            let first_form_count = word.forms.first().map_or(0, |first| first.count);
+            let count = form.count.max(first_form_count);
+            form.rarity = index.inverse_document_frequency(count);
             form.is_common = count > index.entries() / COMMON_ONE_IN;
+
             if !form.is_common {
-                found.with_rare_form.unite(&entries);
+                word.with_rare_form.union_with(&entries);
             }
-            found.with_any_form.unite(&entries);
-            if found.is_unmatched() {
-                found.with_first_form = entries;
+            word.with_any_form.union_with(&entries);
+            let no_earlier_form_matches = word.is_unmatched();
+            if no_earlier_form_matches {
+                word.with_first_form = entries;
             }
-            found.forms.push(form);
+            word.forms.push(form);
         }
-        Ok(found)
+        Ok(word)
     }
 
     /// Returns the forms that any entry has.
@@ -196,12 +209,12 @@ impl<'a> FoundWord<'a> {
     /// Returns the score of each listed entry, which is that of its best form.
     pub(crate) fn scores(
         &self,
-        list: &Shortlist,
+        shortlist: &Shortlist,
         index: &Bm25f<'_>,
     ) -> tantivy::Result<Vec<Score>> {
-        let mut scores = list.zeros();
+        let mut scores = shortlist.zero_scores();
         for form in self.matched() {
-            form.score(list, index, &mut scores)?;
+            form.score(shortlist, index, &mut scores)?;
         }
         Ok(scores)
     }

@@ -28,7 +28,7 @@ const OTHER: u16 = COMBINATIONS_MAX;
 /// The distinct value combinations of a column, and the combination of each entry.
 #[derive(Debug, Default)]
 pub(crate) struct Combinations {
-    of_entries: Vec<u16>,
+    number_by_entry: Vec<u16>,
     values: Vec<Box<[u64]>>,
 }
 
@@ -42,29 +42,32 @@ impl Combinations {
 
         let mut numbers = HashMap::with_hasher(RandomState::default());
         let mut values = Vec::new();
-        let mut entry_values = Vec::new();
-        let of_entries = (0..column.num_docs()).map(|entry| {
-            entry_values.clear();
+        let mut number_of = |combination: &Vec<u64>| {
+            if let Some(known_number) = numbers.get(combination) {
+                return *known_number;
+            }
+            let Ok(new_number) = u16::try_from(values.len()) else { return OTHER };
+            if new_number >= COMBINATIONS_MAX || combination.len() > VALUES_MAX {
+                return OTHER;
+            }
+            numbers.insert(combination.clone(), new_number);
+            values.push(combination.as_slice().into());
+            new_number
+        };
+
+        let mut combination = Vec::new();
+        let number_by_entry = (0..column.num_docs()).map(|entry| {
+            combination.clear();
             // One value beyond the limit is enough to show that an entry has too many.
-            entry_values.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
-            if let Some(number) = numbers.get(&entry_values) {
-                return *number;
-            }
-            match u16::try_from(values.len()) {
-                Ok(number) if number < COMBINATIONS_MAX && entry_values.len() <= VALUES_MAX => {
-                    numbers.insert(entry_values.clone(), number);
-                    values.push(entry_values.as_slice().into());
-                    number
-                }
-                _ => OTHER,
-            }
+            combination.extend(column.values_for_doc(entry).take(VALUES_MAX + 1));
+            number_of(&combination)
         });
-        Self { of_entries: of_entries.collect(), values }
+        Self { number_by_entry: number_by_entry.collect(), values }
     }
 
     /// Returns the index of an entry's combination in [`Self::values`], if it has one.
     pub(crate) fn number(&self, entry: DocId) -> Option<usize> {
-        self.of_entries.get(entry as usize).copied().filter(|it| *it != OTHER).map(usize::from)
+        self.number_by_entry.get(entry as usize).copied().filter(|it| *it != OTHER).map(usize::from)
     }
 
     /// Returns the term ordinals of each combination.

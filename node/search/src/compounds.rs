@@ -10,7 +10,7 @@ use crate::dismax::Reach;
 use crate::query_parser::ENDING_CHARS_MIN;
 use crate::synonyms::{Forms, Synonyms};
 use crate::vocabulary::Vocabulary;
-use crate::word_forms::terms;
+use crate::word_forms::terms_in_fields;
 
 /// The weights of a match by both parts, and by one of them alone.
 const BOTH_PARTS: f32 = 0.8;
@@ -44,20 +44,24 @@ pub(crate) fn forms(
 ) -> tantivy::Result<Vec<Form>> {
     let Some((first, last)) = split(word, vocabulary)? else { return Ok(Vec::new()) };
     let title_words = vocabulary.fields.title_words;
-    let subject = terms(&[title_words], Some(first), Reach::Prefix);
-    let is_specific = first.chars().count() >= SPECIFIC_CHARS_MIN;
-    if is_title_word || vocabulary.has_prefix(title_words, word)? {
-        return Ok(Vec::from_iter(is_specific.then(|| Form::word(subject, FIRST_PART))));
+    let first_terms = terms_in_fields(&[title_words], Some(first), Reach::Prefix);
+    let is_first_specific = first.chars().count() >= SPECIFIC_CHARS_MIN;
+
+    // A word that titles have as a whole needs its parts only if the first names the subject.
+    let occurs_in_titles = is_title_word || vocabulary.has_prefix(title_words, word)?;
+    if occurs_in_titles {
+        let first_part = is_first_specific.then(|| Form::word(first_terms, FIRST_PART));
+        return Ok(Vec::from_iter(first_part));
     }
 
-    let thing = last_part(last, vocabulary);
-    let mut forms = vec![Form::Text(vec![subject.clone(), thing.clone()], BOTH_PARTS)];
+    let last_terms = last_part_terms(last, vocabulary);
+    let mut forms = vec![Form::Text(vec![first_terms.clone(), last_terms.clone()], BOTH_PARTS)];
     // A synonym is a better guess than one part alone: `lekplatser` must not find `badplatser`.
     if last.chars().count() >= SURE_LAST_CHARS_MIN && !has_synonyms {
-        forms.push(Form::word(thing, LAST_PART));
+        forms.push(Form::word(last_terms, LAST_PART));
     }
-    if is_specific || !has_synonyms {
-        forms.push(Form::word(subject, FIRST_PART));
+    if is_first_specific || !has_synonyms {
+        forms.push(Form::word(first_terms, FIRST_PART));
     }
     Ok(forms)
 }
@@ -72,70 +76,107 @@ fn split<'w>(
         return Ok(None);
     }
 
-    let mut best = None;
-    let mut best_rank = 0;
-    for (at, _) in word.char_indices().take(length - LAST_CHARS_MIN + 1).skip(FIRST_CHARS_MIN) {
-        let (first, last) = word.split_at(at);
-        let bare = first.strip_suffix('s').filter(|it| it.chars().count() >= FIRST_CHARS_MIN);
-        let first = bare.unwrap_or(first);
+    let mut best_split = None;
+    let mut best_evidence = None;
+    let boundaries = word.char_indices().take(length - LAST_CHARS_MIN + 1).skip(FIRST_CHARS_MIN);
+    for (boundary, _) in boundaries {
+        let (first, last) = word.split_at(boundary);
+        let without_linking_s =
+            first.strip_suffix('s').filter(|bare| bare.chars().count() >= FIRST_CHARS_MIN);
+        let first = without_linking_s.unwrap_or(first);
 
-        let title_words = vocabulary.fields.title_words;
-        let letters = first.chars().count();
-        let is_word = is_known(first, vocabulary)?;
-        let begins = letters >= PREFIX_CHARS_MIN && vocabulary.has_prefix(title_words, first)?;
-        let is_last_word = is_known(last, vocabulary)?;
-
-        // A split ranks highest if both parts are known. With only one known part, the last part
-        // must be long enough. A split of rank 0 is rejected.
-        let rank = match (is_word, begins, is_last_word || ends(last, vocabulary)?) {
-            (true, _, true) => 5,
-            (false, true, true) => 4,
-            _ if last.chars().count() < SURE_LAST_CHARS_MIN => 0,
-            (false, false, true) if is_last_word => 3,
-            (true, _, false) if letters >= LONG_CHARS_MIN => 2,
-            (false, true, false) if letters >= LONG_CHARS_MIN && bare.is_some() => 1,
-            _ => 0,
-        };
-
-        if rank > best_rank {
-            best = Some((first, last));
-            best_rank = rank;
+        let evidence = evidence_for_split(first, last, without_linking_s.is_some(), vocabulary)?;
+        if evidence > best_evidence {
+            best_split = Some((first, last));
+            best_evidence = evidence;
         }
     }
-    Ok(best)
+    Ok(best_split)
 }
 
-fn is_known(part: &str, vocabulary: &mut Vocabulary<'_>) -> tantivy::Result<bool> {
-    let Some(stem) = vocabulary.analysis.swedish(part) else { return Ok(false) };
+/// What the catalogue knows of the two parts of a split, the weakest evidence first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    /// The first part begins a word in a title, and a linking `s` follows it.
+    LinkedPrefix,
+    FirstWord,
+    LastWord,
+    /// The first part begins a word in a title, and the last is known.
+    PrefixAndLastPart,
+    BothParts,
+}
+
+/// Returns the evidence that a compound consists of these parts, or `None` if it is too weak.
+fn evidence_for_split(
+    first: &str,
+    last: &str,
+    has_linking_s: bool,
+    vocabulary: &mut Vocabulary<'_>,
+) -> tantivy::Result<Option<Evidence>> {
+    let first_length = first.chars().count();
+    let first_is_word = is_known_word(first, vocabulary)?;
+    let first_is_prefix = first_length >= PREFIX_CHARS_MIN
+        && vocabulary.has_prefix(vocabulary.fields.title_words, first)?;
+    let last_is_word = is_known_word(last, vocabulary)?;
+    let last_is_known = last_is_word || ends_some_compound(last, vocabulary)?;
+
+    if last_is_known && first_is_word {
+        return Ok(Some(Evidence::BothParts));
+    }
+    if last_is_known && first_is_prefix {
+        return Ok(Some(Evidence::PrefixAndLastPart));
+    }
+
+    // Only one part is known, and a short last part may be a mere inflection.
+    if last.chars().count() < SURE_LAST_CHARS_MIN {
+        return Ok(None);
+    }
+    let first_is_long = first_length >= LONG_CHARS_MIN;
+    Ok(if last_is_word {
+        Some(Evidence::LastWord)
+    } else if first_is_long && first_is_word {
+        Some(Evidence::FirstWord)
+    } else if first_is_long && first_is_prefix && has_linking_s {
+        Some(Evidence::LinkedPrefix)
+    } else {
+        None
+    })
+}
+
+fn is_known_word(part: &str, vocabulary: &mut Vocabulary<'_>) -> tantivy::Result<bool> {
+    let Some(stem) = vocabulary.analysis.swedish_stem(part) else { return Ok(false) };
     Ok(Synonyms::known().is_listed(&stem)
         || vocabulary.has_term(vocabulary.fields.title.swedish, &stem)?)
 }
 
 /// Returns the reversed stem by which a part is found at the end of compounds.
-fn ending(part: &str, vocabulary: &mut Vocabulary<'_>) -> Option<String> {
-    vocabulary.analysis.ending(part).filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN)
+fn searchable_ending(part: &str, vocabulary: &mut Vocabulary<'_>) -> Option<String> {
+    vocabulary
+        .analysis
+        .reversed_compound_ending(part)
+        .filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN)
 }
 
-fn ends(part: &str, vocabulary: &mut Vocabulary<'_>) -> tantivy::Result<bool> {
-    let Some(ending) = ending(part, vocabulary) else { return Ok(false) };
+fn ends_some_compound(part: &str, vocabulary: &mut Vocabulary<'_>) -> tantivy::Result<bool> {
+    let Some(ending) = searchable_ending(part, vocabulary) else { return Ok(false) };
     vocabulary.has_prefix(vocabulary.fields.endings, &ending)
 }
 
 /// Returns the terms of a last part: as a word in titles, at the end of compounds, and by its synonyms.
-fn last_part(part: &str, vocabulary: &mut Vocabulary<'_>) -> Terms {
+fn last_part_terms(part: &str, vocabulary: &mut Vocabulary<'_>) -> Terms {
     let title = [vocabulary.fields.title.swedish];
-    let mut all = terms(&title, vocabulary.analysis.swedish(part).as_deref(), Reach::Itself);
-    all.extend(terms(
-        &[vocabulary.fields.endings],
-        ending(part, vocabulary).as_deref(),
-        Reach::Prefix,
-    ));
+    let stem = vocabulary.analysis.swedish_stem(part);
+    let mut terms = terms_in_fields(&title, stem.as_deref(), Reach::Exact);
+
+    let ending = searchable_ending(part, vocabulary);
+    terms.extend(terms_in_fields(&[vocabulary.fields.endings], ending.as_deref(), Reach::Prefix));
 
     let forms = [Forms::of(part, &mut vocabulary.analysis)];
-    for other in Synonyms::known().meant(&forms).into_iter().flatten() {
-        if let [only] = other.words.as_slice() {
-            all.extend(terms(&title, vocabulary.analysis.swedish(only).as_deref(), Reach::Itself));
+    for synonym in Synonyms::known().synonyms_by_word(&forms).into_iter().flatten() {
+        if let [single_word] = synonym.words.as_slice() {
+            let stem = vocabulary.analysis.swedish_stem(single_word);
+            terms.extend(terms_in_fields(&title, stem.as_deref(), Reach::Exact));
         }
     }
-    all
+    terms
 }

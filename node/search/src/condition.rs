@@ -74,15 +74,16 @@ impl Condition {
             Self::Title(text) => query_parser::title(text, fields)?,
             Self::Phrase { text, in_title } => query_parser::phrase(text, *in_title, fields)?,
             Self::Beginning { text, in_title } => query_parser::beginning(text, *in_title, fields)?,
-            Self::Id(id) => is(IndexTerm::from_field_bytes(fields.id, id.as_bytes())),
-            Self::Is(term, value) => {
-                query_parser::one_of(fields.filtered_by(*term), core::slice::from_ref(value))
-            }
+            Self::Id(id) => filter_by_term(IndexTerm::from_field_bytes(fields.id, id.as_bytes())),
+            Self::Is(term, value) => query_parser::filter_by_values(
+                fields.filtered_by(*term),
+                core::slice::from_ref(value),
+            ),
             Self::Begins(term, value) => {
-                let each = fields
+                let per_field = fields
                     .filtered_by(*term)
-                    .map(|field| query_parser::beginning_with(field, value));
-                Box::new(BooleanQuery::union(each.collect()))
+                    .map(|field| query_parser::filter_by_prefix(field, value));
+                Box::new(BooleanQuery::union(per_field.collect()))
             }
             Self::Has(term) => Box::new(ExistsQuery::new(term.name().to_owned(), false)),
             Self::Signed(from, to) => {
@@ -97,21 +98,22 @@ impl Condition {
                 let any = any.iter().map(|condition| condition.query(fields));
                 Box::new(BooleanQuery::union(any.collect::<Result<_, _>>()?))
             }
-            Self::Not(not) => all_of(&[Self::Not(not.clone())], fields)?,
+            Self::Not(negated) => all_of(&[Self::Not(negated.clone())], fields)?,
         })
     }
 }
 
 /// Returns the conjunction of conditions. Tantivy can only subtract from positive matches, so if
 /// all conditions are negated, it starts from all entries.
-fn all_of(all: &[Condition], fields: &Fields) -> Result<Box<dyn Query>, SearchError> {
-    let mut clauses = Vec::with_capacity(all.len() + 1);
-    for condition in all {
+fn all_of(conditions: &[Condition], fields: &Fields) -> Result<Box<dyn Query>, SearchError> {
+    let mut clauses = Vec::with_capacity(conditions.len() + 1);
+    for condition in conditions {
         clauses.push(match condition {
-            Condition::Not(not) => (Occur::MustNot, not.query(fields)?),
+            Condition::Not(negated) => (Occur::MustNot, negated.query(fields)?),
             other => (Occur::Must, other.query(fields)?),
         });
     }
+    // Tantivy can only subtract from positive matches.
     if clauses.iter().all(|(occur, _)| *occur == Occur::MustNot) {
         clauses.push((Occur::Must, Box::new(AllQuery)));
     }
@@ -119,7 +121,7 @@ fn all_of(all: &[Condition], fields: &Fields) -> Result<Box<dyn Query>, SearchEr
 }
 
 /// Returns a filter query for one term. Its score is 0, so it does not affect the ranking.
-fn is(term: IndexTerm) -> Box<dyn Query> {
+fn filter_by_term(term: IndexTerm) -> Box<dyn Query> {
     let one = TermQuery::new(term, IndexRecordOption::Basic);
     Box::new(ConstScoreQuery::new(Box::new(one), 0.0))
 }

@@ -43,7 +43,7 @@ pub(crate) enum Alternative {
 /// Whether a term matches exactly or as a prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reach {
-    Itself,
+    Exact,
     Prefix,
 }
 
@@ -52,16 +52,16 @@ impl Alternative {
         Self::Term(Term::from_field_text(field, text), boost)
     }
 
-    pub(crate) fn beginning(field: Field, text: &str, score: Score) -> Self {
+    pub(crate) fn prefix(field: Field, text: &str, score: Score) -> Self {
         Self::Beginning(Term::from_field_text(field, text), score)
     }
 
     /// The engine's `TermSetQuery` finds the same, but compiles an automaton for every search.
     pub(crate) fn any_of(terms: impl IntoIterator<Item = Term>, score: Score) -> Self {
-        Self::Present(terms.into_iter().map(|term| (term, Reach::Itself)).collect(), score)
+        Self::Present(terms.into_iter().map(|term| (term, Reach::Exact)).collect(), score)
     }
 
-    fn weighed(&self, scoring: EnableScoring<'_>) -> tantivy::Result<AlternativeWeight> {
+    fn to_weight(&self, scoring: EnableScoring<'_>) -> tantivy::Result<AlternativeWeight> {
         Ok(match self {
             Self::Term(term, boost) => {
                 let bm25 = match scoring {
@@ -85,19 +85,22 @@ impl Alternative {
 /// A query that matches if any of its alternatives does.
 #[derive(Debug, Clone)]
 pub(crate) struct BlockDisMax {
-    ways: Arc<[Alternative]>,
+    alternatives: Arc<[Alternative]>,
 }
 
 impl BlockDisMax {
-    pub(crate) fn of(ways: impl IntoIterator<Item = Alternative>) -> Self {
-        Self { ways: ways.into_iter().collect() }
+    pub(crate) fn of(alternatives: impl IntoIterator<Item = Alternative>) -> Self {
+        Self { alternatives: alternatives.into_iter().collect() }
     }
 }
 
 impl Query for BlockDisMax {
     fn weight(&self, scoring: EnableScoring<'_>) -> tantivy::Result<Box<dyn Weight>> {
-        let ways = self.ways.iter().map(|way| way.weighed(scoring));
-        Ok(Box::new(BlockDisMaxWeight { ways: ways.collect::<tantivy::Result<_>>()? }))
+        let alternatives =
+            self.alternatives.iter().map(|alternative| alternative.to_weight(scoring));
+        Ok(Box::new(BlockDisMaxWeight {
+            alternatives: alternatives.collect::<tantivy::Result<_>>()?,
+        }))
     }
 }
 
@@ -115,16 +118,20 @@ impl AlternativeWeight {
         boost: Score,
     ) -> tantivy::Result<Option<AlternativeScorer>> {
         Ok(Some(match self {
-            Self::Term(term, bm25, times) => {
+            Self::Term(term, bm25, term_boost) => {
                 let index = segment.inverted_index(term.field())?;
                 let postings = index.read_block_postings(term, IndexRecordOption::WithFreqs)?;
                 let Some(postings) = postings else { return Ok(None) };
                 let lengths = segment.get_fieldnorms_reader(term.field())?;
-                AlternativeScorer::Term(Box::new(postings), lengths, bm25.boost_by(boost * times))
+                AlternativeScorer::Term(
+                    Box::new(postings),
+                    lengths,
+                    bm25.boost_by(boost * term_boost),
+                )
             }
             Self::Constant(terms, score) => {
-                let Some(found) = having(terms, segment)? else { return Ok(None) };
-                AlternativeScorer::Constant(found, boost * score)
+                let Some(hits) = docs_with_any_term(terms, segment)? else { return Ok(None) };
+                AlternativeScorer::Constant(hits, boost * score)
             }
             Self::Scored(weight) => AlternativeScorer::Scored(weight.scorer(segment, boost)?),
         }))
@@ -133,15 +140,18 @@ impl AlternativeWeight {
 
 /// Returns the entries that have any of these terms, or `None` if the segment has none of the
 /// terms.
-fn having(wanted: &[(Term, Reach)], segment: &SegmentReader) -> tantivy::Result<Option<Bits>> {
-    let mut found = None;
+fn docs_with_any_term(
+    wanted: &[(Term, Reach)],
+    segment: &SegmentReader,
+) -> tantivy::Result<Option<Bits>> {
+    let mut hits = None;
     for (term, reach) in wanted {
         for_each_block(segment, term, *reach, IndexRecordOption::Basic, |docs, _| {
-            let found = found.get_or_insert_with(|| Bits::below(segment.max_doc()));
-            found.extend(docs.iter().copied());
+            let hits = hits.get_or_insert_with(|| Bits::with_capacity(segment.max_doc()));
+            hits.extend(docs.iter().copied());
         })?;
     }
-    Ok(found)
+    Ok(hits)
 }
 
 /// Visits the postings of a term, or of all terms that begin with it, a block at a time. `visit` gets the
@@ -154,7 +164,7 @@ pub(crate) fn for_each_block(
     mut visit: impl FnMut(&[DocId], &[u32]),
 ) -> tantivy::Result<()> {
     let index = segment.inverted_index(term.field())?;
-    let mut read = |info: &TermInfo| {
+    let mut visit_postings = |info: &TermInfo| {
         let mut postings = index.read_block_postings_from_terminfo(info, record)?;
         while !postings.docs().is_empty() {
             visit(postings.docs(), postings.freqs());
@@ -164,18 +174,20 @@ pub(crate) fn for_each_block(
     };
 
     let bytes = term.serialized_value_bytes();
-    if reach == Reach::Itself {
-        return index.terms().get(bytes)?.iter().try_for_each(read);
+    if reach == Reach::Exact {
+        return index.terms().get(bytes)?.iter().try_for_each(visit_postings);
     }
+
+    // The dictionary is sorted, so the terms with this prefix are consecutive.
     let mut terms = index.terms().range().ge(bytes).into_stream()?;
-    while let Some((_, info)) = terms.next().filter(|(it, _)| it.starts_with(bytes)) {
-        read(info)?;
+    while let Some((_, info)) = terms.next().filter(|(key, _)| key.starts_with(bytes)) {
+        visit_postings(info)?;
     }
     Ok(())
 }
 
 struct BlockDisMaxWeight {
-    ways: Vec<AlternativeWeight>,
+    alternatives: Vec<AlternativeWeight>,
 }
 
 impl Weight for BlockDisMaxWeight {
@@ -184,28 +196,32 @@ impl Weight for BlockDisMaxWeight {
         segment: &SegmentReader,
         visit: &mut dyn FnMut(DocId, Score),
     ) -> tantivy::Result<()> {
-        let mut any = self.scorer(segment, 1.0)?;
+        let mut scorer = self.scorer(segment, 1.0)?;
+
         // Reading whole windows saves three dynamic calls for each hit.
-        while let Some(scorer) =
-            any.downcast_mut::<BlockDisMaxScorer>().filter(|scorer| scorer.doc != TERMINATED)
-        {
-            for offset in scorer.found.onwards(0) {
-                visit(scorer.first + offset, scorer.score_at(offset));
+        if let Some(windowed) = scorer.downcast_mut::<BlockDisMaxScorer>() {
+            while windowed.doc != TERMINATED {
+                for offset in windowed.hits.iter_from(0) {
+                    visit(windowed.window_start + offset, windowed.score_at(offset));
+                }
+                windowed.seek(windowed.window_start + WINDOW);
             }
-            scorer.seek(scorer.first + WINDOW);
+            return Ok(());
         }
 
-        while any.doc() != TERMINATED {
-            visit(any.doc(), any.score());
-            any.advance();
+        while scorer.doc() != TERMINATED {
+            visit(scorer.doc(), scorer.score());
+            scorer.advance();
         }
         Ok(())
     }
 
     fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
         let mut sources = Vec::new();
-        for way in &self.ways {
-            sources.extend(way.open(segment, boost)?.map(|source| (source, Block::new())));
+        for alternative in &self.alternatives {
+            if let Some(source) = alternative.open(segment, boost)? {
+                sources.push((source, Block::new()));
+            }
         }
 
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
@@ -221,8 +237,8 @@ impl Weight for BlockDisMaxWeight {
         let mut scorer = BlockDisMaxScorer {
             sources,
             size,
-            first: 0,
-            found: Bits::below(WINDOW),
+            window_start: 0,
+            hits: Bits::with_capacity(WINDOW),
             scores: vec![(0.0, 0.0); WINDOW as usize],
             doc: 0,
         };
@@ -261,7 +277,7 @@ impl DocSet for Members {
     }
 
     fn seek(&mut self, target: DocId) -> DocId {
-        self.doc = self.bits.onwards(target.max(self.doc)).next().unwrap_or(TERMINATED);
+        self.doc = self.bits.iter_from(target.max(self.doc)).next().unwrap_or(TERMINATED);
         self.doc
     }
 
@@ -288,7 +304,7 @@ impl AlternativeScorer {
     fn size(&self) -> u32 {
         match self {
             Self::Term(postings, ..) => postings.doc_freq(),
-            Self::Constant(found, _) => found.count(),
+            Self::Constant(hits, _) => hits.count(),
             Self::Scored(scorer) => scorer.size_hint(),
         }
     }
@@ -298,14 +314,15 @@ impl AlternativeScorer {
     fn read(&mut self, target: DocId, block: &mut Block) {
         match self {
             Self::Term(postings, lengths, bm25) => {
-                let passed = postings.seek(target);
-                let hits = postings.docs().iter().zip(postings.freqs()).skip(passed);
-                block.extend(
-                    hits.map(|(doc, times)| (*doc, bm25.score(lengths.fieldnorm_id(*doc), *times))),
-                );
+                let skipped_count = postings.seek(target);
+                let postings = postings.docs().iter().zip(postings.freqs()).skip(skipped_count);
+                let scored = postings.map(|(doc, frequency)| {
+                    (*doc, bm25.score(lengths.fieldnorm_id(*doc), *frequency))
+                });
+                block.extend(scored);
             }
-            Self::Constant(found, score) => {
-                block.extend(found.onwards(target).take(BLOCK).map(|doc| (doc, *score)));
+            Self::Constant(hits, score) => {
+                block.extend(hits.iter_from(target).take(BLOCK).map(|doc| (doc, *score)));
             }
             Self::Scored(scorer) => {
                 if scorer.doc() < target {
@@ -324,9 +341,9 @@ struct BlockDisMaxScorer {
     sources: Vec<(AlternativeScorer, Block)>,
     size: u32,
     /// The first entry of the window.
-    first: DocId,
+    window_start: DocId,
     /// The hits, as offsets in the window.
-    found: Bits,
+    hits: Bits,
     /// The best score and the sum of all scores, for each offset.
     scores: Vec<(Score, Score)>,
     doc: DocId,
@@ -349,30 +366,37 @@ impl BlockDisMaxScorer {
             !block.is_empty()
         });
 
-        let next = self.sources.iter().filter_map(|(_, block)| block.first());
-        let first = next.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
-        self.first = first;
-        self.doc = first;
+        let next_hits = self.sources.iter().filter_map(|(_, block)| block.first());
+        self.window_start = next_hits.map(|(doc, _)| *doc).min().unwrap_or(TERMINATED);
+        self.doc = self.window_start;
+        self.score_window();
+    }
 
-        let found = &mut self.found;
+    /// Adds up the scores of all sources for the entries of the window.
+    fn score_window(&mut self) {
+        let window_start = self.window_start;
+        let hits = &mut self.hits;
         let scores = self.scores.as_mut_slice();
-        found.clear();
+        hits.clear();
         scores.fill((0.0, 0.0));
 
         for (source, block) in &mut self.sources {
-            while let Some(&(last, _)) = block.last() {
+            while let Some(&(last_doc, _)) = block.last() {
                 for (doc, score) in &*block {
-                    let Some((best, sum)) = scores.get_mut((doc - first) as usize) else { break };
+                    let offset = doc - window_start;
+                    // `scores` ends where the window does.
+                    let Some((best, sum)) = scores.get_mut(offset as usize) else { break };
                     *best = if *score > *best { *score } else { *best };
                     *sum += score;
-                    found.insert(doc - first);
+                    hits.insert(offset);
                 }
+
                 // A block that reaches beyond the window is kept for the next one.
-                if last >= first + WINDOW {
+                if last_doc >= window_start + WINDOW {
                     break;
                 }
                 block.clear();
-                source.read(last + 1, block);
+                source.read(last_doc + 1, block);
             }
         }
     }
@@ -387,10 +411,10 @@ impl DocSet for BlockDisMaxScorer {
         if target <= self.doc {
             return self.doc;
         }
-        let next = self.found.onwards(target - self.first).next();
-        match next {
-            Some(place) => self.doc = self.first + place,
-            None => self.move_window(target.max(self.first + WINDOW).min(TERMINATED)),
+        let next_in_window = self.hits.iter_from(target - self.window_start).next();
+        match next_in_window {
+            Some(offset) => self.doc = self.window_start + offset,
+            None => self.move_window(target.max(self.window_start + WINDOW).min(TERMINATED)),
         }
         self.doc
     }
@@ -406,7 +430,7 @@ impl DocSet for BlockDisMaxScorer {
 
 impl Scorer for BlockDisMaxScorer {
     fn score(&mut self) -> Score {
-        self.score_at(self.doc - self.first)
+        self.score_at(self.doc - self.window_start)
     }
 }
 
@@ -419,20 +443,20 @@ mod tests {
     use tantivy::{Index, Searcher, doc};
 
     use super::*;
-    use crate::query_parser::beginning_with;
+    use crate::query_parser::filter_by_prefix;
 
     /// An entry contains each divisor of its number as a word. This gives terms that occur
     /// everywhere, in whole blocks, in one block, at window edges and far apart.
     const DIVISORS: [DocId; 8] = [1, 3, 17, 64, 701, WINDOW - 1, WINDOW, 2 * WINDOW + 1];
 
-    fn to_tantivy_query(way: &Alternative) -> Box<dyn Query> {
-        match way {
+    fn to_tantivy_query(alternative: &Alternative) -> Box<dyn Query> {
+        match alternative {
             Alternative::Term(term, boost) => {
                 let term = TermQuery::new(term.clone(), IndexRecordOption::WithFreqs);
                 Box::new(BoostQuery::new(Box::new(term), *boost))
             }
             Alternative::Beginning(term, score) => Box::new(ConstScoreQuery::new(
-                beginning_with(term.field(), term.value().as_str().unwrap()),
+                filter_by_prefix(term.field(), term.value().as_str().unwrap()),
                 *score,
             )),
             Alternative::Present(terms, score) => {
@@ -465,7 +489,7 @@ mod tests {
         let query = |words: &[String]| {
             BlockDisMax::of([
                 Alternative::term(field, &words[0], 4.0),
-                Alternative::beginning(field, &words[1][..1], 1.5),
+                Alternative::prefix(field, &words[1][..1], 1.5),
                 Alternative::Scored(to_tantivy_query(&Alternative::term(field, &words[2], 2.0))),
                 Alternative::term(field, &words[3], 0.3),
                 Alternative::any_of(
@@ -483,9 +507,9 @@ mod tests {
     }
 
     fn hits_by_tantivy(searcher: &Searcher, query: &BlockDisMax) -> Vec<(DocId, Score)> {
-        let ways = query.ways.iter().map(to_tantivy_query).collect();
+        let alternatives = query.alternatives.iter().map(to_tantivy_query).collect();
         let mut scorer =
-            scorer(searcher, &DisjunctionMaxQuery::with_tie_breaker(ways, TIE_BREAKER));
+            scorer(searcher, &DisjunctionMaxQuery::with_tie_breaker(alternatives, TIE_BREAKER));
         let mut hits = Vec::new();
         while scorer.doc() != TERMINATED {
             hits.push((scorer.doc(), scorer.score()));

@@ -39,102 +39,145 @@ const BROWSED_MAX: usize = 8;
 #[derive(Debug)]
 pub(crate) struct Numbering {
     /// For each global ordinal, the first segment that has the value, and its ordinal there.
-    values: Vec<(usize, u64)>,
+    values: Vec<ValueLocation>,
     /// For each segment, the map from its ordinals to the global ones.
-    of_segments: Vec<Vec<usize>>,
+    global_ordinals: Vec<Vec<usize>>,
     /// Each segment's column. They are cached because opening them took a tenth of a query's time.
     columns: Vec<Option<StrColumn>>,
     /// Each segment's value combinations, by which hits are counted.
     combinations: Vec<Arc<Combinations>>,
 }
 
+/// Where a value can be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ValueLocation {
+    segment: usize,
+    /// Its ordinal in that segment.
+    ordinal: u64,
+}
+
+/// The fields of a [`Numbering`] that come from the segments' dictionaries.
+struct MergedDictionaries {
+    values: Vec<ValueLocation>,
+    global_ordinals: Vec<Vec<usize>>,
+}
+
+/// Merges the segments' sorted dictionaries, so that a value has one ordinal in all of them.
+fn merge_dictionaries(columns: &[Option<StrColumn>]) -> tantivy::Result<MergedDictionaries> {
+    let mut streams = Vec::new();
+    for (segment, column) in columns.iter().enumerate() {
+        let Some(column) = column else { continue };
+        let mut stream = column.dictionary().stream()?;
+        if stream.advance() {
+            streams.push((segment, stream));
+        }
+    }
+
+    let mut values = Vec::new();
+    let mut global_ordinals = vec![Vec::new(); columns.len()];
+    let mut smallest_key = Vec::new();
+    while let Some(key) = streams.iter().map(|(_, stream)| stream.key()).min() {
+        smallest_key.clear();
+        smallest_key.extend_from_slice(key);
+        let global_ordinal = values.len();
+
+        // Each stream with that key advances, and is dropped at its end.
+        streams.retain_mut(|(segment, stream)| {
+            if stream.key() != smallest_key {
+                return true;
+            }
+            let is_first_with_key = values.len() == global_ordinal;
+            if is_first_with_key {
+                values.push(ValueLocation { segment: *segment, ordinal: stream.term_ord() });
+            }
+            if let Some(ordinals) = global_ordinals.get_mut(*segment) {
+                ordinals.push(global_ordinal);
+            }
+            stream.advance()
+        });
+    }
+    Ok(MergedDictionaries { values, global_ordinals })
+}
+
 impl Numbering {
     fn of(
         term: Term,
         searcher: &Searcher,
-        combined: &mut CombinationCache,
+        combination_cache: &mut CombinationCache,
     ) -> tantivy::Result<Self> {
         let readers = searcher.segment_readers();
         let columns = readers.iter().map(|segment| segment.fast_fields().str(term.name()));
         let columns: Vec<Option<StrColumn>> = columns.collect::<tantivy::Result<_>>()?;
 
-        let mut streams = Vec::new();
-        for (segment, column) in columns.iter().enumerate() {
-            let Some(column) = column else { continue };
-            let mut stream = column.dictionary().stream()?;
-            if stream.advance() {
-                streams.push((segment, stream));
-            }
-        }
-
-        // The segments' sorted dictionaries are merged, so that a value has one number in all of
-        // them. `of_segments` maps each segment's ordinals to those numbers.
-        let mut values = Vec::new();
-        let mut of_segments = vec![Vec::new(); readers.len()];
-        let mut least = Vec::new();
-        while let Some(key) = streams.iter().map(|(_, stream)| stream.key()).min() {
-            least.clear();
-            least.extend_from_slice(key);
-            let mut is_new = true;
-            streams.retain_mut(|(segment, stream)| {
-                if stream.key() != least {
-                    return true;
-                }
-                if core::mem::take(&mut is_new) {
-                    values.push((*segment, stream.term_ord()));
-                }
-                if let Some(numbers) = of_segments.get_mut(*segment) {
-                    numbers.push(values.len() - 1);
-                }
-                stream.advance()
-            });
-        }
-        drop(streams);
+        let MergedDictionaries { values, global_ordinals } = merge_dictionaries(&columns)?;
 
         let combinations = readers.iter().zip(&columns).map(|(segment, column)| {
             let Some(column) = column else { return Arc::default() };
-            let cached = combined.entry((segment.segment_id(), term));
+            let cached = combination_cache.entry((segment.segment_id(), term));
             Arc::clone(cached.or_insert_with(|| Arc::new(Combinations::of(column.ords()))))
         });
-        Ok(Self { values, of_segments, combinations: combinations.collect(), columns })
+        Ok(Self { values, global_ordinals, combinations: combinations.collect(), columns })
+    }
+
+    /// Adds counts by a segment's own ordinals to totals by global ordinal.
+    fn add_segment_counts(&self, segment: usize, counts: &[u64], totals: &mut [u64]) {
+        let Some(global_ordinals) = self.global_ordinals.get(segment) else { return };
+        for (global_ordinal, count) in global_ordinals.iter().zip(counts) {
+            if let Some(total) = totals.get_mut(*global_ordinal) {
+                *total += count;
+            }
+        }
     }
 
     fn column(&self, segment: usize) -> Option<&StrColumn> {
         self.columns.get(segment)?.as_ref()
     }
 
-    /// Returns up to `most` of the most frequent values, with their counts.
-    fn most_frequent(&self, counts: &[u64], most: usize) -> tantivy::Result<Vec<(String, u64)>> {
-        let counted = counts.iter().zip(&self.values).enumerate();
-        let counted = counted.filter(|(_, (count, _))| **count > 0);
+    /// Returns up to `limit` of the most frequent values, with their counts.
+    fn most_frequent(&self, counts: &[u64], limit: usize) -> tantivy::Result<Vec<(String, u64)>> {
         // Ties are broken by ordinal, which is the order of the values.
-        let mut best: Vec<_> =
-            counted.map(|(number, (count, place))| (Reverse(*count), number, *place)).collect();
-        if best.len() > most {
-            best.select_nth_unstable(most);
-            best.truncate(most);
+        let mut ranked = Vec::new();
+        for (global_ordinal, (&count, &location)) in counts.iter().zip(&self.values).enumerate() {
+            if count > 0 {
+                ranked.push((Reverse(count), global_ordinal, location));
+            }
         }
-        best.sort_unstable();
+        if ranked.len() > limit {
+            ranked.select_nth_unstable(limit);
+            ranked.truncate(limit);
+        }
+        ranked.sort_unstable();
 
-        // The engine reads values fastest in ordinal order.
-        let mut places: Vec<_> =
-            best.iter().enumerate().map(|(rank, (.., place))| (*place, rank)).collect();
-        places.sort_unstable();
-        let mut named: Vec<_> =
-            best.into_iter().map(|(Reverse(count), ..)| (String::new(), count)).collect();
+        let values = self.read_values(ranked.iter().map(|(.., location)| *location))?;
+        let counts = ranked.iter().map(|(Reverse(count), ..)| *count);
+        Ok(values.into_iter().zip(counts).collect())
+    }
 
-        for of_segment in places.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
-            let Some(((segment, _), _)) = of_segment.first() else { continue };
-            let Some(column) = self.column(*segment) else { continue };
-            let mut ranks = of_segment.iter().map(|(_, rank)| *rank);
-            let numbers: Vec<u64> = of_segment.iter().map(|((_, number), _)| *number).collect();
-            column.dictionary().sorted_ords_to_term_cb(&numbers, |value| {
-                if let Some((name, _)) = ranks.next().and_then(|rank| named.get_mut(rank)) {
-                    *name = String::from_utf8_lossy(value).into_owned();
+    /// Returns the values at these locations, in the same order.
+    fn read_values(
+        &self,
+        locations: impl Iterator<Item = ValueLocation>,
+    ) -> tantivy::Result<Vec<String>> {
+        // The engine reads values fastest in ordinal order, so each remembers its slot in the
+        // result.
+        let mut lookups: Vec<(ValueLocation, usize)> = locations.zip(0..).collect();
+        lookups.sort_unstable();
+        let mut values = vec![String::new(); lookups.len()];
+
+        for in_segment in lookups.chunk_by(|(left, _), (right, _)| left.segment == right.segment) {
+            let Some((location, _)) = in_segment.first() else { continue };
+            let Some(column) = self.column(location.segment) else { continue };
+
+            let ordinals: Vec<u64> =
+                in_segment.iter().map(|(location, _)| location.ordinal).collect();
+            let mut slots = in_segment.iter().map(|(_, slot)| *slot);
+            column.dictionary().sorted_ords_to_term_cb(&ordinals, |bytes| {
+                if let Some(value) = slots.next().and_then(|slot| values.get_mut(slot)) {
+                    *value = String::from_utf8_lossy(bytes).into_owned();
                 }
             })?;
         }
-        Ok(named)
+        Ok(values)
     }
 }
 
@@ -147,7 +190,7 @@ pub(crate) struct NumberingCache(Mutex<State>);
 struct State {
     generation: u64,
     numberings: BTreeMap<Term, Arc<Numbering>>,
-    combined: CombinationCache,
+    combination_cache: CombinationCache,
 }
 
 /// The value combinations of each segment, cached for as long as the segment exists.
@@ -157,18 +200,19 @@ impl NumberingCache {
     fn of(&self, term: Term, searcher: &Searcher) -> tantivy::Result<Arc<Numbering>> {
         let generation = searcher.generation().generation_id();
         let mut cached = self.0.lock();
-        let State { generation: cached_generation, numberings, combined } = &mut *cached;
+        let State { generation: cached_generation, numberings, combination_cache } = &mut *cached;
         // The numberings span all segments, so they end with the searcher's generation. The
         // combinations last as long as their segment.
         if *cached_generation != generation {
             numberings.clear();
-            combined.retain(|(id, _), _| searcher.generation().segments().contains_key(id));
+            combination_cache
+                .retain(|(id, _), _| searcher.generation().segments().contains_key(id));
             *cached_generation = generation;
         }
         if let Some(numbering) = numberings.get(&term) {
             return Ok(Arc::clone(numbering));
         }
-        let numbering = Arc::new(Numbering::of(term, searcher, combined)?);
+        let numbering = Arc::new(Numbering::of(term, searcher, combination_cache)?);
         numberings.insert(term, Arc::clone(&numbering));
         Ok(numbering)
     }
@@ -195,14 +239,14 @@ impl<'a> Facets<'a> {
         Ok(Self { terms: terms.collect::<tantivy::Result<_>>()? })
     }
 
-    /// Returns up to `most` of the most frequent values of each term, with their counts.
+    /// Returns up to `limit` of the most frequent values of each term, with their counts.
     pub(crate) fn most_frequent(
         &self,
         counts: &Counts,
-        most: usize,
+        limit: usize,
     ) -> tantivy::Result<Vec<Vec<(String, u64)>>> {
         let each = self.terms.iter().zip(counts);
-        each.map(|((_, numbering), counts)| numbering.most_frequent(counts, most)).collect()
+        each.map(|((_, numbering), counts)| numbering.most_frequent(counts, limit)).collect()
     }
 }
 
@@ -220,14 +264,17 @@ impl BrowseCountCache {
         facets: &Facets,
         searcher: &Searcher,
     ) -> tantivy::Result<Counts> {
-        let previous = {
+        let earlier_counts = {
             let entries = self.0.lock();
-            entries.iter().find(|(key, _)| key == filters).map(|(_, cached)| Arc::clone(cached))
+            entries
+                .iter()
+                .find(|(key, _)| key == filters)
+                .map(|(_, segment_counts)| Arc::clone(segment_counts))
         };
 
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
-        let cached = previous.unwrap_or_default();
-        let segments = cached.values(searcher, |ordinal, segment| {
+        let segment_counts = earlier_counts.unwrap_or_default();
+        let segments = segment_counts.values(searcher, |ordinal, segment| {
             let (_, counts) = facets.collect_segment(&*weight, ordinal, segment)?;
             Ok(counts)
         })?;
@@ -237,7 +284,7 @@ impl BrowseCountCache {
         // The most recently used filters are first, and the last are evicted.
         let mut entries = self.0.lock();
         entries.retain(|(key, _)| key != filters);
-        entries.push_front((filters.clone(), cached));
+        entries.push_front((filters.clone(), segment_counts));
         entries.truncate(BROWSED_MAX);
         counts
     }
@@ -257,8 +304,8 @@ impl Collector for Facets<'_> {
         for (filter, numbering) in &self.terms {
             columns.push(FacetCounter::of(numbering, segment, filter)?);
         }
-        let is_narrowed = columns.iter().any(|column| column.allowed.is_some());
-        Ok(FacetsOfSegment { ordinal, columns, is_narrowed, hits: Vec::new() })
+        let has_filter = columns.iter().any(|column| column.allowed.is_some());
+        Ok(FacetsOfSegment { ordinal, columns, has_filter, hits: Vec::new() })
     }
 
     fn requires_scoring(&self) -> bool {
@@ -267,20 +314,17 @@ impl Collector for Facets<'_> {
 
     fn merge_fruits(&self, segments: Vec<SegmentCounts>) -> tantivy::Result<Counts> {
         let numberings = || self.terms.iter().map(|(_, numbering)| numbering);
-        let mut totals: Counts =
+        let mut totals_by_term: Counts =
             numberings().map(|numbering| vec![0; numbering.values.len()]).collect();
-        for (ordinal, counted) in segments {
+
+        for (ordinal, counts_by_term) in segments {
             let segment = usize::try_from(ordinal).unwrap_or(usize::MAX);
-            for ((sums, numbering), counts) in totals.iter_mut().zip(numberings()).zip(counted) {
-                let numbers = numbering.of_segments.get(segment).into_iter().flatten();
-                for (number, count) in numbers.zip(counts) {
-                    if let Some(sum) = sums.get_mut(*number) {
-                        *sum += count;
-                    }
-                }
+            let terms = numberings().zip(counts_by_term).zip(&mut totals_by_term);
+            for ((numbering, counts), totals) in terms {
+                numbering.add_segment_counts(segment, &counts, totals);
             }
         }
-        Ok(totals)
+        Ok(totals_by_term)
     }
 }
 
@@ -361,38 +405,38 @@ impl FacetCounter {
         if self.by_combination.is_empty() {
             return self.count_by_value(hits);
         }
-        let mut others = Vec::new();
+        let mut without_combination = Vec::new();
         for hit in hits {
             let number = self.combinations.number(*hit);
             match number.and_then(|number| self.by_combination.get_mut(number)) {
                 Some(count) => *count += 1,
-                None => others.push(*hit),
+                None => without_combination.push(*hit),
             }
         }
-        self.count_by_value(&others);
+        self.count_by_value(&without_combination);
     }
 
     fn count_by_value(&mut self, hits: &[DocId]) {
         let Some(column) = &self.column else { return };
-        let [mut having, mut rows] = [(); 2].map(|()| Vec::with_capacity(hits.len()));
-        column.row_ids_for_docs(hits, &mut having, &mut rows);
+        let [mut hits_with_value, mut rows] = [(); 2].map(|()| Vec::with_capacity(hits.len()));
+        column.row_ids_for_docs(hits, &mut hits_with_value, &mut rows);
         let mut values = vec![0; rows.len()];
         column.values.get_vals(&rows, &mut values);
-        add(&mut self.by_value, &values, 1);
+        add_to_counts(&mut self.by_value, &values, 1);
     }
 
     /// Returns the hit counts by term ordinal.
     fn into_counts(mut self) -> Vec<u64> {
         let counted = self.combinations.values().iter().zip(self.by_combination);
         for (values, hits) in counted.filter(|(_, hits)| *hits > 0) {
-            add(&mut self.by_value, values, hits);
+            add_to_counts(&mut self.by_value, values, hits);
         }
         self.by_value
     }
 }
 
 /// Adds `hits` to the count of each of these values.
-fn add(counts: &mut [u64], values: &[u64], hits: u64) {
+fn add_to_counts(counts: &mut [u64], values: &[u64], hits: u64) {
     for value in values {
         if let Some(count) = usize::try_from(*value).ok().and_then(|at| counts.get_mut(at)) {
             *count += hits;
@@ -404,26 +448,28 @@ fn add(counts: &mut [u64], values: &[u64], hits: u64) {
 pub(crate) struct FacetsOfSegment {
     ordinal: SegmentOrdinal,
     columns: Vec<FacetCounter>,
-    is_narrowed: bool,
+    has_filter: bool,
     /// The batch of hits that are not yet counted.
     hits: Vec<DocId>,
 }
 
 impl FacetsOfSegment {
     fn count(&mut self) {
-        if self.is_narrowed {
+        if self.has_filter {
             // A facet ignores its own filter, so it also counts the hits that only it rejects.
-            let mut rejected = vec![Vec::new(); self.columns.len()];
+            let mut near_misses_by_facet = vec![Vec::new(); self.columns.len()];
             self.hits.retain(|hit| {
-                let columns = self.columns.iter().zip(&mut rejected);
-                let mut rejecting = columns.filter(|(column, _)| !column.passes_filter(*hit));
-                let Some((_, rejected_hits)) = rejecting.next() else { return true };
-                if rejecting.next().is_none() {
-                    rejected_hits.push(*hit);
+                let facets = self.columns.iter().zip(&mut near_misses_by_facet);
+                let mut rejecting = facets.filter(|(column, _)| !column.passes_filter(*hit));
+                let Some((_, near_misses)) = rejecting.next() else { return true };
+
+                let is_only_rejection = rejecting.next().is_none();
+                if is_only_rejection {
+                    near_misses.push(*hit);
                 }
                 false
             });
-            for (column, hits) in self.columns.iter_mut().zip(rejected) {
+            for (column, hits) in self.columns.iter_mut().zip(near_misses_by_facet) {
                 column.count(&hits);
             }
         }
@@ -452,26 +498,28 @@ impl SegmentCollector for FacetsOfSegment {
 }
 
 /// Returns the term to count for each facet, with the facet's filter. The table facet comes last.
-pub(crate) fn counted(filters: &Filters) -> Vec<(Term, &[String])> {
+pub(crate) fn counted_terms(filters: &Filters) -> Vec<(Term, &[String])> {
     let terms = Term::FACETS.into_iter().map(|term| (term, filters.of(term)));
     terms.chain([(Term::Api, filters.table())]).collect()
 }
 
-/// Converts the counts of the terms that [`counted`] returned to API facets.
-pub(crate) fn facets(counts: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
-    let facet = |(filter, counts): (Filter, Vec<(String, u64)>)| {
-        let values = counts.into_iter().filter_map(|(value, count)| {
-            // Two facets share one field, and each takes its own value.
-            let value = match filter {
-                Filter::HasTable if value != TABLE => return None,
-                Filter::HasTable => YES.to_owned(),
-                Filter::Term(Term::Api) if value == TABLE => return None,
-                Filter::Term(_) => value,
-            };
-            Some(FacetValue { label: filter.label(&value, Language::English), value, count })
-        });
-        Facet { name: filter.name().to_owned(), values: values.collect() }
-    };
+/// Converts the counts of the terms that [`counted_terms`] returned to API facets.
+pub(crate) fn to_api_facets(counts: Vec<Vec<(String, u64)>>) -> Vec<Facet> {
     let filters = Term::FACETS.into_iter().map(Filter::Term).chain([Filter::HasTable]);
-    filters.zip(counts).map(facet).collect()
+    filters.zip(counts).map(|(filter, counts)| to_api_facet(filter, counts)).collect()
+}
+
+fn to_api_facet(filter: Filter, counts: Vec<(String, u64)>) -> Facet {
+    let mut values = Vec::new();
+    for (value, count) in counts {
+        // The facets for tables and for APIs share one field, and each takes its own value.
+        let value = match filter {
+            Filter::HasTable if value != TABLE => continue,
+            Filter::HasTable => YES.to_owned(),
+            Filter::Term(Term::Api) if value == TABLE => continue,
+            Filter::Term(_) => value,
+        };
+        values.push(FacetValue { label: filter.label(&value, Language::English), value, count });
+    }
+    Facet { name: filter.name().to_owned(), values }
 }

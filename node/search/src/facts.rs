@@ -97,9 +97,9 @@ impl Search {
 }
 
 /// A column of terms, each of which is parsed once.
-struct Parsed<T>(Option<StrColumn>, Vec<Option<T>>);
+struct ParsedColumn<T>(Option<StrColumn>, Vec<Option<T>>);
 
-impl<T: Copy> Parsed<T> {
+impl<T: Copy> ParsedColumn<T> {
     fn new(
         segment: &SegmentReader,
         term: Term,
@@ -113,50 +113,51 @@ impl<T: Copy> Parsed<T> {
         Ok(Self(column, values))
     }
 
-    fn of(&self, doc: DocId) -> impl Iterator<Item = T> {
+    fn values_of(&self, doc: DocId) -> impl Iterator<Item = T> {
         let ordinals = self.0.iter().flat_map(move |it| it.term_ords(doc));
         ordinals.filter_map(|it| *self.1.get(usize::try_from(it).ok()?)?)
     }
 }
 
 fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tantivy::Result<()> {
-    let agencies = Parsed::new(segment, Term::Agency, |text| text.parse().ok())?;
-    let kinds = Parsed::new(segment, Term::Kind, schema::kind_named)?;
-    let notes = Parsed::new(segment, Term::Note, note_named)?;
-    let categories = Parsed::new(segment, Term::HighValue, |text| {
+    let agencies = ParsedColumn::new(segment, Term::Agency, |text| text.parse().ok())?;
+    let kinds = ParsedColumn::new(segment, Term::Kind, schema::kind_named)?;
+    let notes = ParsedColumn::new(segment, Term::Note, note_named)?;
+    let categories = ParsedColumn::new(segment, Term::HighValue, |text| {
         vocabulary::high_value_category(text)?.annex_section()
     })?;
 
     let columns = segment.fast_fields();
-    let high = columns.u64("id_high")?;
-    let low = columns.u64("id_low")?;
+    let id_high = columns.u64("id_high")?;
+    let id_low = columns.u64("id_low")?;
     let marks = columns.u64("marks")?;
-    let of_forms = columns.u64("form_marks")?;
+    let distribution_marks = columns.u64("form_marks")?;
     let signed = columns.u64("signed")?;
     let overdue = columns.u64("overdue")?;
     let licences = columns.str(Term::Licence.name())?;
 
     for doc in segment.doc_ids_alive() {
-        let note = notes.of(doc).next();
-        let is_wanted = note.is_some() || kinds.of(doc).next() == Some(DatasetKind::Dataset);
-        if is_wanted
-            && let Some(agency) = agencies.of(doc).next()
-            && let Some(id) = high.first(doc).zip(low.first(doc))
-        {
-            visit(Facts {
-                id: schema::joined(id),
-                agency,
-                note,
-                signed_at: Timestamp::from_millis(signed.first(doc).unwrap_or_default()),
-                marks: marks.first(doc).unwrap_or_default(),
-                distribution_marks: of_forms
-                    .values_for_doc(doc)
-                    .fold(0, |bits, marks| bits | marks),
-                has_licence: first_ordinal(licences.as_ref(), doc).is_some(),
-                categories: categories.of(doc).fold(0, |bits, section| bits | 1 << section),
-                overdue_at: overdue.first(doc).map(Timestamp::from_millis),
-            });
+        let note = notes.values_of(doc).next();
+        let is_dataset = || kinds.values_of(doc).next() == Some(DatasetKind::Dataset);
+        if note.is_none() && !is_dataset() {
+            continue;
         }
+        let Some(agency) = agencies.values_of(doc).next() else { continue };
+        let (Some(high), Some(low)) = (id_high.first(doc), id_low.first(doc)) else { continue };
+
+        visit(Facts {
+            id: schema::join_id((high, low)),
+            agency,
+            note,
+            signed_at: Timestamp::from_millis(signed.first(doc).unwrap_or_default()),
+            marks: marks.first(doc).unwrap_or_default(),
+            distribution_marks: distribution_marks
+                .values_for_doc(doc)
+                .fold(0, |bits, marks| bits | marks),
+            has_licence: first_ordinal(licences.as_ref(), doc).is_some(),
+            categories: categories.values_of(doc).fold(0, |bits, section| bits | 1 << section),
+            overdue_at: overdue.first(doc).map(Timestamp::from_millis),
+        });
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use dela_catalogue::vocabulary::{self, LicenceName, names};
 use crate::{Filters, Search, SearchError, Term, check_filter};
 
 /// The terms whose values people type in several ways.
-const TYPED: [Term; 9] = [
+const TERMS_WITH_SPELLINGS: [Term; 9] = [
     Term::Publisher,
     Term::Theme,
     Term::Format,
@@ -50,23 +50,14 @@ impl Search {
     /// not recognised is kept.
     pub fn resolve(&self, filters: &Filters) -> Result<Filters, SearchError> {
         let mut resolved = filters.clone();
-        for term in TYPED {
-            let typed = filters.of(term);
-            check_filter(term, typed)?;
+        for term in TERMS_WITH_SPELLINGS {
+            let typed_values = filters.of(term);
+            check_filter(term, typed_values)?;
 
-            let mut indexed = None;
+            let mut indexed_values = None;
             let mut values = Vec::new();
-            for value in typed {
-                let mut keys: Vec<String> = known_key(term, value).into_iter().collect();
-                if keys.is_empty() && (is_family(term, value) || !self.has_value(term, value)?) {
-                    if indexed.is_none() {
-                        indexed = Some(self.comparable_values(term)?);
-                    }
-                    keys = self.spelled_like(term, value, indexed.as_deref().unwrap_or(&[]))?;
-                }
-                if keys.is_empty() {
-                    keys.push(value.clone());
-                }
+            for typed in typed_values {
+                let mut keys = self.resolve_value(term, typed, &mut indexed_values)?;
                 keys.retain(|key| !values.contains(key));
                 values.extend(keys);
             }
@@ -75,10 +66,34 @@ impl Search {
         Ok(resolved)
     }
 
+    /// Returns the keys that a typed value stands for, or else the value itself. `indexed_values`
+    /// caches the term's [`Self::comparable_values`].
+    fn resolve_value(
+        &self,
+        term: Term,
+        typed: &str,
+        indexed_values: &mut Option<Vec<(String, String)>>,
+    ) -> Result<Vec<String>, SearchError> {
+        if let Some(key) = known_key(term, typed) {
+            return Ok(vec![key]);
+        }
+        if !is_family(term, typed) && self.has_value(term, typed)? {
+            return Ok(vec![typed.to_owned()]);
+        }
+
+        let indexed_values = match indexed_values {
+            Some(values) => values,
+            None => indexed_values.insert(self.comparable_values(term)?),
+        };
+        let keys = self.spelled_like(term, typed, indexed_values)?;
+        Ok(if keys.is_empty() { vec![typed.to_owned()] } else { keys })
+    }
+
     /// Returns the values of [resolved](Self::resolve) filters that no entry has.
     pub fn unmatched(&self, filters: &Filters) -> Result<Vec<Unmatched>, SearchError> {
         let mut unmatched = Vec::new();
-        for (term, value) in filters.pairs().filter(|(term, _)| TYPED.contains(term)) {
+        for (term, value) in filters.pairs().filter(|(term, _)| TERMS_WITH_SPELLINGS.contains(term))
+        {
             if unmatched.len() == UNMATCHED_MAX {
                 break;
             }
@@ -86,22 +101,29 @@ impl Search {
                 continue;
             }
 
-            let indexed = self.indexed_values(self.inner.fields.term(term))?;
-            let named = indexed.iter().flat_map(|key| {
-                let labels = [Language::Swedish, Language::English]
-                    .map(|language| term.label(key, language));
-                labels.into_iter().chain([key.clone()]).map(move |name| (name, key))
-            });
-            let mut suggestions = Vec::new();
-            // The dictionary may still have values whose entries are deleted.
-            for similar in names::similar(value, named) {
-                if self.has_value(term, similar)? {
-                    suggestions.push(similar.clone());
-                }
-            }
+            let suggestions = self.similar_values(term, value)?;
             unmatched.push(Unmatched { term, value: value.to_owned(), suggestions });
         }
         Ok(unmatched)
+    }
+
+    /// Returns the values of live entries whose key or label resembles `value`, the closest first.
+    fn similar_values(&self, term: Term, value: &str) -> Result<Vec<String>, SearchError> {
+        let keys = self.indexed_values(self.inner.fields.term(term))?;
+        let keys_by_name = keys.iter().flat_map(|key| {
+            let swedish_label = term.label(key, Language::Swedish);
+            let english_label = term.label(key, Language::English);
+            [swedish_label, english_label, key.clone()].map(|name| (name, key))
+        });
+
+        let mut suggestions = Vec::new();
+        for similar in names::similar(value, keys_by_name) {
+            // The dictionary may still have values whose entries are deleted.
+            if self.has_value(term, similar)? {
+                suggestions.push(similar.clone());
+            }
+        }
+        Ok(suggestions)
     }
 
     fn has_value(&self, term: Term, value: &str) -> Result<bool, SearchError> {
@@ -116,23 +138,25 @@ impl Search {
         typed: &str,
         indexed: &[(String, String)],
     ) -> Result<Vec<String>, SearchError> {
-        let number = if term == Term::Publisher { names::organisation_number(typed) } else { None };
-        let wanted = number.unwrap_or_else(|| comparable(typed));
+        let organisation_number =
+            if term == Term::Publisher { names::organisation_number(typed) } else { None };
+        let wanted = organisation_number.unwrap_or_else(|| comparable(typed));
         let licence = (term == Term::Licence).then(|| vocabulary::licence_name(typed));
         let is_excel = term == Term::Format && is_excel(typed);
 
-        let mut found = Vec::new();
-        for (folded, value) in indexed {
+        let mut matches = Vec::new();
+        for (comparable_value, value) in indexed {
+            // A licence without a version, and Excel, each stand for several keys.
             let is_meant = match &licence {
-                Some(LicenceName::Unversioned(start)) => vocabulary::is_version_of(value, start),
+                Some(LicenceName::Unversioned(family)) => vocabulary::is_version_of(value, family),
                 _ if is_excel => ["XLS", "XLSX"].contains(&value.as_str()),
-                _ => *folded == wanted && !wanted.is_empty(),
+                _ => *comparable_value == wanted && !wanted.is_empty(),
             };
             if is_meant && self.has_value(term, value)? {
-                found.push(value.clone());
+                matches.push(value.clone());
             }
         }
-        Ok(found)
+        Ok(matches)
     }
 
     /// Returns the keys and published spellings of a term, each paired with its [`comparable`]

@@ -12,10 +12,10 @@ use crate::{Document, analysis, query_parser, schema};
 
 /// Parses the input as a query, and as a page cursor both in text and in decoded form.
 pub fn search(data: &[u8]) {
-    cursor(&BASE64URL_NOPAD.encode(data), data);
+    check_cursor(&BASE64URL_NOPAD.encode(data), data);
     let Ok(typed) = core::str::from_utf8(data) else { return };
     if let Ok(bytes) = BASE64URL_NOPAD.decode(data) {
-        cursor(typed, &bytes);
+        check_cursor(typed, &bytes);
     }
     let (_, fields) = schema::schema();
     if query_parser::query(typed, &fields).is_ok() {
@@ -26,17 +26,17 @@ pub fn search(data: &[u8]) {
         drop(query_parser::beginning(typed, in_title, &fields));
     }
     drop(query_parser::title(typed, &fields));
-    drop((analysis::composed(typed), analysis::sort_key(typed)));
+    drop((analysis::compose_diacritics(typed), analysis::sort_key(typed)));
 }
 
 /// Checks that a valid cursor round-trips, and is rejected for another query.
-fn cursor(text: &str, bytes: &[u8]) {
-    let Some((&[_, unused], rest)) = bytes.split_first_chunk() else { return };
+fn check_cursor(text: &str, bytes: &[u8]) {
+    let Some((&[_, unused_byte], rest)) = bytes.split_first_chunk() else { return };
     let Some(fingerprint) = rest.first_chunk().map(|bytes| u64::from_be_bytes(*bytes)) else {
         return;
     };
-    if let Ok(place) = SortPosition::read(text, fingerprint) {
-        assert_eq!(place.cursor(fingerprint) == text, unused == 0);
+    if let Ok(position) = SortPosition::read(text, fingerprint) {
+        assert_eq!(position.cursor(fingerprint) == text, unused_byte == 0);
         assert!(SortPosition::read(text, fingerprint ^ 1).is_err(), "a cursor of another query");
     }
 }

@@ -35,8 +35,11 @@ impl Highlighter {
     pub fn new(typed: &str) -> Self {
         let mut analysis = Analysis::new();
         let typed = if typed.len() > QUERY_BYTES_MAX { "" } else { typed };
-        let words: BTreeSet<String> =
-            analysis.words(&analysis::composed(typed)).into_iter().take(WORDS_MAX).collect();
+        let words: BTreeSet<String> = analysis
+            .words(&analysis::compose_diacritics(typed))
+            .into_iter()
+            .take(WORDS_MAX)
+            .collect();
         let words = words.iter().filter_map(|word| Word::new(word, &mut analysis)).collect();
         Self { analysis, words }
     }
@@ -54,17 +57,11 @@ impl Highlighter {
         let tokens = self.analysis.tokens(text);
         let mut marks = Vec::new();
         for (word, range) in tokens {
-            let swedish = self.analysis.swedish(&word);
-            let english = self.analysis.english(&word);
-            let is_meant = |wanted: &Word| {
-                (swedish.is_some() && wanted.swedish == swedish)
-                    || (english.is_some() && wanted.english == english)
-                    || word.starts_with(&wanted.beginning)
-                    || wanted.ending.as_ref().zip(swedish.as_ref()).is_some_and(|(ending, stem)| {
-                        stem.len() > ending.len() && stem.ends_with(ending)
-                    })
-            };
-            if self.words.iter().any(is_meant) {
+            let swedish = self.analysis.swedish_stem(&word);
+            let english = self.analysis.english_stem(&word);
+            let is_match =
+                |wanted: &Word| wanted.matches(&word, swedish.as_deref(), english.as_deref());
+            if self.words.iter().any(is_match) {
                 marks.push(range);
             }
         }
@@ -73,18 +70,36 @@ impl Highlighter {
 }
 
 impl Word {
+    /// Returns whether this query word matches a word of a text, which has these stems.
+    fn matches(&self, word: &str, swedish_stem: Option<&str>, english_stem: Option<&str>) -> bool {
+        let has_same_stem = (swedish_stem.is_some() && self.swedish.as_deref() == swedish_stem)
+            || (english_stem.is_some() && self.english.as_deref() == english_stem);
+        if has_same_stem || word.starts_with(&self.beginning) {
+            return true;
+        }
+
+        // The query word may be the last part of a compound.
+        let (Some(ending), Some(stem)) = (&self.ending, swedish_stem) else { return false };
+        stem.len() > ending.len() && stem.ends_with(ending)
+    }
+
     /// Returns the forms of a word; `None` for stop words and single letters,
     /// which would mark half the text.
     fn new(word: &str, analysis: &mut Analysis) -> Option<Self> {
-        let swedish = analysis.swedish(word);
-        let english = analysis.english(word);
-        if swedish.is_none() || english.is_none() || word.chars().count() < PREFIX_CHARS_MIN {
+        let swedish = analysis.swedish_stem(word);
+        let english = analysis.english_stem(word);
+        let is_stop_word = swedish.is_none() || english.is_none();
+        if is_stop_word || word.chars().count() < PREFIX_CHARS_MIN {
             return None;
         }
-        let stem = swedish.clone().filter(|stem| word.starts_with(stem.as_str()));
-        let stem = stem.filter(|stem| stem.chars().count() >= STEM_CHARS_MIN);
+
+        // The stem finds more compounds than the word does: `väg` of `vägar` begins `vägnät`.
+        let stem_as_prefix = swedish.clone().filter(|stem| {
+            word.starts_with(stem.as_str()) && stem.chars().count() >= STEM_CHARS_MIN
+        });
+        let beginning = stem_as_prefix.unwrap_or_else(|| word.to_owned());
         let ending = swedish.clone().filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN);
-        Some(Self { beginning: stem.unwrap_or_else(|| word.to_owned()), swedish, english, ending })
+        Some(Self { swedish, english, beginning, ending })
     }
 }
 

@@ -136,7 +136,7 @@ pub struct Follower<S> {
     /// The time of this process's last commit.
     committed_at: Option<Instant>,
     /// The change that is committed as soon as it has been read.
-    urgent: u64,
+    urgent_change: u64,
     rebuilds: u64,
 }
 
@@ -151,7 +151,7 @@ impl<S: Source> Follower<S> {
             read,
             read_at: Instant::now(),
             committed_at: None,
-            urgent: 0,
+            urgent_change: 0,
             rebuilds: 0,
         })
     }
@@ -169,28 +169,35 @@ impl<S: Source> Follower<S> {
     /// Makes the commit of a change due as soon as it has been read.
     #[doc(hidden)]
     pub const fn expedite(&mut self, change: u64) {
-        self.urgent = change;
+        self.urgent_change = change;
     }
 
     /// Returns whether more than [`MANY`] changes are uncommitted.
-    fn has_many(&self) -> bool {
+    fn is_catching_up(&self) -> bool {
         self.read.saturating_sub(self.writer.cursor()) > MANY
     }
 
     /// Returns the time at which the next commit is due.
-    fn due(&self, now: Instant) -> Instant {
-        let Some(at) = self.committed_at else { return now };
-        if self.writer.cursor() < self.urgent && self.urgent <= self.read {
+    fn commit_due_at(&self, now: Instant) -> Instant {
+        let Some(last_commit_at) = self.committed_at else { return now };
+        let is_urgent_change_pending =
+            self.writer.cursor() < self.urgent_change && self.urgent_change <= self.read;
+        if is_urgent_change_pending {
             return now;
         }
 
-        let times =
+        // Commits to a larger index take longer, so they are further apart.
+        let size_factor =
             u32::try_from(1 + self.writer.entries() / COMMIT_INTERVAL_PER).unwrap_or(u32::MAX);
-        let soonest = at + COMMIT_INTERVAL.saturating_mul(times).min(COMMIT_INTERVAL_MAX);
-        if !self.has_many() {
-            return soonest;
+        let interval = COMMIT_INTERVAL.saturating_mul(size_factor).min(COMMIT_INTERVAL_MAX);
+        let earliest = last_commit_at + interval;
+        if !self.is_catching_up() {
+            return earliest;
         }
-        (self.read_at + PAUSE).clamp(soonest, at + COMMIT_INTERVAL_MAX)
+
+        // While catching up, the commit waits for a pause in the changes.
+        let latest = last_commit_at + COMMIT_INTERVAL_MAX;
+        (self.read_at + PAUSE).clamp(earliest, latest)
     }
 
     /// Returns how many times the index was rebuilt because the log lacked the changes that it
@@ -209,9 +216,9 @@ impl<S: Source> Follower<S> {
 
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         let first = self.source.first_change().map_err(IndexerError::Source)?;
-        // Rebuild if changes were pruned unread, or if the log ends before the cursor and so must
-        // be another log.
-        if self.read > last || self.read.saturating_add(1) < first {
+        let is_another_log = self.read > last;
+        let has_missed_changes = self.read.saturating_add(1) < first;
+        if is_another_log || has_missed_changes {
             self.rebuild()?;
             self.committed_at = Some(now);
             return Ok(Step::More);
@@ -219,7 +226,7 @@ impl<S: Source> Follower<S> {
 
         let changes = self.source.changes_after(self.read, CHANGES_PER_STEP);
         let changes = changes.map_err(IndexerError::Source)?;
-        let drained = changes.len() < CHANGES_PER_STEP;
+        let is_log_drained = changes.len() < CHANGES_PER_STEP;
         self.apply(&changes)?;
         if self.read == self.writer.cursor() {
             return Ok(Step::Idle);
@@ -228,14 +235,15 @@ impl<S: Source> Follower<S> {
         if !changes.is_empty() {
             self.read_at = now;
         }
-        let due = self.due(now);
+        let due = self.commit_due_at(now);
         if now >= due {
-            self.writer.set_behind(self.has_many() && now < self.read_at + PAUSE);
+            let has_paused = now >= self.read_at + PAUSE;
+            self.writer.set_behind(self.is_catching_up() && !has_paused);
             self.writer.commit(self.read)?;
             self.committed_at = Some(now);
-            return Ok(if drained { Step::Idle } else { Step::More });
+            return Ok(if is_log_drained { Step::Idle } else { Step::More });
         }
-        Ok(if drained { Step::CommitAt(due) } else { Step::More })
+        Ok(if is_log_drained { Step::CommitAt(due) } else { Step::More })
     }
 
     /// Reindexes each changed entity once.
@@ -314,9 +322,15 @@ struct State {
     indexed: Indexed,
     /// The value of `indexed.read` at which a wait last timed out without progress.
     stalled_at: Option<u64>,
-    /// How many erasures of deleted documents were requested, and how many of those are done.
-    erasures: (u64, u64),
+    erasures: Erasures,
     own_writes: OwnWrites,
+}
+
+/// How many erasures of deleted documents were requested, and how many of those are done.
+#[derive(Clone, Copy, Default)]
+struct Erasures {
+    requested: u64,
+    done: u64,
 }
 
 /// The numbers of the changes that matter to searches after the node's own writes.
@@ -376,9 +390,9 @@ impl Shared {
 }
 
 /// Polls for finished merges while the indexer is idle, so that searches use the merged segments.
-fn settle(writer: &mut Writer, shared: &Shared) {
-    for look in 0..MERGE_POLLS {
-        if !shared.stays_idle_for(Duration::from_secs(1 << look)) {
+fn poll_for_merges(writer: &mut Writer, shared: &Shared) {
+    for poll in 0..MERGE_POLLS {
+        if !shared.stays_idle_for(Duration::from_secs(1 << poll)) {
             return;
         }
         if let Err(error) = writer.settle() {
@@ -394,43 +408,51 @@ fn erase(writer: &mut Writer, shared: &Shared, requested: u64) -> Option<Instant
         tracing::debug!(%error, "cannot erase deleted entries from the search index yet");
         return Some(Instant::now() + RETRY_INTERVAL);
     }
-    shared.state.lock().erasures.1 = requested;
+    shared.state.lock().erasures.done = requested;
     None
+}
+
+/// The loop of the indexer's thread.
+fn follow_until_stopped<S: Source>(mut follower: Follower<S>, shared: &Shared) {
+    loop {
+        let erasures = shared.state.lock().erasures;
+        follower.expedite(shared.state.lock().own_writes.awaited);
+        let step = follower.step(Instant::now());
+        shared.report((follower.indexed(), follower.read()), &step);
+
+        let next_step_at = match step {
+            Ok(Step::More) => Some(Instant::now()),
+            Ok(Step::CommitAt(due)) => Some(due),
+            // An erasure of deleted documents waits until the indexer is idle.
+            Ok(Step::Idle) if erasures.requested > erasures.done => {
+                erase(&mut follower.writer, shared, erasures.requested)
+            }
+            Ok(Step::Idle) => {
+                poll_for_merges(&mut follower.writer, shared);
+                None
+            }
+            Err(_) => Some(Instant::now() + RETRY_INTERVAL),
+        };
+
+        let should_continue = shared.wait(next_step_at);
+        if !should_continue {
+            return;
+        }
+    }
 }
 
 impl Indexer {
     /// Starts the indexer's thread.
     pub fn start<S: Source>(source: S, search: &Search) -> Result<Self, IndexerError> {
-        let mut follower = Follower::new(source, search)?;
+        let follower = Follower::new(source, search)?;
         let shared = Arc::new(Shared::default());
         let thread_shared = Arc::clone(&shared);
 
-        let thread = std::thread::Builder::new().name("indexer".to_owned()).spawn(move || {
-            loop {
-                let (requested, done) = thread_shared.state.lock().erasures;
-                follower.expedite(thread_shared.state.lock().own_writes.awaited);
-                let step = follower.step(Instant::now());
-                thread_shared.report((follower.indexed(), follower.read()), &step);
-
-                // An erasure of deleted documents waits until the indexer is idle.
-                let until = match step {
-                    Ok(Step::More) => Some(Instant::now()),
-                    Ok(Step::CommitAt(due)) => Some(due),
-                    Ok(Step::Idle) if requested > done => {
-                        erase(&mut follower.writer, &thread_shared, requested)
-                    }
-                    Ok(Step::Idle) => {
-                        settle(&mut follower.writer, &thread_shared);
-                        None
-                    }
-                    Err(_) => Some(Instant::now() + RETRY_INTERVAL),
-                };
-                if !thread_shared.wait(until) {
-                    return;
-                }
-            }
-        });
-        Ok(Self { shared, thread: Some(thread.map_err(IndexerError::Thread)?) })
+        let thread = std::thread::Builder::new()
+            .name("indexer".to_owned())
+            .spawn(move || follow_until_stopped(follower, &thread_shared))
+            .map_err(IndexerError::Thread)?;
+        Ok(Self { shared, thread: Some(thread) })
     }
 
     /// Returns a handle for reporting changes to the indexer.
@@ -483,14 +505,14 @@ impl Notifier {
     /// files.
     #[doc(hidden)]
     pub fn request_erasure(&self) {
-        self.shared.state.lock().erasures.0 += 1;
+        self.shared.state.lock().erasures.requested += 1;
         self.notify();
     }
 
     /// Returns whether all requested erasures are done.
     #[doc(hidden)]
     pub fn is_erased(&self) -> bool {
-        let (requested, done) = self.shared.state.lock().erasures;
+        let Erasures { requested, done } = self.shared.state.lock().erasures;
         requested == done
     }
 
@@ -516,7 +538,9 @@ impl Notifier {
         if state.indexed.change >= change {
             return true;
         }
-        if state.indexed.failure.is_some() || state.own_writes.timed_out >= change {
+        // A slow or failing indexer must not delay every search.
+        let has_timed_out_before = state.own_writes.timed_out >= change;
+        if state.indexed.failure.is_some() || has_timed_out_before {
             return false;
         }
 
@@ -535,8 +559,9 @@ impl Notifier {
     /// Waits up to `timeout` for the indexer to read a change. If it makes no progress in that
     /// time, because it is failing or rebuilding, later calls return at once until it does.
     pub fn wait_for_reading(&self, change: u64, timeout: Duration) {
-        let before = {
+        let read_before = {
             let state = self.shared.state.lock();
+            // An earlier wait timed out at this change, and another would only delay the caller.
             if state.stalled_at == Some(state.indexed.read) {
                 return;
             }
@@ -544,8 +569,8 @@ impl Notifier {
         };
         if !self.wait_until(timeout, |indexed| indexed.read >= change) {
             let mut state = self.shared.state.lock();
-            let has_stalled = state.indexed.read == before;
-            state.stalled_at = has_stalled.then_some(before);
+            let has_stalled = state.indexed.read == read_before;
+            state.stalled_at = has_stalled.then_some(read_before);
         }
     }
 

@@ -306,85 +306,108 @@ impl Search {
     pub fn count(&self, filters: &Filters) -> Result<u64, SearchError> {
         let inner = &self.inner;
         let clauses = filters.terms().map(|(term, values)| {
-            (Occur::Must, query_parser::one_of(inner.fields.filtered_by(term), values))
+            (Occur::Must, query_parser::filter_by_values(inner.fields.filtered_by(term), values))
         });
         let found = BooleanQuery::new(clauses.collect());
         let count = inner.check_damage(inner.reader.searcher().search(&found, &Count))?;
         Ok(u64::try_from(count).unwrap_or(u64::MAX))
     }
 
-    /// Returns one page of the hits of `found`, or of all entries if it is `None`.
-    fn page_of(
+    /// Returns one page of the hits of `word_query`, or of all entries if it is `None`.
+    fn collect_page(
         &self,
         query: &Query,
-        found: Option<Box<dyn Clause>>,
+        word_query: Option<&dyn Clause>,
         searcher: &Searcher,
     ) -> Result<Hits, SearchError> {
         let inner = &self.inner;
         let sort = match query.sort {
             // Without words, all hits have the same relevance.
-            Sort::Relevance if found.is_none() => Sort::Modified,
+            Sort::Relevance if word_query.is_none() => Sort::Modified,
             sort => sort,
         };
         let fingerprint = query.fingerprint();
         let after = query.after.as_deref().map(|cursor| SortPosition::read(cursor, fingerprint));
         let limit = query.limit.min(LIMIT_MAX);
         let home = if query.matching == Matching::Most { inner.home.get().copied() } else { None };
+        // One extra hit shows whether there is a next page.
         let page = Page { sort, home, after: after.transpose()?, limit: limit + 1 };
 
-        let has_words = found.is_some();
-        let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
-        let hits = filtered(&*found, &query.filters, &inner.fields);
+        let (collected, facets) = if query.facets {
+            inner.check_damage(self.search_with_facets(
+                word_query,
+                &query.filters,
+                page,
+                searcher,
+            ))?
+        } else {
+            let hit_query =
+                with_filters(word_query.unwrap_or(&AllQuery), &query.filters, &inner.fields);
+            (inner.check_damage(searcher.search(&hit_query, &page))?, Vec::new())
+        };
+        Ok(page_to_hits(collected, limit, fingerprint, facets))
+    }
 
-        if !query.facets {
-            let hits = inner.check_damage(searcher.search(&hits, &page))?;
-            return Ok(hits_of(hits, limit, fingerprint, Vec::new()));
-        }
+    /// Collects a page of hits, and counts the facets.
+    fn search_with_facets(
+        &self,
+        word_query: Option<&dyn Clause>,
+        filters: &Filters,
+        page: Page,
+        searcher: &Searcher,
+    ) -> tantivy::Result<(CollectedPage, Vec<Facet>)> {
+        let inner = &self.inner;
+        let has_words = word_query.is_some();
+        let word_query = word_query.unwrap_or(&AllQuery);
+        let hit_query = with_filters(word_query, filters, &inner.fields);
 
         // Facets know only keys, so the query applies the filters that name a published spelling.
-        let spelled = inner.check_damage(spelled(&query.filters, searcher, &inner.fields))?;
-        let by_key = spelled.iter().copied().fold(query.filters.clone(), Filters::without);
-        let terms = facets::counted(&by_key);
-        let is_narrowed = terms.iter().any(|(_, filter)| !filter.is_empty());
-        let facets = inner.check_damage(Facets::new(terms, &inner.numberings, searcher))?;
-        let collectors = (page, facets);
+        let spelled_terms = terms_filtered_by_spelling(filters, searcher, &inner.fields)?;
+        let key_filters = spelled_terms.iter().copied().fold(filters.clone(), Filters::without);
+        let counted_terms = facets::counted_terms(&key_filters);
+        let has_facet_filter = counted_terms.iter().any(|(_, filter)| !filter.is_empty());
+        let collectors = (page, Facets::new(counted_terms, &inner.numberings, searcher)?);
         let (page, facets) = &collectors;
 
-        let (hits, counts) = if is_narrowed || !has_words {
-            // The facet collector applies these filters itself, since each facet ignores its own.
-            let others = Term::FACETS.into_iter().filter(|term| !spelled.contains(term));
-            let others = others.fold(query.filters.clone(), Filters::without).with_table(false);
-            let counted = filtered(&*found, &others, &inner.fields);
-            let hits = inner.check_damage(searcher.search(&hits, page))?;
-            let counts = if has_words || !spelled.is_empty() {
-                searcher.search(&counted, facets)
-            } else {
-                inner.browsed.count(&query.filters, &counted, facets, searcher)
-            };
-            (hits, inner.check_damage(counts)?)
+        let (collected, counts) = if has_words && !has_facet_filter {
+            // The facets count exactly the hits, so one pass serves both.
+            searcher.search(&hit_query, &collectors)?
         } else {
-            inner.check_damage(searcher.search(&hits, &collectors))?
+            let other_filters = without_facet_filters(filters, &spelled_terms);
+            let facet_query = with_filters(word_query, &other_filters, &inner.fields);
+            let collected = searcher.search(&hit_query, page)?;
+            let is_cacheable = !has_words && spelled_terms.is_empty();
+            let counts = if is_cacheable {
+                inner.browsed.count(filters, &facet_query, facets, searcher)?
+            } else {
+                searcher.search(&facet_query, facets)?
+            };
+            (collected, counts)
         };
 
-        let counted = facets.most_frequent(&counts, facets::VALUES_MAX);
-        let facets = facets::facets(inner.check_damage(counted)?);
-        Ok(hits_of(hits, limit, fingerprint, facets))
+        let most_frequent = facets.most_frequent(&counts, facets::VALUES_MAX)?;
+        Ok((collected, facets::to_api_facets(most_frequent)))
     }
 }
 
 /// Builds the result from a page that was collected with one extra hit, which shows whether there
 /// is a next page.
-fn hits_of(found: CollectedPage, limit: usize, fingerprint: u64, facets: Vec<Facet>) -> Hits {
-    let CollectedPage { total, with_all_words, mut places } = found;
-    let has_more = places.len() > limit;
-    places.truncate(limit);
-    let next = if has_more { places.last().map(|place| place.cursor(fingerprint)) } else { None };
-    let ids = places.iter().map(SortPosition::entity).collect();
+fn page_to_hits(page: CollectedPage, limit: usize, fingerprint: u64, facets: Vec<Facet>) -> Hits {
+    let CollectedPage { total, with_all_words, mut positions } = page;
+    let has_more = positions.len() > limit;
+    positions.truncate(limit);
+    let next =
+        if has_more { positions.last().map(|position| position.cursor(fingerprint)) } else { None };
+    let ids = positions.iter().map(SortPosition::entity).collect();
     Hits { total, with_all_words, ids, facets, next, corrected: None }
 }
 
 /// Returns the terms whose filter names a published spelling that is in the index.
-fn spelled(filters: &Filters, searcher: &Searcher, fields: &Fields) -> tantivy::Result<Vec<Term>> {
+fn terms_filtered_by_spelling(
+    filters: &Filters,
+    searcher: &Searcher,
+    fields: &Fields,
+) -> tantivy::Result<Vec<Term>> {
     let mut terms = Vec::new();
     for (term, value) in filters.pairs() {
         if let Some(field) = fields.spelling(term)
@@ -396,11 +419,18 @@ fn spelled(filters: &Filters, searcher: &Searcher, fields: &Fields) -> tantivy::
     Ok(terms)
 }
 
+/// Removes the filters that the facet collector applies itself, since each facet ignores its own.
+fn without_facet_filters(filters: &Filters, spelled_terms: &[Term]) -> Filters {
+    let facet_terms = Term::FACETS.into_iter().filter(|term| !spelled_terms.contains(term));
+    facet_terms.fold(filters.clone(), Filters::without).with_table(false)
+}
+
 /// Returns the query with its filters.
-fn filtered(found: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQuery {
-    let mut clauses = vec![(Occur::Must, found.box_clone())];
+fn with_filters(query: &dyn Clause, filters: &Filters, fields: &Fields) -> BooleanQuery {
+    let mut clauses = vec![(Occur::Must, query.box_clone())];
     for (term, values) in filters.terms() {
-        clauses.push((Occur::Must, query_parser::one_of(fields.filtered_by(term), values)));
+        clauses
+            .push((Occur::Must, query_parser::filter_by_values(fields.filtered_by(term), values)));
     }
     BooleanQuery::new(clauses)
 }
@@ -423,24 +453,24 @@ impl Query {
     fn fingerprint(&self) -> u64 {
         let mut hasher = blake3::Hasher::new();
         // Each part has its length in front, so that different queries give different bytes.
-        let mut part = |text: &str| {
+        let mut hash_part = |text: &str| {
             hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
             hasher.update(text.as_bytes());
         };
 
-        part(&self.words);
-        part(match self.matching {
+        hash_part(&self.words);
+        hash_part(match self.matching {
             Matching::All => "all",
             Matching::Most => "most",
         });
-        part(match self.sort {
+        hash_part(match self.sort {
             Sort::Relevance => "relevance",
             Sort::Modified => "modified",
             Sort::Title => "title",
         });
         for (term, value) in self.filters.pairs() {
-            part(term.name());
-            part(value);
+            hash_part(term.name());
+            hash_part(value);
         }
 
         let hash = hasher.finalize();
@@ -477,37 +507,39 @@ fn open_and_check(dir: &Path) -> Result<Search, SearchError> {
     Search::of(dir, index, fields).map_err(|error| damaged(error.to_string()))
 }
 
-/// Creates an empty index in `dir`, replacing the folder's contents.
-fn create_empty(dir: &Path) -> Result<Search, SearchError> {
-    let io = |source| SearchError::Io { path: dir.to_owned(), source };
-    if dir.exists() {
-        // Delete the folder only if it clearly holds an index, which can be rebuilt.
-        let names = fs::read_dir(dir).and_then(|entries| {
-            entries.map(|entry| entry.map(|entry| entry.file_name())).collect::<Result<Vec<_>, _>>()
-        });
-        let names = names.map_err(io)?;
-        let is_index = names.iter().any(|name| name == "meta.json" || name == VERSION_FILE);
-        if is_index || names.is_empty() {
-            fs::remove_dir_all(dir).map_err(io)?;
-        } else {
-            let aside = (1..1_000)
-                .map(|number| dir.with_extension(format!("aside-{number}")))
-                .find(|path| !path.exists());
-            let aside = aside.unwrap_or_else(|| dir.with_extension("aside"));
-            fs::rename(dir, &aside).map_err(io)?;
-            tracing::warn!(
-                aside = %aside.display(),
-                "moved aside files that are not a search index"
-            );
-        }
+/// Frees the path `dir`. The folder is deleted only if it is empty or clearly holds an index, which
+/// can be rebuilt.
+fn delete_index_or_move_aside(dir: &Path) -> std::io::Result<()> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(dir)? {
+        names.push(entry?.file_name());
+    }
+    let is_index = names.iter().any(|name| name == "meta.json" || name == VERSION_FILE);
+    if is_index || names.is_empty() {
+        return fs::remove_dir_all(dir);
     }
 
-    fs::create_dir_all(dir).map_err(io)?;
+    let mut numbered_paths = (1..1_000).map(|number| dir.with_extension(format!("aside-{number}")));
+    let unused_path = numbered_paths.find(|path| !path.exists());
+    let aside = unused_path.unwrap_or_else(|| dir.with_extension("aside"));
+    fs::rename(dir, &aside)?;
+    tracing::warn!(aside = %aside.display(), "moved aside files that are not a search index");
+    Ok(())
+}
+
+/// Creates an empty index in `dir`, replacing the folder's contents.
+fn create_empty(dir: &Path) -> Result<Search, SearchError> {
+    let io_error = |source| SearchError::Io { path: dir.to_owned(), source };
+    if dir.exists() {
+        delete_index_or_move_aside(dir).map_err(io_error)?;
+    }
+    fs::create_dir_all(dir).map_err(io_error)?;
+
     let (schema, fields) = schema::schema();
     let index = Index::create_in_dir(dir, schema);
     let index = index.map_err(|error| SearchError::Engine(error.to_string()))?;
     let search = Search::of(dir, index, fields)?;
-    fs::write(dir.join(VERSION_FILE), version()).map_err(io)?;
+    fs::write(dir.join(VERSION_FILE), version()).map_err(io_error)?;
     Ok(search)
 }
 
@@ -550,6 +582,7 @@ impl Inner {
             | TantivyError::OpenReadError(
                 OpenReadError::FileDoesNotExist(_) | OpenReadError::IncompatibleIndex(_),
             ) => {
+                // Without its version file, the index is rebuilt at the next start.
                 if let Err(error) = fs::remove_file(self.dir.join(VERSION_FILE)) {
                     tracing::error!(%error, "cannot mark the search index as damaged");
                 }

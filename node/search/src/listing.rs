@@ -15,7 +15,7 @@ use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader, Term};
 
 use crate::collecting::{IdColumns, keep_smallest};
 use crate::schema::specification_key;
-use crate::{Query, Search, SearchError, filtered, query_parser, schema};
+use crate::{Query, Search, SearchError, query_parser, schema, with_filters};
 
 /// An entity id as two halves, the way the index stores it.
 type Id = (u64, u64);
@@ -49,20 +49,23 @@ impl Search {
     pub fn list(&self, query: &Query, part: Part<'_>) -> Result<Listing, SearchError> {
         let inner = &self.inner;
         query.check_filters()?;
-        let found: Box<dyn Clause> =
+        let word_query: Box<dyn Clause> =
             query_parser::query(&query.words, &inner.fields)?.unwrap_or_else(|| Box::new(AllQuery));
-        let found = filtered(&*found, &query.filters, &inner.fields);
-        let wanted = part.skip.saturating_add(part.limit);
+        let hit_query = with_filters(&*word_query, &query.filters, &inner.fields);
+
+        let page_end = part.skip.saturating_add(part.limit);
         let collector = Ids {
-            among: part.among.map(|ids| ids.iter().map(schema::halves).collect()),
-            after: part.after.as_ref().map(schema::halves),
-            limit: wanted.saturating_add(1),
+            among: part.among.map(|ids| ids.iter().map(schema::split_id).collect()),
+            after: part.after.as_ref().map(schema::split_id),
+            // One extra id shows whether more follow.
+            limit: page_end.saturating_add(1),
         };
         let (total, mut ids) =
-            inner.check_damage(inner.reader.searcher().search(&found, &collector))?;
-        let more = ids.len() > wanted;
-        ids.truncate(wanted);
-        let ids = ids.into_iter().skip(part.skip).map(schema::joined).collect();
+            inner.check_damage(inner.reader.searcher().search(&hit_query, &collector))?;
+
+        let more = ids.len() > page_end;
+        ids.truncate(page_end);
+        let ids = ids.into_iter().skip(part.skip).map(schema::join_id).collect();
         Ok(Listing { total, ids, more })
     }
 
@@ -74,7 +77,7 @@ impl Search {
         let found = BooleanQuery::new_multiterms_query(terms.collect());
         let collector = Ids { among: None, after: None, limit: usize::MAX };
         let (_, ids) = inner.check_damage(inner.reader.searcher().search(&found, &collector))?;
-        Ok(ids.into_iter().map(schema::joined).collect())
+        Ok(ids.into_iter().map(schema::join_id).collect())
     }
 }
 

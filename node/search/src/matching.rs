@@ -10,7 +10,7 @@ use crate::query_expansion::ExpandedQuery;
 use crate::ranking::Ranking;
 use crate::value_ranking::RankedValues;
 use crate::{
-    Hits, Matching, Query, Search, SearchError, ValueMatch, filtered, query_parser, spelling,
+    Hits, Matching, Query, Search, SearchError, ValueMatch, query_parser, spelling, with_filters,
 };
 
 /// The whole result of a search.
@@ -42,6 +42,17 @@ impl Findings {
     }
 }
 
+/// Returns the words of a topic that no entry matches, each once.
+fn unmatched_words(ranking: &Ranking<'_>, topic: &[String]) -> Vec<String> {
+    let mut unmatched = Vec::new();
+    for word in ranking.unmatched().filter_map(|index| topic.get(index)) {
+        if !unmatched.contains(word) {
+            unmatched.push(word.clone());
+        }
+    }
+    unmatched
+}
+
 impl Search {
     /// Like [`Self::query`], with the matching values and the remarks on the words.
     #[doc(hidden)]
@@ -62,52 +73,63 @@ impl Search {
         ExpandedQuery::read(&query.words, searcher, &self.inner.fields, &self.inner.values)
     }
 
-    /// Like [`Self::page_of`], for hits that all have every word.
+    /// Like [`Self::collect_page`], for hits that all have every word.
     fn page_of_full_matches(
         &self,
         query: &Query,
-        found: Option<Box<dyn Clause>>,
+        word_query: Option<&dyn Clause>,
         searcher: &Searcher,
     ) -> Result<Hits, SearchError> {
-        let hits = self.page_of(query, found, searcher)?;
+        let hits = self.collect_page(query, word_query, searcher)?;
         Ok(Hits { with_all_words: hits.total, ..hits })
     }
 
     fn match_all_words(&self, query: &Query, searcher: &Searcher) -> Result<Findings, SearchError> {
         let inner = &self.inner;
-        let mut found = query_parser::query(&query.words, &inner.fields)?;
-        let mut values = RankedValues::default();
-        let question = if inner.values.is_empty() { None } else { self.expand(query, searcher)? };
-        if let Some(question) = question
-            && question.corrections.corrected.is_none()
-            && let Some(with_values) = question.values.any(&inner.fields)
-        {
-            let both = BooleanQuery::intersection(vec![with_values, question.clauses.as_typed]);
-            let mut any: Vec<Box<dyn Clause>> = found.into_iter().collect();
-            any.push(Box::new(ConstScoreQuery::new(Box::new(both), 0.0)));
-            found = Some(Box::new(BooleanQuery::union(any)));
-            values = question.values;
-        }
-
-        let mut hits = self.page_of_full_matches(query, found, searcher)?;
+        let (word_query, values) = self.query_for_text_or_cells(query, searcher)?;
+        let mut hits = self.page_of_full_matches(query, word_query.as_deref(), searcher)?;
         // A word that is only in a cell is spelt right.
-        if hits.total > 0 || values.any(&inner.fields).is_some() {
+        if hits.total > 0 || values.datasets_query(&inner.fields).is_some() {
             return Ok(Findings::new(hits, &values, WordNotices::default()));
         }
 
         let corrections =
             inner.check_damage(spelling::check(&query.words, searcher, &inner.fields))?;
-        if let Some(meant) = corrections.corrected {
-            hits = self.page_of_full_matches(
-                query,
-                query_parser::query(&meant, &inner.fields)?,
-                searcher,
-            )?;
-            hits.corrected = (hits.total > 0).then_some(meant);
+        if let Some(corrected) = corrections.corrected {
+            let corrected_query = query_parser::query(&corrected, &inner.fields)?;
+            hits = self.page_of_full_matches(query, corrected_query.as_deref(), searcher)?;
+            hits.corrected = (hits.total > 0).then_some(corrected);
         }
-        let words =
+
+        let notices =
             WordNotices { unmatched: corrections.unknown, suggested: corrections.suggested };
-        Ok(Findings::new(hits, &values, words))
+        Ok(Findings::new(hits, &values, notices))
+    }
+
+    /// Returns the query for the entries that have all words in their text or their cells, and the
+    /// cell values that match.
+    fn query_for_text_or_cells(
+        &self,
+        query: &Query,
+        searcher: &Searcher,
+    ) -> Result<(Option<Box<dyn Clause>>, RankedValues), SearchError> {
+        let inner = &self.inner;
+        let in_text = query_parser::query(&query.words, &inner.fields)?;
+
+        let expanded = if inner.values.is_empty() { None } else { self.expand(query, searcher)? };
+        // Cells count only for the words as they were typed, not for a corrected spelling.
+        let Some(expanded) = expanded.filter(|expanded| expanded.corrections.corrected.is_none())
+        else {
+            return Ok((in_text, RankedValues::default()));
+        };
+        let Some(with_values) = expanded.values.datasets_query(&inner.fields) else {
+            return Ok((in_text, RankedValues::default()));
+        };
+
+        let in_cells = BooleanQuery::intersection(vec![with_values, expanded.clauses.as_typed]);
+        let mut alternatives: Vec<Box<dyn Clause>> = in_text.into_iter().collect();
+        alternatives.push(Box::new(ConstScoreQuery::new(Box::new(in_cells), 0.0)));
+        Ok((Some(Box::new(BooleanQuery::union(alternatives))), expanded.values))
     }
 
     fn answer_question(&self, query: &Query, searcher: &Searcher) -> Result<Findings, SearchError> {
@@ -122,30 +144,28 @@ impl Search {
 
         // In any other order, weak hits would be mixed with the best ones.
         let is_by_relevance = query.sort == Sort::Relevance;
-        let page = |rivals: Option<&dyn Clause>| {
+        let page_cut_against = |rivals: Option<&dyn Clause>| {
             let hits = inner.check_damage(ranking.hits(rivals, is_by_relevance))?;
-            self.page_of(query, Some(Box::new(hits)), searcher)
+            self.collect_page(query, Some(&hits), searcher)
         };
         // The cut ignores the filters, so that choosing a facet's value gives the hits that it counted.
-        let mut hits = page(None)?;
+        let mut hits = page_cut_against(None)?;
         if hits.total == 0 && !query.filters.is_empty() {
-            hits = page(Some(&filtered(&AllQuery, &query.filters, &inner.fields)))?;
+            let filtered_entries = with_filters(&AllQuery, &query.filters, &inner.fields);
+            hits = page_cut_against(Some(&filtered_entries))?;
         }
 
+        // Only a page by relevance has the scores that show which hits have all words.
         if !is_by_relevance {
             let with_all_words =
-                filtered(&*question.clauses.as_typed, &query.filters, &inner.fields);
+                with_filters(&*question.clauses.as_typed, &query.filters, &inner.fields);
             hits.with_all_words =
                 inner.check_damage(searcher.search(&with_all_words, &Count))? as u64;
         }
         hits.corrected = if hits.total > 0 { question.corrections.corrected } else { None };
-        let mut unmatched: Vec<String> = Vec::new();
-        for word in ranking.unmatched().filter_map(|index| question.topic.get(index)) {
-            if !unmatched.contains(word) {
-                unmatched.push(word.clone());
-            }
-        }
-        let words = WordNotices { unmatched, suggested: question.corrections.suggested };
-        Ok(Findings::new(hits, &question.values, words))
+
+        let unmatched = unmatched_words(&ranking, &question.topic);
+        let notices = WordNotices { unmatched, suggested: question.corrections.suggested };
+        Ok(Findings::new(hits, &question.values, notices))
     }
 }

@@ -48,30 +48,37 @@ impl SortPosition {
 
     /// Decodes a cursor. Fails if it belongs to another query.
     pub(crate) fn read(cursor: &str, fingerprint: u64) -> Result<Self, SearchError> {
-        let bytes = decoded(cursor)?;
-        let (&[version, _], rest) = bytes.split_first_chunk().ok_or(SearchError::BadCursor)?;
-        let (numbers, key) = rest.split_at_checked(24).ok_or(SearchError::BadCursor)?;
-        match numbers.as_chunks::<8>().0 {
-            [of, high, low] if version == VERSION && u64::from_be_bytes(*of) == fingerprint => {
-                let id = (u64::from_be_bytes(*high), u64::from_be_bytes(*low));
-                Ok(Self { key: key.to_vec(), id })
-            }
-            _ => Err(SearchError::BadCursor),
+        let bytes = decode_base64(cursor)?;
+        let (&[version, _unused], rest) =
+            bytes.split_first_chunk().ok_or(SearchError::BadCursor)?;
+        let (cursor_fingerprint, rest) = split_off_u64(rest)?;
+        let (id_high, rest) = split_off_u64(rest)?;
+        let (id_low, key) = split_off_u64(rest)?;
+
+        if version != VERSION || cursor_fingerprint != fingerprint {
+            return Err(SearchError::BadCursor);
         }
+        Ok(Self { key: key.to_vec(), id: (id_high, id_low) })
     }
 
     /// Returns the id of the hit at this position.
     pub(crate) fn entity(&self) -> EntityId {
-        crate::schema::joined(self.id)
+        crate::schema::join_id(self.id)
     }
 
     #[cfg(test)]
     fn of(key: &[u8], id: &EntityId) -> Self {
-        Self { key: key.to_vec(), id: crate::schema::halves(id) }
+        Self { key: key.to_vec(), id: crate::schema::split_id(id) }
     }
 }
 
-fn decoded(cursor: &str) -> Result<Vec<u8>, SearchError> {
+/// Returns the number at the start of a cursor's bytes, and the bytes after it.
+fn split_off_u64(bytes: &[u8]) -> Result<(u64, &[u8]), SearchError> {
+    let (number, rest) = bytes.split_first_chunk().ok_or(SearchError::BadCursor)?;
+    Ok((u64::from_be_bytes(*number), rest))
+}
+
+fn decode_base64(cursor: &str) -> Result<Vec<u8>, SearchError> {
     if cursor.len() > CURSOR_CHARS_MAX {
         return Err(SearchError::BadCursor);
     }
@@ -95,7 +102,7 @@ pub(crate) struct CollectedPage {
     /// How many of them have the bonus for all words. Only a page by relevance has scores.
     pub(crate) with_all_words: u64,
     /// The hits of the page, in order.
-    pub(crate) places: Vec<SortPosition>,
+    pub(crate) positions: Vec<SortPosition>,
 }
 
 impl Page {
@@ -124,7 +131,7 @@ impl Collector for Page {
             Sort::Title => Order::Title(columns.str("title_key")?),
         };
         Ok(PageOfSegment {
-            after: self.after.as_ref().map(|place| order.threshold(place)).transpose()?,
+            after: self.after.as_ref().map(|position| order.threshold(position)).transpose()?,
             order,
             ids: IdColumns::open(segment)?,
             limit: self.limit,
@@ -142,15 +149,15 @@ impl Collector for Page {
         &self,
         segments: Vec<tantivy::Result<CollectedPage>>,
     ) -> tantivy::Result<CollectedPage> {
-        let mut merged = CollectedPage { total: 0, with_all_words: 0, places: Vec::new() };
+        let mut merged = CollectedPage { total: 0, with_all_words: 0, positions: Vec::new() };
         for segment in segments {
             let segment = segment?;
             merged.total += segment.total;
             merged.with_all_words += segment.with_all_words;
-            merged.places.extend(segment.places);
+            merged.positions.extend(segment.positions);
         }
-        merged.places.sort_unstable();
-        merged.places.truncate(self.limit);
+        merged.positions.sort_unstable();
+        merged.positions.truncate(self.limit);
         Ok(merged)
     }
 }
@@ -173,7 +180,8 @@ impl Order {
                 });
                 // The bonus for all words is not raised, so those hits still come first.
                 let advantage = if is_home { score % ALL_WORDS * HOME_ADVANTAGE } else { 0.0 };
-                // Scores are never negative, and such floats sort as their bits do.
+                // Scores are never negative, and such floats sort as their bits do. Inverting the
+                // bits puts the highest first.
                 !u64::from((score + advantage).max(0.0).to_bits())
             }
             Self::Modified(column) => !column.first(doc).unwrap_or(0),
@@ -181,19 +189,18 @@ impl Order {
         }
     }
 
-    /// Converts a cursor position to a key and id in this segment. Without an id, all hits with
-    /// that key come after the position.
-    fn threshold(&self, place: &SortPosition) -> tantivy::Result<(u64, Option<(u64, u64)>)> {
+    /// Converts a cursor position to a key and id in this segment.
+    fn threshold(&self, position: &SortPosition) -> tantivy::Result<Threshold> {
         let Self::Title(column) = self else {
             // A tampered cursor yields an arbitrary page, not an error.
-            let key = place.key.as_slice().try_into().map_or(u64::MAX, u64::from_be_bytes);
-            return Ok((key, Some(place.id)));
+            let key = position.key.as_slice().try_into().map_or(u64::MAX, u64::from_be_bytes);
+            return Ok(Threshold { key, id: Some(position.id) });
         };
-        let Some(column) = column else { return Ok((u64::MAX, None)) };
+        let Some(column) = column else { return Ok(Threshold { key: u64::MAX, id: None }) };
         // The title may not occur in this segment.
-        Ok(match column.dictionary().term_ord_or_next(&place.key)? {
-            TermOrdHit::Exact(ord) => (ord, Some(place.id)),
-            TermOrdHit::Next(ord) => (ord, None),
+        Ok(match column.dictionary().term_ord_or_next(&position.key)? {
+            TermOrdHit::Exact(ord) => Threshold { key: ord, id: Some(position.id) },
+            TermOrdHit::Next(ord) => Threshold { key: ord, id: None },
         })
     }
 
@@ -204,10 +211,25 @@ impl Order {
     }
 }
 
+/// A cursor's position among the hits of one segment.
+#[derive(Clone, Copy)]
+struct Threshold {
+    key: u64,
+    /// Without an id, all hits with the key come after the cursor.
+    id: Option<(u64, u64)>,
+}
+
+impl Threshold {
+    /// Returns whether a hit is at or before the cursor, and so on an earlier page.
+    fn covers(self, key: u64, id: (u64, u64)) -> bool {
+        key < self.key || (key == self.key && self.id.is_some_and(|last_id| id <= last_id))
+    }
+}
+
 /// The collector for one segment.
 pub(crate) struct PageOfSegment {
     order: Order,
-    after: Option<(u64, Option<(u64, u64)>)>,
+    after: Option<Threshold>,
     ids: IdColumns,
     limit: usize,
     total: u64,
@@ -222,28 +244,28 @@ impl SegmentCollector for PageOfSegment {
     fn collect(&mut self, doc: DocId, score: Score) {
         self.total += 1;
         self.with_all_words += u64::from(score >= ALL_WORDS);
-        let key = self.order.key(doc, score);
+
         // Reject by key first, to avoid reading the id.
-        let worst = if self.best.len() < self.limit { None } else { self.best.peek() };
-        if worst.is_some_and(|(worst_key, _)| key > *worst_key) || self.limit == 0 {
+        let key = self.order.key(doc, score);
+        let is_full = self.best.len() >= self.limit;
+        if is_full && self.best.peek().is_none_or(|(worst_key, _)| key > *worst_key) {
             return;
         }
+
         let id = self.ids.id(doc);
-        if let Some((after, after_id)) = self.after
-            && (key < after || (key == after && after_id.is_some_and(|after_id| id <= after_id)))
-        {
+        if self.after.is_some_and(|cursor| cursor.covers(key, id)) {
             return;
         }
         keep_smallest(&mut self.best, self.limit, (key, id));
     }
 
     fn harvest(self) -> Self::Fruit {
-        let places = self
+        let positions = self
             .best
             .into_iter()
             .map(|(key, id)| self.order.bytes(key).map(|key| SortPosition { key, id }));
-        let places = places.collect::<tantivy::Result<_>>()?;
-        Ok(CollectedPage { total: self.total, with_all_words: self.with_all_words, places })
+        let positions = positions.collect::<tantivy::Result<_>>()?;
+        Ok(CollectedPage { total: self.total, with_all_words: self.with_all_words, positions })
     }
 }
 

@@ -53,29 +53,31 @@ const WIDER: f32 = 0.3;
 /// The key and code of each county.
 static COUNTIES: LazyLock<Vec<(String, &str)>> = LazyLock::new(|| {
     let counties = municipalities::counties().iter();
-    counties.map(|it| (county_key(&words(it.name.trim_end_matches(" län"))), it.code)).collect()
+    counties
+        .map(|it| (county_key(&lower_case_words(it.name.trim_end_matches(" län"))), it.code))
+        .collect()
 });
 
-fn words(name: &str) -> Vec<String> {
+fn lower_case_words(name: &str) -> Vec<String> {
     let words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     words.map(str::to_lowercase).collect()
 }
 
-fn key(words: &[String]) -> String {
+fn municipality_key(words: &[String]) -> String {
     let name = words.join(" ");
     name.strip_suffix('s').unwrap_or(&name).to_owned()
 }
 
 fn county_key(words: &[String]) -> String {
-    key(words) + " län"
+    municipality_key(words) + " län"
 }
 
 /// Returns the key of the place that an organisation or an area is named after.
 fn key_of_name(name: &str) -> Option<String> {
-    if let Some(real) = municipalities::named_in(name) {
-        return Some(key(&words(real.name)));
+    if let Some(municipality) = municipalities::named_in(name) {
+        return Some(municipality_key(&lower_case_words(municipality.name)));
     }
-    let name_words = words(name);
+    let name_words = lower_case_words(name);
     let is_one_of = |word: &String, wanted: &[&str]| wanted.contains(&word.as_str());
     let (name, is_county) = match name_words.as_slice() {
         [name @ .., last] if is_one_of(last, &MUNICIPAL) => (name, false),
@@ -83,9 +85,14 @@ fn key_of_name(name: &str) -> Option<String> {
         [first, name @ ..] if is_one_of(first, &["region", "länsstyrelsen"]) => (name, true),
         _ => return None,
     };
-    let skipped = name.iter().take_while(|word| is_one_of(word, &["länsstyrelsen", "i"])).count();
-    let name = name.get(skipped..).filter(|name| (1..=NAME_WORDS_MAX).contains(&name.len()))?;
-    Some(if is_county { county_key(name) } else { key(name) })
+
+    // As in `Länsstyrelsen i Skåne län`, other words may precede the name itself.
+    let prefix_words = name.iter().take_while(|word| is_one_of(word, &["länsstyrelsen", "i"]));
+    let name = name.get(prefix_words.count()..)?;
+    if name.is_empty() || name.len() > NAME_WORDS_MAX {
+        return None;
+    }
+    Some(if is_county { county_key(name) } else { municipality_key(name) })
 }
 
 /// Finds the places of entries, with a cache of names.
@@ -106,35 +113,43 @@ impl PlaceKeys {
 
         let mut keys = BTreeSet::new();
         for name in names.into_iter().filter(|name| name.len() <= NAME_BYTES_MAX).take(NAMES_MAX) {
-            if !self.0.contains_key(name) {
-                if self.0.len() == CACHED_MAX {
-                    self.0.clear();
-                }
-                self.0.insert(name.clone(), key_of_name(name));
-            }
-            keys.extend(self.0.get(name).cloned().flatten());
+            keys.extend(self.cached_key_of_name(name));
         }
 
+        // Without a named place, the bounding box may show a municipality.
         if keys.is_empty() {
             let boxes = resource.geometry.iter().filter_map(|text| Bounds::of(text));
-            let real = boxes.reduce(Bounds::and).and_then(municipality_of);
-            keys.extend(real.map(|real| key(&words(real.name))));
+            let municipality = boxes.reduce(Bounds::and).and_then(municipality_of);
+            keys.extend(
+                municipality
+                    .map(|municipality| municipality_key(&lower_case_words(municipality.name))),
+            );
         }
         if !keys.is_empty() {
             keys.insert(LOCAL.to_owned());
         }
         keys
     }
+
+    fn cached_key_of_name(&mut self, name: &str) -> Option<String> {
+        if let Some(key) = self.0.get(name) {
+            return key.clone();
+        }
+        if self.0.len() == CACHED_MAX {
+            self.0.clear();
+        }
+        self.0.entry(name.to_owned()).or_insert(key_of_name(name)).clone()
+    }
 }
 
 /// Returns the municipality in the middle of a box that is not much larger than it.
 fn municipality_of(area: Bounds) -> Option<&'static Municipality> {
     const SLACK: f64 = 1.3;
-    let real =
+    let municipality =
         municipalities::at((area.west.midpoint(area.east), area.south.midpoint(area.north)))?;
-    let Bounds { west, south, east, north } = real.bounds;
+    let Bounds { west, south, east, north } = municipality.bounds;
     let is_narrow = area.east - area.west <= SLACK * (east - west);
-    (is_narrow && area.north - area.south <= SLACK * (north - south)).then_some(real)
+    (is_narrow && area.north - area.south <= SLACK * (north - south)).then_some(municipality)
 }
 
 /// A place that a question names.
@@ -153,123 +168,182 @@ pub(crate) struct Place {
     members: Vec<&'static Municipality>,
 }
 
+/// The words next to a name that mark it as a place.
+struct NameContext {
+    /// As in `Umeå kommun`.
+    precedes_municipal: bool,
+    /// As in `Skåne län`.
+    precedes_county: bool,
+    /// As in `Region Skåne`.
+    follows_region: bool,
+}
+
+impl NameContext {
+    fn of(question: &[Word], name: &Range<usize>) -> Self {
+        let previous_word = name.start.checked_sub(1).and_then(|position| question.get(position));
+        let next_word = question.get(name.end);
+        let is_one_of = |word: Option<&Word>, wanted: &[&str]| {
+            word.is_some_and(|word| wanted.contains(&word.text.as_str()))
+        };
+
+        Self {
+            precedes_municipal: is_one_of(next_word, &MUNICIPAL),
+            precedes_county: is_one_of(next_word, &COUNTY),
+            follows_region: is_one_of(previous_word, &["region"]),
+        }
+    }
+
+    /// Extends the positions of a name to the words that mark it.
+    fn phrase(&self, name: &Range<usize>) -> Range<usize> {
+        let start = name.start - usize::from(self.follows_region);
+        let end = name.end + usize::from(self.precedes_municipal || self.precedes_county);
+        start..end
+    }
+}
+
 /// Finds the places in a question.
 pub(crate) fn find(question: &[Word], vocabulary: &Vocabulary<'_>) -> tantivy::Result<Vec<Place>> {
     let mut places = Vec::new();
     let mut start = 0;
     while start < question.len() {
-        let mut found = None;
-        for length in (1..=NAME_WORDS_MAX).rev() {
-            if found.is_none() {
-                found = Place::at(question, start..start + length, vocabulary)?;
-            }
+        if let Some(place) = Place::longest_at(question, start, vocabulary)? {
+            start = place.phrase.end;
+            places.push(place);
+        } else {
+            start += 1;
         }
-        start = found.as_ref().map_or(start + 1, |place| place.phrase.end);
-        places.extend(found);
     }
     Ok(places)
 }
 
 impl Place {
+    /// Returns the place with the longest name that begins at the word `start`.
+    fn longest_at(
+        question: &[Word],
+        start: usize,
+        vocabulary: &Vocabulary<'_>,
+    ) -> tantivy::Result<Option<Self>> {
+        for length in (1..=NAME_WORDS_MAX).rev() {
+            if let Some(place) = Self::at(question, start..start + length, vocabulary)? {
+                return Ok(Some(place));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the place that the words at the positions `name` are the name of.
     fn at(
         question: &[Word],
         name: Range<usize>,
         vocabulary: &Vocabulary<'_>,
     ) -> tantivy::Result<Option<Self>> {
-        let Some(name_words @ [.., last]) = question.get(name.clone()) else { return Ok(None) };
-        let typed: Vec<String> = name_words.iter().map(|word| word.text.clone()).collect();
-
-        let has_word_at = |at: Option<usize>, wanted: &[&str]| {
-            at.and_then(|at| question.get(at))
-                .is_some_and(|word| wanted.contains(&word.text.as_str()))
+        let Some(name_words @ [.., last_word]) = question.get(name.clone()) else {
+            return Ok(None);
         };
-        let is_municipal = has_word_at(Some(name.end), &MUNICIPAL);
-        let is_county = has_word_at(Some(name.end), &COUNTY);
-        let is_region = has_word_at(name.start.checked_sub(1), &["region"]);
-        let is_marked = is_municipal || (last.is_capitalised && name.start > 0);
+        let typed: Vec<String> = name_words.iter().map(|word| word.text.clone()).collect();
+        let key_as_municipality = municipality_key(&typed);
+        let key_as_county = county_key(&typed);
+        let context = NameContext::of(question, &name);
 
-        let own_key = key(&typed);
-        let wider_key = county_key(&typed);
-        if MUNICIPAL.contains(&last.text.as_str())
-            || (!is_marked && ORDINARY.contains(&own_key.as_str()))
-        {
+        let is_capitalised_in_sentence = last_word.is_capitalised && name.start > 0;
+        let is_marked_as_place = context.precedes_municipal || is_capitalised_in_sentence;
+        let is_ordinary_word =
+            !is_marked_as_place && ORDINARY.contains(&key_as_municipality.as_str());
+        if is_ordinary_word || MUNICIPAL.contains(&last_word.text.as_str()) {
             return Ok(None);
         }
 
         // Any agency can choose its name, and must not turn an ordinary word into a place.
-        let may_be_name = last.is_wanted && last.meant.is_empty();
+        let may_be_name = last_word.is_wanted && last_word.synonyms.is_empty();
         let is_indexed = |key: &str| -> tantivy::Result<bool> {
             Ok(may_be_name && vocabulary.has_term(vocabulary.fields.place, key)?)
         };
+        let municipality = municipalities::of_publisher(&typed.join(" "));
+        let county_code =
+            COUNTIES.iter().find(|(key, _)| *key == key_as_county).map(|(_, code)| *code);
+        let names_municipality = municipality.is_some() || is_indexed(&key_as_municipality)?;
+        let names_county = county_code.is_some() || is_indexed(&key_as_county)?;
+        if !names_municipality && !names_county {
+            return Ok(None);
+        }
 
-        let real = municipalities::of_publisher(&typed.join(" "));
-        let code = COUNTIES.iter().find(|(key, _)| *key == wider_key).map(|(_, code)| *code);
-        let has_own = real.is_some() || is_indexed(&own_key)?;
-        let has_wider = code.is_some() || is_indexed(&wider_key)?;
-
-        let end = name.end + usize::from(is_municipal || is_county);
         let mut place = Self {
-            phrase: name.start - usize::from(is_region)..end,
+            phrase: context.phrase(&name),
             name,
-            key: own_key,
+            key: key_as_municipality,
             spellings: BTreeSet::from([typed]),
             county: None,
             members: Vec::new(),
         };
-
-        if has_wider && (is_county || is_region || !has_own) {
-            let members = municipalities::all().iter().filter(|member| Some(member.county) == code);
-            place.key = wider_key;
-            place.members = members.collect();
-        } else if let Some(real) = real {
-            let county = COUNTIES.iter().find(|(_, code)| *code == real.county);
-            place.key = key(&words(real.name));
-            place.county = county.map(|(key, _)| key.as_str());
-            place.spellings.insert(words(real.name));
+        // A name of both, such as `Uppsala`, means the municipality unless it is marked as a
+        // county.
+        let is_marked_as_county = context.precedes_county || context.follows_region;
+        if names_county && (is_marked_as_county || !names_municipality) {
+            place.set_county(key_as_county, county_code);
+        } else if let Some(municipality) = municipality {
+            place.set_municipality(municipality);
         }
-        Ok((has_own || has_wider).then_some(place))
+        Ok(Some(place))
+    }
+
+    fn set_county(&mut self, key: String, code: Option<&str>) {
+        let members = municipalities::all().iter().filter(|member| Some(member.county) == code);
+        self.key = key;
+        self.members = members.collect();
+    }
+
+    fn set_municipality(&mut self, municipality: &Municipality) {
+        let official_name = lower_case_words(municipality.name);
+        let county = COUNTIES.iter().find(|(_, code)| *code == municipality.county);
+        self.key = municipality_key(&official_name);
+        self.county = county.map(|(key, _)| key.as_str());
+        self.spellings.insert(official_name);
     }
 
     /// Returns the alternatives that match entries from or about this place.
-    pub(crate) fn ways(&self, fields: &Fields) -> Vec<Alternative> {
-        let term = |key: &str| Term::from_field_text(fields.place, key);
-        let mut ways = vec![Alternative::any_of([term(&self.key)], OWN)];
+    pub(crate) fn alternatives(&self, fields: &Fields) -> Vec<Alternative> {
+        let place_term = |key: &str| Term::from_field_text(fields.place, key);
+        let mut alternatives = vec![Alternative::any_of([place_term(&self.key)], OWN)];
         for spelling in &self.spellings {
             for (field, score) in word_fields(fields).into_iter().zip([OWN, RELATED, MENTIONED]) {
-                ways.push(with_all(spelling, field, score));
+                alternatives.push(matching_whole_name(spelling, field, score));
             }
         }
 
-        let mut members = Vec::new();
+        // A county also matches the entries of its municipalities.
+        let mut member_terms = Vec::new();
         for member in &self.members {
-            let name = words(member.name);
-            members.push(term(&key(&name)));
-            if let [only] = name.as_slice()
-                && !ORDINARY.contains(&only.as_str())
+            let name = lower_case_words(member.name);
+            member_terms.push(place_term(&municipality_key(&name)));
+            if let [single_word] = name.as_slice()
+                && !ORDINARY.contains(&single_word.as_str())
             {
-                members.extend(with_genitive(fields.title_words, only));
+                member_terms.extend(with_genitive(fields.title_words, single_word));
             }
         }
-        if !members.is_empty() {
-            ways.push(Alternative::any_of(members, RELATED));
+        if !member_terms.is_empty() {
+            alternatives.push(Alternative::any_of(member_terms, RELATED));
         }
-        ways
+        alternatives
     }
 
     /// Returns the alternatives that match entries about a wider area: its county's entries, and
     /// national tables by region.
-    pub(crate) fn wider_ways(&self, vocabulary: &mut Vocabulary<'_>) -> Vec<Alternative> {
+    pub(crate) fn wider_alternatives(&self, vocabulary: &mut Vocabulary<'_>) -> Vec<Alternative> {
         let fields = vocabulary.fields;
-        let term = |key: &str| Term::from_field_text(fields.place, key);
-        let stems = ["region", "kommun", "län"].map(|word| vocabulary.analysis.swedish(word));
-        let stems =
+        let place_term = |key: &str| Term::from_field_text(fields.place, key);
+
+        // A national table by region has such a word in its title, and no place of its own.
+        let stems = ["region", "kommun", "län"].map(|word| vocabulary.analysis.swedish_stem(word));
+        let by_region_terms =
             stems.iter().flatten().map(|stem| Term::from_field_text(fields.title.swedish, stem));
-        let national: Box<dyn Query> = Box::new(BooleanQuery::new(vec![
-            (Occur::Must, any_of(stems, WIDER)),
-            (Occur::MustNot, any_of([term(LOCAL)], 0.0)),
+        let national_tables: Box<dyn Query> = Box::new(BooleanQuery::new(vec![
+            (Occur::Must, any_of(by_region_terms, WIDER)),
+            (Occur::MustNot, any_of([place_term(LOCAL)], 0.0)),
         ]));
-        let county = self.county.map(|key| Alternative::any_of([term(key)], WIDER));
-        county.into_iter().chain([Alternative::Scored(national)]).collect()
+
+        let in_county = self.county.map(|key| Alternative::any_of([place_term(key)], WIDER));
+        in_county.into_iter().chain([Alternative::Scored(national_tables)]).collect()
     }
 }
 
@@ -281,9 +355,9 @@ pub(crate) fn as_typed(word: &str, fields: &Fields) -> Alternative {
 }
 
 /// Returns the alternative that matches all words of a name in one field.
-fn with_all(name: &[String], field: Field, score: f32) -> Alternative {
-    if let [only] = name {
-        return Alternative::any_of(with_genitive(field, only), score);
+fn matching_whole_name(name: &[String], field: Field, score: f32) -> Alternative {
+    if let [single_word] = name {
+        return Alternative::any_of(with_genitive(field, single_word), score);
     }
     let each = name.iter().map(|word| any_of(with_genitive(field, word), 0.0));
     let all = Box::new(BooleanQuery::intersection(each.collect()));

@@ -46,7 +46,7 @@ impl PlainBm25 {
             writer.commit()?;
             Ok(Self { searcher: index.reader()?.searcher(), text })
         };
-        build().map_err(|error| failed(&error))
+        build().map_err(|error| engine_error(&error))
     }
 
     /// Returns the positions of the best texts.
@@ -60,19 +60,19 @@ impl PlainBm25 {
             let query = BooleanQuery::new_multiterms_query(terms);
 
             let mut positions = Vec::new();
-            for (_, hit) in
-                self.searcher.search(&query, &TopDocs::with_limit(limit).order_by_score())?
-            {
-                let column =
-                    self.searcher.segment_reader(hit.segment_ord).fast_fields().u64(POSITION)?;
-                positions.extend(column.first(hit.doc_id).and_then(|it| usize::try_from(it).ok()));
+            let top_hits =
+                self.searcher.search(&query, &TopDocs::with_limit(limit).order_by_score())?;
+            for (_, hit) in top_hits {
+                let segment = self.searcher.segment_reader(hit.segment_ord);
+                let position = segment.fast_fields().u64(POSITION)?.first(hit.doc_id);
+                positions.extend(position.and_then(|position| usize::try_from(position).ok()));
             }
             Ok(positions)
         };
-        search().map_err(|error| failed(&error))
+        search().map_err(|error| engine_error(&error))
     }
 }
 
-fn failed(error: &tantivy::TantivyError) -> SearchError {
+fn engine_error(error: &tantivy::TantivyError) -> SearchError {
     SearchError::Engine(error.to_string())
 }

@@ -68,20 +68,20 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
         return Err(SearchError::TooLong { bytes: words.len() });
     }
 
-    let typed = analysis::composed(words);
+    let typed = analysis::compose_diacritics(words);
     let mut builder = Builder::new(fields);
     let mut required: Vec<Clause> = Vec::new();
     let mut optional: Vec<Clause> = Vec::new();
-    let mut count = 0;
+    let mut word_count = 0;
 
     for chunk in typed.split_whitespace() {
-        let parts = builder.analysis.words(chunk);
-        count += parts.len().max(1);
-        if count > WORDS_MAX {
+        let chunk_words = builder.analysis.words(chunk);
+        word_count += chunk_words.len().max(1);
+        if word_count > WORDS_MAX {
             return Err(SearchError::TooManyWords);
         }
-        let is_stop_word = matches!(&parts[..], [word] if builder.is_stop_word(word));
-        match builder.chunk(chunk, &parts) {
+        let is_stop_word = matches!(&chunk_words[..], [word] if builder.is_stop_word(word));
+        match builder.chunk_query(chunk, &chunk_words) {
             Some(clause) if is_stop_word => optional.push(clause),
             Some(clause) => required.push(clause),
             None => {}
@@ -98,13 +98,13 @@ pub(crate) fn query(words: &str, fields: &Fields) -> Result<Option<Clause>, Sear
 
     let required = required.into_iter().map(|clause| (Occur::Must, clause));
     let optional = optional.into_iter().map(|clause| (Occur::Should, clause));
-    let all: Clause = Box::new(BooleanQuery::new(required.chain(optional).collect()));
+    let with_all_words: Clause = Box::new(BooleanQuery::new(required.chain(optional).collect()));
     // Case numbers have spaces: `KS 2026/17`.
     if typed.trim().contains(' ') && typed.contains(|c: char| c.is_ascii_digit()) {
-        let named = named_by(exact_terms(&typed, fields), EXACT_BOOST);
-        return Ok(Some(Box::new(BooleanQuery::union(vec![all, named]))));
+        let by_identifier = named_by(exact_terms(&typed, fields), EXACT_BOOST);
+        return Ok(Some(Box::new(BooleanQuery::union(vec![with_all_words, by_identifier]))));
     }
-    Ok(Some(all))
+    Ok(Some(with_all_words))
 }
 
 /// Returns the terms of the entries that a text is the id, IRI, identifier or publisher's
@@ -125,31 +125,34 @@ pub(crate) fn named_by(terms: Vec<Term>, score: f32) -> Clause {
 
 /// Returns the query for entries with any of these terms, which all get one score.
 pub(crate) fn any_of(terms: impl IntoIterator<Item = Term>, score: f32) -> Clause {
-    best([Alternative::any_of(terms, score)])
+    best_of([Alternative::any_of(terms, score)])
 }
 
 /// Returns the query for words that must all occur in the title.
 pub(crate) fn title(text: &str, fields: &Fields) -> Result<Clause, SearchError> {
     let mut builder = Builder::new(fields);
-    let words = builder.bounded(text)?;
+    let words = builder.split_within_limits(text)?;
     let words = words.iter().map(|word| builder.title_word(word)).collect();
     Ok(Box::new(BooleanQuery::intersection(words)))
 }
 
 /// Returns the query for an unstemmed phrase.
 pub(crate) fn phrase(text: &str, in_title: bool, fields: &Fields) -> Result<Clause, SearchError> {
-    let words = Builder::new(fields).bounded(text)?;
-    Ok(best(places(in_title, fields).filter_map(|(field, boost)| {
-        let terms = words.iter().map(|word| Term::from_field_text(field, word)).collect();
-        Some(match words.as_slice() {
-            [] => return None,
-            [word] => Alternative::term(field, word, boost),
-            _ => Alternative::Scored(Box::new(BoostQuery::new(
-                Box::new(PhraseQuery::new(terms)),
-                boost,
-            ))),
-        })
-    })))
+    let words = Builder::new(fields).split_within_limits(text)?;
+
+    let mut alternatives = Vec::new();
+    for (field, boost) in unstemmed_fields(in_title, fields) {
+        match words.as_slice() {
+            [] => {}
+            [word] => alternatives.push(Alternative::term(field, word, boost)),
+            _ => {
+                let terms = words.iter().map(|word| Term::from_field_text(field, word)).collect();
+                let boosted = BoostQuery::new(Box::new(PhraseQuery::new(terms)), boost);
+                alternatives.push(Alternative::Scored(Box::new(boosted)));
+            }
+        }
+    }
+    Ok(best_of(alternatives))
 }
 
 /// Returns the query for a word prefix of any length.
@@ -158,21 +161,21 @@ pub(crate) fn beginning(
     in_title: bool,
     fields: &Fields,
 ) -> Result<Clause, SearchError> {
-    let mut words = Builder::new(fields).bounded(text)?;
-    let Some(last) = words.pop() else { return Ok(Box::new(EmptyQuery)) };
+    let mut words = Builder::new(fields).split_within_limits(text)?;
+    let Some(last_word) = words.pop() else { return Ok(Box::new(EmptyQuery)) };
     // `luft-kval*` is two words, of which only the last is a prefix.
-    let mut all: Vec<Clause> = Vec::new();
+    let mut clauses: Vec<Clause> = Vec::new();
     for word in &words {
-        all.push(phrase(word, in_title, fields)?);
+        clauses.push(phrase(word, in_title, fields)?);
     }
-    let ways =
-        places(in_title, fields).map(|(field, boost)| Alternative::beginning(field, &last, boost));
-    all.push(best(ways));
-    Ok(Box::new(BooleanQuery::intersection(all)))
+    let alternatives = unstemmed_fields(in_title, fields)
+        .map(|(field, boost)| Alternative::prefix(field, &last_word, boost));
+    clauses.push(best_of(alternatives));
+    Ok(Box::new(BooleanQuery::intersection(clauses)))
 }
 
 /// Returns the fields with unstemmed words, each with its boost.
-fn places(in_title: bool, fields: &Fields) -> impl Iterator<Item = (Field, f32)> {
+fn unstemmed_fields(in_title: bool, fields: &Fields) -> impl Iterator<Item = (Field, f32)> {
     let title = (fields.title_words, TITLE_BOOST);
     let others = [(fields.name_words, NAME_BOOST), (fields.body_words, 1.0)];
     core::iter::once(title).chain(others.into_iter().filter(move |_| !in_title))
@@ -189,58 +192,61 @@ impl<'a> Builder<'a> {
     }
 
     /// Splits a text into words, and enforces the limits on length and word count.
-    fn bounded(&mut self, text: &str) -> Result<Vec<String>, SearchError> {
+    fn split_within_limits(&mut self, text: &str) -> Result<Vec<String>, SearchError> {
         if text.len() > QUERY_BYTES_MAX {
             return Err(SearchError::TooLong { bytes: text.len() });
         }
-        let words = self.analysis.words(&analysis::composed(text));
+        let words = self.analysis.words(&analysis::compose_diacritics(text));
         if words.len() > WORDS_MAX { Err(SearchError::TooManyWords) } else { Ok(words) }
     }
 
     /// Returns the query for one word in the title, stemmed or unstemmed.
     fn title_word(&mut self, word: &str) -> Clause {
         let Fields { title, title_words, .. } = *self.fields;
-        let mut ways = vec![Alternative::term(title_words, word, 1.0)];
-        if let Some(stem) = self.analysis.swedish(word) {
-            ways.push(Alternative::term(title.swedish, &stem, 1.0));
+        let mut alternatives = vec![Alternative::term(title_words, word, 1.0)];
+        if let Some(stem) = self.analysis.swedish_stem(word) {
+            alternatives.push(Alternative::term(title.swedish, &stem, 1.0));
         }
-        if let Some(stem) = self.analysis.english(word) {
-            ways.push(Alternative::term(title.english, &stem, 1.0));
+        if let Some(stem) = self.analysis.english_stem(word) {
+            alternatives.push(Alternative::term(title.english, &stem, 1.0));
         }
-        let folded = self.analysis.folded(word);
+        let folded = self.analysis.fold_non_ascii_words(word);
         if !folded.is_empty() {
-            ways.push(Alternative::term(title_words, &folded, FOLDED_BOOST));
+            alternatives.push(Alternative::term(title_words, &folded, FOLDED_BOOST));
         }
-        best(ways)
+        best_of(alternatives)
     }
 
     fn is_stop_word(&mut self, word: &str) -> bool {
-        self.analysis.swedish(word).is_none() || self.analysis.english(word).is_none()
+        self.analysis.swedish_stem(word).is_none() || self.analysis.english_stem(word).is_none()
     }
 
-    /// Returns the query for a whitespace-separated chunk of text, whose words are `parts`.
-    fn chunk(&mut self, chunk: &str, parts: &[String]) -> Option<Clause> {
-        if parts.is_empty() {
+    /// Returns the query for a whitespace-separated chunk of text, whose words are `chunk_words`.
+    fn chunk_query(&mut self, chunk: &str, chunk_words: &[String]) -> Option<Clause> {
+        if chunk_words.is_empty() {
             return None;
         }
-        let mut ways = if let [only] = parts {
-            self.ways(only)
+        let mut alternatives = if let [single_word] = chunk_words {
+            self.alternatives(single_word)
         } else {
-            let words = parts.iter().map(|word| best(self.ways(word))).collect();
+            let words = chunk_words.iter().map(|word| best_of(self.alternatives(word))).collect();
             vec![Alternative::Scored(Box::new(BooleanQuery::intersection(words)))]
         };
-        ways.push(Alternative::Scored(named_by(exact_terms(chunk, self.fields), EXACT_BOOST)));
-        Some(best(ways))
+        alternatives
+            .push(Alternative::Scored(named_by(exact_terms(chunk, self.fields), EXACT_BOOST)));
+        Some(best_of(alternatives))
     }
 
-    /// Narrows [`Self::ways`] to the entries that have the word itself: in any inflection, or
-    /// at the start or end of a compound. A word that is searched for alone may be unfinished.
+    /// Narrows [`Self::alternatives`] to the entries that have the word itself: in any inflection,
+    /// or at the start or end of a compound. A word that is searched for alone may be unfinished.
     pub(crate) fn as_typed(&mut self, word: &str, is_alone: bool) -> Alternative {
         let Fields { title_words, name_words, body_words, endings, .. } = *self.fields;
+
+        // Whole terms and compound endings are kept. Prefixes have stricter rules, below.
         let mut terms = Vec::new();
-        for way in self.ways(word) {
-            match way {
-                Alternative::Term(term, _) => terms.push((term, Reach::Itself)),
+        for alternative in self.alternatives(word) {
+            match alternative {
+                Alternative::Term(term, _) => terms.push((term, Reach::Exact)),
                 Alternative::Beginning(term, _) if term.field() == endings => {
                     terms.push((term, Reach::Prefix));
                 }
@@ -248,83 +254,83 @@ impl<'a> Builder<'a> {
             }
         }
 
-        let letters = word.chars().count();
+        let length = word.chars().count();
         // The stem of `badplatser` is the singular, whose own stem is shorter still.
-        let singular = self.analysis.swedish(word).filter(|stem| {
+        let singular = self.analysis.swedish_stem(word).filter(|stem| {
             word.starts_with(stem) && stem.ends_with('s') && stem.chars().count() >= STEM_CHARS_MIN
         });
         for field in [title_words, name_words, body_words] {
-            let is_unfinished = is_alone && field == title_words && letters >= PREFIX_CHARS_MIN;
-            let is_prefix = letters >= PRESENT_CHARS_MIN || is_unfinished;
-            let reach = if is_prefix { Reach::Prefix } else { Reach::Itself };
+            let is_unfinished = is_alone && field == title_words && length >= PREFIX_CHARS_MIN;
+            let is_prefix = length >= PRESENT_CHARS_MIN || is_unfinished;
+            let reach = if is_prefix { Reach::Prefix } else { Reach::Exact };
             terms.push((Term::from_field_text(field, word), reach));
             if let Some(singular) = &singular {
-                terms.push((Term::from_field_text(field, singular), Reach::Itself));
+                terms.push((Term::from_field_text(field, singular), Reach::Exact));
             }
         }
         Alternative::Present(terms, 0.0)
     }
 
     /// Returns the alternatives for one word, by field and kind of match.
-    fn ways(&mut self, word: &str) -> Vec<Alternative> {
+    fn alternatives(&mut self, word: &str) -> Vec<Alternative> {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = *self.fields;
-        let mut ways = Vec::new();
+        let mut alternatives = Vec::new();
 
-        let swedish = self.analysis.swedish(word);
+        let swedish = self.analysis.swedish_stem(word);
         if let Some(stem) = &swedish {
-            ways.push(Alternative::term(title.swedish, stem, TITLE_BOOST));
-            ways.push(Alternative::term(keyword.swedish, stem, KEYWORD_BOOST));
-            ways.push(Alternative::term(body.swedish, stem, 1.0));
+            alternatives.push(Alternative::term(title.swedish, stem, TITLE_BOOST));
+            alternatives.push(Alternative::term(keyword.swedish, stem, KEYWORD_BOOST));
+            alternatives.push(Alternative::term(body.swedish, stem, 1.0));
         }
-        if let Some(stem) = self.analysis.english(word) {
-            ways.push(Alternative::term(title.english, &stem, TITLE_BOOST));
-            ways.push(Alternative::term(keyword.english, &stem, KEYWORD_BOOST));
-            ways.push(Alternative::term(body.english, &stem, 1.0));
+        if let Some(stem) = self.analysis.english_stem(word) {
+            alternatives.push(Alternative::term(title.english, &stem, TITLE_BOOST));
+            alternatives.push(Alternative::term(keyword.english, &stem, KEYWORD_BOOST));
+            alternatives.push(Alternative::term(body.english, &stem, 1.0));
         }
 
-        ways.push(Alternative::term(name_words, word, NAME_BOOST));
+        alternatives.push(Alternative::term(name_words, word, NAME_BOOST));
         // The folded form has no diacritics.
-        let folded = self.analysis.folded(word);
+        let folded = self.analysis.fold_non_ascii_words(word);
         if !folded.is_empty() {
-            ways.push(Alternative::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
-            ways.push(Alternative::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
-            ways.push(Alternative::term(body_words, &folded, FOLDED_BOOST));
+            alternatives.push(Alternative::term(title_words, &folded, TITLE_BOOST * FOLDED_BOOST));
+            alternatives.push(Alternative::term(name_words, &folded, NAME_BOOST * FOLDED_BOOST));
+            alternatives.push(Alternative::term(body_words, &folded, FOLDED_BOOST));
         }
 
-        if let Some(beginning) = prefix_of(word, swedish.as_deref()) {
-            ways.push(Alternative::beginning(title_words, beginning, TITLE_PREFIX));
-            ways.push(Alternative::beginning(name_words, beginning, NAME_PREFIX));
-            ways.push(Alternative::beginning(body_words, beginning, BODY_PREFIX));
+        if let Some(beginning) = search_prefix(word, swedish.as_deref()) {
+            alternatives.push(Alternative::prefix(title_words, beginning, TITLE_PREFIX));
+            alternatives.push(Alternative::prefix(name_words, beginning, NAME_PREFIX));
+            alternatives.push(Alternative::prefix(body_words, beginning, BODY_PREFIX));
         } else {
-            ways.push(Alternative::term(title_words, word, 1.0));
-            ways.push(Alternative::term(body_words, word, 1.0));
+            alternatives.push(Alternative::term(title_words, word, 1.0));
+            alternatives.push(Alternative::term(body_words, word, 1.0));
         }
 
         // `endings` has reversed stems, so a prefix there finds the compounds that end in the word.
         if let Some(stem) = swedish.filter(|stem| stem.chars().count() >= ENDING_CHARS_MIN) {
-            ways.push(Alternative::beginning(
+            alternatives.push(Alternative::prefix(
                 self.fields.endings,
                 &analysis::reversed(&stem),
                 ENDING,
             ));
         }
-        ways
+        alternatives
     }
 }
 
 /// Returns the start by which a word finds longer ones, unless it is too short.
-pub(crate) fn prefix_of<'a>(word: &'a str, swedish_stem: Option<&'a str>) -> Option<&'a str> {
+pub(crate) fn search_prefix<'a>(word: &'a str, swedish_stem: Option<&'a str>) -> Option<&'a str> {
     let stem = swedish_stem
         .filter(|stem| word.starts_with(stem) && stem.chars().count() >= STEM_CHARS_MIN);
     Some(stem.unwrap_or(word)).filter(|prefix| prefix.chars().count() >= PREFIX_CHARS_MIN)
 }
 
-fn best(ways: impl IntoIterator<Item = Alternative>) -> Clause {
-    Box::new(BlockDisMax::of(ways))
+fn best_of(alternatives: impl IntoIterator<Item = Alternative>) -> Clause {
+    Box::new(BlockDisMax::of(alternatives))
 }
 
 /// Returns the filter query for terms with this prefix.
-pub(crate) fn beginning_with(field: Field, beginning: &str) -> Clause {
+pub(crate) fn filter_by_prefix(field: Field, beginning: &str) -> Clause {
     // Terms sort by code point, so `char::MAX` ends the range.
     let end = format!("{beginning}{}", char::MAX);
     let range = RangeQuery::new(
@@ -336,7 +342,7 @@ pub(crate) fn beginning_with(field: Field, beginning: &str) -> Clause {
 }
 
 /// Returns the query for documents with one of these values.
-pub(crate) fn one_of(fields: impl Iterator<Item = Field>, values: &[String]) -> Clause {
+pub(crate) fn filter_by_values(fields: impl Iterator<Item = Field>, values: &[String]) -> Clause {
     let terms = fields
         .flat_map(|field| values.iter().map(move |value| Term::from_field_text(field, value)));
     let values =

@@ -18,8 +18,8 @@ use tantivy::{DocId, DocSet, Score, Searcher, SegmentReader, TERMINATED};
 
 use crate::bits::Bits;
 use crate::bm25f::{Bm25f, segments};
-use crate::clauses::{Clauses, FoundWord, LEAST};
-use crate::shortlist::{Entry, Shortlist, add};
+use crate::clauses::{Clauses, FoundWord, SCORE_MIN};
+use crate::shortlist::{Entry, Shortlist, add_weighted};
 
 /// The bonus of an entry that has all words. No other entry scores this much.
 pub(crate) const ALL_WORDS: Score = 1_024.0;
@@ -60,7 +60,7 @@ impl<'a> Ranking<'a> {
             place: FoundWord::place(&clauses.place, &index)?,
             is_one_name: clauses.is_one_name,
             with_rarest_word: rarest.cloned().unwrap_or_default(),
-            with_all_words: index.entries_of(&index.of_query(&*clauses.as_typed)?),
+            with_all_words: index.entries_of(&index.run_query(&*clauses.as_typed)?),
             words,
             index,
         })
@@ -79,10 +79,10 @@ impl<'a> Ranking<'a> {
         fills_page: bool,
     ) -> tantivy::Result<RankedHits> {
         let rivals = match rivals {
-            Some(query) => Some(self.index.entries_of(&self.index.of_query(query)?)),
+            Some(query) => Some(self.index.entries_of(&self.index.run_query(query)?)),
             None => None,
         };
-        let cut_of = |candidates: &[Candidate]| {
+        let cut_for = |candidates: &[Candidate]| {
             let is_rival = |candidate: &&Candidate| {
                 rivals.as_ref().is_none_or(|rivals| rivals.contains(candidate.entry))
             };
@@ -90,44 +90,47 @@ impl<'a> Ranking<'a> {
         };
 
         // If most entries must be scored anyway, a first attempt would save nothing.
-        let (likely, all) = self.entries();
+        let (likely, all) = self.likely_and_all_entries();
         if likely.count() < all.count() / 2 {
             let candidates = self.score(&likely)?;
-            let cut = cut_of(&candidates);
-            let of_common_forms = self.words.iter().map(FoundWord::common_score_max);
-            if cut.drops(of_common_forms.fold(LEAST, Score::max)) {
+            let cut = cut_for(&candidates);
+            let common_scores = self.words.iter().map(FoundWord::common_score_max);
+            // The other entries need no scores if even the best of them would be cut off.
+            let unscored_max = common_scores.fold(SCORE_MIN, Score::max);
+            if cut.excludes_score(unscored_max) {
                 return Ok(RankedHits::new(&candidates, &cut, self.index.searcher));
             }
         }
         let candidates = self.score(&all)?;
-        Ok(RankedHits::new(&candidates, &cut_of(&candidates), self.index.searcher))
+        Ok(RankedHits::new(&candidates, &cut_for(&candidates), self.index.searcher))
     }
 
     /// Returns the entries that are likely to be hits, and all that match. An unlikely entry has only the
     /// place, or only the common forms of one word.
-    fn entries(&self) -> (Bits, Bits) {
+    fn likely_and_all_entries(&self) -> (Bits, Bits) {
         let mut likely = self.with_all_words.clone();
-        likely.unite(&self.with_rarest_word);
+        likely.union_with(&self.with_rarest_word);
         let mut all = self.place.with_any_form.clone();
         for word in &self.words {
-            let mut with_another = word.with_any_form.clone();
-            with_another.intersect(&all);
-            likely.unite(&with_another);
-            likely.unite(&word.with_rare_form);
-            all.unite(&word.with_any_form);
+            // So far, `all` has the entries with the place or with an earlier word.
+            let mut with_two_matches = word.with_any_form.clone();
+            with_two_matches.intersect_with(&all);
+            likely.union_with(&with_two_matches);
+            likely.union_with(&word.with_rare_form);
+            all.union_with(&word.with_any_form);
         }
-        all.unite(&likely);
+        all.union_with(&likely);
         (likely, all)
     }
 
     /// Scores some entries, and returns them in order.
     fn score(&self, entries: &Bits) -> tantivy::Result<Vec<Candidate>> {
-        let list = Shortlist::new(entries);
-        let mut sums = list.zeros();
-        let mut lacks_part_of_name = vec![false; sums.len()];
+        let shortlist = Shortlist::new(entries);
+        let mut topic_scores = shortlist.zero_scores();
+        let mut lacks_part_of_name = vec![false; topic_scores.len()];
         for word in &self.words {
-            let scores = word.scores(&list, &self.index)?;
-            add(&mut sums, &scores, 1.0);
+            let scores = word.scores(&shortlist, &self.index)?;
+            add_weighted(&mut topic_scores, &scores, 1.0);
             if self.is_one_name {
                 for (lacks, score) in lacks_part_of_name.iter_mut().zip(scores) {
                     *lacks |= score == 0.0;
@@ -136,21 +139,26 @@ impl<'a> Ranking<'a> {
         }
 
         // A place ranks the entries on the topic. An entry that has only the place follows them.
-        let scores =
-            sums.into_iter().zip(lacks_part_of_name).zip(self.place.scores(&list, &self.index)?);
-        let candidates =
-            entries.onwards(0).zip(scores).map(|(entry, ((sum, lacks_part), of_place))| {
-                let is_on_topic = sum > 0.0 && !lacks_part;
-                let of_place_alone =
-                    if self.place.with_first_form.contains(entry) { LEAST / 2.0 } else { 0.0 };
-                Candidate {
-                    entry,
-                    score: if is_on_topic { sum + of_place } else { of_place_alone },
-                    has_rarest_word: is_on_topic && self.with_rarest_word.contains(entry),
-                    has_all_words: self.with_all_words.contains(entry),
-                }
-            });
+        let place_scores = self.place.scores(&shortlist, &self.index)?;
+        let scores = topic_scores.into_iter().zip(place_scores).zip(lacks_part_of_name);
+        let candidates = entries.iter_from(0).zip(scores).map(
+            |(entry, ((topic_score, place_score), lacks_part))| {
+                let is_on_topic = topic_score > 0.0 && !lacks_part;
+                self.candidate(entry, is_on_topic, topic_score + place_score)
+            },
+        );
         Ok(candidates.collect())
+    }
+
+    fn candidate(&self, entry: Entry, is_on_topic: bool, total_score: Score) -> Candidate {
+        let is_in_place = self.place.with_first_form.contains(entry);
+        let off_topic_score = if is_in_place { SCORE_MIN / 2.0 } else { 0.0 };
+        Candidate {
+            entry,
+            score: if is_on_topic { total_score } else { off_topic_score },
+            has_rarest_word: is_on_topic && self.with_rarest_word.contains(entry),
+            has_all_words: self.with_all_words.contains(entry),
+        }
     }
 }
 
@@ -169,7 +177,7 @@ struct Cut {
     with_rarest_word_min: Score,
     /// The rank of the best entry after the first page. Entries that tie with it are all left out,
     /// because there may be thousands.
-    after_page: Score,
+    rank_after_page: Score,
 }
 
 impl Cut {
@@ -177,7 +185,7 @@ impl Cut {
         let mut best = 0.0;
         let mut best_with_rarest_word = 0.0;
         // The highest ranks so far, the lowest first.
-        let mut ranks = [0.0; FIRST_PAGE + 1];
+        let mut top_ranks = [0.0; FIRST_PAGE + 1];
 
         for rival in rivals {
             if rival.score > best {
@@ -186,30 +194,30 @@ impl Cut {
             if rival.has_rarest_word && rival.score > best_with_rarest_word {
                 best_with_rarest_word = rival.score;
             }
-            if rival.rank() > ranks[0] && rival.score > 0.0 {
-                ranks[0] = rival.rank();
-                ranks.sort_unstable_by(Score::total_cmp);
+            if rival.rank() > top_ranks[0] && rival.score > 0.0 {
+                top_ranks[0] = rival.rank();
+                top_ranks.sort_unstable_by(Score::total_cmp);
             }
         }
 
         Self {
             score_min: best * SHARE_OF_BEST_MIN,
             with_rarest_word_min: best_with_rarest_word * SHARE_OF_BEST_MIN,
-            after_page: if fills_page { ranks[0] } else { Score::MAX },
+            rank_after_page: if fills_page { top_ranks[0] } else { Score::MAX },
         }
     }
 
     /// Returns whether an entry with this score is cut off, if it lacks the rarest word.
-    fn drops(&self, score: Score) -> bool {
-        score < self.score_min && score <= self.after_page
+    fn excludes_score(&self, score: Score) -> bool {
+        score < self.score_min && score <= self.rank_after_page
     }
 
     fn keeps(&self, candidate: &Candidate) -> bool {
-        let least =
+        let score_min =
             if candidate.has_rarest_word { self.with_rarest_word_min } else { self.score_min };
         candidate.has_all_words
-            || candidate.rank() > self.after_page
-            || (candidate.score >= least && candidate.score > 0.0)
+            || candidate.rank() > self.rank_after_page
+            || (candidate.score >= score_min && candidate.score > 0.0)
     }
 }
 

@@ -77,37 +77,38 @@ impl RefinementFields {
     }
 
     /// Adds a document's values.
-    pub(crate) fn fill(self, filled: &mut TantivyDocument, document: &Document) {
+    pub(crate) fn fill(self, index_document: &mut TantivyDocument, document: &Document) {
         let resource = &document.resource;
-        filled.add_u64(self.created, created_at(resource, document.signed_at).as_millis());
+        index_document.add_u64(self.created, created_at(resource, document.signed_at).as_millis());
         let boxes = resource.geometry.iter().filter_map(|text| Bounds::of(text));
         if let Some(bounds) = boxes.reduce(Bounds::and) {
             // The index sorts -0 before 0. Adding zero makes them equal.
-            filled.add_f64(self.west, bounds.west + 0.0);
-            filled.add_f64(self.south, bounds.south + 0.0);
-            filled.add_f64(self.east, bounds.east + 0.0);
-            filled.add_f64(self.north, bounds.north + 0.0);
+            index_document.add_f64(self.west, bounds.west + 0.0);
+            index_document.add_f64(self.south, bounds.south + 0.0);
+            index_document.add_f64(self.east, bounds.east + 0.0);
+            index_document.add_f64(self.north, bounds.north + 0.0);
         }
     }
 
     /// Restricts a query to the hits that satisfy a refinement. Scores are unchanged.
     pub(crate) fn restrict(self, query: Box<dyn Query>, refinement: &Refinement) -> Box<dyn Query> {
-        let mut all: Vec<Box<dyn Query>> = Vec::new();
-        let term = |at: Timestamp| Term::from_field_u64(self.created, at.as_millis());
+        let mut filters: Vec<Box<dyn Query>> = Vec::new();
+        let created_term = |at: Timestamp| Term::from_field_u64(self.created, at.as_millis());
         for (from, to) in &refinement.created {
             // Tantivy panics on a range without bounds.
             if (*from, *to) != (Bound::Unbounded, Bound::Unbounded) {
-                all.push(Box::new(RangeQuery::new(from.map(term), to.map(term))));
+                filters
+                    .push(Box::new(RangeQuery::new(from.map(created_term), to.map(created_term))));
             }
         }
         if !refinement.areas.is_empty() {
-            let each = refinement.areas.iter().map(|area| self.intersecting(area));
-            all.push(Box::new(BooleanQuery::union(each.collect())));
+            let per_area = refinement.areas.iter().map(|area| self.intersecting(area));
+            filters.push(Box::new(BooleanQuery::union(per_area.collect())));
         }
-        if all.is_empty() {
+        if filters.is_empty() {
             return query;
         }
-        let filter = ConstScoreQuery::new(Box::new(BooleanQuery::intersection(all)), 0.0);
+        let filter = ConstScoreQuery::new(Box::new(BooleanQuery::intersection(filters)), 0.0);
         Box::new(BooleanQuery::intersection(vec![query, Box::new(filter)]))
     }
 

@@ -117,11 +117,11 @@ pub(crate) fn schema() -> (Schema, Fields) {
             TextFieldIndexing::default().set_tokenizer(analyzer).set_index_option(option);
         TextOptions::default().set_indexing_options(indexing)
     };
-    let text = |analyzer: &str| indexed(analyzer, IndexRecordOption::WithFreqs);
+    let stemmed = |analyzer: &str| indexed(analyzer, IndexRecordOption::WithFreqs);
     // Positions make the index a tenth larger, so only the unstemmed fields, which phrase queries
     // use, have them.
-    let words = || indexed(analysis::WORDS, IndexRecordOption::WithFreqsAndPositions);
-    let whole = |tokenizer: &str| {
+    let unstemmed = || indexed(analysis::WORDS, IndexRecordOption::WithFreqsAndPositions);
+    let untokenised = |tokenizer: &str| {
         TextOptions::default().set_indexing_options(
             TextFieldIndexing::default()
                 .set_tokenizer(tokenizer)
@@ -131,8 +131,8 @@ pub(crate) fn schema() -> (Schema, Fields) {
     };
 
     let mut weighted = |name: &str| WeightedFields {
-        swedish: builder.add_text_field(&format!("{name}_sv"), text(analysis::SWEDISH)),
-        english: builder.add_text_field(&format!("{name}_en"), text(analysis::ENGLISH)),
+        swedish: builder.add_text_field(&format!("{name}_sv"), stemmed(analysis::SWEDISH)),
+        english: builder.add_text_field(&format!("{name}_en"), stemmed(analysis::ENGLISH)),
     };
     let title = weighted("title");
     let keyword = weighted("keyword");
@@ -146,11 +146,11 @@ pub(crate) fn schema() -> (Schema, Fields) {
         title,
         keyword,
         body,
-        title_words: builder.add_text_field("title_words", words()),
-        name_words: builder.add_text_field("name_words", words()),
-        body_words: builder.add_text_field("body_words", words()),
-        endings: builder.add_text_field("endings", whole("whitespace")),
-        place: builder.add_text_field("place", whole("raw")),
+        title_words: builder.add_text_field("title_words", unstemmed()),
+        name_words: builder.add_text_field("name_words", unstemmed()),
+        body_words: builder.add_text_field("body_words", unstemmed()),
+        endings: builder.add_text_field("endings", untokenised("whitespace")),
+        place: builder.add_text_field("place", untokenised("raw")),
         specification: builder
             .add_bytes_field("specification", BytesOptions::default().set_indexed()),
         modified: builder.add_u64_field("modified", FAST),
@@ -161,17 +161,17 @@ pub(crate) fn schema() -> (Schema, Fields) {
         signed: builder.add_u64_field("signed", FAST),
         overdue: builder.add_u64_field("overdue", FAST),
         refinement: RefinementFields::new(&mut builder),
-        licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
-        licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),
-        format_spelling: builder.add_text_field("format_spelling", whole("raw")),
-        publisher_spelling: builder.add_text_field("publisher_spelling", whole("raw")),
+        licence_spelling: builder.add_text_field("licence_spelling", untokenised("raw")),
+        licence_id_spelling: builder.add_text_field("licence_id_spelling", untokenised("raw")),
+        format_spelling: builder.add_text_field("format_spelling", untokenised("raw")),
+        publisher_spelling: builder.add_text_field("publisher_spelling", untokenised("raw")),
         terms: Term::ALL.map(|term| {
             let options = match term {
                 // These have the most values and are never counted or sorted by, so they need no
                 // fast field.
-                Term::Address => whole("whitespace"),
-                Term::Refers | Term::About => whole("raw"),
-                _ => whole("raw").set_fast("raw"),
+                Term::Address => untokenised("whitespace"),
+                Term::Refers | Term::About => untokenised("raw"),
+                _ => untokenised("raw").set_fast("raw"),
             };
             builder.add_text_field(term.name(), options)
         }),
@@ -180,15 +180,15 @@ pub(crate) fn schema() -> (Schema, Fields) {
 }
 
 /// Returns the two halves of an id, which order hits that are otherwise equal.
-pub(crate) fn halves(id: &EntityId) -> (u64, u64) {
+pub(crate) fn split_id(id: &EntityId) -> (u64, u64) {
     let id = u128::from_be_bytes(*id.as_bytes());
     #[expect(clippy::cast_possible_truncation, reason = "only the lower half is needed")]
     let low = id as u64;
     ((id >> 64) as u64, low)
 }
 
-/// The inverse of [`halves`].
-pub(crate) fn joined((high, low): (u64, u64)) -> EntityId {
+/// The inverse of [`split_id`].
+pub(crate) fn join_id((high, low): (u64, u64)) -> EntityId {
     EntityId::from_bytes(((u128::from(high) << 64) | u128::from(low)).to_be_bytes())
 }
 
@@ -243,6 +243,9 @@ pub(crate) struct DocumentBuilder {
 /// The initial capacity of a document. It fits most, and saves three reallocations.
 const DOCUMENT_BYTES: usize = 4 * 1024;
 
+/// The stem fields of a text that is indexed only as it is written.
+const WITHOUT_STEMS: [Option<Field>; 2] = [None; 2];
+
 impl DocumentBuilder {
     pub(crate) fn new(fields: Fields) -> Self {
         let tokens = TokenCache::new();
@@ -257,105 +260,142 @@ impl DocumentBuilder {
 
     /// Builds a document that has only the entry's id and the kind [`DUPLICATE`], and so matches no word
     /// and no other filter.
-    pub(crate) fn bare(&self, id: &EntityId) -> TantivyDocument {
-        let mut filled = TantivyDocument::new();
-        self.add_id(&mut filled, id);
-        filled.add_text(self.fields.term(Term::Kind), DUPLICATE);
-        filled
+    pub(crate) fn build_duplicate(&self, id: &EntityId) -> TantivyDocument {
+        let mut index_document = TantivyDocument::new();
+        self.add_id(&mut index_document, id);
+        index_document.add_text(self.fields.term(Term::Kind), DUPLICATE);
+        index_document
     }
 
-    fn add_id(&self, filled: &mut TantivyDocument, id: &EntityId) {
-        let (high, low) = halves(id);
-        filled.add_bytes(self.fields.id, id.as_bytes());
-        filled.add_u64(self.fields.id_high, high);
-        filled.add_u64(self.fields.id_low, low);
+    fn add_id(&self, index_document: &mut TantivyDocument, id: &EntityId) {
+        let (high, low) = split_id(id);
+        index_document.add_bytes(self.fields.id, id.as_bytes());
+        index_document.add_u64(self.fields.id_high, high);
+        index_document.add_u64(self.fields.id_low, low);
     }
 
     /// Builds the tantivy document for an entry, which its agency publishes or only lists.
     pub(crate) fn fill(&mut self, document: &Document, is_listed: bool) -> TantivyDocument {
-        let Fields { title, keyword, body, title_words, name_words, body_words, .. } = self.fields;
         let resource = &document.resource;
-        let mut filled = TantivyDocument::with_capacity(DOCUMENT_BYTES);
-        self.identify(&mut filled, document);
+        let mut index_document = TantivyDocument::with_capacity(DOCUMENT_BYTES);
+        self.add_identifiers(&mut index_document, document);
 
+        let endings = self.add_titles_and_keywords(&mut index_document, resource);
+        self.add_body(&mut index_document, document);
+        self.add_publisher_names(&mut index_document, document, is_listed);
+        index_document.add_text(self.fields.endings, endings);
+        for key in self.places.of(document) {
+            index_document.add_text(self.fields.place, key);
+        }
+        self.flush_gathered_terms(&mut index_document);
+
+        let prefix = if is_listed { LISTED_BY } else { "" };
+        index_document
+            .add_text(self.fields.term(Term::Agency), format!("{prefix}{}", document.agency));
+        if is_listed {
+            // No IRI looks like this, so the term can also select all listed entries.
+            index_document.add_text(self.fields.term(Term::Refers), LISTED_BY);
+        }
+
+        self.add_facet_values(&mut index_document, document);
+        self.add_spellings(&mut index_document, resource);
+        self.add_publisher_spellings(&mut index_document, resource);
+        self.add_ckan_fields(&mut index_document, document);
+        index_document
+    }
+
+    /// Adds the titles and the keywords, and returns the terms for the field of compound endings.
+    fn add_titles_and_keywords(
+        &mut self,
+        index_document: &mut TantivyDocument,
+        resource: &Resource,
+    ) -> String {
+        let Fields { title, keyword, title_words, body_words, .. } = self.fields;
         let mut endings = String::new();
-        for (texts, words, stems) in
-            [(&resource.title, title_words, title), (&resource.keyword, body_words, keyword)]
-        {
-            for value in texts {
-                let analysed = self.text(&mut filled, &value.text, words, stems.of(value));
-                endings.push_str(&analysed.endings);
-            }
+        for value in &resource.title {
+            let forms =
+                self.add_analysed_text(index_document, &value.text, title_words, title.of(value));
+            endings.push_str(&forms.endings);
+        }
+        for value in &resource.keyword {
+            let forms =
+                self.add_analysed_text(index_document, &value.text, body_words, keyword.of(value));
+            endings.push_str(&forms.endings);
+        }
+        endings
+    }
+
+    /// Adds the descriptions, the texts of distributions and tables, and the names of places.
+    fn add_body(&mut self, index_document: &mut TantivyDocument, document: &Document) {
+        let Fields { body, body_words, .. } = self.fields;
+        let resource = &document.resource;
+
+        let distributions = resource.distribution.iter();
+        let distribution_texts = distributions
+            .flat_map(|distribution| distribution.title.iter().chain(&distribution.description));
+        for value in resource.description.iter().chain(distribution_texts) {
+            let without_markup = prose::has_markup(&value.text).then(|| prose::plain(&value.text));
+            let text = without_markup.as_deref().unwrap_or(&value.text);
+            self.add_analysed_text(index_document, text, body_words, body.of(value));
         }
 
-        let forms = resource.distribution.iter();
-        let of_forms = forms.flat_map(|form| form.title.iter().chain(&form.description));
-        for value in resource.description.iter().chain(of_forms) {
-            let plain = prose::has_markup(&value.text).then(|| prose::plain(&value.text));
-            let text = plain.as_deref().unwrap_or(&value.text);
-            self.text(&mut filled, text, body_words, body.of(value));
-        }
-
+        let in_both_languages = [Some(body.swedish), Some(body.english)];
         for table in &document.tables {
             let columns =
                 table.columns.iter().flat_map(|column| [&column.name, &column.description]);
-            for value in columns.chain([&table.title]).filter(|value| !value.is_empty()) {
-                self.text(&mut filled, value, body_words, [body.swedish, body.english].map(Some));
+            for text in columns.chain([&table.title]).filter(|text| !text.is_empty()) {
+                self.add_analysed_text(index_document, text, body_words, in_both_languages);
             }
         }
-        for place in resource.spatial.iter().filter(|place| !place.contains("://")) {
-            self.text(&mut filled, place, body_words, [None; 2]);
-        }
 
-        let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
+        for place_name in resource.spatial.iter().filter(|place| !place.contains("://")) {
+            self.add_analysed_text(index_document, place_name, body_words, WITHOUT_STEMS);
+        }
+    }
+
+    /// Adds the names of the publishers, and that of the agency unless it only lists the entry.
+    fn add_publisher_names(
+        &mut self,
+        index_document: &mut TantivyDocument,
+        document: &Document,
+        is_listed: bool,
+    ) {
+        let publishers = document.resource.publisher.iter().flat_map(|publisher| &publisher.name);
         let mut names: BTreeSet<&str> = publishers.map(|name| name.text.as_str()).collect();
         if !is_listed {
             names.insert(document.agency_name.as_str());
         }
         for name in names {
-            self.text(&mut filled, name, name_words, [None; 2]);
+            self.add_analysed_text(index_document, name, self.fields.name_words, WITHOUT_STEMS);
         }
+    }
 
-        filled.add_text(self.fields.endings, endings);
-        for key in self.places.of(document) {
-            filled.add_text(self.fields.place, key);
-        }
+    /// Adds the gathered terms of each field as one value.
+    fn flush_gathered_terms(&mut self, index_document: &mut TantivyDocument) {
         for (field, terms) in self.gathered.iter_mut().filter(|(_, terms)| !terms.is_empty()) {
-            filled.add_text(*field, &terms);
+            index_document.add_text(*field, &terms);
             terms.clear();
         }
-
-        let prefix = if is_listed { LISTED_BY } else { "" };
-        filled.add_text(self.fields.term(Term::Agency), format!("{prefix}{}", document.agency));
-        if is_listed {
-            // No IRI looks like this, so the term can also select all listed entries.
-            filled.add_text(self.fields.term(Term::Refers), LISTED_BY);
-        }
-
-        self.count(&mut filled, document);
-        self.add_spellings(&mut filled, resource);
-        self.add_publisher_spellings(&mut filled, resource);
-        self.package(&mut filled, document);
-        filled
     }
 
     /// Adds the entry's identifiers and sort keys.
-    fn identify(&self, filled: &mut TantivyDocument, document: &Document) {
+    fn add_identifiers(&self, index_document: &mut TantivyDocument, document: &Document) {
         let Fields { exact, modified, title_key, .. } = self.fields;
-        self.add_id(filled, &document.id);
-        filled.add_bytes(exact, &exact_key(&document.resource.iri));
+        self.add_id(index_document, &document.id);
+        index_document.add_bytes(exact, &exact_key(&document.resource.iri));
         for identifier in &document.resource.identifier {
-            filled.add_bytes(exact, &exact_key(identifier));
+            index_document.add_bytes(exact, &exact_key(identifier));
         }
-        filled.add_u64(modified, seconds(&document.modified));
+        index_document.add_u64(modified, unix_seconds(&document.modified));
         let title = document.resource.title_in(&["sv", "en"]).unwrap_or_default();
-        filled.add_text(title_key, analysis::sort_key(title));
+        index_document.add_text(title_key, analysis::sort_key(title));
     }
 
     /// Adds the filter and facet values.
-    fn count(&self, filled: &mut TantivyDocument, document: &Document) {
+    fn add_facet_values(&self, index_document: &mut TantivyDocument, document: &Document) {
         let resource = &document.resource;
-        let mut add = |term: Term, value: &str| filled.add_text(self.fields.term(term), value);
+        let mut add =
+            |term: Term, value: &str| index_document.add_text(self.fields.term(term), value);
 
         for code in vocabulary::themes_of(resource) {
             add(Term::Theme, code);
@@ -403,89 +443,111 @@ impl DocumentBuilder {
             }
         }
         let Fields { marks, form_marks, points, .. } = self.fields;
-        filled.add_u64(marks, document.marks.dataset);
-        filled.add_u64(points, document.marks.score().points.into());
-        for met in &document.marks.distributions {
-            filled.add_u64(form_marks, *met);
+        index_document.add_u64(marks, document.marks.dataset);
+        index_document.add_u64(points, document.marks.score().points.into());
+        for distribution_marks in &document.marks.distributions {
+            index_document.add_u64(form_marks, *distribution_marks);
         }
     }
 
     /// Adds licences and formats as they were published.
-    fn add_spellings(&self, filled: &mut TantivyDocument, resource: &Resource) {
-        let forms = || resource.distribution.iter();
-        let licences = || resource.license.iter().chain(forms().flat_map(|form| &form.license));
-        let formats = forms().flat_map(|form| form.format.iter().chain(&form.media_type));
-        let mut add = |field, published: BTreeSet<&String>, spell: fn(&str) -> BTreeSet<String>| {
-            let spellings = published.into_iter().flat_map(|raw| spell(raw));
-            for spelling in spellings.filter(|spelling| spelling.len() <= FILTER_BYTES_MAX) {
-                filled.add_text(field, spelling);
-            }
+    fn add_spellings(&self, index_document: &mut TantivyDocument, resource: &Resource) {
+        let distributions = || resource.distribution.iter();
+        let licences = || {
+            resource
+                .license
+                .iter()
+                .chain(distributions().flat_map(|distribution| &distribution.license))
         };
+        let formats = distributions()
+            .flat_map(|distribution| distribution.format.iter().chain(&distribution.media_type));
+        let mut add_spellings_of =
+            |field, published: BTreeSet<&String>, spellings_of: fn(&str) -> BTreeSet<String>| {
+                let spellings = published.into_iter().flat_map(|raw| spellings_of(raw));
+                for spelling in spellings.filter(|spelling| spelling.len() <= FILTER_BYTES_MAX) {
+                    index_document.add_text(field, spelling);
+                }
+            };
         // A CKAN package has one licence: the first.
-        let first = licences().filter(|raw| !raw.trim().is_empty()).take(1);
-        add(self.fields.licence_id_spelling, first.collect(), vocabulary::licence_spellings);
-        add(self.fields.licence_spelling, licences().collect(), vocabulary::licence_spellings);
-        add(self.fields.format_spelling, formats.collect(), vocabulary::format_spellings);
+        let first_licence = licences().filter(|raw| !raw.trim().is_empty()).take(1);
+        add_spellings_of(
+            self.fields.licence_id_spelling,
+            first_licence.collect(),
+            vocabulary::licence_spellings,
+        );
+        add_spellings_of(
+            self.fields.licence_spelling,
+            licences().collect(),
+            vocabulary::licence_spellings,
+        );
+        add_spellings_of(
+            self.fields.format_spelling,
+            formats.collect(),
+            vocabulary::format_spellings,
+        );
     }
 
     /// Adds the publishers' other names and their organisation numbers. A search for a number also
     /// finds the entry.
-    fn add_publisher_spellings(&self, filled: &mut TantivyDocument, resource: &Resource) {
+    fn add_publisher_spellings(&self, index_document: &mut TantivyDocument, resource: &Resource) {
         let Fields { publisher_spelling, exact, .. } = self.fields;
-        let keys = publishers_of(resource);
+        let main_names = publishers_of(resource);
         for publisher in &resource.publisher {
-            let trimmed = publisher.name.iter().map(|name| name.text.trim());
-            for name in
-                trimmed.filter(|name| !keys.contains(name) && name.len() <= FILTER_BYTES_MAX)
-            {
-                filled.add_text(publisher_spelling, name);
+            let names = publisher.name.iter().map(|name| name.text.trim());
+            let is_other_name =
+                |name: &&str| !main_names.contains(name) && name.len() <= FILTER_BYTES_MAX;
+            for name in names.filter(is_other_name) {
+                index_document.add_text(publisher_spelling, name);
             }
             if let Some(number) = publisher.iri.as_deref().and_then(names::organisation_number) {
-                filled.add_text(publisher_spelling, &number);
-                filled.add_bytes(exact, &exact_key(&number));
+                index_document.add_text(publisher_spelling, &number);
+                index_document.add_bytes(exact, &exact_key(&number));
             }
         }
     }
 
     /// Adds the fields that CKAN clients search and sort by.
-    fn package(&self, filled: &mut TantivyDocument, document: &Document) {
+    fn add_ckan_fields(&self, index_document: &mut TantivyDocument, document: &Document) {
         let fields = &self.fields;
-        filled.add_u64(fields.signed, document.signed_at.as_millis());
-        fields.refinement.fill(filled, document);
+        index_document.add_u64(fields.signed, document.signed_at.as_millis());
+        fields.refinement.fill(index_document, document);
         let name = ckan::package_name(&document.id, &document.resource);
-        filled.add_text(fields.term(Term::Package), name);
+        index_document.add_text(fields.term(Term::Package), name);
         for name in ckan::tags_of(&document.resource) {
-            filled.add_text(fields.term(Term::Tag), name);
+            index_document.add_text(fields.term(Term::Tag), name);
         }
         let licence = ckan::licence_of(&document.resource);
-        filled.add_text(fields.term(Term::LicenceId), licence.id);
+        index_document.add_text(fields.term(Term::LicenceId), licence.id);
     }
 
     /// Adds a text's words, with and without diacritics, and its Swedish and English stems if their
     /// fields are given.
-    fn text(
+    fn add_analysed_text(
         &mut self,
-        filled: &mut TantivyDocument,
+        index_document: &mut TantivyDocument,
         text: &str,
-        words: Field,
+        words_field: Field,
         [swedish, english]: [Option<Field>; 2],
     ) -> &Forms {
-        let text = analysis::composed(text);
+        let text = analysis::compose_diacritics(text);
         let forms = self.tokens.forms(&text);
-        for (field, terms, verbatim) in [
+        let values_by_field = [
             (swedish, &forms.swedish, &*text),
             (english, &forms.english, &*text),
-            (Some(words), &forms.words, &*text),
-            (Some(words), &forms.folded, &*forms.folded),
-        ] {
+            (Some(words_field), &forms.words, &*text),
+            (Some(words_field), &forms.folded, &*forms.folded),
+        ];
+
+        for (field, terms, verbatim) in values_by_field {
+            let Some(field) = field else { continue };
             if terms.is_empty() {
                 continue;
             }
-            match field {
-                Some(field) if self.is_verbatim => filled.add_text(field, verbatim),
+            if self.is_verbatim {
+                index_document.add_text(field, verbatim);
+            } else {
                 // The extra space leaves a gap in the positions, so that no phrase spans two texts.
-                Some(field) => self.gathered.entry(field).or_default().extend([terms, " "]),
-                None => {}
+                self.gathered.entry(field).or_default().extend([terms, " "]);
             }
         }
         forms
@@ -501,8 +563,9 @@ pub fn publishers_of(resource: &Resource) -> Vec<&str> {
 
 /// Returns the distinct words in the URLs of an entry's files and services.
 fn address_words(resource: &Resource) -> Vec<&str> {
-    let forms = resource.distribution.iter();
-    let file_urls = forms.flat_map(|form| form.access_url.iter().chain(&form.download_url));
+    let distributions = resource.distribution.iter();
+    let file_urls = distributions
+        .flat_map(|distribution| distribution.access_url.iter().chain(&distribution.download_url));
     // Uploaded files have placeholder URLs, which are relative.
     let absolute = file_urls.filter(|address| !address.starts_with('/'));
     let urls = absolute.chain(&resource.endpoint_url).chain(&resource.landing_page);
@@ -516,7 +579,7 @@ fn address_words(resource: &Resource) -> Vec<&str> {
 }
 
 /// Parses a published date into Unix seconds. Returns 0 if it is unreadable or before 1970.
-fn seconds(modified: &str) -> u64 {
+fn unix_seconds(modified: &str) -> u64 {
     vocabulary::moment(modified).map_or(0, |moment| moment.as_millis() / 1_000)
 }
 
@@ -534,22 +597,22 @@ mod tests {
 
     #[test]
     fn a_date_without_a_time_or_zone_is_in_utc() {
-        let midnight = seconds("2024-05-06");
+        let midnight = unix_seconds("2024-05-06");
 
-        assert_eq!(seconds("2024-05-06T00:00:00Z"), midnight);
-        assert_eq!(seconds("2024-05-06T02:00:00+02:00"), midnight);
-        assert_eq!(seconds("2024-05-06T10:00:00"), midnight + 10 * 60 * 60);
+        assert_eq!(unix_seconds("2024-05-06T00:00:00Z"), midnight);
+        assert_eq!(unix_seconds("2024-05-06T02:00:00+02:00"), midnight);
+        assert_eq!(unix_seconds("2024-05-06T10:00:00"), midnight + 10 * 60 * 60);
     }
 
     #[test]
     fn a_year_or_a_month_sorts_at_its_start() {
-        assert!(seconds("2024") < seconds("2024-02"));
-        assert!(seconds("2024-02") < seconds("2024-05-06"));
+        assert!(unix_seconds("2024") < unix_seconds("2024-02"));
+        assert!(unix_seconds("2024-02") < unix_seconds("2024-05-06"));
     }
 
     #[test]
     fn a_text_that_is_not_a_date_counts_as_zero() {
-        assert_eq!(seconds("förra veckan"), 0);
-        assert_eq!(seconds(""), 0);
+        assert_eq!(unix_seconds("förra veckan"), 0);
+        assert_eq!(unix_seconds(""), 0);
     }
 }

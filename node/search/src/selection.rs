@@ -92,7 +92,8 @@ impl Search {
         let counts = if counted.is_empty() {
             Vec::new()
         } else {
-            let terms = counted.iter().map(|term| (*term, &[][..]));
+            let no_filter: &[String] = &[];
+            let terms = counted.iter().map(|term| (*term, no_filter));
             let searcher = inner.reader.searcher();
             let facets = inner.check_damage(Facets::new(terms, &inner.numberings, &searcher))?;
             let counts = inner.check_damage(searcher.search(&*query, &facets))?;

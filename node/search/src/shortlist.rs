@@ -33,7 +33,7 @@ impl Shortlist {
     }
 
     /// Returns a score of zero for each entry.
-    pub(crate) fn zeros(&self) -> Vec<Score> {
+    pub(crate) fn zero_scores(&self) -> Vec<Score> {
         vec![0.0; self.count as usize]
     }
 
@@ -51,7 +51,7 @@ pub(crate) fn higher(one: Score, other: Score) -> Score {
 }
 
 /// Adds a multiple of each score to its sum.
-pub(crate) fn add(sums: &mut [Score], scores: &[Score], times: Score) {
+pub(crate) fn add_weighted(sums: &mut [Score], scores: &[Score], times: Score) {
     for (sum, score) in sums.iter_mut().zip(scores) {
         *sum += times * score;
     }

@@ -113,7 +113,7 @@ impl Collector for Ranking<'_> {
             keys,
             id_descends: self.id_descends(),
             ids: IdColumns::open(segment)?,
-            kept: if self.limit == 0 { 0 } else { self.offset.saturating_add(self.limit) },
+            hits_to_keep: if self.limit == 0 { 0 } else { self.offset.saturating_add(self.limit) },
             total: 0,
             best: BinaryHeap::new(),
         })
@@ -124,15 +124,15 @@ impl Collector for Ranking<'_> {
     }
 
     fn merge_fruits(&self, segments: Vec<tantivy::Result<Rows>>) -> tantivy::Result<Rows> {
-        let mut all = Rows { total: 0, rows: Vec::new() };
+        let mut merged = Rows { total: 0, rows: Vec::new() };
         for segment in segments {
             let segment = segment?;
-            all.total += segment.total;
-            all.rows.extend(segment.rows);
+            merged.total += segment.total;
+            merged.rows.extend(segment.rows);
         }
-        all.rows.sort_unstable();
-        all.rows = all.rows.into_iter().skip(self.offset).take(self.limit).collect();
-        Ok(all)
+        merged.rows.sort_unstable();
+        merged.rows = merged.rows.into_iter().skip(self.offset).take(self.limit).collect();
+        Ok(merged)
     }
 }
 
@@ -170,20 +170,20 @@ pub(crate) struct RankingOfSegment {
     id_descends: bool,
     ids: IdColumns,
     /// How many of the best are kept.
-    kept: usize,
+    hits_to_keep: usize,
     total: u64,
     /// The best hits so far, in a heap with the worst on top.
     best: BinaryHeap<SegmentSortKey>,
 }
 
-const fn inverted_if(number: u64, over: bool) -> u64 {
-    if over { !number } else { number }
+const fn inverted_if(number: u64, is_inverted: bool) -> u64 {
+    if is_inverted { !number } else { number }
 }
 
 impl RankingOfSegment {
-    fn row(&self, (numbers, (high, low)): SegmentSortKey) -> tantivy::Result<Row> {
+    fn row(&self, (key_numbers, (high, low)): SegmentSortKey) -> tantivy::Result<Row> {
         let mut keys = Vec::with_capacity(self.keys.len());
-        for ((source, descending), number) in self.keys.iter().zip(numbers) {
+        for ((source, descending), number) in self.keys.iter().zip(key_numbers) {
             let bytes = source.bytes(inverted_if(number, *descending))?;
             keys.push(DirectedKey::new(bytes, *descending));
         }
@@ -198,21 +198,21 @@ impl SegmentCollector for RankingOfSegment {
 
     fn collect(&mut self, doc: DocId, score: Score) {
         self.total += 1;
-        if self.kept == 0 {
+        if self.hits_to_keep == 0 {
             return;
         }
-        let mut numbers = [0; Order::KEYS_MAX];
-        for (number, (source, descending)) in numbers.iter_mut().zip(&self.keys) {
+        let mut key_numbers = [0; Order::KEYS_MAX];
+        for (number, (source, descending)) in key_numbers.iter_mut().zip(&self.keys) {
             *number = inverted_if(source.number(doc, score), *descending);
         }
-        let is_full = self.best.len() >= self.kept;
+        let is_full = self.best.len() >= self.hits_to_keep;
         // Reject by key first, to avoid reading the id.
-        if is_full && self.best.peek().is_some_and(|(worst, _)| numbers > *worst) {
+        if is_full && self.best.peek().is_some_and(|(worst, _)| key_numbers > *worst) {
             return;
         }
         let (high, low) = self.ids.id(doc);
         let id = (inverted_if(high, self.id_descends), inverted_if(low, self.id_descends));
-        keep_smallest(&mut self.best, self.kept, (numbers, id));
+        keep_smallest(&mut self.best, self.hits_to_keep, (key_numbers, id));
     }
 
     fn harvest(mut self) -> Self::Fruit {

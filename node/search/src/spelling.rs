@@ -64,9 +64,25 @@ pub(crate) struct Speller<'a> {
     searcher: &'a Searcher,
     fields: &'a Fields,
     lookups: usize,
-    /// Each word as it was typed, as it is searched for, and as it is suggested.
-    words: Vec<[String; 3]>,
+    words: Vec<SpelledWord>,
     unknown: Vec<String>,
+}
+
+/// A word as it was typed, as it is searched for, and as it is suggested.
+struct SpelledWord {
+    typed: String,
+    searched: String,
+    suggested: String,
+}
+
+impl SpelledWord {
+    fn new(typed: &str, searched: &str, suggested: &str) -> Self {
+        Self {
+            typed: typed.to_owned(),
+            searched: searched.to_owned(),
+            suggested: suggested.to_owned(),
+        }
+    }
 }
 
 impl<'a> Speller<'a> {
@@ -76,35 +92,38 @@ impl<'a> Speller<'a> {
 
     /// Adds a word that needs no correction, and returns it.
     pub(crate) fn keep(&mut self, word: &str) -> String {
-        self.words.push([word; 3].map(str::to_owned));
+        self.words.push(SpelledWord::new(word, word, word));
         word.to_owned()
     }
 
     /// Adds a word that matches nothing, and returns the word to search for.
     pub(crate) fn correct(&mut self, word: &str, is_alone: bool) -> tantivy::Result<String> {
         let nearest = self.nearest(word)?;
-        let length = word.chars().count();
-        let is_long = length >= if is_alone { ALONE_CHARS_MIN } else { AMONG_OTHERS_CHARS_MIN };
-        let slip = nearest.iter().find(|(near, edits)| {
-            *edits == 1 && (is_long || is_swap(word, near)) && is_likely_slip(word, near)
-        });
+
+        // Only a likely slip is corrected. A more distant word is merely suggested.
+        let length_min = if is_alone { ALONE_CHARS_MIN } else { AMONG_OTHERS_CHARS_MIN };
+        let is_long = word.chars().count() >= length_min;
+        let may_correct_to =
+            |near: &str| (is_long || has_same_letters(word, near)) && is_likely_slip(word, near);
+        let slip = nearest.iter().find(|(near, edits)| *edits == 1 && may_correct_to(near));
 
         let searched = slip.map_or(word, |(near, _)| near);
         let suggested = slip.or(nearest.first()).map_or(word, |(near, _)| near);
         if slip.is_none() {
             self.unknown.push(word.to_owned());
         }
-        self.words.push([word, searched, suggested].map(str::to_owned));
+        self.words.push(SpelledWord::new(word, searched, suggested));
         Ok(searched.to_owned())
     }
 
     pub(crate) fn finish(self) -> Corrections {
-        // Each word has three versions: as typed, as searched for, and as suggested.
-        let query = |version: usize| {
-            let words = self.words.iter().filter_map(|word| word.get(version).map(String::as_str));
-            words.collect::<Vec<_>>().join(" ")
+        let join = |version: fn(&SpelledWord) -> &str| {
+            self.words.iter().map(version).collect::<Vec<_>>().join(" ")
         };
-        let [typed, searched, suggested] = [0, 1, 2].map(query);
+        let typed = join(|word| &word.typed);
+        let searched = join(|word| &word.searched);
+        let suggested = join(|word| &word.suggested);
+
         Corrections {
             suggested: (suggested != searched).then_some(suggested),
             corrected: (searched != typed).then_some(searched),
@@ -115,26 +134,26 @@ impl<'a> Speller<'a> {
     /// Returns the indexed words and prefixes near a word, each with its edit distance, the best first.
     fn nearest(&mut self, word: &str) -> tantivy::Result<Vec<(String, u8)>> {
         let length = word.chars().count();
-        if !(CHARS_MIN..=CHARS_MAX).contains(&length)
-            || word.contains(|c: char| c.is_ascii_digit())
-            || self.lookups == WORDS_MAX
-        {
+        let is_correctable = (CHARS_MIN..=CHARS_MAX).contains(&length)
+            && !word.contains(|c: char| c.is_ascii_digit());
+        if !is_correctable || self.lookups == WORDS_MAX {
             return Ok(Vec::new());
         }
         self.lookups += 1;
 
-        let near = |edits, scope| -> tantivy::Result<Vec<(String, u8)>> {
-            let words = near(word, edits, scope, self.searcher, self.fields)?;
+        let within_edits = |edits, scope| -> tantivy::Result<Vec<(String, u8)>> {
+            let words = near_words(word, edits, scope, self.searcher, self.fields)?;
             Ok(words.into_iter().map(|word| (word, edits)).collect())
         };
-        let mut nearest = near(1, MatchScope::Whole)?;
-        if length >= BEGINNING_CHARS_MIN
-            && !nearest.iter().any(|(near, _)| is_likely_slip(word, near))
-        {
-            nearest.extend(near(BEGINNING_ERRORS_MAX, MatchScope::Beginning)?);
+
+        // The search widens only while nothing good is found: to prefixes, then to two edits.
+        let mut nearest = within_edits(1, MatchScope::Whole)?;
+        let has_likely_slip = nearest.iter().any(|(near, _)| is_likely_slip(word, near));
+        if length >= BEGINNING_CHARS_MIN && !has_likely_slip {
+            nearest.extend(within_edits(BEGINNING_ERRORS_MAX, MatchScope::Beginning)?);
         }
         if length >= TWO_ERRORS_CHARS_MIN && nearest.is_empty() {
-            nearest = near(2, MatchScope::Whole)?;
+            nearest = within_edits(2, MatchScope::Whole)?;
         }
         Ok(nearest)
     }
@@ -143,18 +162,20 @@ impl<'a> Speller<'a> {
 /// Returns whether a word is likely a slip for one that is a single edit away. People seldom get the first
 /// letter wrong, whereas many words differ only there, as `obehörig` and `behörig` do.
 fn is_likely_slip(typed: &str, near: &str) -> bool {
-    let mut letters = typed.chars();
-    let first = letters.next();
-    let rest = letters.as_str();
-    let is_first_replaced = near.chars().skip(1).eq(rest.chars());
-    first == near.chars().next()
-        || is_swap(typed, near)
-        || near.ends_with(typed)
-        || (is_first_replaced && typed.chars().count() >= FIRST_LETTER_CHARS_MIN)
+    // People seldom get the first letter wrong, whereas many words differ only there.
+    let has_same_first_letter = typed.chars().next() == near.chars().next();
+    let is_first_letter_missing = near.ends_with(typed);
+    let is_first_letter_replaced = near.chars().skip(1).eq(typed.chars().skip(1));
+    let is_long = typed.chars().count() >= FIRST_LETTER_CHARS_MIN;
+
+    has_same_first_letter
+        || has_same_letters(typed, near)
+        || is_first_letter_missing
+        || (is_first_letter_replaced && is_long)
 }
 
 /// Returns whether two words have the same letters.
-fn is_swap(typed: &str, near: &str) -> bool {
+fn has_same_letters(typed: &str, near: &str) -> bool {
     let [typed, near] = [typed, near].map(|word| {
         let mut letters: Vec<char> = word.chars().collect();
         letters.sort_unstable();
@@ -171,13 +192,15 @@ pub(crate) fn check(
 ) -> tantivy::Result<Corrections> {
     let mut speller = Speller::new(searcher, fields);
     let mut analysis = Analysis::new();
-    for word in analysis.words(&analysis::composed(typed)) {
+    for word in analysis.words(&analysis::compose_diacritics(typed)) {
         // Stop words need not match. Any other word is needed, as if it were alone.
-        let is_stop_word = analysis.swedish(&word).is_none() || analysis.english(&word).is_none();
+        let is_stop_word =
+            analysis.swedish_stem(&word).is_none() || analysis.english_stem(&word).is_none();
         if is_stop_word || has_hits(&word, searcher, fields)? {
             speller.keep(&word);
         } else {
-            speller.correct(&word, true)?;
+            let is_alone = true;
+            speller.correct(&word, is_alone)?;
         }
     }
     Ok(speller.finish())
@@ -206,53 +229,54 @@ enum MatchScope {
     Beginning,
 }
 
-/// Returns the words or prefixes within an edit distance of `errors`, the most frequent first.
-fn near(
+/// Returns the words or prefixes within an edit distance of `edits_max`, the most frequent first.
+fn near_words(
     word: &str,
-    errors: u8,
-    compared: MatchScope,
+    edits_max: u8,
+    scope: MatchScope,
     searcher: &Searcher,
     fields: &Fields,
 ) -> tantivy::Result<Vec<String>> {
-    let mut near = BTreeMap::new();
+    let mut frequencies = BTreeMap::new();
     for field in [fields.title_words, fields.name_words, fields.body_words] {
-        collect(word, errors, compared, field, searcher, &mut near)?;
+        add_near_words_in_field(word, edits_max, scope, field, searcher, &mut frequencies)?;
     }
     // Words are also indexed without diacritics, so on a tie prefer the form with them. Further
     // ties go to the alphabetically first, which keeps the result deterministic.
-    let mut near = Vec::from_iter(near);
-    near.sort_by_key(|(word, entries)| (core::cmp::Reverse(*entries), word.is_ascii()));
-    Ok(near.into_iter().map(|(word, _)| word).collect())
+    let mut frequencies = Vec::from_iter(frequencies);
+    frequencies.sort_by_key(|(word, entries)| (core::cmp::Reverse(*entries), word.is_ascii()));
+    Ok(frequencies.into_iter().map(|(word, _)| word).collect())
 }
 
-/// Adds a field's near words or prefixes to `near`, with their document frequencies.
-fn collect(
+/// Adds a field's near words or prefixes to `frequencies`, with their document frequencies.
+fn add_near_words_in_field(
     word: &str,
-    errors: u8,
-    compared: MatchScope,
+    edits_max: u8,
+    scope: MatchScope,
     field: Field,
     searcher: &Searcher,
-    near: &mut BTreeMap<String, u64>,
+    frequencies: &mut BTreeMap<String, u64>,
 ) -> tantivy::Result<()> {
     let term = Term::from_field_text(field, word);
-    let query = match compared {
-        MatchScope::Whole => FuzzyTermQuery::new(term, errors, true),
-        MatchScope::Beginning => FuzzyTermQuery::new_prefix(term, errors, true),
+    let swap_is_one_edit = true;
+    let query = match scope {
+        MatchScope::Whole => FuzzyTermQuery::new(term, edits_max, swap_is_one_edit),
+        MatchScope::Beginning => FuzzyTermQuery::new_prefix(term, edits_max, swap_is_one_edit),
     };
 
     for segment in searcher.segment_readers() {
         let index = segment.inverted_index(field)?;
-        let mut found = index.terms().search(query.automaton()?).into_stream()?;
+        let mut near_terms = index.terms().search(query.automaton()?).into_stream()?;
         for _ in 0..NEAR_MAX {
-            if !found.advance() {
+            if !near_terms.advance() {
                 break;
             }
-            let Ok(found_word) = core::str::from_utf8(found.key()) else { continue };
-            let found_word = match compared {
+            let Ok(found_word) = core::str::from_utf8(near_terms.key()) else { continue };
+            let found_word = match scope {
                 MatchScope::Whole => found_word.to_owned(),
                 MatchScope::Beginning => nearest_beginning(word, found_word),
             };
-            *near.entry(found_word).or_default() += u64::from(found.value().doc_freq);
+            *frequencies.entry(found_word).or_default() += u64::from(near_terms.value().doc_freq);
         }
     }
     Ok(())
@@ -264,41 +288,63 @@ fn collect(
 /// As in the engine, a substitution, insertion, deletion or transposition counts as one edit.
 fn nearest_beginning(word: &str, longer: &str) -> String {
     let word: Vec<char> = word.chars().collect();
-    let at = |row: &[usize], place: Option<usize>| {
-        place.and_then(|place| row.get(place)).copied().unwrap_or(usize::MAX / 2)
-    };
+    let mut distances = EditDistances::new(&word);
+    let mut best_distance = word.len();
+    let mut best_length = 0;
 
-    let mut earlier_row: Vec<usize> = Vec::new();
-    let mut previous_row: Vec<usize> = (0..=word.len()).collect();
-    let mut best = (word.len(), 0);
-    let mut last = None;
     // A prefix that is longer by more than the allowed edits cannot be nearer.
-    let longest = word.len() + usize::from(BEGINNING_ERRORS_MAX);
-
-    for (length, letter) in (1..).zip(longer.chars().take(longest)) {
-        let mut row = vec![length];
-        for (place, typed) in word.iter().enumerate() {
-            let is_swapped = last == Some(*typed)
-                && place.checked_sub(1).and_then(|place| word.get(place)) == Some(&letter);
-            let swapped =
-                if is_swapped { at(&earlier_row, place.checked_sub(1)) } else { usize::MAX / 2 };
-            let costs = [
-                at(&previous_row, Some(place)) + usize::from(*typed != letter),
-                at(&previous_row, Some(place + 1)) + 1,
-                at(&row, Some(place)) + 1,
-                swapped + 1,
-            ];
-            row.push(costs.into_iter().min().unwrap_or(usize::MAX / 2));
+    let length_max = word.len() + usize::from(BEGINNING_ERRORS_MAX);
+    for (length, letter) in (1..).zip(longer.chars().take(length_max)) {
+        let distance = distances.push(letter);
+        if distance < best_distance {
+            best_distance = distance;
+            best_length = length;
         }
+    }
+    longer.chars().take(best_length).collect()
+}
 
-        best = best.min((at(&row, Some(word.len())), length));
-        earlier_row = previous_row;
-        previous_row = row;
-        last = Some(letter);
+/// The edit distances between a word and a text that grows by one letter at a time. A row has the
+/// distance from the text to each prefix of the word.
+struct EditDistances<'a> {
+    word: &'a [char],
+    row: Vec<usize>,
+    /// The row for the text without its last letter.
+    previous_row: Vec<usize>,
+    last_letter: Option<char>,
+}
+
+impl<'a> EditDistances<'a> {
+    /// The cost of an edit that is not possible. Adding to it does not overflow.
+    const IMPOSSIBLE: usize = usize::MAX / 2;
+
+    fn new(word: &'a [char]) -> Self {
+        Self { word, row: (0..=word.len()).collect(), previous_row: Vec::new(), last_letter: None }
     }
 
-    let (_, best_length) = best;
-    longer.chars().take(best_length).collect()
+    /// Appends a letter to the text, and returns the text's distance from the whole word.
+    fn push(&mut self, letter: char) -> usize {
+        let cost =
+            |row: &[usize], index: usize| row.get(index).copied().unwrap_or(Self::IMPOSSIBLE);
+
+        let mut new_row = vec![cost(&self.row, 0) + 1];
+        for (index, &word_letter) in self.word.iter().enumerate() {
+            let substitution = cost(&self.row, index) + usize::from(word_letter != letter);
+            let insertion = cost(&self.row, index + 1) + 1;
+            let deletion = cost(&new_row, index) + 1;
+
+            let is_swapped = index > 0
+                && self.last_letter == Some(word_letter)
+                && self.word.get(index - 1) == Some(&letter);
+            let transposition =
+                if is_swapped { cost(&self.previous_row, index - 1) + 1 } else { Self::IMPOSSIBLE };
+            new_row.push(substitution.min(insertion).min(deletion).min(transposition));
+        }
+
+        self.previous_row = core::mem::replace(&mut self.row, new_row);
+        self.last_letter = Some(letter);
+        cost(&self.row, self.word.len())
+    }
 }
 
 #[cfg(test)]

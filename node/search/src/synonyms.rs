@@ -63,8 +63,8 @@ pub(crate) struct Forms {
 impl Forms {
     pub(crate) fn of(word: &str, analysis: &mut Analysis) -> Self {
         Self {
-            swedish: analysis.swedish(word).unwrap_or_else(|| word.to_owned()),
-            english: analysis.english(word).unwrap_or_else(|| word.to_owned()),
+            swedish: analysis.swedish_stem(word).unwrap_or_else(|| word.to_owned()),
+            english: analysis.english_stem(word).unwrap_or_else(|| word.to_owned()),
         }
     }
 
@@ -78,6 +78,19 @@ impl Forms {
     }
 }
 
+/// Returns the position of each word of a phrase in a question, or `None` if one is missing.
+fn positions_in_question(phrase: &[Forms], question: &[Forms]) -> Option<Vec<usize>> {
+    phrase.iter().map(|wanted| question.iter().position(|typed| typed.is_like(wanted))).collect()
+}
+
+/// Keeps the first [`SYNONYMS_MAX`] synonyms and [`TRANSLATIONS_MAX`] translations of a word.
+fn within_limits(candidates: BTreeSet<&Synonym>) -> Vec<&Synonym> {
+    let (synonyms, translations): (Vec<&Synonym>, Vec<&Synonym>) =
+        candidates.into_iter().partition(|synonym| synonym.kinship <= Kinship::Related);
+    let translations = translations.into_iter().take(TRANSLATIONS_MAX);
+    synonyms.into_iter().take(SYNONYMS_MAX).chain(translations).collect()
+}
+
 impl Synonyms {
     /// Returns the built-in lists.
     pub(crate) fn known() -> &'static Self {
@@ -87,27 +100,25 @@ impl Synonyms {
     fn read(list: &str) -> Self {
         let mut analysis = Analysis::new();
         let mut synonyms = Self::default();
-        let mut question_words = 0;
+        let mut language_index = 0;
 
         for line in list.lines().filter(|line| !line.starts_with('#')) {
-            let Some((typed, meant)) = line.split_once('\t') else { continue };
-            let phrases = meant.split(',').map(|phrase| analysis.words(phrase));
+            let Some((typed, right_column)) = line.split_once('\t') else { continue };
+            let phrases = right_column.split(',').map(|phrase| analysis.words(phrase));
             let phrases: Vec<Vec<String>> = phrases.filter(|words| !words.is_empty()).collect();
+
+            // The first column is `-` for question words, `=` for equivalents, or the typed
+            // phrases.
             match typed.trim() {
                 "-" => {
                     // One line for each language, Swedish first.
-                    if let Some(words) = synonyms.question_words.get_mut(question_words) {
+                    if let Some(words) = synonyms.question_words.get_mut(language_index) {
                         words.extend(phrases.into_iter().flatten());
                     }
-                    question_words += 1;
+                    language_index += 1;
                 }
                 "=" => {
-                    for (place, phrase) in phrases.iter().enumerate() {
-                        let others =
-                            phrases.iter().enumerate().filter(|(other, _)| *other != place);
-                        let others = others.map(|(_, words)| words.clone()).collect();
-                        synonyms.add(phrase, others, Kinship::Same, &mut analysis);
-                    }
+                    synonyms.add_equivalents(&phrases, &mut analysis);
                 }
                 typed => {
                     for phrase in typed.split(',') {
@@ -118,6 +129,15 @@ impl Synonyms {
             }
         }
         synonyms
+    }
+
+    /// Makes each phrase a synonym of all the others.
+    fn add_equivalents(&mut self, phrases: &[Vec<String>], analysis: &mut Analysis) {
+        for (index, phrase) in phrases.iter().enumerate() {
+            let mut others = phrases.to_vec();
+            others.remove(index);
+            self.add(phrase, others, Kinship::Same, analysis);
+        }
     }
 
     fn with_glossary(mut self, glossary: &str) -> Self {
@@ -147,7 +167,7 @@ impl Synonyms {
     fn add(
         &mut self,
         typed: &[String],
-        meant: Vec<Vec<String>>,
+        synonyms: Vec<Vec<String>>,
         kinship: Kinship,
         analysis: &mut Analysis,
     ) {
@@ -161,40 +181,31 @@ impl Synonyms {
             }
         }
 
-        let Some(first) = forms.first().cloned() else { return };
-        let number = self.lines.len();
-        self.lines.push(meant.into_iter().map(|words| Synonym { words, kinship }).collect());
-        for key in first.keys() {
-            self.typed.entry(key.to_owned()).or_default().push((forms.clone(), number));
+        let Some(first_word) = forms.first().cloned() else { return };
+        let line_index = self.lines.len();
+        self.lines.push(synonyms.into_iter().map(|words| Synonym { words, kinship }).collect());
+        for key in first_word.keys() {
+            self.typed.entry(key.to_owned()).or_default().push((forms.clone(), line_index));
         }
     }
 
     /// Returns the synonyms and translations of each word of a query.
-    pub(crate) fn meant(&self, question: &[Forms]) -> Vec<Vec<&Synonym>> {
-        let mut meant: Vec<BTreeSet<&Synonym>> = vec![BTreeSet::new(); question.len()];
+    pub(crate) fn synonyms_by_word(&self, question: &[Forms]) -> Vec<Vec<&Synonym>> {
+        let mut by_word: Vec<BTreeSet<&Synonym>> = vec![BTreeSet::new(); question.len()];
         for word in question {
-            let lines = word.keys().into_iter().filter_map(|key| self.typed.get(key)).flatten();
-            for (phrase, line) in lines {
+            let phrases = word.keys().into_iter().filter_map(|key| self.typed.get(key)).flatten();
+            for (phrase, line_index) in phrases {
                 // A phrase applies only if the query has all its words.
-                let places: Option<Vec<usize>> = phrase
-                    .iter()
-                    .map(|wanted| question.iter().position(|typed| typed.is_like(wanted)))
-                    .collect();
-                for place in places.into_iter().flatten() {
-                    if let Some(meant) = meant.get_mut(place) {
-                        meant.extend(self.lines.get(*line).into_iter().flatten());
+                let Some(positions) = positions_in_question(phrase, question) else { continue };
+                let Some(line) = self.lines.get(*line_index) else { continue };
+                for position in positions {
+                    if let Some(synonyms) = by_word.get_mut(position) {
+                        synonyms.extend(line);
                     }
                 }
             }
         }
-
-        let limited = meant.into_iter().map(|of_word| {
-            let (synonyms, translations): (Vec<&Synonym>, Vec<&Synonym>) =
-                of_word.into_iter().partition(|synonym| synonym.kinship <= Kinship::Related);
-            let translations = translations.into_iter().take(TRANSLATIONS_MAX);
-            synonyms.into_iter().take(SYNONYMS_MAX).chain(translations).collect()
-        });
-        limited.collect()
+        by_word.into_iter().map(within_limits).collect()
     }
 
     /// Returns whether the lists have a single-word entry with this Swedish stem.
@@ -237,7 +248,7 @@ mod tests {
         let words = analysis.words(query);
         let forms: Vec<Forms> = words.iter().map(|word| Forms::of(word, &mut analysis)).collect();
         Synonyms::known()
-            .meant(&forms)
+            .synonyms_by_word(&forms)
             .into_iter()
             .flatten()
             .any(|meant| meant.words.join(" ") == synonym)

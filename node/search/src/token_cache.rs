@@ -37,28 +37,28 @@ pub(crate) struct Forms {
 
 impl Forms {
     fn of_word(word: &str, analysis: &mut Analysis) -> Self {
-        let spaced = |term: Option<String>| term.map_or_default(|term| term + " ");
-        let swedish = analysis.swedish(word);
+        let with_trailing_space = |term: Option<String>| term.map_or_default(|term| term + " ");
+        let swedish = analysis.swedish_stem(word);
         let may_be_compound = word.chars().count() >= COMPOUND_CHARS_MIN;
-        let compound = if may_be_compound { swedish.as_deref() } else { None };
-        let folded = analysis.folded(word);
+        let compound_stem = if may_be_compound { swedish.as_deref() } else { None };
+        let folded = analysis.fold_non_ascii_words(word);
         Self {
-            words: spaced(analysis.words(word).pop()),
+            words: with_trailing_space(analysis.words(word).pop()),
             folded: analysis.words(&folded).into_iter().map(|term| term + " ").collect(),
-            endings: spaced(compound.map(analysis::reversed)),
-            swedish: spaced(swedish),
-            english: spaced(analysis.english(word)),
+            endings: with_trailing_space(compound_stem.map(analysis::reversed)),
+            swedish: with_trailing_space(swedish),
+            english: with_trailing_space(analysis.english_stem(word)),
         }
     }
 
-    fn each(&mut self) -> [&mut String; 5] {
+    fn all_mut(&mut self) -> [&mut String; 5] {
         let Self { words, folded, swedish, english, endings } = self;
         [words, folded, swedish, english, endings]
     }
 
     /// Appends a cached word's terms, which are at these bounds in `terms`.
     fn append(&mut self, terms: &str, [mut begin, ends @ ..]: Bounds) {
-        for (form, end) in self.each().into_iter().zip(ends) {
+        for (form, end) in self.all_mut().into_iter().zip(ends) {
             if begin < end {
                 form.push_str(terms.get(begin as usize..end as usize).unwrap_or_default());
             }
@@ -68,7 +68,7 @@ impl Forms {
 
     /// Appends all forms to `terms`, and returns their bounds.
     fn store_in(mut self, terms: &mut String) -> Bounds {
-        let [words, folded, swedish, english, endings] = self.each();
+        let [words, folded, swedish, english, endings] = self.all_mut();
         ["", words, folded, swedish, english, endings].map(|form| {
             terms.push_str(form);
             u32::try_from(terms.len()).unwrap_or(u32::MAX)
@@ -82,43 +82,45 @@ type Bounds = [u32; 6];
 /// Tokenises texts, and caches the forms of each word.
 pub(crate) struct TokenCache {
     analysis: Analysis,
-    known: HashMap<Box<str>, Bounds, foldhash::fast::RandomState>,
+    bounds_by_word: HashMap<Box<str>, Bounds, foldhash::fast::RandomState>,
     /// The forms of all cached words, stored contiguously because memory access dominates the cost.
     terms: String,
-    of_text: Forms,
+    text_forms: Forms,
 }
 
 impl TokenCache {
     pub(crate) fn new() -> Self {
         Self {
             analysis: Analysis::new(),
-            known: HashMap::default(),
+            bounds_by_word: HashMap::default(),
             terms: String::new(),
-            of_text: Forms::default(),
+            text_forms: Forms::default(),
         }
     }
 
     /// Returns the terms of a text.
     pub(crate) fn forms(&mut self, text: &str) -> &Forms {
-        self.of_text.each().into_iter().for_each(String::clear);
+        self.text_forms.all_mut().into_iter().for_each(String::clear);
         // Unicode table lookups are slow, and this range covers most non-ASCII letters.
         let is_separator = |c: char| !(matches!(c, 'à'..='ö') || c.is_alphanumeric());
         for word in text.split(is_separator).filter(|word| !word.is_empty()) {
             if word.len() >= WORD_BYTES_MAX {
-                self.of_text.words.push(' ');
-            } else if let Some(bounds) = self.known.get(word) {
-                self.of_text.append(&self.terms, *bounds);
+                // An overlong word is not indexed, but takes a position, so that it breaks a
+                // phrase.
+                self.text_forms.words.push(' ');
+            } else if let Some(bounds) = self.bounds_by_word.get(word) {
+                self.text_forms.append(&self.terms, *bounds);
             } else {
-                if self.known.len() >= CACHED_WORDS_MAX {
-                    self.known.clear();
+                if self.bounds_by_word.len() >= CACHED_WORDS_MAX {
+                    self.bounds_by_word.clear();
                     self.terms.clear();
                 }
                 let bounds = Forms::of_word(word, &mut self.analysis).store_in(&mut self.terms);
-                self.of_text.append(&self.terms, bounds);
-                self.known.insert(word.into(), bounds);
+                self.text_forms.append(&self.terms, bounds);
+                self.bounds_by_word.insert(word.into(), bounds);
             }
         }
-        &self.of_text
+        &self.text_forms
     }
 }
 
@@ -196,7 +198,7 @@ mod tests {
         let (for_forms, for_texts) = (tokenizers(), analysis::analyzers());
         let indexed = |name, terms| tokenize(&for_forms, name, terms);
         let analysed = |name, text| tokenize(&for_texts, name, text);
-        let folded = Analysis::new().folded(text);
+        let folded = Analysis::new().fold_non_ascii_words(text);
 
         assert_eq!(indexed(analysis::WORDS, &forms.words), analysed(analysis::WORDS, text));
         assert_eq!(indexed(analysis::WORDS, &forms.folded), analysed(analysis::WORDS, &folded));
@@ -238,7 +240,7 @@ mod tests {
 
         cache.forms(&"ö".repeat(WORD_BYTES_MAX));
 
-        assert!(cache.known.is_empty());
+        assert!(cache.bounds_by_word.is_empty());
     }
 
     #[test]
@@ -251,7 +253,7 @@ mod tests {
         let next_word = CACHED_WORDS_MAX.to_string();
         cache.forms(&next_word);
 
-        assert_eq!(cache.known.len(), 1);
+        assert_eq!(cache.bounds_by_word.len(), 1);
         assert_eq!(cache.terms, format!("{next_word} ").repeat(3), "the word and its two stems");
     }
 }

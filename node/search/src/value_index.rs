@@ -6,6 +6,7 @@
 //!
 //! Invariant: a match is always within one value. Words that occur in different cells do not add up.
 
+use core::cmp::Reverse;
 use core::fmt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -110,9 +111,8 @@ impl FileValues {
     pub fn new<'a>(
         name: &str,
         edition: FileId,
-        all: impl IntoIterator<Item = (usize, &'a str, &'a [(String, u32)])>,
+        table_columns: impl IntoIterator<Item = (usize, &'a str, &'a [(String, u32)])>,
     ) -> Self {
-        let offset = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let mut analysis = Analysis::new();
         let mut text = String::new();
         let mut words = String::new();
@@ -120,25 +120,15 @@ impl FileValues {
         let mut entries = Vec::new();
         let mut starts = Vec::new();
 
-        for (table, column, values) in all {
+        for (table, column, values) in table_columns {
             for (value, rows) in values {
-                let parts = analysis.folded_words(&analysis::composed(value));
-                for (position, word) in parts.iter().enumerate() {
-                    if position > 0 {
-                        words.push(' ');
-                    }
-                    if !OPTIONAL.contains(&word.as_str()) {
-                        starts.push((offset(words.len()), position));
-                    }
-                    words.push_str(word);
-                }
-
-                words.push('\n');
+                let value_words = analysis.folded_words(&analysis::compose_diacritics(value));
+                append_line(&value_words, &mut words, &mut starts);
                 text.push_str(value);
                 entries.push(ValueSpan {
-                    text_end: offset(text.len()),
-                    words_end: offset(words.len()),
-                    column: offset(columns.len()),
+                    text_end: to_offset(text.len()),
+                    words_end: to_offset(words.len()),
+                    column: to_offset(columns.len()),
                     rows: *rows,
                 });
             }
@@ -166,10 +156,43 @@ impl FileValues {
             .map(move |start| self.entries.partition_point(|entry| entry.words_end <= *start))
     }
 
+    /// Returns the values of one column, each with its index.
+    fn spans_in_column(&self, column: u32) -> impl Iterator<Item = (usize, &ValueSpan)> + Clone {
+        let first = self.entries.partition_point(|span| span.column < column);
+        let from_first = self.entries.iter().enumerate().skip(first);
+        from_first.take_while(move |(_, span)| span.column == column)
+    }
+
+    /// Returns a value as it is written.
+    fn written_value(&self, value: usize) -> Option<&str> {
+        let start = self.previous_span(value).text_end as usize;
+        let end = self.entries.get(value)?.text_end as usize;
+        self.text.get(start..end)
+    }
+
     /// Returns the previous entry, whose end offsets are this value's start offsets.
-    fn before(&self, value: usize) -> ValueSpan {
+    fn previous_span(&self, value: usize) -> ValueSpan {
         value.checked_sub(1).and_then(|it| self.entries.get(it)).copied().unwrap_or_default()
     }
+}
+
+fn to_offset(length: usize) -> u32 {
+    u32::try_from(length).unwrap_or(u32::MAX)
+}
+
+/// Appends a value's words to `lines`. Each searchable word is added to `starts`, as its offset in
+/// `lines` and its position in the value.
+fn append_line(value_words: &[String], lines: &mut String, starts: &mut Vec<(u32, usize)>) {
+    for (position, word) in value_words.iter().enumerate() {
+        if position > 0 {
+            lines.push(' ');
+        }
+        if !OPTIONAL.contains(&word.as_str()) {
+            starts.push((to_offset(lines.len()), position));
+        }
+        lines.push_str(word);
+    }
+    lines.push('\n');
 }
 
 fn line_from(words: &str, start: u32) -> &str {
@@ -198,28 +221,44 @@ impl Probe {
     /// Prepares a word. One that is not wanted, such as `hur`, finds no value by itself.
     pub(crate) fn new(word: &str, is_wanted: bool, is_last: bool, analysis: &mut Analysis) -> Self {
         let folded = analysis.folded_words(word).concat();
-        let stem = analysis.swedish(word).map(|stem| analysis.folded_words(&stem).concat());
+        let stem = analysis.swedish_stem(word).map(|stem| analysis.folded_words(&stem).concat());
         let stem = stem.filter(|stem| stem.len() >= INFLECTED_BYTES_MIN);
         Self { stem: stem.unwrap_or_else(|| folded.clone()), folded, is_wanted, is_last }
     }
 
     fn fit(&self, word: &str) -> Option<Fit> {
-        let inflects = |form: &str, base: &str| {
+        let is_inflection_of = |form: &str, base: &str| {
             base.len() >= INFLECTED_BYTES_MIN
                 && form.strip_prefix(base).is_some_and(|ending| ENDINGS.contains(&ending))
         };
         let may_be_unfinished = self.is_last && self.folded.len() >= UNFINISHED_BYTES_MIN;
         if word == self.folded {
             Some(Fit::Exact)
-        } else if inflects(word, &self.folded)
-            || inflects(word, &self.stem)
-            || inflects(&self.folded, word)
+        } else if is_inflection_of(word, &self.folded)
+            || is_inflection_of(word, &self.stem)
+            || is_inflection_of(&self.folded, word)
         {
             Some(Fit::Inflected)
         } else {
             (may_be_unfinished && word.starts_with(&self.folded)).then_some(Fit::Unfinished)
         }
     }
+}
+
+/// A word of a question that matches a word of a value. The closest and earliest sorts first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct ProbeMatch {
+    fit: Fit,
+    position: u32,
+    is_wanted: bool,
+}
+
+/// Returns the word of a question that matches a word of a value best.
+fn closest_probe(word: &str, probes: &[Probe]) -> Option<ProbeMatch> {
+    let matches = (0..u64::BITS).zip(probes).filter_map(|(position, probe)| {
+        Some(ProbeMatch { fit: probe.fit(word)?, position, is_wanted: probe.is_wanted })
+    });
+    matches.min()
 }
 
 /// How much of a value a question has, the most first.
@@ -255,55 +294,71 @@ impl Overlap {
         probes: &[Probe],
     ) -> Option<Self> {
         let mut extent = Extent::Exact;
+        // Both sets have a bit for each position in the question.
         let mut words = 0;
         let mut names = 0;
 
-        let line = line_from(&file.words, file.before(value).words_end);
+        let line = line_from(&file.words, file.previous_span(value).words_end);
         for (position, word) in line.split(' ').enumerate() {
+            let closest = closest_probe(word, probes);
+            let question_bit = closest.map_or(0, |closest| 1_u64 << closest.position);
+            words |= question_bit;
+
             // Statistics put a code before a name: `2480 Umeå`.
             let is_code = position == 0 && word.bytes().all(|byte| byte.is_ascii_digit());
-            let fits = (0..u64::BITS).zip(probes);
-            let fits = fits.filter_map(|(at, probe)| Some((probe.fit(word)?, at, probe.is_wanted)));
-            let best = fits.min();
-            words |= best.map_or(0, |(_, at, _)| 1_u64 << at);
             if is_code || OPTIONAL.contains(&word) {
                 continue;
             }
-            names |= best.map_or(0, |(_, at, is_wanted)| u64::from(is_wanted) << at);
-            extent = extent.max(match best {
-                Some((Fit::Exact, ..)) => Extent::Exact,
-                Some((Fit::Inflected, ..)) => Extent::Inflected,
-                Some((Fit::Unfinished, ..)) | None => Extent::Part,
+
+            if closest.is_some_and(|closest| closest.is_wanted) {
+                names |= question_bit;
+            }
+            // The word that fits worst determines the extent.
+            extent = extent.max(match closest.map(|closest| closest.fit) {
+                Some(Fit::Exact) => Extent::Exact,
+                Some(Fit::Inflected) => Extent::Inflected,
+                Some(Fit::Unfinished) | None => Extent::Part,
             });
         }
 
         let rows = file.entries.get(value)?.rows;
-        (names != 0).then(|| Self {
-            dataset,
-            extent,
-            words,
-            names,
-            rows,
-            file: Arc::clone(file),
-            value,
-        })
+        if names == 0 {
+            return None;
+        }
+        Some(Self { dataset, extent, words, names, rows, file: Arc::clone(file), value })
     }
 
     pub(crate) fn to_match(&self) -> Option<ValueMatch> {
         let file = &self.file;
         let entry = self.file.entries.get(self.value)?;
         let (table, column) = file.columns.get(entry.column as usize)?;
-        let text = file.before(self.value).text_end as usize..entry.text_end as usize;
         Some(ValueMatch {
             dataset: self.dataset,
             file: file.name.clone(),
             edition: file.edition,
             table: *table,
             column: column.clone(),
-            value: file.text.get(text)?.to_owned(),
+            value: file.written_value(self.value)?.to_owned(),
             rows: entry.rows,
         })
     }
+}
+
+/// Returns the prefixes by which the values that share words with a question are looked up.
+fn lookup_prefixes(question: &[Probe]) -> BTreeSet<String> {
+    let mut prefixes = BTreeSet::new();
+    let wanted = question.iter().enumerate().filter(|(_, probe)| probe.is_wanted);
+    for (position, Probe { folded, stem, .. }) in wanted.take(LOOKUPS_MAX) {
+        if folded.is_empty() || OPTIONAL.contains(&folded.as_str()) {
+            continue;
+        }
+        // Two common words together are often rare.
+        if let Some(next) = question.get(position + 1) {
+            prefixes.insert(format!("{folded} {}", next.stem));
+        }
+        prefixes.extend([folded.clone(), stem.clone()]);
+    }
+    prefixes
 }
 
 /// The values of all files.
@@ -346,19 +401,18 @@ impl ValueIndex {
             if !is_column(*table, name) {
                 continue;
             }
-            let first = file.entries.partition_point(|entry| entry.column < column);
-            let entries = file.entries.iter().enumerate().skip(first);
-            let entries = entries.take_while(|(_, entry)| entry.column == column);
-            let found = entries.clone().find(|(place, entry)| {
-                let text = file.before(*place).text_end as usize..entry.text_end as usize;
-                file.text.get(text) == Some(value)
-            });
-            let indexed_rows = || entries.map(|(_, entry)| u64::from(entry.rows)).sum::<u64>();
-            // The column has rows that are not in the index, and they may have the value.
-            if found.is_none() && indexed_rows() < table_rows(*table) {
-                return None;
-            }
-            let rows = found.map_or(0, |(_, entry)| entry.rows);
+            let spans = file.spans_in_column(column);
+            let found = spans.clone().find(|(index, _)| file.written_value(*index) == Some(value));
+            let rows = if let Some((_, span)) = found {
+                span.rows
+            } else {
+                // If the column has rows that are not in the index, they may have the value.
+                let indexed_rows: u64 = spans.map(|(_, span)| u64::from(span.rows)).sum();
+                if indexed_rows < table_rows(*table) {
+                    return None;
+                }
+                0
+            };
             total = Some(rows.saturating_add(total.unwrap_or_default()));
         }
         total
@@ -370,27 +424,18 @@ impl ValueIndex {
 
     /// Returns the values of each file that share the most with a question.
     pub(crate) fn overlaps(&self, question: &[Probe]) -> Vec<Overlap> {
-        let mut prefixes = BTreeSet::new();
-        let wanted = question.iter().enumerate().filter(|(_, probe)| probe.is_wanted);
-        for (position, Probe { folded, stem, .. }) in wanted.take(LOOKUPS_MAX) {
-            if !folded.is_empty() && !OPTIONAL.contains(&folded.as_str()) {
-                // Two common words together are often rare.
-                let next = question.get(position + 1);
-                prefixes.extend(next.map(|next| format!("{folded} {}", next.stem)));
-                prefixes.extend([folded.clone(), stem.clone()]);
-            }
-        }
-
+        let prefixes = lookup_prefixes(question);
         let mut overlaps = Vec::new();
         for ((dataset, _), file) in &*self.0.read() {
-            let values: BTreeSet<usize> =
+            let candidates: BTreeSet<usize> =
                 prefixes.iter().flat_map(|prefix| file.candidates(prefix)).collect();
-            let overlap = |value| Overlap::of(*dataset, file, value, question);
-            let mut of_file: Vec<Overlap> = values.into_iter().filter_map(overlap).collect();
-            of_file.sort_by_key(|overlap| {
-                (overlap.extent, overlap.names.count_zeros(), u32::MAX - overlap.rows)
+            let to_overlap = |value| Overlap::of(*dataset, file, value, question);
+            let mut in_file: Vec<Overlap> = candidates.into_iter().filter_map(to_overlap).collect();
+
+            in_file.sort_by_key(|overlap| {
+                (overlap.extent, Reverse(overlap.names.count_ones()), Reverse(overlap.rows))
             });
-            overlaps.extend(of_file.into_iter().take(MATCHES_MAX));
+            overlaps.extend(in_file.into_iter().take(MATCHES_MAX));
         }
         overlaps
     }

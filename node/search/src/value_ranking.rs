@@ -6,6 +6,7 @@
 //!
 //! Invariant: a single ordinary word inside a longer value never matches in a longer question.
 
+use core::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::id::EntityId;
@@ -50,35 +51,28 @@ impl RankedValues {
             return Ok(ranked);
         }
 
-        let probe = |(number, word): (usize, &Word)| {
-            Probe::new(&word.text, word.is_wanted, number == words.len(), &mut vocabulary.analysis)
-        };
-        let mut overlaps = index.overlaps(&(1..).zip(words).map(probe).collect::<Vec<_>>());
-        // `names` has a bit for each word of the question that names the value. Within one extent,
-        // the overlaps with the most such words come first.
-        overlaps.sort_by_key(|overlap| (overlap.extent, overlap.names.count_zeros()));
+        let mut overlaps = index.overlaps(&probes_for(words, vocabulary));
+        // The lookups in titles are limited, so the best overlaps get them first.
+        overlaps.sort_by_key(|overlap| (overlap.extent, Reverse(overlap.names.count_ones())));
 
-        let wanted = words.iter().filter(|word| word.is_wanted).count();
+        let is_alone = words.iter().filter(|word| word.is_wanted).count() == 1;
         let mut familiarities: BTreeMap<u64, Familiarity> = BTreeMap::new();
         for overlap in overlaps {
-            let names =
-                (0..u64::BITS).zip(words).filter(|(at, _)| overlap.names & (1_u64 << at) != 0);
-            let names: Vec<&Word> = names.map(|(_, word)| word).collect();
+            let names = words_in_set(words, overlap.names);
             if familiarities.len() < SETS_MAX && !familiarities.contains_key(&overlap.names) {
                 familiarities.insert(overlap.names, vocabulary.familiarity(&names)?);
             }
             let familiarity =
                 familiarities.get(&overlap.names).copied().unwrap_or(Familiarity::Ordinary);
-            if let Some(score) = score(overlap.extent, &names, familiarity, wanted == 1) {
+            if let Some(score) = score(overlap.extent, &names, familiarity, is_alone) {
                 ranked.0.entry(overlap.dataset).or_default().push((score, overlap));
             }
         }
 
         for matches in ranked.0.values_mut() {
-            // Subtracting from `u32::MAX` puts the highest total and the most rows first.
             matches.sort_by_key(|(score, overlap)| {
-                let total = (u32::from(*score) + 1) * overlap.names.count_ones();
-                (u32::MAX - total, overlap.extent, u32::MAX - overlap.rows)
+                let total_score = (u32::from(*score) + 1) * overlap.names.count_ones();
+                (Reverse(total_score), overlap.extent, Reverse(overlap.rows))
             });
         }
         Ok(ranked)
@@ -86,28 +80,28 @@ impl RankedValues {
 
     /// Returns the alternatives that match the word at `position` in cell values, with strengths
     /// of at most `strength_max`.
-    pub(crate) fn ways(
+    pub(crate) fn alternatives(
         &self,
         position: usize,
         strength_max: f32,
         fields: &Fields,
     ) -> Vec<Alternative> {
-        let bit = if position < 64 { 1_u64 << position } else { 0 };
-        let mut by_score: BTreeMap<u8, Vec<Term>> = BTreeMap::new();
+        let word_bit = if position < 64 { 1_u64 << position } else { 0 };
+        let mut datasets_by_score: BTreeMap<u8, Vec<Term>> = BTreeMap::new();
         for (dataset, matches) in &self.0 {
-            let scores = matches.iter().filter(|(_, overlap)| overlap.words & bit != 0);
-            if let Some(score) = scores.map(|(score, _)| *score).max() {
-                by_score.entry(score).or_default().push(id_term(dataset, fields));
+            let scores = matches.iter().filter(|(_, overlap)| overlap.words & word_bit != 0);
+            if let Some(percent) = scores.map(|(percent, _)| *percent).max() {
+                datasets_by_score.entry(percent).or_default().push(id_term(dataset, fields));
             }
         }
-        let way = |(score, ids): (u8, Vec<Term>)| {
-            Alternative::any_of(ids, strength_max.min(f32::from(score) / 100.0))
+        let to_alternative = |(percent, ids): (u8, Vec<Term>)| {
+            Alternative::any_of(ids, strength_max.min(f32::from(percent) / 100.0))
         };
-        by_score.into_iter().map(way).collect()
+        datasets_by_score.into_iter().map(to_alternative).collect()
     }
 
     /// Returns the query for the datasets with any matching value, if there are some.
-    pub(crate) fn any(&self, fields: &Fields) -> Option<Box<dyn Query>> {
+    pub(crate) fn datasets_query(&self, fields: &Fields) -> Option<Box<dyn Query>> {
         let ids: Vec<Term> = self.0.keys().map(|dataset| id_term(dataset, fields)).collect();
         (!ids.is_empty()).then(|| any_of(ids, 0.0))
     }
@@ -115,22 +109,22 @@ impl RankedValues {
     /// Returns the best values of a dataset, without those that a better one makes redundant.
     pub(crate) fn of(&self, dataset: &EntityId) -> Vec<ValueMatch> {
         let matches = self.0.get(dataset).into_iter().flatten().map(|(_, overlap)| overlap);
-        let mut better: BTreeSet<(u64, Extent)> = BTreeSet::new();
-        let shown = matches.filter(|overlap| {
+        let mut better_matches: BTreeSet<(u64, Extent)> = BTreeSet::new();
+        let not_redundant = matches.filter(|overlap| {
             let key = (overlap.names, overlap.extent);
-            let is_redundant = better.iter().any(|&(names, extent)| {
+            let is_redundant = better_matches.iter().any(|&(names, extent)| {
                 let has_same_names_or_more = overlap.names & !names == 0;
                 (names, extent) != key && has_same_names_or_more
             });
             if !is_redundant {
-                better.insert(key);
+                better_matches.insert(key);
             }
             !is_redundant
         });
 
         // The files of one table have the same values, which must not displace the others.
         let mut files_by_value: BTreeMap<String, usize> = BTreeMap::new();
-        let is_listed = |found: &ValueMatch| {
+        let is_within_limits = |found: &ValueMatch| {
             if files_by_value.len() >= SHOWN_MAX && !files_by_value.contains_key(&found.value) {
                 return false;
             }
@@ -138,8 +132,22 @@ impl RankedValues {
             *files += 1;
             *files <= SHOWN_MAX
         };
-        shown.filter_map(Overlap::to_match).filter(is_listed).collect()
+        not_redundant.filter_map(Overlap::to_match).filter(is_within_limits).collect()
     }
+}
+
+fn probes_for(words: &[Word], vocabulary: &mut Vocabulary<'_>) -> Vec<Probe> {
+    let probes = words.iter().enumerate().map(|(position, word)| {
+        let is_last = position + 1 == words.len();
+        Probe::new(&word.text, word.is_wanted, is_last, &mut vocabulary.analysis)
+    });
+    probes.collect()
+}
+
+/// Returns the words whose positions have a bit in `set`.
+fn words_in_set(words: &[Word], set: u64) -> Vec<&Word> {
+    let members = (0..u64::BITS).zip(words).filter(|(position, _)| set & (1_u64 << position) != 0);
+    members.map(|(_, word)| word).collect()
 }
 
 fn id_term(dataset: &EntityId, fields: &Fields) -> Term {
@@ -147,11 +155,17 @@ fn id_term(dataset: &EntityId, fields: &Fields) -> Term {
 }
 
 /// Returns the score of a value that has these words of a question, or `None` if it is no match.
-fn score(extent: Extent, names: &[&Word], familiarity: Familiarity, is_alone: bool) -> Option<u8> {
-    match (extent, names, familiarity) {
+fn score(
+    extent: Extent,
+    matched_words: &[&Word],
+    familiarity: Familiarity,
+    is_alone: bool,
+) -> Option<u8> {
+    match (extent, matched_words, familiarity) {
         (Extent::Part, [word], _) => {
             let letters = word.text.chars().filter(|c| c.is_alphabetic()).count();
-            let may_match = letters >= PART_LETTERS_MIN && word.meant.is_empty() && !word.is_place;
+            let may_match =
+                letters >= PART_LETTERS_MIN && word.synonyms.is_empty() && !word.is_place;
             match familiarity {
                 Familiarity::Unknown => may_match.then_some(WORD_OF_NAME),
                 _ => (may_match && is_alone).then_some(ORDINARY),

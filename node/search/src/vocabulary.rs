@@ -10,7 +10,7 @@ use crate::dismax::{Alternative, BlockDisMax, Reach};
 use crate::query_parser::ENDING_CHARS_MIN;
 use crate::schema::Fields;
 use crate::synonyms::Synonym;
-use crate::word_forms::terms;
+use crate::word_forms::terms_in_fields;
 
 /// A word of a question.
 #[derive(Debug)]
@@ -18,7 +18,7 @@ pub(crate) struct Word {
     /// The word in lower case.
     pub(crate) text: String,
     /// Its synonyms and translations.
-    pub(crate) meant: Vec<&'static Synonym>,
+    pub(crate) synonyms: Vec<&'static Synonym>,
     /// Whether it is searched for. Question words and stop words are not.
     pub(crate) is_wanted: bool,
     /// Whether it was typed with a capital letter.
@@ -54,8 +54,8 @@ impl Vocabulary<'_> {
     pub(crate) fn is_in_titles(&mut self, word: &str) -> tantivy::Result<bool> {
         let title = self.fields.title;
         for (field, stem) in [
-            (title.swedish, self.analysis.swedish(word)),
-            (title.english, self.analysis.english(word)),
+            (title.swedish, self.analysis.swedish_stem(word)),
+            (title.english, self.analysis.english_stem(word)),
         ] {
             if let Some(stem) = stem
                 && self.has_term(field, &stem)?
@@ -67,24 +67,19 @@ impl Vocabulary<'_> {
     }
 
     /// Estimates how many entries have a word, in any inflection.
-    pub(crate) fn frequency(&mut self, word: &str) -> tantivy::Result<u64> {
+    pub(crate) fn document_frequency(&mut self, word: &str) -> tantivy::Result<u64> {
         let Fields { title, keyword, body, name_words, .. } = *self.fields;
-        let swedish = self.analysis.swedish(word);
-        let english = self.analysis.english(word);
+        let swedish = self.analysis.swedish_stem(word);
+        let english = self.analysis.english_stem(word);
+        let swedish_fields = [title.swedish, keyword.swedish, body.swedish];
+        let english_fields = [title.english, keyword.english, body.english];
         let forms = [
-            terms(
-                &[title.swedish, keyword.swedish, body.swedish],
-                swedish.as_deref(),
-                Reach::Itself,
-            ),
-            terms(
-                &[title.english, keyword.english, body.english],
-                english.as_deref(),
-                Reach::Itself,
-            ),
-            terms(&[name_words], Some(word), Reach::Itself),
+            terms_in_fields(&swedish_fields, swedish.as_deref(), Reach::Exact),
+            terms_in_fields(&english_fields, english.as_deref(), Reach::Exact),
+            terms_in_fields(&[name_words], Some(word), Reach::Exact),
         ];
 
+        // An entry may have several of the terms, so the commonest one gives the estimate.
         let mut highest = 0;
         for (term, _) in forms.iter().flatten() {
             highest = self.searcher.doc_freq(term)?.max(highest);
@@ -105,36 +100,44 @@ impl Vocabulary<'_> {
     }
 
     pub(crate) fn familiarity(&mut self, words: &[&Word]) -> tantivy::Result<Familiarity> {
-        let Fields { title, keyword, title_words, endings, .. } = *self.fields;
         let mut as_typed: Vec<Box<dyn Query>> = Vec::new();
         let mut in_any_form: Vec<Box<dyn Query>> = Vec::new();
-
-        for Word { text, .. } in words {
-            let prefix = || Alternative::beginning(title_words, text, 1.0);
-            let mut ways = vec![prefix()];
-            if let Some(stem) = self.analysis.swedish(text) {
-                let fields = [title.swedish, keyword.swedish];
-                ways.extend(fields.map(|field| Alternative::term(field, &stem, 1.0)));
-                if stem.chars().count() >= ENDING_CHARS_MIN {
-                    ways.push(Alternative::beginning(endings, &analysis::reversed(&stem), 1.0));
-                }
-            }
-            if let Some(stem) = self.analysis.english(text) {
-                let fields = [title.english, keyword.english];
-                ways.extend(fields.map(|field| Alternative::term(field, &stem, 1.0)));
-            }
-
-            as_typed.push(Box::new(BlockDisMax::of([prefix()])));
-            in_any_form.push(Box::new(BlockDisMax::of(ways)));
+        for word in words {
+            let title_prefix = Alternative::prefix(self.fields.title_words, &word.text, 1.0);
+            as_typed.push(Box::new(BlockDisMax::of([title_prefix])));
+            in_any_form.push(Box::new(BlockDisMax::of(self.in_title_or_keywords(&word.text))));
         }
 
-        let count = |all| self.searcher.search(&BooleanQuery::intersection(all), &Count);
-        Ok(if words.iter().all(|word| !word.meant.is_empty()) || count(as_typed)? > 0 {
+        let count_entries =
+            |queries| self.searcher.search(&BooleanQuery::intersection(queries), &Count);
+        let all_have_synonyms = words.iter().all(|word| !word.synonyms.is_empty());
+        Ok(if all_have_synonyms || count_entries(as_typed)? > 0 {
             Familiarity::Ordinary
-        } else if count(in_any_form)? > 0 {
+        } else if count_entries(in_any_form)? > 0 {
             Familiarity::Inflected
         } else {
             Familiarity::Unknown
         })
+    }
+
+    /// Returns the alternatives that match any form of a word in titles and keywords.
+    fn in_title_or_keywords(&mut self, word: &str) -> Vec<Alternative> {
+        let Fields { title, keyword, title_words, endings, .. } = *self.fields;
+        let mut alternatives = vec![Alternative::prefix(title_words, word, 1.0)];
+
+        if let Some(stem) = self.analysis.swedish_stem(word) {
+            let fields = [title.swedish, keyword.swedish];
+            alternatives.extend(fields.map(|field| Alternative::term(field, &stem, 1.0)));
+            // `endings` has reversed stems, so a prefix there finds the compounds that end in the
+            // word.
+            if stem.chars().count() >= ENDING_CHARS_MIN {
+                alternatives.push(Alternative::prefix(endings, &analysis::reversed(&stem), 1.0));
+            }
+        }
+        if let Some(stem) = self.analysis.english_stem(word) {
+            let fields = [title.english, keyword.english];
+            alternatives.extend(fields.map(|field| Alternative::term(field, &stem, 1.0)));
+        }
+        alternatives
     }
 }

@@ -35,7 +35,7 @@ pub struct Writer {
     /// `None` after a failed write.
     engine: Option<IndexWriter>,
     builder: DocumentBuilder,
-    seen: IdBloomFilter,
+    known_ids: IdBloomFilter,
     is_behind: bool,
     progress: Progress,
 }
@@ -51,34 +51,34 @@ impl IdBloomFilter {
     const BYTES: usize = 2 * 1024 * 1024;
 
     fn of(searcher: &Searcher) -> tantivy::Result<Self> {
-        let mut seen = Self(vec![0; Self::BYTES]);
+        let mut known_ids = Self(vec![0; Self::BYTES]);
         for segment in searcher.segment_readers() {
             for name in ["id_high", "id_low"] {
-                segment.fast_fields().u64(name)?.values.iter().for_each(|half| seen.set(half));
+                segment.fast_fields().u64(name)?.values.iter().for_each(|half| known_ids.set(half));
             }
         }
-        Ok(seen)
+        Ok(known_ids)
     }
 
-    fn place(half: u64) -> (usize, u8) {
+    fn byte_and_bit(half: u64) -> (usize, u8) {
         (usize::try_from(half / 8 % Self::BYTES as u64).unwrap_or(0), 1 << (half % 8))
     }
 
     fn set(&mut self, half: u64) {
-        let (byte, bit) = Self::place(half);
+        let (byte, bit) = Self::byte_and_bit(half);
         if let Some(byte) = self.0.get_mut(byte) {
             *byte |= bit;
         }
     }
 
     fn add(&mut self, id: &EntityId) {
-        let (high, low) = schema::halves(id);
+        let (high, low) = schema::split_id(id);
         self.set(high);
         self.set(low);
     }
 
     fn may_have(&self, id: &EntityId) -> bool {
-        let places = <[u64; 2]>::from(schema::halves(id)).map(Self::place);
+        let places = <[u64; 2]>::from(schema::split_id(id)).map(Self::byte_and_bit);
         places.iter().all(|(byte, bit)| self.0.get(*byte).is_none_or(|byte| byte & bit != 0))
     }
 }
@@ -117,8 +117,8 @@ impl Writer {
         let progress = payload.as_deref().and_then(Progress::read).unwrap_or_default();
         let builder = DocumentBuilder::new(inner.fields);
         inner.check_damage(inner.reader.reload())?;
-        let seen = inner.check_damage(IdBloomFilter::of(&inner.reader.searcher()))?;
-        let mut writer = Self { search, engine, builder, seen, is_behind: false, progress };
+        let known_ids = inner.check_damage(IdBloomFilter::of(&inner.reader.searcher()))?;
+        let mut writer = Self { search, engine, builder, known_ids, is_behind: false, progress };
         writer.set_behind(false);
         Ok(writer)
     }
@@ -190,29 +190,29 @@ impl Writer {
         derived: &Derived,
     ) -> Result<(), SearchError> {
         self.remove(&document.id);
-        self.seen.add(&document.id);
+        self.known_ids.add(&document.id);
 
-        let mut filled = if derived.is_duplicate {
-            self.builder.bare(&document.id)
+        let mut index_document = if derived.is_duplicate {
+            self.builder.build_duplicate(&document.id)
         } else {
             self.builder.fill(document, derived.is_listed)
         };
 
         if let Some(at) = derived.overdue_at {
-            filled.add_u64(self.search.inner.fields.overdue, at.as_millis());
+            index_document.add_u64(self.search.inner.fields.overdue, at.as_millis());
         }
         for key in &derived.specifications {
             let field = self.search.inner.fields.specification;
-            filled.add_bytes(field, &schema::specification_key(key));
+            index_document.add_bytes(field, &schema::specification_key(key));
         }
-        self.write(|engine| engine.add_document(filled)).map(drop)
+        self.write(|engine| engine.add_document(index_document)).map(drop)
     }
 
     /// Removes the document with this id, if there is one.
     pub fn remove(&mut self, id: &EntityId) {
         let field = self.search.inner.fields.id;
         if let Some(engine) = self.engine.as_ref()
-            && self.seen.may_have(id)
+            && self.known_ids.may_have(id)
         {
             engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
         }
@@ -240,8 +240,9 @@ impl Writer {
             return self.commit(self.cursor());
         }
         let inner = &self.search.inner;
-        let there = inner.check_damage(inner.index.searchable_segment_ids())?;
-        if there.len() < inner.reader.searcher().segment_readers().len() {
+        let committed_segments = inner.check_damage(inner.index.searchable_segment_ids())?;
+        let has_merged = committed_segments.len() < inner.reader.searcher().segment_readers().len();
+        if has_merged {
             inner.check_damage(inner.reader.reload())?;
         }
         Ok(())
@@ -255,6 +256,7 @@ impl Writer {
         let segments = inner.index.searchable_segment_metas()?.into_iter();
         let ids: Vec<_> =
             segments.filter(SegmentMeta::has_deletes).map(|segment| segment.id()).collect();
+        // A merge writes a new segment without the deleted documents.
         if !ids.is_empty() {
             engine.merge(&ids).wait()?;
         }
