@@ -17,11 +17,11 @@ impl Files {
     pub fn cache_from(&self, path: &Path, file: &FileId, leaves: &Leaves) -> io::Result<()> {
         let linked = self.draft();
         let pieces = self.draft();
-        let place = self.place(file);
+        let stored_path = self.path_of(file);
         link_or_copy(path, linked.path())?;
         fs::write(pieces.path(), leaves.bytes())?;
-        fs::rename(pieces.path(), with_suffix(&place, PIECES))?;
-        fs::rename(linked.path(), &place)?;
+        fs::rename(pieces.path(), with_suffix(&stored_path, PIECES))?;
+        fs::rename(linked.path(), &stored_path)?;
         self.verdicts.forget(file);
         atomic_file::sync_folder(&self.folder)
     }

@@ -20,6 +20,9 @@ use crate::is_damage;
 const BLOCK_BYTES: usize = 2 * 1024;
 const BLOCK: u64 = BLOCK_BYTES as u64;
 
+/// The size of one block's checksum.
+const CHECKSUM_BYTES: u64 = 4;
+
 /// The most bytes that are verified at a time. They stay in the processor's cache.
 const CHUNK_BYTES: usize = 256 * 1024;
 
@@ -70,13 +73,14 @@ impl<W: Write> Write for ChecksumWriter<W> {
         let written = self.out.write(bytes)?;
         let mut rest = &bytes[..written];
         while !rest.is_empty() {
-            let (now, later) = rest.split_at(rest.len().min(BLOCK_BYTES - self.block_bytes));
-            self.block.update(now);
-            self.block_bytes += now.len();
+            let (in_this_block, after_block) =
+                rest.split_at(rest.len().min(BLOCK_BYTES - self.block_bytes));
+            self.block.update(in_this_block);
+            self.block_bytes += in_this_block.len();
             if self.block_bytes == BLOCK_BYTES {
                 self.end_block();
             }
-            rest = later;
+            rest = after_block;
         }
         self.content_bytes += written as u64;
         Ok(written)
@@ -91,16 +95,18 @@ impl<W: Write> Write for ChecksumWriter<W> {
 type RawRead<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<()>;
 
 /// Validates the footer of a file of `file_bytes` bytes, and returns the length of its content.
-fn content_bytes(raw: RawRead<'_>, file_bytes: u64) -> io::Result<u64> {
+fn content_bytes(read_raw: RawRead<'_>, file_bytes: u64) -> io::Result<u64> {
     let footer_at = file_bytes.checked_sub(FOOTER_BYTES).ok_or(Damaged::Form)?;
     let mut footer = [[0; 8]; 2];
-    raw(footer_at, footer.as_flattened_mut())?;
+    read_raw(footer_at, footer.as_flattened_mut())?;
     let [length, signature] = footer;
     if signature != SIGNATURE {
         return Err(Damaged::Form.into());
     }
     let length = u64::from_le_bytes(length);
-    if length.checked_add(4 * length.div_ceil(BLOCK)) != Some(footer_at) {
+    // The content and one checksum for each block must fill the file up to the footer.
+    let checksums_length = CHECKSUM_BYTES * length.div_ceil(BLOCK);
+    if length.checked_add(checksums_length) != Some(footer_at) {
         return Err(Damaged::Content.into());
     }
     Ok(length)
@@ -108,7 +114,7 @@ fn content_bytes(raw: RawRead<'_>, file_bytes: u64) -> io::Result<u64> {
 
 /// Replaces `blocks` with the blocks that hold the bytes from `start` to `end`, and verifies them.
 fn read_blocks(
-    raw: RawRead<'_>,
+    read_raw: RawRead<'_>,
     content_bytes: u64,
     (start, end): (u64, u64),
     blocks: &mut Vec<u8>,
@@ -117,27 +123,27 @@ fn read_blocks(
     let blocks_start = first_block * BLOCK;
     let blocks_end = end.next_multiple_of(BLOCK).min(content_bytes);
     blocks.resize(usize::try_from(blocks_end - blocks_start).map_err(io::Error::other)?, 0);
-    raw(blocks_start, blocks)?;
+    read_raw(blocks_start, blocks)?;
 
     // The content is followed by a checksum of four bytes for each block.
     let mut checksums = vec![[0; 4]; blocks.len().div_ceil(BLOCK_BYTES)];
-    raw(content_bytes + 4 * first_block, checksums.as_flattened_mut())?;
+    read_raw(content_bytes + CHECKSUM_BYTES * first_block, checksums.as_flattened_mut())?;
 
     let computed = blocks.chunks(BLOCK_BYTES).map(|block| crc32fast::hash(block).to_le_bytes());
     if computed.eq(checksums) { Ok(()) } else { Err(Damaged::Content.into()) }
 }
 
-fn verify_all(raw: RawRead<'_>, content_bytes: u64) -> io::Result<()> {
+fn verify_all(read_raw: RawRead<'_>, content_bytes: u64) -> io::Result<()> {
     let mut blocks = Vec::new();
     (0..content_bytes).step_by(CHUNK_BYTES).try_for_each(|start| {
-        read_blocks(raw, content_bytes, (start, start + CHUNK_BYTES as u64), &mut blocks)
+        read_blocks(read_raw, content_bytes, (start, start + CHUNK_BYTES as u64), &mut blocks)
     })
 }
 
 /// Verifies a whole file that is in memory.
 pub fn verify_checksums(file: &[u8]) -> io::Result<()> {
-    let raw = |offset, buffer: &mut [u8]| Storage::read_at(&file, offset, buffer);
-    verify_all(&raw, content_bytes(&raw, file.len() as u64)?)
+    let read_raw = |offset, buffer: &mut [u8]| Storage::read_at(&file, offset, buffer);
+    verify_all(&read_raw, content_bytes(&read_raw, file.len() as u64)?)
 }
 
 /// An open file whose reads are verified. It stays readable if it is replaced or removed meanwhile.
@@ -159,8 +165,8 @@ impl CheckedFile {
 
     /// Wraps an open file that is at `path`, or is about to be moved there.
     pub fn new(file: File, path: &Path) -> io::Result<Self> {
-        let raw = |offset, buffer: &mut [u8]| file.read_exact_at(buffer, offset);
-        let content_bytes = content_bytes(&raw, file.metadata()?.len())?;
+        let read_raw = |offset, buffer: &mut [u8]| file.read_exact_at(buffer, offset);
+        let content_bytes = content_bytes(&read_raw, file.metadata()?.len())?;
         Ok(Self { file, path: path.to_owned(), content_bytes, is_damaged: AtomicBool::new(false) })
     }
 
@@ -171,7 +177,7 @@ impl CheckedFile {
 
     /// Verifies all of the content.
     pub fn verify(&self) -> io::Result<()> {
-        self.checked(|raw| verify_all(raw, self.content_bytes))
+        self.read_or_discard(|read_raw| verify_all(read_raw, self.content_bytes))
     }
 
     /// Returns a reader of the content, from its start.
@@ -194,13 +200,14 @@ impl CheckedFile {
     }
 
     /// Runs a read, and discards the file if the read finds damage.
-    fn checked(&self, read: impl FnOnce(RawRead<'_>) -> io::Result<()>) -> io::Result<()> {
+    fn read_or_discard(&self, read: impl FnOnce(RawRead<'_>) -> io::Result<()>) -> io::Result<()> {
         if self.is_damaged() {
             return Err(Damaged::Content.into());
         }
         match read(&|offset, buffer: &mut [u8]| self.file.read_exact_at(buffer, offset)) {
             Err(error) if is_damage(&error) || error.kind() == io::ErrorKind::UnexpectedEof => {
-                if !self.is_damaged.swap(true, Ordering::Relaxed) {
+                let was_known_damaged = self.is_damaged.swap(true, Ordering::Relaxed);
+                if !was_known_damaged {
                     self.discard(&error);
                 }
                 Err(Damaged::Content.into())
@@ -213,10 +220,11 @@ impl CheckedFile {
         let path = self.path.display();
         tracing::warn!(%error, %path, "a derived file fails its checksum and will be rebuilt");
         let identity = |metadata: fs::Metadata| (metadata.dev(), metadata.ino());
+
         // The path may already have the rebuilt file.
-        if self.path.metadata().map(identity).ok() == self.file.metadata().map(identity).ok()
-            && let Err(error) = fs::remove_file(&self.path)
-        {
+        let is_still_at_path =
+            self.path.metadata().map(identity).ok() == self.file.metadata().map(identity).ok();
+        if is_still_at_path && let Err(error) = fs::remove_file(&self.path) {
             tracing::warn!(%error, %path, "cannot delete a damaged file");
         }
     }
@@ -231,14 +239,14 @@ impl Storage for CheckedFile {
         if offset.saturating_add(buffer.len() as u64) > self.content_bytes {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        self.checked(|raw| {
+        self.read_or_discard(|read_raw| {
             let mut start = offset;
             let mut blocks = Vec::new();
             for chunk in buffer.chunks_mut(CHUNK_BYTES) {
                 let end = start + chunk.len() as u64;
                 // Checksums cover whole blocks, so those are read and the wanted part is copied
                 // out.
-                read_blocks(raw, self.content_bytes, (start, end), &mut blocks)?;
+                read_blocks(read_raw, self.content_bytes, (start, end), &mut blocks)?;
                 let skipped = usize::try_from(start % BLOCK).map_err(io::Error::other)?;
                 chunk.copy_from_slice(&blocks[skipped..skipped + chunk.len()]);
                 start = end;
@@ -264,8 +272,9 @@ impl ContentReader<'_> {
 
 impl Read for ContentReader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let left = usize::try_from(self.file.content_bytes - self.position).unwrap_or(usize::MAX);
-        let length = buffer.len().min(left);
+        let remaining_bytes =
+            usize::try_from(self.file.content_bytes - self.position).unwrap_or(usize::MAX);
+        let length = buffer.len().min(remaining_bytes);
         self.file.read_at(self.position, &mut buffer[..length])?;
         self.position += length as u64;
         Ok(length)

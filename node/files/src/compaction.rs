@@ -25,7 +25,7 @@ const DROPPED: &str = "dropped";
 impl Files {
     /// Opens a stored file.
     pub fn open_stored(&self, file: &FileId) -> io::Result<StoredFile> {
-        StoredFile::open(&self.place(file), file)
+        StoredFile::open(&self.path_of(file), file)
     }
 
     /// Returns a temporary file with the plain bytes of the stored file at `path`. It is a hard
@@ -47,31 +47,41 @@ impl Files {
 
     /// Like [`Self::plain_copy`], for a file in this folder.
     pub fn plain(&self, file: &FileId) -> io::Result<Draft> {
-        self.plain_copy(&self.place(file))
+        self.plain_copy(&self.path_of(file))
     }
 
     /// Drops a file's tables and compresses it, as far as that saves space and the disk has room.
     /// A damaged file is reported and left as it is.
     pub fn compact(&self, file: &FileId, is_stopping: &dyn Fn() -> bool) -> io::Result<()> {
-        let compacted = self.open_stored(file).and_then(|stored| {
-            if stored.length() < BYTES_MIN {
-                return Ok(());
-            }
-            self.drop_tables(file)?;
-            if stored.is_compressed() || !Disk::of(&self.folder).takes(stored.length() / 3) {
-                return Ok(());
-            }
-            self.compress(file, &stored, is_stopping)
-        });
-
-        match compacted {
+        match self.drop_tables_and_compress(file, is_stopping) {
             Err(error) if is_damage(&error) => {
+                // Checking the original again reports it if it is damaged. If it is intact, the
+                // fault is in what the disk has written.
                 self.verdicts.forget(file);
-                // If the original is intact, the fault is in what the disk has written.
-                if self.condition(file) == crate::Condition::Intact { Err(error) } else { Ok(()) }
+                let is_original_intact = self.condition(file) == crate::Condition::Intact;
+                if is_original_intact { Err(error) } else { Ok(()) }
             }
             other => other,
         }
+    }
+
+    fn drop_tables_and_compress(
+        &self,
+        file: &FileId,
+        is_stopping: &dyn Fn() -> bool,
+    ) -> io::Result<()> {
+        let stored = self.open_stored(file)?;
+        if stored.length() < BYTES_MIN {
+            return Ok(());
+        }
+        self.drop_tables(file)?;
+
+        if stored.is_compressed() {
+            return Ok(());
+        }
+        // `Disk::takes` triples its argument, so this requires room for one more copy.
+        let has_room = Disk::of(&self.folder).takes(stored.length() / 3);
+        if has_room { self.compress(file, &stored, is_stopping) } else { Ok(()) }
     }
 
     /// Returns whether [`Self::compact`] has dropped a file's tables.
@@ -81,17 +91,18 @@ impl Files {
 
     /// Keeps only the header, which has the privacy findings and the schema.
     fn drop_tables(&self, file: &FileId) -> io::Result<()> {
-        let _alone = self.replacing.lock();
-        let contents = unless_missing(self.contents(file))?;
-        let Some(mut contents) =
-            contents.filter(|read| read.key != DROPPED && !read.lengths.is_empty())
-        else {
+        let _guard = self.replacing.lock();
+        let Some(mut contents) = unless_missing(self.contents(file))? else { return Ok(()) };
+        let has_tables = contents.key != DROPPED && !contents.lengths.is_empty();
+        if !has_tables {
             return Ok(());
-        };
+        }
+
+        // No instructions have this key, so the next query parses the file again.
         DROPPED.clone_into(&mut contents.key);
         let mut header = Vec::new();
         contents.write(&[], &mut header)?;
-        atomic_file::replace(&with_suffix(&self.place(file), TABLES), &header)?;
+        atomic_file::replace(&with_suffix(&self.path_of(file), TABLES), &header)?;
         self.table_cache.forget(file);
         Ok(())
     }
@@ -102,22 +113,24 @@ impl Files {
         stored: &StoredFile,
         is_stopping: &dyn Fn() -> bool,
     ) -> io::Result<()> {
-        let place = self.place(file);
+        let path = self.path_of(file);
         let original = stored.file().metadata()?;
         // The file may be deleted or replaced during the compression, which must not undo that.
-        let is_in_place = || place.metadata().is_ok_and(|now| now.ino() == original.ino());
+        let is_in_place = || path.metadata().is_ok_and(|current| current.ino() == original.ino());
         let draft = self.draft();
-        let out = File::create(draft.path())?;
-        if !stored.compress_to(&out, &|| !is_stopping() && is_in_place())? {
+        let output = File::create(draft.path())?;
+        let should_continue = || !is_stopping() && is_in_place();
+        let is_compressed = stored.compress_to(&output, &should_continue)?;
+        if !is_compressed {
             return Ok(());
         }
-        out.set_modified(original.modified()?)?;
-        out.sync_all()?;
+        output.set_modified(original.modified()?)?;
+        output.sync_all()?;
         StoredFile::open(draft.path(), file)?.verify()?;
 
-        let _alone = self.replacing.lock();
+        let _guard = self.replacing.lock();
         if is_in_place() {
-            fs::rename(draft.path(), &place)?;
+            fs::rename(draft.path(), &path)?;
         }
         atomic_file::sync_folder(&self.folder)
     }
@@ -156,7 +169,7 @@ mod tests {
     }
 
     fn bytes_on_disk(files: &Files, file: &FileId) -> Vec<u8> {
-        fs::read(files.place(file)).unwrap()
+        fs::read(files.path_of(file)).unwrap()
     }
 
     fn names_in_folder(files: &Files) -> usize {
@@ -170,7 +183,7 @@ mod tests {
         for (number, piece) in (0..).zip(content.chunks(PIECE_BYTES)) {
             assert!(files.piece(file, number).unwrap().unwrap().bytes == piece);
         }
-        assert_eq!(files.receive_from(&files.place(file)).unwrap().file, *file);
+        assert_eq!(files.receive_from(&files.path_of(file)).unwrap().file, *file);
     }
 
     fn assert_can_be_shared_as_it_is(content: &[u8]) {
@@ -218,7 +231,7 @@ mod tests {
     #[test]
     fn a_damaged_original_is_not_replaced() {
         let (_folder, files, file) = store_with_file(&compressible_csv());
-        let original = File::options().write(true).open(files.place(&file)).unwrap();
+        let original = File::options().write(true).open(files.path_of(&file)).unwrap();
         original.write_all_at(b"x", 9).unwrap();
 
         files.compact(&file, &never_stop).unwrap();
@@ -241,7 +254,7 @@ mod tests {
             let truncated = &intact[..position];
 
             for damaged in [&flipped, truncated] {
-                fs::write(files.place(&file), damaged).unwrap();
+                fs::write(files.path_of(&file), damaged).unwrap();
                 let is_intact = files.scrub(&file).unwrap();
                 assert!(!is_intact, "byte {position}");
             }

@@ -48,7 +48,7 @@ impl Files {
     /// Records that a cached file was used. The time is kept on its note, because a change to the
     /// file's own metadata would cause it to be hashed again.
     pub fn mark_used(&self, file: &FileId) {
-        let note = File::options().write(true).open(with_suffix(&self.place(file), NOTE));
+        let note = File::options().write(true).open(with_suffix(&self.path_of(file), NOTE));
         // If this fails, the file is only evicted sooner.
         note.and_then(|note| note.set_modified(SystemTime::now())).ok();
     }
@@ -79,9 +79,13 @@ impl Files {
     fn make_room_sparing(&self, bytes: u64, spared: Option<&FileId>) -> io::Result<()> {
         /// More than the reserve that [`Files::demand_room`] leaves free.
         const MARGIN_BYTES: u64 = 32 * 1024 * 1024;
-        let Err(full) = self.demand_room(bytes) else { return Ok(()) };
+        let Err(disk_full) = self.demand_room(bytes) else { return Ok(()) };
+
+        // A file needs four times its size with its tables. If even an empty cache leaves too
+        // little room, nothing is evicted.
         let needed = bytes.saturating_mul(4).saturating_add(MARGIN_BYTES);
-        self.evict(self.available()?.checked_sub(needed).ok_or(full)?, spared)?;
+        let cache_bytes_max = self.available()?.checked_sub(needed).ok_or(disk_full)?;
+        self.evict(cache_bytes_max, spared)?;
         self.demand_room(bytes)
     }
 
@@ -93,20 +97,23 @@ impl Files {
     }
 
     fn freed_by(&self, file: &FileId) -> u64 {
-        let linked = self.place(file).metadata().ok().filter(|metadata| metadata.nlink() > 1);
+        let linked = self.path_of(file).metadata().ok().filter(|metadata| metadata.nlink() > 1);
         self.bytes_of(file).saturating_sub(linked.map_or(0, |metadata| metadata.len()))
+    }
+
+    /// Returns the time of a file's last use, which is kept on its note, or else when it was
+    /// stored.
+    fn last_used_at(&self, file: &FileId) -> Option<SystemTime> {
+        let path = self.path_of(file);
+        let metadata = with_suffix(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?;
+        metadata.modified().ok()
     }
 
     /// Removes the least recently used files, except `spared`, until the rest fit in `bytes_max`.
     fn evict(&self, bytes_max: u64, spared: Option<&FileId>) -> io::Result<()> {
-        let used_at = |file: &FileId| {
-            let path = self.place(file);
-            let metadata = with_suffix(&path, NOTE).metadata().or_else(|_| path.metadata()).ok()?;
-            metadata.modified().ok()
-        };
         let stored = self.all()?.into_iter();
         let mut by_last_use: Vec<_> =
-            stored.map(|file| (used_at(&file), file, self.bytes_of(&file))).collect();
+            stored.map(|file| (self.last_used_at(&file), file, self.bytes_of(&file))).collect();
         by_last_use.sort_unstable();
 
         let mut total_bytes: u64 = by_last_use.iter().map(|(_, _, bytes)| bytes).sum();
@@ -130,8 +137,8 @@ mod tests {
     /// Adds a sparse file that was last used `number` seconds after 1970.
     fn add_file(files: &Files, number: u8, bytes: u64) -> FileId {
         let file = FileId::from_bytes([number; 32]);
-        File::create(files.place(&file)).unwrap().set_len(bytes).unwrap();
-        let note = File::create(with_suffix(&files.place(&file), NOTE)).unwrap();
+        File::create(files.path_of(&file)).unwrap().set_len(bytes).unwrap();
+        let note = File::create(with_suffix(&files.path_of(&file), NOTE)).unwrap();
         note.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(number.into())).unwrap();
         file
     }
@@ -190,7 +197,7 @@ mod tests {
         let file = add_file(&files, 1, bytes);
         assert_eq!(files.freed_by(&file), bytes);
 
-        std::fs::hard_link(files.place(&file), folder.path().join("replica")).unwrap();
+        std::fs::hard_link(files.path_of(&file), folder.path().join("replica")).unwrap();
 
         assert_eq!(files.freed_by(&file), 0);
     }
@@ -201,7 +208,7 @@ mod tests {
         let files = Files::copies(folder.path()).unwrap();
         let file = add_file(&files, 1, 100);
         let replica = folder.path().join("replica");
-        std::fs::hard_link(files.place(&file), &replica).unwrap();
+        std::fs::hard_link(files.path_of(&file), &replica).unwrap();
         let changed_at = change_time(&replica);
 
         files.mark_used(&file);

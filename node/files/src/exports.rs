@@ -69,9 +69,8 @@ impl Files {
         draft: &Draft,
     ) -> io::Result<PathBuf> {
         let path = self.export_path(file, key);
-        self.shrink_exports(
-            self.limits.export_bytes.saturating_sub(draft.path().metadata()?.len()),
-        )?;
+        let draft_bytes = draft.path().metadata()?.len();
+        self.shrink_exports(self.limits.export_bytes.saturating_sub(draft_bytes))?;
         fs::rename(draft.path(), &path)?;
         // The file may have been removed while the export was written.
         if self.find(file).is_none() {
@@ -90,10 +89,12 @@ impl Files {
             }
         }
         exports.sort_unstable();
-        let mut total = 0;
-        for (newer, (_, bytes, path)) in exports.into_iter().rev().enumerate() {
-            total += bytes;
-            if total > bytes_max || newer >= EXPORTS_MAX {
+
+        let newest_first = exports.into_iter().rev();
+        let mut total_bytes = 0;
+        for (newer_count, (_, bytes, path)) in newest_first.enumerate() {
+            total_bytes += bytes;
+            if total_bytes > bytes_max || newer_count >= EXPORTS_MAX {
                 unless_missing(fs::remove_file(path))?;
             }
         }
@@ -101,11 +102,11 @@ impl Files {
     }
 
     /// Removes the exports of these files.
-    pub(crate) fn remove_exports(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
+    pub(crate) fn remove_exports(&self, removed_files: &BTreeSet<FileId>) -> io::Result<()> {
         for path in self.exports()? {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let file = name.split('.').next().and_then(|hash| hash.parse::<FileId>().ok());
-            if file.is_some_and(|file| gone.contains(&file)) {
+            if file.is_some_and(|file| removed_files.contains(&file)) {
                 unless_missing(fs::remove_file(&path))?;
             }
         }
@@ -141,7 +142,7 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         let files = Files::own(data.path()).unwrap();
         let file = FileId::from_bytes([7; 32]);
-        fs::write(files.place(&file), "a").unwrap();
+        fs::write(files.path_of(&file), "a").unwrap();
         (data, files, file)
     }
 

@@ -127,35 +127,40 @@ impl Files {
 
         let is_large = self.verified_bytes(file) > SMALL_FILE_BYTES_MAX;
         let lock = if is_large { &self.verdicts.hashing_large } else { &self.verdicts.hashing };
-        let _alone = lock.lock();
+        let _guard = lock.lock();
+        // Another thread may have hashed the file while this one waited.
         if let Some(known) = self.known_condition(file, age_max) {
             return known;
         }
 
-        let path = self.place(file);
         let stamps = self.stamps(file);
-        let is_settled = stamps.into_iter().flatten().all(Stamp::is_settled);
-        let condition = if !has_hash(&path, file) {
-            // It may have been removed while it was read.
-            if path.exists() { Condition::Damaged } else { return Condition::Missing }
-        } else if self.leaves(file).is_ok()
-            && (self.parsing != Parsing::Always || has_tables(&path).unwrap_or(false))
-        {
-            Condition::Intact
-        } else {
-            Condition::Incomplete
-        };
-
-        if condition == Condition::Damaged {
-            tracing::error!(path = %path.display(), "a stored file is damaged and is not served");
-        }
-        if is_settled {
-            self.verdicts
-                .cache
-                .lock()
-                .insert(*file, Verdict { stamps, condition, at: Instant::now() });
+        // File times are coarse, so after a very recent write the stamps could miss another.
+        let is_cacheable = stamps.into_iter().flatten().all(Stamp::is_settled);
+        let condition = self.verify_on_disk(file);
+        if is_cacheable && condition != Condition::Missing {
+            let verdict = Verdict { stamps, condition, at: Instant::now() };
+            self.verdicts.cache.lock().insert(*file, verdict);
         }
         condition
+    }
+
+    /// Determines the state of a file by reading it and its sidecars.
+    fn verify_on_disk(&self, file: &FileId) -> Condition {
+        let path = self.path_of(file);
+        if !has_hash(&path, file) {
+            // It may have been removed while it was read.
+            if !path.exists() {
+                return Condition::Missing;
+            }
+            tracing::error!(path = %path.display(), "a stored file is damaged and is not served");
+            return Condition::Damaged;
+        }
+
+        if self.leaves(file).is_err() {
+            return Condition::Incomplete;
+        }
+        let lacks_tables = self.parsing == Parsing::Always && !has_tables(&path).unwrap_or(false);
+        if lacks_tables { Condition::Incomplete } else { Condition::Intact }
     }
 
     /// Returns the state of a file if it is known without reading the file.
@@ -169,7 +174,7 @@ impl Files {
     }
 
     fn stamps(&self, file: &FileId) -> [Option<Stamp>; 3] {
-        let path = self.place(file);
+        let path = self.path_of(file);
         ["", TABLES, PIECES]
             .map(|end| with_suffix(&path, end).metadata().ok().as_ref().map(Stamp::of))
     }
@@ -190,9 +195,7 @@ fn has_tables(path: &Path) -> io::Result<bool> {
     // are rebuilt before their first query.
     let mut tables = File::open(path)?;
     let contents = Contents::read(&mut tables)?;
-    let end = contents
-        .lengths
-        .iter()
-        .fold(tables.stream_position()?, |sum, one| sum.saturating_add(*one));
-    Ok(end == tables.metadata()?.len())
+    let header_end = tables.stream_position()?;
+    let expected_length = contents.lengths.iter().copied().fold(header_end, u64::saturating_add);
+    Ok(expected_length == tables.metadata()?.len())
 }

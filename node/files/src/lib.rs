@@ -166,24 +166,24 @@ impl Files {
         for entry in fs::read_dir(&folder)? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
-            let beside = SIDECARS.iter().find_map(|end| name.strip_suffix(end));
-            let is_orphan = beside.is_some_and(|file| !folder.join(file).is_file());
-            if is_orphan || name.ends_with(DRAFT) || name.ends_with(atomic_file::DRAFT) {
+            let main_file = SIDECARS.iter().find_map(|suffix| name.strip_suffix(suffix));
+            let is_orphan = main_file.is_some_and(|file| !folder.join(file).is_file());
+            let is_draft = name.ends_with(DRAFT) || name.ends_with(atomic_file::DRAFT);
+            if is_orphan || is_draft {
                 fs::remove_file(entry.path())?;
             }
         }
 
-        let (drafts, table_cache, verdicts, replacing) = Default::default();
         exports::clear(&folder)?;
-        let limits = CacheLimits::default();
+
         Ok(Self {
             folder: Arc::new(folder),
-            drafts,
-            table_cache,
-            verdicts,
-            replacing,
+            drafts: Arc::default(),
+            table_cache: Arc::default(),
+            verdicts: Arc::default(),
+            replacing: Arc::default(),
             parsing,
-            limits,
+            limits: CacheLimits::default(),
         })
     }
 
@@ -216,9 +216,9 @@ impl Files {
 
     /// Stores a file with its tables, replacing a damaged file of the same hash.
     pub fn keep(&self, received: &Received, tables: &Draft) -> io::Result<()> {
-        let path = self.place(&received.file);
+        let path = self.path_of(&received.file);
         File::open(tables.path())?.sync_all()?;
-        let _alone = self.replacing.lock();
+        let _guard = self.replacing.lock();
         // Write the sidecars first, so that a stored file always has them.
         fs::rename(tables.path(), with_suffix(&path, TABLES))?;
         atomic_file::replace(&with_suffix(&path, PIECES), &received.leaves.bytes())?;
@@ -235,13 +235,13 @@ impl Files {
     /// is missing.
     pub fn link_into(&self, file: &FileId, folder: &Path) -> io::Result<bool> {
         let Some(path) = self.find(file) else { return Ok(false) };
-        for end in ["", TABLES] {
-            let from = with_suffix(&path, end);
-            let to = folder.join(format!("{file}{end}"));
+        for suffix in ["", TABLES] {
+            let from = with_suffix(&path, suffix);
+            let to = folder.join(format!("{file}{suffix}"));
             let draft = with_suffix(&to, DRAFT);
             // An intact copy from an earlier move must not be replaced by a damaged one.
-            let is_there = if end.is_empty() { has_hash(&to, file) } else { to.exists() };
-            if from.exists() && !is_there {
+            let has_copy = if suffix.is_empty() { has_hash(&to, file) } else { to.exists() };
+            if from.exists() && !has_copy {
                 fs::remove_file(&draft).ok();
                 link_or_copy(&from, &draft)?;
                 fs::rename(&draft, &to)?;
@@ -257,22 +257,22 @@ impl Files {
 
     /// Returns the result of reading a stored file: its tables in outline, and its findings.
     pub fn contents(&self, file: &FileId) -> io::Result<Contents> {
-        contents_beside(&self.place(file))
+        contents_beside(&self.path_of(file))
     }
 
-    fn place(&self, file: &FileId) -> PathBuf {
+    fn path_of(&self, file: &FileId) -> PathBuf {
         self.folder.join(file.to_string())
     }
 
     /// Returns the path of a file, or `None` if it is not stored here. An earlier edition may be
     /// compressed there, which [`Self::receive_from`] undoes.
     pub fn find(&self, file: &FileId) -> Option<PathBuf> {
-        Some(self.place(file)).filter(|path| path.is_file())
+        Some(self.path_of(file)).filter(|path| path.is_file())
     }
 
     /// Returns the total size of a file and its sidecars.
     pub fn bytes_of(&self, file: &FileId) -> u64 {
-        let path = self.place(file);
+        let path = self.path_of(file);
         let beside = SIDECARS.iter().map(|end| with_suffix(&path, end));
         let all = beside.chain([path.clone()]);
         all.map(|path| path.metadata().map_or(0, |is| is.len())).sum()
@@ -280,7 +280,7 @@ impl Files {
 
     /// Writes a file's note, replacing any earlier one.
     pub fn note(&self, file: &FileId, text: &str) -> io::Result<()> {
-        atomic_file::replace(&with_suffix(&self.place(file), NOTE), text.as_bytes())
+        atomic_file::replace(&with_suffix(&self.path_of(file), NOTE), text.as_bytes())
     }
 
     /// Returns the notes of all files.
@@ -308,19 +308,19 @@ impl Files {
     }
 
     /// Deletes these files, with their sidecars and exports.
-    pub fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
-        for file in gone {
-            let _alone = self.replacing.lock();
+    pub fn remove(&self, files: &BTreeSet<FileId>) -> io::Result<()> {
+        for file in files {
+            let _guard = self.replacing.lock();
             self.table_cache.forget(file);
             self.verdicts.forget(file);
-            let path = self.place(file);
+            let path = self.path_of(file);
             // Delete the file first. Sidecars that a crash leaves are removed at the next start.
-            let beside = SIDECARS.iter().map(|end| with_suffix(&path, end));
-            for path in core::iter::once(path.clone()).chain(beside) {
+            let sidecars = SIDECARS.iter().map(|suffix| with_suffix(&path, suffix));
+            for path in core::iter::once(path.clone()).chain(sidecars) {
                 unless_missing(fs::remove_file(path))?;
             }
         }
-        if self.parsing == Parsing::Never { Ok(()) } else { self.remove_exports(gone) }
+        if self.parsing == Parsing::Never { Ok(()) } else { self.remove_exports(files) }
     }
 
     /// Returns the data that a peer requests, or `None` if the file is missing or damaged, or has
@@ -440,7 +440,7 @@ mod tests {
         let damaged = FileId::from_bytes([2; 32]);
         let not_utf_8 = [0xff];
         files.note(&intact, "text").unwrap();
-        fs::write(with_suffix(&files.place(&damaged), NOTE), not_utf_8).unwrap();
+        fs::write(with_suffix(&files.path_of(&damaged), NOTE), not_utf_8).unwrap();
 
         let notes = files.notes().unwrap();
 

@@ -38,15 +38,15 @@ pub fn is_damage(error: &io::Error) -> bool {
 impl Files {
     /// Returns the verified piece hashes of a file.
     pub(crate) fn leaves(&self, file: &FileId) -> io::Result<Leaves> {
-        let path = self.place(file);
+        let path = self.path_of(file);
         let length = self.open_stored(file)?.length();
         let stored = read_prefix(&with_suffix(&path, PIECES), PIECES_MAX * LEAF_BYTES + 1)?;
-        Leaves::read(&stored, file, length).ok_or_else(|| self.mismatch(file))
+        Leaves::read(&stored, file, length).ok_or_else(|| self.hash_mismatch_error(file))
     }
 
     /// Returns a verified piece of a file, or `None` if the file has no piece of that number.
     pub fn piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
-        self.read_piece(file, number).inspect_err(|error| self.report(file, error))
+        self.read_piece(file, number).inspect_err(|error| self.report_if_damaged(file, error))
     }
 
     fn read_piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
@@ -55,34 +55,34 @@ impl Files {
         if u64::from(number) >= pieces::count(stored.length()) {
             return Ok(None);
         }
-        let bytes = stored
-            .piece(number.into())
-            .map_err(|error| if is_damage(&error) { self.mismatch(file) } else { error })?;
+        let bytes = stored.piece(number.into()).map_err(|error| {
+            if is_damage(&error) { self.hash_mismatch_error(file) } else { error }
+        })?;
         if leaves.has(usize::try_from(number).unwrap_or(usize::MAX), &bytes, file) {
             Ok(Some(Piece { leaves, bytes }))
         } else {
-            Err(self.mismatch(file))
+            Err(self.hash_mismatch_error(file))
         }
     }
 
     /// Returns the verified bytes that a peer requests, without hashing the rest of the file.
     pub fn read_verified(&self, question: &PieceQuestion) -> io::Result<Option<Vec<u8>>> {
         Ok(match question {
-            PieceQuestion::Leaves(file) => {
-                Some(self.leaves(file).inspect_err(|error| self.report(file, error))?.bytes())
-            }
+            PieceQuestion::Leaves(file) => Some(
+                self.leaves(file).inspect_err(|error| self.report_if_damaged(file, error))?.bytes(),
+            ),
             PieceQuestion::Piece(file, number) => self.piece(file, *number)?.map(|it| it.bytes),
         })
     }
 
-    fn report(&self, file: &FileId, error: &io::Error) {
+    fn report_if_damaged(&self, file: &FileId, error: &io::Error) {
         if is_damage(error) {
             self.verdicts.observer.notify(file);
         }
     }
 
     /// Returns the error for a file that does not match its hash, and stops treating it as intact.
-    fn mismatch(&self, file: &FileId) -> io::Error {
+    fn hash_mismatch_error(&self, file: &FileId) -> io::Error {
         if self.known_condition(file, Duration::MAX) == Some(Condition::Intact) {
             self.verdicts.forget(file);
         }

@@ -67,7 +67,7 @@ mod tests {
         let (_folder, files, faults) = store_that_reports_faults();
         let damaged = FileId::from_bytes([1; 32]);
         let missing = FileId::from_bytes([2; 32]);
-        fs::write(files.place(&damaged), "other bytes").unwrap();
+        fs::write(files.path_of(&damaged), "other bytes").unwrap();
 
         for file in [damaged, missing] {
             let piece_hashes = files.answer(&PieceQuestion::Leaves(file));

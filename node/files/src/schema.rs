@@ -62,6 +62,8 @@ impl EditionSchema {
     /// so they get other cells. For such a table they are told that nothing is confirmed, and why.
     pub fn encode(&self) -> String {
         let mut signed = self.clone();
+        // Older releases ignore ranges and conventions, and would get other cells. They see such a
+        // table as unconfirmed, with a warning, and `decode` restores it.
         for (index, table) in signed.tables.iter_mut().enumerate() {
             if table.dialect.range.is_some() {
                 table.warnings.insert(0, range_ignored());
@@ -87,26 +89,10 @@ impl EditionSchema {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
 
-        // This undoes the statuses and warnings that `encode` sets for the sake of older releases.
-        let mut confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
-        confirmed.append(&mut schema.confirmed_with_range);
+        let mut confirmed_indexes = core::mem::take(&mut schema.confirmed_with_conventions);
+        confirmed_indexes.append(&mut schema.confirmed_with_range);
         for (index, table) in schema.tables.iter_mut().enumerate() {
-            let knows_conventions = table
-                .columns
-                .iter()
-                .all(|column| column.meaning.convention != Some(Convention::Unknown));
-            if knows_conventions {
-                table.warnings.retain(|warning| !warning.is(WarningCode::OutdatedReader));
-                if confirmed.contains(&index) {
-                    table.status = Status::Confirmed;
-                }
-            }
-            if table.dialect.range.is_some()
-                && let Some(notice) =
-                    table.warnings.iter().position(|warning| warning.is(WarningCode::AnotherTable))
-            {
-                table.warnings.remove(notice);
-            }
+            undo_changes_for_older_releases(table, confirmed_indexes.contains(&index));
             table.warnings.truncate(NOTES_MAX);
         }
 
@@ -117,6 +103,26 @@ impl EditionSchema {
     /// Returns the schemas that the publisher has confirmed, which carry over to a new edition.
     pub fn confirmed(self) -> Vec<TableSchema> {
         self.tables.into_iter().filter(|table| table.status == Status::Confirmed).collect()
+    }
+}
+
+/// Undoes the status and the warnings that [`EditionSchema::encode`] sets for older releases.
+fn undo_changes_for_older_releases(table: &mut TableSchema, was_confirmed: bool) {
+    // With a convention from a newer release, this reader is itself outdated.
+    let has_unknown_convention =
+        table.columns.iter().any(|column| column.meaning.convention == Some(Convention::Unknown));
+    if !has_unknown_convention {
+        table.warnings.retain(|warning| !warning.is(WarningCode::OutdatedReader));
+        if was_confirmed {
+            table.status = Status::Confirmed;
+        }
+    }
+
+    let is_range_warning = |warning: &Warning| warning.is(WarningCode::AnotherTable);
+    if table.dialect.range.is_some()
+        && let Some(index) = table.warnings.iter().position(is_range_warning)
+    {
+        table.warnings.remove(index);
     }
 }
 

@@ -54,12 +54,13 @@ struct CachedTable {
 impl TableCache {
     fn entries(&self) -> MutexGuard<'_, Vec<CachedTable>> {
         let mut entries = self.0.lock();
-        entries.retain(|one| one.opened_at.elapsed() < CACHED_FOR && !one.storage.is_damaged());
+        entries
+            .retain(|entry| entry.opened_at.elapsed() < CACHED_FOR && !entry.storage.is_damaged());
         entries
     }
 
     pub(crate) fn forget(&self, file: &FileId) {
-        self.entries().retain(|one| one.file != *file);
+        self.entries().retain(|entry| entry.file != *file);
     }
 
     fn insert(&self, new: CachedTable) {
@@ -81,31 +82,32 @@ impl Files {
     /// Returns a table if it is in the cache.
     pub fn cached_table(&self, file: &FileId, key: &str, index: usize) -> Option<TableFile> {
         let entries = self.table_cache.entries();
-        let matches = |one: &&CachedTable| (one.file, &*one.key, one.index) == (*file, key, index);
-        let one = entries.iter().find(matches)?;
-        Some(one.table.clone())
+        let matches =
+            |entry: &&CachedTable| (entry.file, &*entry.key, entry.index) == (*file, key, index);
+        let entry = entries.iter().find(matches)?;
+        Some(entry.table.clone())
     }
 
     /// Returns the size of the stored tables of a file, if it is here.
     pub fn table_bytes(&self, file: &FileId) -> Option<u64> {
-        with_suffix(&self.place(file), TABLES).metadata().ok().map(|metadata| metadata.len())
+        with_suffix(&self.path_of(file), TABLES).metadata().ok().map(|metadata| metadata.len())
     }
 
     /// Verifies and opens all stored tables of a file, as the table reader wrote them.
     pub fn open_tables(&self, file: &FileId) -> io::Result<File> {
-        let tables = CheckedFile::open(&with_suffix(&self.place(file), TABLES))?;
+        let tables = CheckedFile::open(&with_suffix(&self.path_of(file), TABLES))?;
         tables.verify()?;
         Ok(tables.into_file())
     }
 
     /// Opens a table of a stored file.
     pub fn table(&self, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        self.open_table(&with_suffix(&self.place(file), TABLES), file, key, index)
+        self.open_table(&with_suffix(&self.path_of(file), TABLES), file, key, index)
     }
 
     /// Like [`Self::table`], but bypasses the cache, which is reserved for visitors' queries.
     pub fn peek_table(&self, file: &FileId, key: &str, index: usize) -> io::Result<StoredTable> {
-        open(&with_suffix(&self.place(file), TABLES), key, index)
+        open(&with_suffix(&self.path_of(file), TABLES), key, index)
     }
 
     /// Replaces the stored tables of a file with newly read ones, and returns one of those.
@@ -119,11 +121,11 @@ impl Files {
         self.table_cache.forget(file);
         let table = self.open_table(tables.path(), file, key, index);
 
-        let stored = with_suffix(&self.place(file), TABLES);
+        let stored = with_suffix(&self.path_of(file), TABLES);
         File::open(tables.path())?.sync_all()?;
-        let alone = self.replacing.lock();
+        let guard = self.replacing.lock();
         fs::rename(tables.path(), &stored)?;
-        drop(alone);
+        drop(guard);
 
         // The file may have been removed while it was parsed.
         if self.find(file).is_none() {
@@ -141,14 +143,14 @@ impl Files {
         key: &str,
         index: usize,
     ) -> io::Result<StoredTable> {
-        let place = with_suffix(&self.place(file), TABLES);
-        let opened = File::open(path).and_then(|opened| CheckedFile::new(opened, &place));
+        let stored_path = with_suffix(&self.path_of(file), TABLES);
+        let opened = File::open(path).and_then(|opened| CheckedFile::new(opened, &stored_path));
         let storage = match opened {
             Ok(storage) => Arc::new(storage),
-            Err(error) => return outdated(error),
+            Err(error) => return outdated_if_repairable(error),
         };
 
-        let stored = find(&storage, key, index).or_else(outdated)?;
+        let stored = locate_table(&storage, key, index).or_else(outdated_if_repairable)?;
         if let StoredTable::Found(table) = &stored {
             self.table_cache.insert(CachedTable {
                 file: *file,
@@ -169,13 +171,16 @@ pub fn table_in(tables: &Draft, key: &str, index: usize) -> io::Result<StoredTab
 }
 
 fn open(path: &Path, key: &str, index: usize) -> io::Result<StoredTable> {
-    CheckedFile::open(path).and_then(|file| find(&Arc::new(file), key, index)).or_else(outdated)
+    CheckedFile::open(path)
+        .and_then(|file| locate_table(&Arc::new(file), key, index))
+        .or_else(outdated_if_repairable)
 }
 
-fn find(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTable> {
+fn locate_table(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTable> {
     let mut reader = file.reader();
     let contents = Contents::read(&mut reader)?;
-    if contents.key != key || (contents.is_interrupted && is_due_for_retry(file.file())?) {
+    let has_other_instructions = contents.key != key;
+    if has_other_instructions || (contents.is_interrupted && is_due_for_retry(file.file())?) {
         return Ok(StoredTable::Outdated);
     }
     let Some(length) = contents.lengths.get(index) else {
@@ -193,7 +198,7 @@ fn find(file: &Arc<CheckedFile>, key: &str, index: usize) -> io::Result<StoredTa
 }
 
 /// The tables are derived from their file, so reading that again repairs any damage.
-fn outdated(error: io::Error) -> io::Result<StoredTable> {
+fn outdated_if_repairable(error: io::Error) -> io::Result<StoredTable> {
     let is_repairable = crate::is_damage(&error) || error.kind() == io::ErrorKind::UnexpectedEof;
     if is_repairable { Ok(StoredTable::Outdated) } else { Err(error) }
 }

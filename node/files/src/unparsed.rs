@@ -17,7 +17,7 @@ use crate::{Files, NOTE, PIECES, hash_pieces, is_damage, with_suffix};
 impl Files {
     /// Moves a verified and synced file from `source` into the folder, durably.
     pub fn keep_unparsed(&self, file: &FileId, source: &Path, leaves: &Leaves) -> io::Result<()> {
-        let path = self.place(file);
+        let path = self.path_of(file);
         atomic_file::replace(&with_suffix(&path, PIECES), &leaves.bytes())?;
         fs::rename(source, &path)?;
         self.verdicts.forget(file);
@@ -26,7 +26,7 @@ impl Files {
 
     /// Returns the note of a file. It is empty if there is none.
     pub fn note_of(&self, file: &FileId) -> io::Result<String> {
-        match fs::read(with_suffix(&self.place(file), NOTE)) {
+        match fs::read(with_suffix(&self.path_of(file), NOTE)) {
             Err(error) if is_damage(&error) => Ok(String::new()),
             read => Ok(String::from_utf8_lossy(&read?).into_owned()),
         }
@@ -34,23 +34,26 @@ impl Files {
 
     /// Returns when a file was stored or last scrubbed.
     pub fn verified_at(&self, file: &FileId) -> Option<SystemTime> {
-        with_suffix(&self.place(file), PIECES).metadata().and_then(|it| it.modified()).ok()
+        with_suffix(&self.path_of(file), PIECES).metadata().and_then(|it| it.modified()).ok()
     }
 
     /// Hashes a whole file, and returns whether it is intact. If it is, its piece hashes are
     /// repaired where necessary, and the time is recorded.
     pub fn scrub(&self, file: &FileId) -> io::Result<bool> {
-        let path = self.place(file);
+        let path = self.path_of(file);
         let leaves = match self.open_stored(file).and_then(|opened| hash_pieces(&opened)) {
-            Ok((found, leaves)) if found == *file => leaves,
+            Ok((hash, leaves)) if hash == *file => leaves,
             Err(error) if !is_damage(&error) => return Err(error),
             Ok(_) | Err(_) => return Ok(false),
         };
-        let hashes = with_suffix(&path, PIECES);
-        if self.leaves(file).is_ok() {
-            File::options().write(true).open(hashes)?.set_modified(SystemTime::now())?;
+
+        // The modification time of the piece hashes records when the file was last verified.
+        let leaves_path = with_suffix(&path, PIECES);
+        let are_stored_leaves_intact = self.leaves(file).is_ok();
+        if are_stored_leaves_intact {
+            File::options().write(true).open(leaves_path)?.set_modified(SystemTime::now())?;
         } else if path.is_file() {
-            atomic_file::replace(&hashes, &leaves.bytes())?;
+            atomic_file::replace(&leaves_path, &leaves.bytes())?;
         }
         Ok(true)
     }
@@ -93,7 +96,7 @@ mod tests {
 
         let in_second_piece = PIECE_LENGTH + 7;
         bytes[in_second_piece] ^= 1;
-        fs::write(files.place(&file), bytes).unwrap();
+        fs::write(files.path_of(&file), bytes).unwrap();
 
         assert!(files.piece(&file, 0).unwrap().is_some());
         assert!(is_damage(&files.piece(&file, 1).unwrap_err()));
@@ -107,7 +110,7 @@ mod tests {
         let files = Files::replicas(folder.path()).unwrap();
         let (file, _) = store_two_and_a_half_pieces(&files);
         let three_wrong_hashes = [7; 96];
-        fs::write(with_suffix(&files.place(&file), PIECES), three_wrong_hashes).unwrap();
+        fs::write(with_suffix(&files.path_of(&file), PIECES), three_wrong_hashes).unwrap();
         assert!(is_damage(&files.piece(&file, 0).unwrap_err()));
 
         let is_intact = files.scrub(&file).unwrap();
@@ -121,7 +124,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::replicas(folder.path()).unwrap();
         let (file, _) = store_two_and_a_half_pieces(&files);
-        let hashes = File::options().write(true).open(with_suffix(&files.place(&file), PIECES));
+        let hashes = File::options().write(true).open(with_suffix(&files.path_of(&file), PIECES));
         hashes.unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
         let is_intact = files.scrub(&file).unwrap();
