@@ -104,23 +104,34 @@ impl ClockState {
     fn advance(&mut self, elapsed: Duration, system: Timestamp) {
         self.trusted = self.trusted.after(elapsed);
         if let Some(DoubtedTime { time, lasted }) = self.doubted.take() {
-            let time = time.after(elapsed);
-            let lasted = lasted.saturating_add(elapsed);
-            // A further jump ahead, such as the next night's downtime, does not contradict this one.
-            let has_lasted = system.after(CLOCK_SET_BACK) >= time
-                && (time > self.trusted || system < self.trusted);
-            let wait = (distance(time, self.trusted) / JUMP_PER_WAIT).min(WAIT_MAX);
-            if has_lasted && lasted >= wait {
-                self.trusted = time;
-            } else if has_lasted {
-                self.doubted = Some(DoubtedTime { time, lasted });
-            }
+            let jump =
+                DoubtedTime { time: time.after(elapsed), lasted: lasted.saturating_add(elapsed) };
+            self.reconsider_jump(jump, system);
         }
 
-        if distance(system, self.trusted) <= CLOCK_SET_BACK {
+        let system_agrees = distance(system, self.trusted) <= CLOCK_SET_BACK;
+        if system_agrees {
             *self = Self { trusted: system, doubted: None };
         } else if self.doubted.is_none() {
             self.doubted = Some(DoubtedTime { time: system, lasted: Duration::ZERO });
+        }
+    }
+
+    /// Believes a jump that has lasted long enough, and forgets one that the system clock has
+    /// undone.
+    fn reconsider_jump(&mut self, jump: DoubtedTime, system: Timestamp) {
+        // A further jump ahead, such as the next night's downtime, does not contradict this one.
+        let has_gone_back_since = system.after(CLOCK_SET_BACK) < jump.time;
+        let is_backward_jump_undone = jump.time <= self.trusted && system >= self.trusted;
+        if has_gone_back_since || is_backward_jump_undone {
+            return;
+        }
+
+        let wait = (distance(jump.time, self.trusted) / JUMP_PER_WAIT).min(WAIT_MAX);
+        if jump.lasted >= wait {
+            self.trusted = jump.time;
+        } else {
+            self.doubted = Some(jump);
         }
     }
 }
@@ -135,6 +146,8 @@ impl SteadyClock {
     /// the time of the store's last change, or else at the system time.
     pub fn open(data: &Path, last_known: Option<Timestamp>) -> Self {
         let file = data.canonicalize().unwrap_or_else(|_| data.to_owned()).join(FILE_NAME);
+
+        // All services of a node must share one clock, so an open one is reused.
         let mut clocks = CLOCKS.lock().unwrap_or_else(PoisonError::into_inner);
         clocks.retain(|_, clock| clock.strong_count() > 0);
         if let Some(shared) = clocks.get(&file).and_then(Weak::upgrade) {

@@ -93,13 +93,15 @@ impl Disk {
 
     /// Returns whether there is enough free space, and restores the reserve after a shortage.
     pub fn room(&mut self) -> DiskSpace {
-        if let Some((at, room)) = self.measured
-            && at.elapsed() < MEASURE_EVERY
+        if let Some((measured_at, room)) = self.measured
+            && measured_at.elapsed() < MEASURE_EVERY
         {
             return room;
         }
+
         let room = self.measure();
-        if room == DiskSpace::Ample && self.measured.is_some_and(|(_, before)| before != room) {
+        let was_short = self.measured.is_some_and(|(_, before)| before != DiskSpace::Ample);
+        if was_short && room == DiskSpace::Ample {
             self.keep_reserve();
         }
         self.measured = Some((Instant::now(), room));
@@ -171,12 +173,12 @@ fn with_reserve_leaving<T>(
 /// Frees room for one urgent write, and returns whether the reserve could spare it.
 fn shrink_reserve(data: &Path, left_bytes: u64) -> io::Result<bool> {
     let reserve = fs::OpenOptions::new().write(true).open(data.join(RESERVE))?;
-    let rest = reserve.metadata()?.len().saturating_sub(URGENT_WRITE_BYTES);
+    let shrunk_bytes = reserve.metadata()?.len().saturating_sub(URGENT_WRITE_BYTES);
     let (_, total) = space(data)?;
-    if rest < reserve_of(total) / 2 + left_bytes {
+    if shrunk_bytes < reserve_of(total) / 2 + left_bytes {
         return Ok(false);
     }
-    reserve.set_len(rest)?;
+    reserve.set_len(shrunk_bytes)?;
     reserve.sync_all().map(|()| true)
 }
 

@@ -21,6 +21,8 @@ const SIGNATURE: &[u8; 8] = b"dela z 1";
 const SIGNATURE_AT: u64 = 8;
 const LENGTH_AT: u64 = 48;
 const ENDS_AT: u64 = 56;
+/// The size of the number that gives a frame's end.
+const FRAME_END_BYTES: u64 = 8;
 /// This level compresses about 50 MB a second. Higher ones gain little on tables.
 const LEVEL: i32 = 9;
 
@@ -40,6 +42,12 @@ fn number_at(file: &File, offset: u64) -> io::Result<u64> {
     read_at(file, offset, 8)?.try_into().map(u64::from_le_bytes).map_err(|_| damaged())
 }
 
+/// Returns whether a file has the signature and its own hash, which no plain file can contain.
+fn has_compressed_header(file: &File, hash: &FileId) -> io::Result<bool> {
+    let signature_and_hash = read_at(file, SIGNATURE_AT, LENGTH_AT - SIGNATURE_AT)?;
+    Ok(signature_and_hash.strip_prefix(SIGNATURE) == Some(hash.as_bytes()))
+}
+
 /// Returns the hash that a file is named by.
 pub fn hash_in_name(path: &Path) -> Option<FileId> {
     path.file_name()?.to_str()?.parse().ok()
@@ -47,19 +55,20 @@ pub fn hash_in_name(path: &Path) -> Option<FileId> {
 
 /// Returns whether a stream is a stored file, plain or compressed, whose content has this hash.
 pub fn stream_has_hash(mut stream: impl Read, hash: &FileId) -> io::Result<bool> {
-    let mut start = Vec::new();
-    stream.by_ref().take(LENGTH_AT).read_to_end(&mut start)?;
-    let is_compressed = start.ends_with(&[SIGNATURE.as_slice(), hash.as_bytes()].concat());
-    let whole = start.as_slice().chain(stream);
+    // The header of a compressed file has a signature and the file's own hash.
+    let mut header = Vec::new();
+    stream.by_ref().take(LENGTH_AT).read_to_end(&mut header)?;
+    let is_compressed = header.ends_with(&[SIGNATURE.as_slice(), hash.as_bytes()].concat());
+    let whole_stream = header.as_slice().chain(stream);
 
     let mut hasher = blake3::Hasher::new();
-    if !is_compressed {
-        hasher.update_reader(whole)?;
-    } else if hasher
-        .update_reader(zstd::Decoder::new(whole)?.take(PIECES_MAX * PIECE_BYTES))
-        .is_err()
-    {
-        return Ok(false);
+    if is_compressed {
+        let plain = zstd::Decoder::new(whole_stream)?.take(PIECES_MAX * PIECE_BYTES);
+        if hasher.update_reader(plain).is_err() {
+            return Ok(false);
+        }
+    } else {
+        hasher.update_reader(whole_stream)?;
     }
     Ok(hasher.finalize() == *hash.as_bytes())
 }
@@ -101,9 +110,7 @@ impl StoredFile {
     /// Like [`Self::open`], for an open file.
     pub fn new(file: File, hash: &FileId) -> io::Result<Self> {
         let stored_bytes = file.metadata()?.len();
-        let is_compressed = stored_bytes >= ENDS_AT
-            && read_at(&file, SIGNATURE_AT, LENGTH_AT - SIGNATURE_AT)?.strip_prefix(SIGNATURE)
-                == Some(hash.as_bytes());
+        let is_compressed = stored_bytes >= ENDS_AT && has_compressed_header(&file, hash)?;
         let length = if is_compressed { number_at(&file, LENGTH_AT)? } else { stored_bytes };
         if is_compressed && length > PIECES_MAX * PIECE_BYTES {
             return Err(damaged());
@@ -137,16 +144,32 @@ impl StoredFile {
         if !self.is_compressed || length == 0 {
             return read_at(&self.file, offset, length);
         }
-        let end_of = |frame: u64| number_at(&self.file, ENDS_AT + 8 * frame);
-        let start = number.checked_sub(1).map_or(Ok(ENDS_AT + 8 * self.pieces()), end_of)?;
-        let end = end_of(number)?;
-        if start > end || end - start > 2 * PIECE_BYTES || end > self.file.metadata()?.len() {
+
+        let frame = self.read_frame(number)?;
+        let capacity = usize::try_from(length).map_err(io::Error::other)?;
+        match zstd::bulk::decompress(&frame, capacity) {
+            Ok(plain) if plain.len() == capacity => Ok(plain),
+            Ok(_) | Err(_) => Err(damaged()),
+        }
+    }
+
+    /// Returns the compressed bytes of a piece.
+    fn read_frame(&self, number: u64) -> io::Result<Vec<u8>> {
+        // The header lists where each frame ends, and the frames follow it back to back.
+        let frame_end = |frame: u64| number_at(&self.file, ENDS_AT + FRAME_END_BYTES * frame);
+        let start = if number == 0 { self.header_bytes() } else { frame_end(number - 1)? };
+        let end = frame_end(number)?;
+
+        let has_plausible_length = start <= end && end - start <= 2 * PIECE_BYTES;
+        if !has_plausible_length || end > self.file.metadata()?.len() {
             return Err(damaged());
         }
-        let frame = read_at(&self.file, start, end - start)?;
-        let plain =
-            zstd::bulk::decompress(&frame, usize::try_from(length).map_err(io::Error::other)?);
-        plain.ok().filter(|plain| plain.len() as u64 == length).ok_or_else(damaged)
+        read_at(&self.file, start, end - start)
+    }
+
+    /// Returns the size of the header of its compressed form.
+    const fn header_bytes(&self) -> u64 {
+        ENDS_AT + FRAME_END_BYTES * self.pieces()
     }
 
     /// Returns a reader of its plain content.
@@ -166,30 +189,39 @@ impl StoredFile {
         if hasher.finalize() == *self.hash.as_bytes() { Ok(()) } else { Err(damaged()) }
     }
 
-    /// Writes its compressed form, and asks `goes_on` before each piece. Returns false if that says
-    /// no, or as soon as the compression saves less than a tenth.
-    pub fn compress_to(&self, out: &File, goes_on: &dyn Fn() -> bool) -> io::Result<bool> {
+    /// Writes its compressed form, and calls `should_continue` before each piece. Returns false if
+    /// that does, or as soon as the compression saves less than a tenth.
+    pub fn compress_to(&self, out: &File, should_continue: &dyn Fn() -> bool) -> io::Result<bool> {
         let mut compressor = zstd::bulk::Compressor::new(LEVEL)?;
         compressor.include_checksum(true)?;
 
-        let mut end = ENDS_AT + 8 * self.pieces();
-        let skipped = u32::try_from(end - SIGNATURE_AT).map_err(io::Error::other)?.to_le_bytes();
-        let mut head =
-            [&SKIPPABLE[..], &skipped, SIGNATURE, self.hash.as_bytes(), &self.length.to_le_bytes()]
-                .concat();
+        // The header is a skippable frame. It lists where each frame ends, so it is written last.
+        let skippable_length =
+            u32::try_from(self.header_bytes() - SIGNATURE_AT).map_err(io::Error::other)?;
+        let mut header = SKIPPABLE.to_vec();
+        header.extend(skippable_length.to_le_bytes());
+        header.extend(SIGNATURE);
+        header.extend(self.hash.as_bytes());
+        header.extend(self.length.to_le_bytes());
 
+        let mut end = self.header_bytes();
         for number in 0..self.pieces() {
-            if !goes_on() {
+            if !should_continue() {
                 return Ok(false);
             }
             let frame = compressor.compress(&self.piece(number)?)?;
             out.write_all_at(&frame, end)?;
             end += frame.len() as u64;
-            head.extend(end.to_le_bytes());
-            if end > self.length.min((number + 1) * PIECE_BYTES) / 10 * 9 {
+            header.extend(end.to_le_bytes());
+
+            let plain_bytes_so_far = self.length.min((number + 1) * PIECE_BYTES);
+            let saves_a_tenth = end <= plain_bytes_so_far / 10 * 9;
+            if !saves_a_tenth {
                 return Ok(false);
             }
         }
-        out.write_all_at(&head, 0).map(|()| true)
+
+        out.write_all_at(&header, 0)?;
+        Ok(true)
     }
 }

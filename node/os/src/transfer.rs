@@ -19,11 +19,14 @@ const COPIED: &str = ".copied.partial";
 /// Moves `from` to `to`, unless `from` is missing or `to` is taken. An empty folder is not: locking
 /// a store creates one, and a mount point always exists.
 pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
-    let copying = with_suffix(to, COPYING);
-    let copied = with_suffix(to, COPIED);
+    let copying_marker = with_suffix(to, COPYING);
+    let copied_marker = with_suffix(to, COPIED);
 
-    if !copying.exists() && !copied.exists() {
-        let is_taken = to.exists() && !(to.is_dir() && list_folder(to)?.is_empty());
+    // Where a rename is impossible, markers record the stages of a copy, so that it can resume.
+    let is_resuming = copying_marker.exists() || copied_marker.exists();
+    if !is_resuming {
+        let is_empty_folder = to.is_dir() && list_folder(to)?.is_empty();
+        let is_taken = to.exists() && !is_empty_folder;
         if is_taken || !from.exists() {
             return Ok(());
         }
@@ -32,27 +35,27 @@ pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
         }
         match fs::rename(from, to) {
             Err(error) if from.is_dir() && needs_copy(&error) => {
-                atomic_file::replace(&copying, &[])?;
+                atomic_file::replace(&copying_marker, &[])?;
             }
             renamed => return renamed,
         }
     }
 
-    if copying.exists() {
+    if copying_marker.exists() {
         fs::create_dir_all(to)?;
-        clear(to)?;
-        copy(from, to)?;
-        fs::rename(&copying, &copied)?;
+        delete_contents(to)?;
+        copy_contents(from, to)?;
+        fs::rename(&copying_marker, &copied_marker)?;
         atomic_file::sync_folder(atomic_file::folder_of(to))?;
     }
 
     if from.exists() {
-        clear(from)?;
+        delete_contents(from)?;
         atomic_file::sync_folder(from)?;
         // This fails for a mount point, which stays empty.
         fs::remove_dir(from).ok();
     }
-    state_file::remove(&copied)
+    state_file::remove(&copied_marker)
 }
 
 fn needs_copy(error: &io::Error) -> bool {
@@ -60,7 +63,7 @@ fn needs_copy(error: &io::Error) -> bool {
     matches!(error.kind(), ResourceBusy | CrossesDevices | DirectoryNotEmpty | NotADirectory)
 }
 
-fn clear(folder: &Path) -> io::Result<()> {
+fn delete_contents(folder: &Path) -> io::Result<()> {
     let remove = |path: PathBuf| {
         if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
     };
@@ -68,12 +71,12 @@ fn clear(folder: &Path) -> io::Result<()> {
 }
 
 /// Copies a folder's contents recursively, and syncs them to the disk.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
+fn copy_contents(from: &Path, to: &Path) -> io::Result<()> {
     for path in list_folder(from)? {
         let target = to.join(path.file_name().unwrap_or_default());
         if path.is_dir() {
             fs::create_dir(&target)?;
-            copy(&path, &target)?;
+            copy_contents(&path, &target)?;
         } else {
             fs::copy(&path, &target)?;
             fs::File::open(&target)?.sync_all()?;

@@ -73,7 +73,7 @@ pub fn repair_log(path: &Path) {
 /// Checks all state that cannot be rebuilt, without hashing the editions that [`editions`] lists.
 /// Changes nothing.
 pub fn find(data: &Path) -> Vec<Damage> {
-    let mut found: Vec<Damage> = Vec::new();
+    let mut damaged: Vec<Damage> = Vec::new();
     for declaration in REGISTRY {
         if declaration.on_damage == OnDamage::Rebuild {
             continue;
@@ -85,21 +85,21 @@ pub fn find(data: &Path) -> Vec<Damage> {
         };
         match paths {
             Ok(paths) => {
-                let originals = paths.iter().filter_map(|path| original(path));
-                found.extend(originals.filter_map(|path| examine(data, path, declaration)));
+                let originals = paths.iter().filter_map(|path| path_before_set_aside(path));
+                damaged.extend(originals.filter_map(|path| examine(data, path, declaration)));
             }
             Err(error) => {
                 // The files cannot be listed, so the damage is reported for the pattern's first
                 // component.
                 let path = declaration.pattern.split('/').take(1).collect();
-                found.push(Damage { path, declaration, error: Some(error.to_string()) });
+                damaged.push(Damage { path, declaration, error: Some(error.to_string()) });
             }
         }
     }
 
-    found.sort_by(|one, other| one.path.cmp(&other.path));
-    found.dedup_by(|one, other| one.path == other.path);
-    found
+    damaged.sort_by(|left, right| left.path.cmp(&right.path));
+    damaged.dedup_by(|left, right| left.path == right.path);
+    damaged
 }
 
 /// Returns the folders in which the node cannot create or delete files, each with the reason.
@@ -126,9 +126,10 @@ pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) ->
     let file = data.join(&path);
     let error = match declaration.encoding.verify_file(&file) {
         Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-            let is_expected = path.starts_with(TRASH)
+            // Only an edition that the trash lists must exist. Other files may never be created.
+            let must_exist = path.starts_with(TRASH)
                 && missing_editions(data).is_ok_and(|missing| missing.contains(&path));
-            is_expected.then(|| "it is missing; to give it up, use `dela trash empty` or `dela put --remove --edition`".to_owned())
+            must_exist.then(|| "it is missing; to give it up, use `dela trash empty` or `dela put --remove --edition`".to_owned())
         }
         verified => verified.err().map(|error| error.to_string()),
     };
@@ -169,38 +170,42 @@ pub fn editions_in(entry: &Path) -> io::Result<BTreeSet<FileId>> {
 
 /// Returns the paths, below the data folder, of the editions that are missing from the trash.
 pub fn missing_editions(data: &Path) -> io::Result<Vec<PathBuf>> {
-    const JOURNAL: StateFile<Journal> = StateFile::declared("datasets/*");
-
-    let mut expected = BTreeMap::new();
+    let mut expected_by_entry = BTreeMap::new();
     for entry in atomic_file::list_folder(&data.join(TRASH))?.iter().filter(|path| path.is_dir()) {
         let id = entry.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        expected.insert(id, editions_in(entry)?);
+        expected_by_entry.insert(id, editions_in(entry)?);
     }
-    if expected.is_empty() {
+    if expected_by_entry.is_empty() {
         return Ok(Vec::new());
     }
 
-    // A damaged state is a finding of its own.
-    let paths = atomic_file::list_folder(&data.join(DATASETS))?;
-    let journals = paths
-        .iter()
-        .filter(|path| path.extension().is_none())
-        .filter_map(|path| JOURNAL.peek(path).ok());
-    let settled = journals.filter(|journal| journal.cleanup.is_empty());
-    for entry in settled.flat_map(|journal| journal.state.trash) {
-        if let Some(editions) = expected.get_mut(&entry.id) {
+    for entry in listed_trash_entries(data)? {
+        if let Some(editions) = expected_by_entry.get_mut(&entry.id) {
             editions.extend(entry.editions.iter().map(|edition| edition.hash));
         }
     }
 
-    let paths = expected.iter().flat_map(|(id, editions)| {
+    let paths = expected_by_entry.iter().flat_map(|(id, editions)| {
         editions.iter().map(move |edition| Path::new(TRASH).join(id).join(edition.to_string()))
     });
     Ok(paths.filter(|path| !data.join(path).exists()).collect())
 }
 
+/// Returns the entries of the trash that the datasets list. A dataset whose files may be on their
+/// way is left out.
+fn listed_trash_entries(data: &Path) -> io::Result<impl Iterator<Item = TrashEntry>> {
+    const JOURNAL: StateFile<Journal> = StateFile::declared("datasets/*");
+
+    let paths = atomic_file::list_folder(&data.join(DATASETS))?.into_iter();
+    let journal_paths = paths.filter(|path| path.extension().is_none());
+    // A damaged state is a finding of its own.
+    let journals = journal_paths.filter_map(|path| JOURNAL.peek(&path).ok());
+    let settled = journals.filter(|journal| journal.cleanup.is_empty());
+    Ok(settled.flat_map(|journal| journal.state.trash))
+}
+
 /// Returns the path that a file had before it was set aside, or `None` for a review's marker.
-fn original(path: &Path) -> Option<PathBuf> {
+fn path_before_set_aside(path: &Path) -> Option<PathBuf> {
     let text = path.to_str().filter(|text| !text.ends_with(OLD_MARKER))?;
     Some(text.strip_suffix(DAMAGED).unwrap_or(text).into())
 }

@@ -62,42 +62,52 @@ pub(crate) const fn declared(pattern: &str) -> &'static Declaration {
 impl Declaration {
     fn covers(&self, segments: &[&str]) -> bool {
         let mut segments = segments.iter();
-        self.pattern.split('/').all(|part| segments.next().is_some_and(|name| matches(part, name)))
+        self.pattern.split('/').all(|pattern_segment| {
+            segments.next().is_some_and(|name| matches(pattern_segment, name))
+        })
     }
 
     /// Returns the existing paths that this entry governs, relative to `data` and sorted. They
     /// include the files that are set aside and the markers of release 0.4.0.
     pub fn paths(&self, data: &Path) -> io::Result<Vec<PathBuf>> {
+        // Each segment of the pattern takes the search one folder deeper.
         let mut matches = vec![PathBuf::new()];
-        for part in self.pattern.split('/') {
-            let mut below = Vec::new();
+        for pattern_segment in self.pattern.split('/') {
+            let mut children = Vec::new();
             for folder in matches.iter().filter(|folder| data.join(folder).is_dir()) {
-                below.extend(matching(&data.join(folder), part)?.map(|name| folder.join(name)));
+                let absolute_folder = data.join(folder);
+                let names = names_matching(&absolute_folder, pattern_segment)?;
+                children.extend(names.map(|name| folder.join(name)));
             }
-            matches = below;
+            matches = children;
         }
-        matches.retain(|path| {
-            declaration_of(path).is_some_and(|entry| entry.pattern == self.pattern)
-                && !is_unfinished(path)
-        });
+
+        // An earlier entry of the registry takes precedence for the paths that it matches too.
+        let is_governed =
+            |path: &Path| declaration_of(path).is_some_and(|entry| entry.pattern == self.pattern);
+        matches.retain(|path| is_governed(path) && !is_unfinished(path));
         matches.sort();
         Ok(matches)
     }
 }
 
 /// Returns the names in a folder that match a segment of a pattern, with or without a suffix.
-fn matching(folder: &Path, part: &str) -> io::Result<impl Iterator<Item = String>> {
+fn names_matching(
+    folder: &Path,
+    pattern_segment: &str,
+) -> io::Result<impl Iterator<Item = String>> {
     let paths = list_folder(folder)?.into_iter();
     let names = paths.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned()));
     Ok(names.filter(move |name| {
-        matches(part, name.strip_suffix(DAMAGED).or(name.strip_suffix(OLD_MARKER)).unwrap_or(name))
+        let without_suffix = name.strip_suffix(DAMAGED).or(name.strip_suffix(OLD_MARKER));
+        matches(pattern_segment, without_suffix.unwrap_or(name))
     }))
 }
 
-fn matches(part: &str, name: &str) -> bool {
-    match part.split_once('*') {
+fn matches(pattern_segment: &str, name: &str) -> bool {
+    match pattern_segment.split_once('*') {
         Some((start, end)) => name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
-        None => part == name,
+        None => pattern_segment == name,
     }
 }
 

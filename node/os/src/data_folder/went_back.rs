@@ -66,17 +66,21 @@ fn change(data: &Path, change: impl FnOnce(&mut WentBack)) -> io::Result<bool> {
     let before = WentBack::read(data)?;
     let mut after = before.clone();
     change(&mut after);
-    if after == WentBack::default() && after != before {
+
+    let has_changed = after != before;
+    if has_changed && after == WentBack::default() {
         state_file::remove(&path)?;
-    } else if after != before {
+    } else if has_changed {
         disk::with_reserve(data, || FILE.write(&path, &after))?;
     }
-    Ok(!(after.waiting.is_subset(&before.waiting)
-        && after.disabled_tokens.is_subset(&before.disabled_tokens)))
+
+    let has_more_waiting = !after.waiting.is_subset(&before.waiting);
+    let has_more_disabled = !after.disabled_tokens.is_subset(&before.disabled_tokens);
+    Ok(has_more_waiting || has_more_disabled)
 }
 
 /// Returns the names that act on their own, and the old markers beside them.
-fn acting_names(data: &Path) -> io::Result<(Vec<String>, Vec<String>)> {
+fn unattended_work_and_markers(data: &Path) -> io::Result<(Vec<String>, Vec<String>)> {
     let mut names = Vec::new();
     for entry in REGISTRY.iter().filter(|entry| entry.backup == Backup::Waits) {
         names.extend(entry.paths(data)?.iter().map(|path| path.to_string_lossy().into_owned()));
@@ -97,7 +101,7 @@ pub fn token_names(data: &Path) -> io::Result<Vec<String>> {
 
 /// Sets the flag. Returns whether anything waits or is disabled that was not before.
 pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
-    let (acting, _) = acting_names(data)?;
+    let (unattended_work, _) = unattended_work_and_markers(data)?;
     let tokens = token_names(data)?;
     if WentBack::read(data)?.since.is_none() {
         // A one-time link that was used or revoked since would work again.
@@ -106,7 +110,7 @@ pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
     change(data, |flag| {
         flag.since = flag.since.or_else(|| Some(now()));
         flag.restored_to = restored_to.or(flag.restored_to);
-        flag.waiting.extend(acting);
+        flag.waiting.extend(unattended_work);
         flag.disabled_tokens.extend(tokens);
     })
 }
@@ -122,9 +126,10 @@ pub fn note_retired_key(data: &Path) -> io::Result<()> {
 
 /// Replaces the markers of release 0.4.0 with the flag.
 pub fn migrate(data: &Path) -> io::Result<()> {
-    let (acting, markers) = acting_names(data)?;
+    let (unattended_work, markers) = unattended_work_and_markers(data)?;
     let is_marked = |name: &String| markers.contains(&format!("{name}{OLD_MARKER}"));
-    let marked: Vec<String> = acting.iter().filter(|name| is_marked(name)).cloned().collect();
+    let marked: Vec<String> =
+        unattended_work.iter().filter(|name| is_marked(name)).cloned().collect();
     if !marked.is_empty() {
         change(data, |flag| {
             flag.since = flag.since.or_else(|| Some(now()));

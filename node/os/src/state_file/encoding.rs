@@ -38,19 +38,9 @@ impl Encoding {
         let is_intact = match self {
             Self::Sealed(format) => return unseal(bytes, format).map(drop),
             Self::Json => return Ok(serde_json::from_slice::<IgnoredAny>(bytes).map(drop)?),
-            Self::JsonLines => {
-                // The last line may still be being appended.
-                let mut complete = bytes.rsplit(|byte| *byte == b'\n').skip(1);
-                complete.all(|line| line.is_empty() || is_json_line(line))
-            }
-            Self::Lines => str::from_utf8(bytes).is_ok_and(|text| {
-                let is_text =
-                    |character: char| character.is_whitespace() || !character.is_control();
-                text.ends_with('\n') && !text.trim().is_empty() && text.chars().all(is_text)
-            }),
-            Self::Checksummed => bytes
-                .split_last_chunk::<{ blake3::OUT_LEN }>()
-                .is_some_and(|(content, hash)| blake3::hash(content) == *hash),
+            Self::JsonLines => has_only_json_lines(bytes),
+            Self::Lines => str::from_utf8(bytes).is_ok_and(is_complete_text),
+            Self::Checksummed => ends_with_own_hash(bytes),
             Self::Hashed | Self::Other => true,
         };
         if is_intact { Ok(()) } else { Err(StateFileError::Malformed) }
@@ -77,6 +67,22 @@ impl Encoding {
             verified => Ok(verified?),
         }
     }
+}
+
+fn has_only_json_lines(log: &[u8]) -> bool {
+    // The last line may still be being appended.
+    let mut complete_lines = log.rsplit(|byte| *byte == b'\n').skip(1);
+    complete_lines.all(|line| line.is_empty() || is_json_line(line))
+}
+
+fn is_complete_text(text: &str) -> bool {
+    let is_printable = |character: char| character.is_whitespace() || !character.is_control();
+    text.ends_with('\n') && !text.trim().is_empty() && text.chars().all(is_printable)
+}
+
+fn ends_with_own_hash(bytes: &[u8]) -> bool {
+    let parts = bytes.split_last_chunk::<{ blake3::OUT_LEN }>();
+    parts.is_some_and(|(content, hash)| blake3::hash(content) == *hash)
 }
 
 /// Returns whether a line of a log is a JSON object.

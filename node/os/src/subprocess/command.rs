@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, ExitStatus};
 use std::thread;
 use std::time::Duration;
 
@@ -18,25 +18,37 @@ pub const NOT_STARTED: u8 = 126;
 /// Runs a command. The arguments are the canonical paths to hide, `--`, and the command.
 pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let hidden: Vec<PathBuf> =
-        arguments.by_ref().take_while(|it| it != "--").map(PathBuf::from).collect();
+        arguments.by_ref().take_while(|argument| argument != "--").map(PathBuf::from).collect();
+    // Lower the priority, so that the node's own work comes first.
     rustix::process::nice(10).ok();
 
-    let node = getppid();
-    let started = hide(&hidden)
-        .map_err(|error| io::Error::other(format!("commands need Linux with Landlock: {error}")))
-        .and_then(|()| thread::Builder::new().spawn(move || end_with(node)))
-        .and_then(|_| Command::new(arguments.next().unwrap_or_default()).args(arguments).status());
-
-    match started {
-        Ok(status) => {
-            let code = status.code().or(status.signal().map(|signal| 128 + signal));
-            code.and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from)
-        }
+    match run_confined(&hidden, arguments) {
+        Ok(status) => exit_code_of(status),
         Err(error) => {
             drop(writeln!(io::stderr(), "cannot start the command: {error}"));
             ExitCode::from(NOT_STARTED)
         }
     }
+}
+
+/// Runs a command that cannot access the `hidden` paths, and that ends with the node.
+fn run_confined(
+    hidden: &[PathBuf],
+    mut command: impl Iterator<Item = OsString>,
+) -> io::Result<ExitStatus> {
+    let node = getppid();
+    hide(hidden)
+        .map_err(|error| io::Error::other(format!("commands need Linux with Landlock: {error}")))?;
+    thread::Builder::new().spawn(move || end_with(node))?;
+
+    let program = command.next().unwrap_or_default();
+    Command::new(program).args(command).status()
+}
+
+/// Returns the exit code that a shell would give, which for a signal is 128 plus its number.
+fn exit_code_of(status: ExitStatus) -> ExitCode {
+    let code = status.code().or(status.signal().map(|signal| 128 + signal));
+    code.and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from)
 }
 
 /// Kills the command and all that it has started once the node is gone. A node that is killed cannot
@@ -55,15 +67,23 @@ fn hide(hidden: &[PathBuf]) -> Result<(), Box<dyn std::error::Error>> {
         ABI, Access as _, AccessFs, Ruleset, RulesetAttr as _, RulesetCreatedAttr as _,
         RulesetStatus,
     };
-    let parents: std::collections::BTreeSet<_> =
-        hidden.iter().flat_map(|it| it.ancestors().skip(1)).collect();
-    let entries = parents.into_iter().flat_map(std::fs::read_dir).flatten().flatten();
-    let allowed = entries.map(|entry| entry.path()).filter(|path| {
-        !path.is_symlink() && hidden.iter().all(|it| !it.starts_with(path) && !path.starts_with(it))
-    });
+
+    // Landlock can only allow, so everything beside a hidden path and its ancestors is allowed.
+    let ancestors: std::collections::BTreeSet<_> =
+        hidden.iter().flat_map(|path| path.ancestors().skip(1)).collect();
+    let siblings = ancestors.into_iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let overlaps_hidden = |path: &PathBuf| {
+        hidden.iter().any(|secret| secret.starts_with(path) || path.starts_with(secret))
+    };
+    let allowed = siblings
+        .map(|entry| entry.path())
+        .filter(|path| !path.is_symlink() && !overlaps_hidden(path));
+
     let access = AccessFs::from_all(ABI::V3);
-    let rules = Ruleset::default().handle_access(access)?.create()?;
-    match rules.add_rules(landlock::path_beneath_rules(allowed, access))?.restrict_self()?.ruleset {
+    let ruleset = Ruleset::default().handle_access(access)?.create()?;
+    let status =
+        ruleset.add_rules(landlock::path_beneath_rules(allowed, access))?.restrict_self()?;
+    match status.ruleset {
         RulesetStatus::NotEnforced => Err("the kernel or the container does not offer it".into()),
         _ => Ok(()),
     }

@@ -38,17 +38,13 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     rustix::process::nice(10).ok();
 
     let Limits { memory_bytes, processor_seconds } = limits;
-    for (resource, soft, hard) in [
-        (Resource::Data, memory_bytes, memory_bytes),
-        // The hard limit is a second later, because its SIGKILL looks like running out of memory.
-        (Resource::Cpu, processor_seconds, processor_seconds + 1),
-        // No new file descriptors, so no files or sockets.
-        (Resource::Nofile, 0, 0),
-    ] {
-        lower_limit(resource, soft, hard)?;
-    }
+    lower_limit(Resource::Data, memory_bytes, memory_bytes)?;
+    // The hard limit is a second later, because its SIGKILL looks like running out of memory.
+    lower_limit(Resource::Cpu, processor_seconds, processor_seconds + 1)?;
+    // No new file descriptors, so no files or sockets.
+    lower_limit(Resource::Nofile, 0, 0)?;
 
-    if let Err(error) = filter() {
+    if let Err(error) = install_filter() {
         use std::io::Write as _;
         drop(writeln!(io::stderr(), "cannot install the seccomp filter: {error}"));
     }
@@ -59,7 +55,7 @@ pub fn confine(limits: Limits) -> io::Result<()> {
 #[cfg(target_os = "linux")]
 pub fn sandbox_warning() -> Option<String> {
     // A filter binds only the thread that installs it, so a short-lived one can try it.
-    let probe = std::thread::spawn(|| filter().err().map(|error| error.to_string()));
+    let probe = std::thread::spawn(|| install_filter().err().map(|error| error.to_string()));
     let error = probe.join().expect("installing the filter does not panic")?;
     Some(format!(
         "the sandbox for untrusted files and SQL has only resource limits, because its seccomp \
@@ -111,9 +107,9 @@ pub fn confine(_: Limits) -> io::Result<()> {
 /// management and exiting. Other calls fail with `EPERM` instead of killing the process, because a
 /// future C library may make new ones.
 #[cfg(target_os = "linux")]
-fn filter() -> Result<(), Box<dyn std::error::Error>> {
+fn install_filter() -> Result<(), Box<dyn std::error::Error>> {
     use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
-    let calls = [
+    let allowed_calls = [
         libc::SYS_read,
         libc::SYS_pread64,
         libc::SYS_write,
@@ -140,11 +136,11 @@ fn filter() -> Result<(), Box<dyn std::error::Error>> {
         libc::SYS_tgkill,
     ];
 
-    let refuse = SeccompAction::Errno(u32::try_from(libc::EPERM)?);
-    let allowed = calls.map(|call| (call, Vec::new())).into();
+    let on_other_calls = SeccompAction::Errno(u32::try_from(libc::EPERM)?);
+    let allowed = allowed_calls.map(|call| (call, Vec::new())).into();
     let filter = SeccompFilter::new(
         allowed,
-        refuse,
+        on_other_calls,
         SeccompAction::Allow,
         std::env::consts::ARCH.try_into()?,
     )?;
