@@ -60,10 +60,9 @@ impl Connector for ProxyConnector {
         _: Option<()>,
     ) -> Result<Option<Self::Out>, ureq::Error> {
         let uri = details.uri;
-        let Some(proxy) =
-            self.proxy.as_ref().filter(|proxy| proxy.is_used_for(uri, &details.addrs))
-        else {
-            return self.direct.connect(details, None).map_err(name_tls_failure);
+        let proxy = self.proxy.as_ref().filter(|proxy| proxy.is_used_for(uri, &details.addrs));
+        let Some(proxy) = proxy else {
+            return self.direct.connect(details, None).map_err(classify_tls_failure);
         };
 
         let mut inner = self.connect_to_proxy(proxy, details).map_err(|error| {
@@ -72,6 +71,7 @@ impl Connector for ProxyConnector {
         })?;
 
         let host = uri.host().unwrap_or_default();
+        // Proxies usually deny `CONNECT` to port 80, so plain HTTP is sent with an absolute URL.
         if !details.needs_tls() {
             let port = uri.port_u16().map_or_default(|port| format!(":{port}"));
             let origin = format!("http://{host}{port}");
@@ -83,13 +83,13 @@ impl Connector for ProxyConnector {
         send(&mut *inner, request.as_bytes(), details.timeout)?;
         await_tunnel(&mut *inner, details.timeout)?;
         let tunnel = ProxyTransport { inner, rewrite: None, is_tunnel: true };
-        let secured = self.tls.connect(details, Some(tunnel)).map_err(name_tls_failure)?;
+        let secured = self.tls.connect(details, Some(tunnel)).map_err(classify_tls_failure)?;
         Ok(secured.map(|secured| -> Self::Out { Box::new(secured) }))
     }
 }
 
 /// Converts a handshake error, which rustls reports as invalid data.
-fn name_tls_failure(error: ureq::Error) -> ureq::Error {
+fn classify_tls_failure(error: ureq::Error) -> ureq::Error {
     match error {
         ureq::Error::Io(error) if error.kind() == io::ErrorKind::InvalidData => {
             let text = error.to_string();
@@ -114,24 +114,32 @@ fn send(to: &mut dyn Transport, bytes: &[u8], timeout: NextTimeout) -> Result<()
 }
 
 /// Reads the proxy's response to `CONNECT`.
-fn await_tunnel(from: &mut dyn Transport, timeout: NextTimeout) -> Result<(), ureq::Error> {
-    let invalid = || ConnectError::ProxyUnreachable("it sent no HTTP response".to_owned());
+fn await_tunnel(proxy: &mut dyn Transport, timeout: NextTimeout) -> Result<(), ureq::Error> {
+    const END_OF_HEAD: &[u8] = b"\r\n\r\n";
+    let not_http = || ConnectError::ProxyUnreachable("it sent no HTTP response".to_owned());
+
     loop {
-        let input = from.buffers().input();
-        if let Some(end) = input.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
-            let head = String::from_utf8_lossy(&input[..end]);
-            let status = head.strip_prefix("HTTP/").and_then(|rest| rest.split_whitespace().nth(1));
-            let status: u16 = status.and_then(|status| status.parse().ok()).ok_or_else(invalid)?;
+        let input = proxy.buffers().input();
+        let head_length = input.windows(END_OF_HEAD.len()).position(|bytes| bytes == END_OF_HEAD);
+        if let Some(head_length) = head_length {
+            let status = parse_status(&input[..head_length]).ok_or_else(not_http)?;
             if !(200..300).contains(&status) {
                 return Err(ConnectError::of_status(status).into());
             }
-            from.buffers().input_consume(end + 4);
+            proxy.buffers().input_consume(head_length + END_OF_HEAD.len());
             return Ok(());
         }
-        if input.len() > RESPONSE_BYTES_MAX || !from.await_input(timeout)? {
-            return Err(invalid().into());
+
+        if input.len() > RESPONSE_BYTES_MAX || !proxy.await_input(timeout)? {
+            return Err(not_http().into());
         }
     }
+}
+
+/// Returns the status code of a response that begins like `HTTP/1.1 200 OK`.
+fn parse_status(head: &[u8]) -> Option<u16> {
+    let head = String::from_utf8_lossy(head);
+    head.strip_prefix("HTTP/")?.split_whitespace().nth(1)?.parse().ok()
 }
 
 /// A connection to the proxy: a tunnel, or the carrier of one plain HTTP request.
@@ -154,23 +162,31 @@ impl Transport for ProxyTransport {
     }
 
     fn transmit_output(&mut self, amount: usize, timeout: NextTimeout) -> Result<(), ureq::Error> {
-        let Some((origin, header)) = self.rewrite.take() else {
+        let Some((origin, authorization_line)) = self.rewrite.take() else {
             return self.inner.transmit_output(amount, timeout);
         };
-        // The first output begins with the whole request line.
+
+        // The first output begins with the whole request line. `GET /path` becomes
+        // `GET http://host/path`, and the proxy's credentials follow that line.
         let head = &self.inner.buffers().output()[..amount];
-        let after = |wanted: u8| head.iter().position(|byte| *byte == wanted).map(|at| at + 1);
-        let path_start = after(b' ').ok_or(ureq::Error::ConnectionFailed)?;
-        let line_end = after(b'\n').ok_or(ureq::Error::ConnectionFailed)?;
+        let offset_after =
+            |wanted: u8| head.iter().position(|byte| *byte == wanted).map(|offset| offset + 1);
+        let path_start = offset_after(b' ').ok_or(ureq::Error::ConnectionFailed)?;
+        let line_end = offset_after(b'\n').ok_or(ureq::Error::ConnectionFailed)?;
         if path_start >= line_end {
             return Err(ureq::Error::ConnectionFailed);
         }
 
         let method = &head[..path_start];
         let rest_of_line = &head[path_start..line_end];
-        let rewritten =
-            [method, origin.as_bytes(), rest_of_line, header.as_bytes(), &head[line_end..]]
-                .concat();
+        let rewritten = [
+            method,
+            origin.as_bytes(),
+            rest_of_line,
+            authorization_line.as_bytes(),
+            &head[line_end..],
+        ]
+        .concat();
         send(&mut *self.inner, &rewritten, timeout)
     }
 

@@ -54,6 +54,33 @@ fn parse(url: &str) -> Option<Url> {
     Url::parse(&to_uri(url)?).ok()
 }
 
+/// Returns whether a URL is HTTP or HTTPS, without credentials or a query.
+fn is_plain_http_url(url: &Url) -> bool {
+    let has_credentials = !url.username().is_empty() || url.password().is_some();
+    matches!(url.scheme(), "http" | "https") && !has_credentials && url.query().is_none()
+}
+
+/// Returns the text of the header: the scheme, if there is one, and the secret.
+fn header_value(scheme: Option<&str>, secret: &str) -> Result<String, CredentialError> {
+    if secret.is_empty() || secret.contains(char::is_control) {
+        return Err(CredentialError::Secret);
+    }
+
+    match scheme {
+        None => Ok(secret.to_owned()),
+        Some(scheme) if scheme.eq_ignore_ascii_case("basic") => {
+            if !secret.contains(':') {
+                return Err(CredentialError::Basic);
+            }
+            Ok(format!("Basic {}", BASE64.encode(secret.as_bytes())))
+        }
+        Some(scheme) if scheme.eq_ignore_ascii_case("bearer") => Ok(format!("Bearer {secret}")),
+        // A scheme has the syntax of a header name.
+        Some(scheme) if scheme.parse::<HeaderName>().is_ok() => Ok(format!("{scheme} {secret}")),
+        Some(_) => Err(CredentialError::Scheme),
+    }
+}
+
 impl Credential {
     /// Creates a credential for the URLs below `prefix`. The default header is `Authorization`. Its
     /// value is the scheme, if there is one, and the secret, which is encoded for `Basic`.
@@ -63,34 +90,15 @@ impl Credential {
         scheme: Option<&str>,
         secret: &str,
     ) -> Result<Self, CredentialError> {
-        let is_plain = |url: &Url| {
-            matches!(url.scheme(), "http" | "https")
-                && url.username().is_empty()
-                && url.password().or(url.query()).is_none()
-        };
-        let prefix = parse(prefix).filter(is_plain).ok_or(CredentialError::Url)?;
+        let prefix = parse(prefix).filter(is_plain_http_url).ok_or(CredentialError::Url)?;
 
-        let name = header.unwrap_or("authorization").parse::<HeaderName>().ok();
-        let name = name.filter(|name| !RESERVED_HEADERS.contains(name));
-        let name = name.ok_or(CredentialError::Header)?;
-
-        if secret.is_empty() || secret.contains(char::is_control) {
-            return Err(CredentialError::Secret);
+        let name = header.unwrap_or("authorization");
+        let name: HeaderName = name.parse().map_err(|_| CredentialError::Header)?;
+        if RESERVED_HEADERS.contains(&name) {
+            return Err(CredentialError::Header);
         }
-        let value = match scheme {
-            None => secret.to_owned(),
-            Some(scheme) if scheme.eq_ignore_ascii_case("basic") => {
-                if !secret.contains(':') {
-                    return Err(CredentialError::Basic);
-                }
-                format!("Basic {}", BASE64.encode(secret.as_bytes()))
-            }
-            Some(scheme) if scheme.eq_ignore_ascii_case("bearer") => format!("Bearer {secret}"),
-            // A scheme has the syntax of a header name.
-            Some(scheme) if scheme.parse::<HeaderName>().is_ok() => format!("{scheme} {secret}"),
-            Some(_) => return Err(CredentialError::Scheme),
-        };
 
+        let value = header_value(scheme, secret)?;
         let mut value = HeaderValue::from_str(&value).map_err(|_| CredentialError::Secret)?;
         value.set_sensitive(true);
         Ok(Self { prefix, name, value })
@@ -110,6 +118,8 @@ impl Credential {
         let url = parse(url)?;
         let matching = credentials.iter().filter(|credential| credential.covers(&url));
         let best = matching.max_by_key(|credential| credential.prefix.path().len())?;
+        // Otherwise, one source could link to another's protected documents and have them
+        // published.
         (source.origin() == url.origin()).then_some((&best.name, &best.value))
     }
 
@@ -119,9 +129,8 @@ impl Credential {
         // Some servers decode `..%2F` or drop `;x`, and would leave the prefix.
         let rest = rest.to_ascii_lowercase().replace("%2e", ".");
         let may_escape = !prefix.is_empty() && (rest.contains("..%") || rest.contains("..;"));
-        url.origin() == self.prefix.origin()
-            && (rest.is_empty() || rest.starts_with('/'))
-            && !may_escape
+        let ends_at_segment = rest.is_empty() || rest.starts_with('/');
+        url.origin() == self.prefix.origin() && ends_at_segment && !may_escape
     }
 }
 

@@ -36,7 +36,7 @@ pub(crate) fn canonical_host(host: &str) -> String {
     host.trim_end_matches('.').to_ascii_lowercase()
 }
 
-fn address(host: &str) -> Option<IpAddr> {
+fn parse_address(host: &str) -> Option<IpAddr> {
     host.trim_start_matches('[').trim_end_matches(']').parse().ok()
 }
 
@@ -48,7 +48,8 @@ fn parse_pattern(text: &str) -> Option<Pattern> {
     if text == "*" {
         return Some(Pattern::All);
     }
-    if let Some(network) = address(text).map(IpNet::from).or_else(|| text.parse().ok()) {
+    let single_address = parse_address(text).map(IpNet::from);
+    if let Some(network) = single_address.or_else(|| text.parse().ok()) {
         return Some(Pattern::Network(network));
     }
     let name = text.strip_prefix("*.").unwrap_or(text).trim_matches('.');
@@ -89,7 +90,7 @@ impl NoProxy {
 
     pub(crate) fn has_host(&self, host: &str, port: u16) -> bool {
         let host = canonical_host(host);
-        if let Some(address) = address(&host) {
+        if let Some(address) = parse_address(&host) {
             return self.has_address(address, port);
         }
         self.patterns(port).any(|pattern| match pattern {

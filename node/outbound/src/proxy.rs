@@ -35,7 +35,7 @@ pub enum ProxyError {
 
 /// Splits a URL into its scheme with `://`, its credentials and the rest. It splits at the last
 /// `@`, because people do not percent-encode passwords.
-fn split(url: &str) -> (&str, Option<&str>, &str) {
+fn split_credentials(url: &str) -> (&str, Option<&str>, &str) {
     let scheme =
         url.find("://").filter(|end| url[..*end].bytes().all(|b| b.is_ascii_alphanumeric()));
     let (scheme, rest) = url.split_at(scheme.map_or(0, |end| end + 3));
@@ -47,19 +47,28 @@ fn split(url: &str) -> (&str, Option<&str>, &str) {
 
 /// Returns a proxy's URL with `***` in place of its user name and password.
 pub fn without_password(url: &str) -> String {
-    match split(url) {
+    match split_credentials(url) {
         (scheme, Some(_), rest) => format!("{scheme}***@{rest}"),
         (_, None, _) => url.to_owned(),
     }
+}
+
+/// Encodes the `user[:password]` of a URL for Basic authentication, which requires the colon.
+fn encode_credentials(credentials: &str) -> String {
+    let mut bytes: Vec<u8> = percent_decode_str(credentials).collect();
+    if !credentials.contains(':') {
+        bytes.push(b':');
+    }
+    BASE64.encode(&bytes)
 }
 
 impl Proxy {
     /// Parses `[http[s]://][user:password@]host[:port]`. The proxy has no exceptions.
     pub fn parse(url: &str) -> Result<Self, ProxyError> {
         let invalid = || ProxyError::Url(without_password(url.trim()));
-        let (scheme, credentials, rest) = split(url.trim());
+        let (scheme, credentials, host_and_port) = split_credentials(url.trim());
         let scheme = if scheme.is_empty() { "http://" } else { scheme };
-        let parsed = Url::parse(&format!("{scheme}{rest}")).map_err(|_| invalid())?;
+        let parsed = Url::parse(&format!("{scheme}{host_and_port}")).map_err(|_| invalid())?;
         let is_bare = parsed.path() == "/" && parsed.query().or(parsed.fragment()).is_none();
         if !is_bare || !matches!(parsed.scheme(), "http" | "https") {
             return Err(invalid());
@@ -68,13 +77,7 @@ impl Proxy {
         let host = parsed.host_str().ok_or_else(invalid)?;
         let port = parsed.port_or_known_default().ok_or_else(invalid)?;
         let uri = format!("{}://{host}:{port}", parsed.scheme()).parse().map_err(|_| invalid())?;
-        let credentials = credentials.map(|credentials| {
-            let mut bytes: Vec<u8> = percent_decode_str(credentials).collect();
-            if !credentials.contains(':') {
-                bytes.push(b':');
-            }
-            BASE64.encode(&bytes)
-        });
+        let credentials = credentials.map(encode_credentials);
         Ok(Self { uri, credentials, exceptions: NoProxy::default() })
     }
 
@@ -87,19 +90,26 @@ impl Proxy {
         is_https: bool,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Option<Self>, ProxyError> {
-        let value = |name: &str| {
+        let value_in_either_case = |name: &str| {
             let values = [variable(name), variable(&name.to_ascii_uppercase())];
             values.into_iter().flatten().find(|value| !value.trim().is_empty())
         };
+
+        // The scheme's own variable comes first.
         let mut names = ["http_proxy", "all_proxy", "https_proxy"];
         if is_https {
             names.reverse();
         }
 
-        let mut candidates: Vec<_> =
-            names.into_iter().filter_map(value).map(|url| Self::parse(&url)).collect();
+        let mut candidates: Vec<_> = names
+            .into_iter()
+            .filter_map(value_in_either_case)
+            .map(|url| Self::parse(&url))
+            .collect();
+        // An unusable value is an error only if there is no usable one.
         candidates.sort_by_key(Result::is_err);
-        let exceptions = NoProxy::from_variable(&value("no_proxy").unwrap_or_default());
+        let exceptions =
+            NoProxy::from_variable(&value_in_either_case("no_proxy").unwrap_or_default());
         let Some(best) = candidates.into_iter().next() else { return Ok(None) };
         Ok(Some(best?.with_exceptions(exceptions)))
     }

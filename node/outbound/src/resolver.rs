@@ -47,6 +47,7 @@ impl Resolver for GuardedResolver {
         let host = canonical_host(uri.host().unwrap_or_default());
         let proxy = self.policy.proxy.as_ref().filter(|proxy| proxy.is_used_for(uri, &[]));
         let Some(guard) = &self.guard else {
+            // An empty result leaves the lookup to the proxy.
             return match proxy {
                 Some(_) => Ok(self.empty()),
                 None => self.dns.resolve(uri, config, timeout),
@@ -57,11 +58,10 @@ impl Resolver for GuardedResolver {
         if is_delegated {
             timeout.after = (*timeout.after).min(DELEGATED_LOOKUP_TIMEOUT).into();
         }
+        let is_ip_literal = host.starts_with('[') || host.parse::<IpAddr>().is_ok();
         let resolved = match self.dns.resolve(uri, config, timeout) {
             Ok(resolved) => resolved,
-            Err(_) if is_delegated && !host.starts_with('[') && host.parse::<IpAddr>().is_err() => {
-                return Ok(self.empty());
-            }
+            Err(_) if is_delegated && !is_ip_literal => return Ok(self.empty()),
             Err(_) if proxy.is_some() => return Err(ConnectError::Unresolved.into()),
             Err(error) => return Err(error),
         };
@@ -75,6 +75,7 @@ impl Resolver for GuardedResolver {
             }
         }
 
+        // A proxy chooses among the addresses itself, so the guard must then accept all of them.
         let is_proxied = proxy.is_some_and(|proxy| proxy.is_used_for(uri, &accepted));
         match refusal {
             Some(reason) if accepted.is_empty() || is_proxied => {

@@ -47,7 +47,8 @@ impl Roots {
             return Err(CaFileError::Invalid(path.to_owned()));
         }
 
-        let extra = parse(&bytes).ok_or_else(|| CaFileError::Invalid(path.to_owned()))?;
+        let extra =
+            parse_certificates(&bytes).ok_or_else(|| CaFileError::Invalid(path.to_owned()))?;
         Ok(Self { extra: Arc::new(extra), all: Arc::default() })
     }
 
@@ -77,14 +78,14 @@ impl fmt::Debug for Roots {
     }
 }
 
-fn parse(bytes: &[u8]) -> Option<Vec<Certificate<'static>>> {
+fn parse_certificates(bytes: &[u8]) -> Option<Vec<Certificate<'static>>> {
     if is_certificate(bytes) {
         return Some(vec![Certificate::from_der(bytes).to_owned()]);
     }
     // PEM is ASCII, so this removes a byte order mark and converts UTF-16 from Windows.
-    let text: Vec<u8> = bytes.iter().copied().filter(|byte| (1..128).contains(byte)).collect();
+    let ascii: Vec<u8> = bytes.iter().copied().filter(|byte| (1..128).contains(byte)).collect();
     let mut certificates = Vec::new();
-    for item in parse_pem(&text) {
+    for item in parse_pem(&ascii) {
         if let PemItem::Certificate(certificate) = item.ok()? {
             if !is_certificate(certificate.der()) {
                 return None;
@@ -119,7 +120,11 @@ mod tests {
     }
 
     fn certificates_in(file: &[u8]) -> Vec<Vec<u8>> {
-        parse(file).unwrap().iter().map(|certificate| certificate.der().to_vec()).collect()
+        parse_certificates(file)
+            .unwrap()
+            .iter()
+            .map(|certificate| certificate.der().to_vec())
+            .collect()
     }
 
     #[test]
@@ -138,7 +143,7 @@ mod tests {
         let truncated = &webpki_root_certs::TLS_SERVER_ROOT_CERTS[0][..300];
 
         for file in [&b""[..], b"<html>", truncated, pem(truncated).as_bytes()] {
-            assert!(parse(file).is_none());
+            assert!(parse_certificates(file).is_none());
         }
     }
 
