@@ -64,7 +64,7 @@ impl Hold {
         self.mark == Mark::Closed
     }
 
-    fn at(self, level: &'static str) -> Self {
+    fn at_level(self, level: &'static str) -> Self {
         Self { level, ..self }
     }
 }
@@ -140,30 +140,34 @@ impl ValueKind {
             // These properties are not meant for access control, so a hold needs a review.
             Self::Lifecycle => Mark::of_lifecycle(text).min(Mark::Suspect),
             Self::Prose | Self::Pair => Mark::of_prose(text).min(Mark::Suspect),
-            Self::ClosedFlag | Self::OpenFlag => match crate::inventory::yes_or_no(text) {
-                Some(is_set) if is_set == (self == Self::ClosedFlag) => Mark::Closed,
-                Some(_) => Mark::Open,
-                // ckanext-restricted writes `{"level": "public", "allowed_users": ""}`.
-                None => {
-                    let json = serde_json::from_str::<serde_json::Value>(text).ok();
-                    let level = json.as_ref().and_then(|json| json.get("level")?.as_str());
-                    Mark::of_access(level.unwrap_or(text))
-                }
-            },
+            Self::ClosedFlag => mark_of_flag(text, Mark::Closed, Mark::Open),
+            Self::OpenFlag => mark_of_flag(text, Mark::Open, Mark::Closed),
         }
     }
+}
+
+/// Reads a flag, whose value is normally yes or no.
+fn mark_of_flag(text: &str, if_yes: Mark, if_no: Mark) -> Mark {
+    if let Some(is_yes) = crate::inventory::yes_or_no(text) {
+        return if is_yes { if_yes } else { if_no };
+    }
+
+    // ckanext-restricted writes `{"level": "public", "allowed_users": ""}`.
+    let json = serde_json::from_str::<serde_json::Value>(text).ok();
+    let level = json.as_ref().and_then(|json| json.get("level")?.as_str());
+    Mark::of_access(level.unwrap_or(text))
 }
 
 /// Finds the marks in one description. Many distributions may share a long statement, so each value
 /// is read once.
 struct MarkFinder<'a> {
     description: &'a Description,
-    read: HashMap<(ValueKind, &'a Object), Option<Hold>>,
+    holds_by_value: HashMap<(ValueKind, &'a Object), Option<Hold>>,
 }
 
 impl<'a> MarkFinder<'a> {
     fn new(description: &'a Description) -> Self {
-        Self { description, read: HashMap::new() }
+        Self { description, holds_by_value: HashMap::new() }
     }
 
     fn subject(&self, object: &Object) -> Option<&'a Subject> {
@@ -197,69 +201,79 @@ impl<'a> MarkFinder<'a> {
     }
 
     /// Returns the strictest mark of one resource, if it prevents fetching.
-    fn hold(&mut self, subject: Option<&'a Subject>, level: &'static str) -> Option<Hold> {
+    fn hold_of(&mut self, subject: Option<&'a Subject>, level: &'static str) -> Option<Hold> {
         let holds = subject?.properties.iter().map(|property| {
-            let reading = ValueKind::of(&property.predicate)?;
-            strictest(property.objects.iter().map(|value| self.value(reading, value)))
+            let kind = ValueKind::of(&property.predicate)?;
+            strictest(property.objects.iter().map(|value| self.hold_of_value(kind, value)))
         });
-        strictest(holds).map(|hold| hold.at(level))
+        strictest(holds).map(|hold| hold.at_level(level))
     }
 
     /// Returns the strictest mark of the entry and its distributions.
     fn any_hold(&mut self) -> Option<Hold> {
         let subjects = self.distributions().into_iter().chain(self.entity());
-        strictest(subjects.map(|subject| self.hold(Some(subject), "")))
+        strictest(subjects.map(|subject| self.hold_of(Some(subject), "")))
     }
 
-    fn value(&mut self, reading: ValueKind, value: &'a Object) -> Option<Hold> {
-        if let Some(known) = self.read.get(&(reading, value)) {
+    fn hold_of_value(&mut self, kind: ValueKind, value: &'a Object) -> Option<Hold> {
+        if let Some(known) = self.holds_by_value.get(&(kind, value)) {
             return known.clone();
         }
-        let hold = match reading {
-            ValueKind::Pair => self.pair(value),
-            _ => self.statement(reading, value),
+        let hold = match kind {
+            ValueKind::Pair => self.hold_of_pair(value),
+            _ => self.hold_of_statement(kind, value),
         };
-        self.read.insert((reading, value), hold.clone());
+        self.holds_by_value.insert((kind, value), hold.clone());
         hold
     }
 
-    fn pair(&mut self, pair: &Object) -> Option<Hold> {
+    fn hold_of_pair(&mut self, pair: &Object) -> Option<Hold> {
         let pair = self.subject(pair)?;
         let name = pair.objects(SCHEMA_NAME).first()?.text()?;
-        let reading = ValueKind::of(name).filter(|reading| *reading != ValueKind::Pair)?;
+        let kind = ValueKind::of(name).filter(|kind| *kind != ValueKind::Pair)?;
         let values = pair.objects(term::SCHEMA_VALUE).iter();
-        let hold = strictest(values.map(|value| self.value(reading, value)))?;
+        let hold = strictest(values.map(|value| self.hold_of_value(kind, value)))?;
         Some(Hold { text: quoted(&format!("{name}: {}", hold.text)), ..hold })
     }
 
     /// Reads a value by its own text or IRI, and by its labels.
-    fn statement(&self, reading: ValueKind, value: &Object) -> Option<Hold> {
-        let properties = self.subject(value).into_iter().flat_map(|subject| &subject.properties);
+    fn hold_of_statement(&self, kind: ValueKind, value: &Object) -> Option<Hold> {
+        let by_label = self.mark_of_labels(kind, value);
+        let by_value = value.text().map(|text| (kind.mark(text), text));
+
+        let (mark, text) =
+            match (by_value, by_label) {
+                (Some(by_value), Some(by_label)) => {
+                    if label_overrides(by_label.0, by_value.0, kind) { by_label } else { by_value }
+                }
+                (Some(only), None) | (None, Some(only)) => only,
+                (None, None) if kind == ValueKind::Prose => return None,
+                (None, None) if kind == ValueKind::Lifecycle => (Mark::Unknown, "status: ?"),
+                (None, None) => (Mark::Unknown, "accessRights: ?"),
+            };
+        mark.holds().then(|| Hold { level: "", mark, text: quoted(text) })
+    }
+
+    /// Returns the mark that a value's labels give together, and the first label that has it.
+    fn mark_of_labels(&self, kind: ValueKind, value: &Object) -> Option<(Mark, &'a str)> {
+        let properties = self.subject(value)?.properties.iter();
         let label_texts = properties
             .filter(|property| LABELS.contains(&&*local_name(&property.predicate)))
             .flat_map(|property| &property.objects)
             .filter_map(Object::text);
-        let labels: Vec<(Mark, &str)> =
-            label_texts.map(|text| (reading.mark(text), text)).collect();
-        let label_mark = Mark::of_translations(labels.iter().map(|(mark, _)| *mark));
-        let label = labels.into_iter().find(|(mark, _)| Some(*mark) == label_mark);
+        let labels: Vec<(Mark, &str)> = label_texts.map(|text| (kind.mark(text), text)).collect();
 
-        let own = value.text().map(|text| (reading.mark(text), text));
-        // A label that closes the link always wins. Otherwise the value's own mark wins if it is
-        // clear.
-        let (mark, text) = match (own, label) {
-            (_, Some(label @ (Mark::Closed, _))) => label,
-            (Some(own @ (Mark::Closed | Mark::Suspect | Mark::Open, _)), _) | (Some(own), None) => {
-                own
-            }
-            (Some(own @ (Mark::Silent, _)), Some(_)) if reading == ValueKind::Lifecycle => own,
-            (_, Some(label)) => label,
-            (None, None) if reading == ValueKind::Prose => return None,
-            (None, None) if reading == ValueKind::Lifecycle => (Mark::Unknown, "status: ?"),
-            (None, None) => (Mark::Unknown, "accessRights: ?"),
-        };
-        mark.holds().then(|| Hold { level: "", mark, text: quoted(text) })
+        let combined = Mark::of_translations(labels.iter().map(|(mark, _)| *mark))?;
+        labels.into_iter().find(|(mark, _)| *mark == combined)
     }
+}
+
+/// Returns whether the mark of a value's label counts instead of the value's own. A label that
+/// closes the link always does. Any other does only if the value's own mark is unclear.
+fn label_overrides(label_mark: Mark, value_mark: Mark, kind: ValueKind) -> bool {
+    let is_value_clear = matches!(value_mark, Mark::Closed | Mark::Suspect | Mark::Open)
+        || (value_mark == Mark::Silent && kind == ValueKind::Lifecycle);
+    label_mark == Mark::Closed || !is_value_clear
 }
 
 fn quoted(text: &str) -> String {
@@ -275,14 +289,15 @@ pub fn is_marked(description: &Description) -> bool {
 /// Returns the warning about an entry with a mark that needs a review.
 pub(crate) fn notice(description: &Description) -> Option<Notice> {
     let mut finder = MarkFinder::new(description);
-    let entry_hold = finder.hold(finder.entity(), "");
+    let entry_hold = finder.hold_of(finder.entity(), "");
+    // An entry that is plainly restricted needs no review.
     if entry_hold.as_ref().is_some_and(Hold::is_explicit) {
         return None;
     }
 
     let distributions = finder.distributions().into_iter();
     let distribution_holds =
-        distributions.filter_map(|distribution| finder.hold(Some(distribution), ""));
+        distributions.filter_map(|distribution| finder.hold_of(Some(distribution), ""));
     let unclear =
         entry_hold.into_iter().chain(distribution_holds).find(|hold| !hold.is_explicit())?;
     let title = finder.objects(term::DCTERMS_TITLE).first().and_then(Object::text);
@@ -300,26 +315,45 @@ pub struct Marks {
     services: HashMap<String, Vec<String>>,
 }
 
+/// Returns the hold on each marked entry and on all its members, however deeply they are nested.
+fn pass_down_holds(
+    mut marked: Vec<(String, Hold)>,
+    mut members_by_parent: HashMap<String, BTreeSet<String>>,
+) -> HashMap<String, Hold> {
+    let mut holds = HashMap::new();
+    // The strictest marks are taken first, and reach all members before any other.
+    marked.sort_by_key(|(_, hold)| hold.mark);
+    while let Some((iri, hold)) = marked.pop() {
+        let members = members_by_parent.remove(&iri).unwrap_or_default();
+        marked.extend(members.into_iter().map(|member| (member, hold.clone())));
+        holds.entry(iri).or_insert(hold);
+    }
+    holds
+}
+
+/// The level of a hold that comes from a data service.
+const SERVICE_LEVEL: &str = "its data service";
+
 impl Marks {
     /// Reads the descriptions of catalogues, series and data services.
     pub fn new(descriptions: impl IntoIterator<Item = Description>) -> Self {
         let mut marks = Self::default();
         let mut marked = Vec::new();
-        let mut members: HashMap<String, BTreeSet<String>> = HashMap::new();
+        let mut members_by_parent: HashMap<String, BTreeSet<String>> = HashMap::new();
         for description in descriptions {
             let mut finder = MarkFinder::new(&description);
             let iri = description.iri().to_owned();
-            let hold = finder.hold(finder.entity(), "its catalogue or series");
+            let hold = finder.hold_of(finder.entity(), "its catalogue or series");
             if let Some(hold) = hold {
                 marked.push((iri.clone(), hold));
             }
 
             for parent in finder.parents() {
-                members.entry(parent.to_owned()).or_default().insert(iri.clone());
+                members_by_parent.entry(parent.to_owned()).or_default().insert(iri.clone());
             }
             let texts = |property| finder.objects(property).iter().filter_map(Object::text);
             let parts = texts(SERIES_MEMBER).chain(texts(term::DCTERMS_HAS_PART));
-            members.entry(iri.clone()).or_default().extend(parts.map(str::to_owned));
+            members_by_parent.entry(iri.clone()).or_default().extend(parts.map(str::to_owned));
 
             for dataset in texts(term::DCAT_SERVES_DATASET) {
                 marks.services.entry(dataset.to_owned()).or_default().push(iri.clone());
@@ -328,57 +362,65 @@ impl Marks {
             marks.endpoints.insert(iri, endpoints.map(str::to_owned).collect());
         }
 
-        // The strictest marks are taken first, and reach all members before any other.
-        marked.sort_by_key(|(_, hold)| hold.mark);
-        while let Some((iri, hold)) = marked.pop() {
-            let below = members.remove(&iri).unwrap_or_default();
-            marked.extend(below.into_iter().map(|member| (member, hold.clone())));
-            marks.holds.entry(iri).or_insert(hold);
-        }
+        marks.holds = pass_down_holds(marked, members_by_parent);
         marks
     }
 
     /// Returns the URLs of a dataset that may not be fetched, each with the reason. They are in the
     /// form of [`Link::address`](crate::links::Link::address).
     pub fn held_links(&self, dataset: &Description) -> BTreeMap<String, Hold> {
-        const SERVICE: &str = "its data service";
         let mut finder = MarkFinder::new(dataset);
         let inherited =
             finder.parents().chain([dataset.iri()]).map(|iri| self.holds.get(iri).cloned());
         let dataset_hold =
-            strictest(inherited.chain([finder.hold(finder.entity(), "the dataset")]));
-        let services = self.services.get(dataset.iri()).into_iter().flatten();
-        let services: Vec<(&Hold, &Vec<String>)> =
-            services.filter_map(|iri| self.holds.get(iri).zip(self.endpoints.get(iri))).collect();
+            strictest(inherited.chain([finder.hold_of(finder.entity(), "the dataset")]));
+        let marked_services = self.marked_services_of(dataset.iri());
 
         let mut held = BTreeMap::new();
         for distribution in finder.distributions() {
-            let own_hold = finder.hold(Some(distribution), "the distribution");
-            let service_holds =
-                distribution.objects(term::DCAT_ACCESS_SERVICE).iter().map(|service| {
-                    let published = service.text().and_then(|iri| self.holds.get(iri).cloned());
-                    strictest([published, finder.hold(finder.subject(service), "")])
-                });
-            let service_hold = strictest(service_holds).map(|hold| hold.at(SERVICE));
-            let hold = strictest([dataset_hold.clone(), service_hold, own_hold]);
+            let own_hold = finder.hold_of(Some(distribution), "the distribution");
+            let service_hold = self.access_service_hold(distribution, &mut finder);
+            let distribution_hold = strictest([dataset_hold.clone(), service_hold, own_hold]);
 
             let url_properties = [term::DCAT_DOWNLOAD_URL, term::DCAT_ACCESS_URL];
             let urls =
                 url_properties.into_iter().flat_map(|property| distribution.objects(property));
             for url in urls.filter_map(|url| web_address(url.text()?)) {
-                let serving = services.iter().map(|(hold, endpoints)| {
+                let endpoint_holds = marked_services.iter().map(|(hold, endpoints)| {
                     let is_served = endpoints.iter().any(|endpoint| url.starts_with(endpoint));
-                    is_served.then(|| (*hold).clone().at(SERVICE))
+                    is_served.then(|| (*hold).clone().at_level(SERVICE_LEVEL))
                 });
                 // Several distributions may have one URL, which then gets the strictest of their
                 // holds.
-                let url_hold = strictest(serving.chain([held.remove(&*url), hold.clone()]));
-                if let Some(url_hold) = url_hold {
-                    held.insert(url.into_owned(), url_hold);
+                let earlier_hold = held.remove(&*url);
+                let holds = endpoint_holds.chain([earlier_hold, distribution_hold.clone()]);
+                if let Some(hold) = strictest(holds) {
+                    held.insert(url.into_owned(), hold);
                 }
             }
         }
         held
+    }
+
+    /// Returns the hold and the endpoints of each marked service that serves a dataset.
+    fn marked_services_of(&self, dataset: &str) -> Vec<(&Hold, &Vec<String>)> {
+        let services = self.services.get(dataset).into_iter().flatten();
+        services.filter_map(|iri| Some((self.holds.get(iri)?, self.endpoints.get(iri)?))).collect()
+    }
+
+    /// Returns the strictest hold of the services that a distribution names, whether they are
+    /// entries of their own or described within the dataset.
+    fn access_service_hold<'a>(
+        &self,
+        distribution: &'a Subject,
+        finder: &mut MarkFinder<'a>,
+    ) -> Option<Hold> {
+        let holds = distribution.objects(term::DCAT_ACCESS_SERVICE).iter().map(|service| {
+            let as_entry = service.text().and_then(|iri| self.holds.get(iri).cloned());
+            let within_dataset = finder.hold_of(finder.subject(service), "");
+            strictest([as_entry, within_dataset])
+        });
+        strictest(holds).map(|hold| hold.at_level(SERVICE_LEVEL))
     }
 }
 

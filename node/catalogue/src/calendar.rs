@@ -10,20 +10,27 @@ use crate::language::{Language, Words, words};
 /// Returns false if a text in the form of ISO 8601 names a month, a day or a time that does not
 /// exist. Parts that it lacks, or that have another form, are not checked.
 pub(crate) fn is_possible_date(text: &str) -> bool {
-    let part = |at: usize, separator: char| {
-        let digits = text.get(at..at + 3)?.strip_prefix(separator)?;
+    // In `2026-05-31T08:30:00`, each field after the year is a separator and two digits.
+    let field_at = |offset: usize, separator: char| {
+        let digits = text.get(offset..offset + 3)?.strip_prefix(separator)?;
         digits.parse::<u8>().ok()
     };
-    let Some(month) = part(4, '-') else { return true };
+
+    let Some(month) = field_at(4, '-') else { return true };
+    let is_possible_month = (1..=12).contains(&month);
+
     // `2026-05-05:00` is a month with a time zone.
-    let has_day = part(7, '-').is_some() && part(10, ':').is_none();
-    let is_time = match (part(10, 'T'), part(13, ':'), part(16, ':')) {
+    let has_day = field_at(7, '-').is_some() && field_at(10, ':').is_none();
+    let is_possible_day = !has_day || Day::parse(text).is_some();
+
+    let is_possible_time = match (field_at(10, 'T'), field_at(13, ':'), field_at(16, ':')) {
         (Some(hour), Some(minute), Some(second)) => {
-            (hour < 24 && minute < 60 && second < 60) || (hour, minute, second) == (24, 0, 0)
+            let is_end_of_day = (hour, minute, second) == (24, 0, 0);
+            (hour < 24 && minute < 60 && second < 60) || is_end_of_day
         }
         _ => true,
     };
-    (1..=12).contains(&month) && (!has_day || Day::parse(text).is_some()) && is_time
+    is_possible_month && is_possible_day && is_possible_time
 }
 
 /// A day in UTC.
@@ -59,7 +66,7 @@ impl Day {
             _ => return None,
         };
         let padded = format!("{year}-{month:0>2}-{day:0>2}");
-        Self::parse(&padded).filter(|read| read.to_string() == padded)
+        Self::parse(&padded).filter(|date| date.to_string() == padded)
     }
 
     /// Returns the Julian day number.

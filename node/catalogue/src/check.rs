@@ -102,18 +102,19 @@ pub fn description(
     let validator = Validator { description, nodes: &nodes, language: options.language };
     let mut findings = BTreeSet::new();
     if options.profile == Profile::DcatApSe {
-        findings.extend(rules::all().flat_map(|rule| validator.rule(rule)));
-        findings.extend(validator.portal());
-        findings.extend(validator.high_value(kind));
+        findings.extend(rules::all().flat_map(|rule| validator.check_rule(rule)));
+        findings.extend(validator.check_portal_requirements());
+        findings.extend(validator.check_high_value(kind));
     }
 
+    // A property that already has a finding by the Swedish rules gets no second one.
     let location = |finding: &Finding| (finding.subject.clone(), finding.path.clone());
     let reported: BTreeSet<_> = findings.iter().map(location).collect();
-    let european = shapes::violations(description)
+    let dcat_ap_findings = shapes::violations(description)
         .filter(|violation| options.profile == Profile::DcatAp || !violation.is_swedish_usage())
-        .map(|violation| validator.shape(violation, options.profile));
+        .map(|violation| validator.shape_finding(violation, options.profile));
     let is_new = |finding: &Finding| !reported.contains(&location(finding));
-    findings.extend(european.filter(is_new));
+    findings.extend(dcat_ap_findings.filter(is_new));
     findings.into_iter().collect()
 }
 
@@ -131,18 +132,15 @@ struct Validator<'a> {
 
 impl Validator<'_> {
     /// Returns a finding for each node that violates a DCAT-AP-SE rule.
-    fn rule(&self, rule: Rule) -> Vec<Finding> {
+    fn check_rule(&self, rule: Rule) -> Vec<Finding> {
         let nodes = self.nodes.of_class(rule.class).iter();
-        let broken = nodes.filter(|node| self.violates(rule, node));
-        broken
-            .map(|node| {
-                let objects = self.description.objects(node, rule.property);
-                let mut text =
-                    words::sentences(rule.class, rule.property, rule.test, self.language);
-                text.message = quoted(text.message, rule.test, objects);
-                self.finding(rule.severity, rule.id.to_owned(), node, Some(rule.property), text)
-            })
-            .collect()
+        let to_finding = |node| {
+            let objects = self.description.objects(node, rule.property);
+            let mut text = words::sentences(rule.class, rule.property, rule.test, self.language);
+            text.message = with_offending_value(text.message, rule.test, objects);
+            self.finding(rule.severity, rule.id.to_owned(), node, Some(rule.property), text)
+        };
+        nodes.filter(|node| self.violates(rule, node)).map(to_finding).collect()
     }
 
     fn violates(&self, rule: Rule, node: &Node) -> bool {
@@ -163,19 +161,20 @@ impl Validator<'_> {
 
     /// Converts a DCAT-AP violation to a finding. Under DCAT-AP-SE it is only a warning, because
     /// the Swedish portal accepts it.
-    fn shape(&self, violation: Violation<'_>, profile: Profile) -> Finding {
+    fn shape_finding(&self, violation: Violation<'_>, profile: Profile) -> Finding {
         let Violation { class, node, property, test } = violation;
         let severity = match profile {
             Profile::DcatApSe => Severity::Warning,
             Profile::DcatAp => Severity::Error,
         };
         let mut text = words::sentences(class, property, test, self.language);
-        text.message = quoted(text.message, test, self.description.objects(node, property));
+        text.message =
+            with_offending_value(text.message, test, self.description.objects(node, property));
         self.finding(severity, violation.rule(), node, Some(property), text)
     }
 
     /// Finds constructs that the national portal's harvester rejects.
-    fn portal(&self) -> Vec<Finding> {
+    fn check_portal_requirements(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let record = Object::Iri(term::DCAT_CATALOG_RECORD.to_owned());
         for subject in self.description.subjects() {
@@ -199,28 +198,28 @@ impl Validator<'_> {
     }
 
     /// Checks the high-value dataset requirements that span several properties.
-    fn high_value(&self, kind: RecordKind) -> Vec<Finding> {
+    fn check_high_value(&self, kind: RecordKind) -> Vec<Finding> {
         let entity = self.description.entity();
-        let has_law = is_high_value(self.description, &entity);
+        let cites_regulation = is_high_value(self.description, &entity);
         let has_category = !self.description.objects(&entity, term::DCATAP_HVD_CATEGORY).is_empty();
         let distributions = self.nodes.of_class(Class::Distribution);
-        let none_covered = kind == RecordKind::Dataset
+        let no_distribution_cites_it = kind == RecordKind::Dataset
             && !distributions.is_empty()
             && !distributions
                 .iter()
                 .any(|distribution| is_high_value(self.description, distribution));
-        let law = Some(term::DCATAP_APPLICABLE_LEGISLATION);
+        let property = Some(term::DCATAP_APPLICABLE_LEGISLATION);
 
         let mut findings = Vec::new();
-        if has_law && none_covered {
+        if cites_regulation && no_distribution_cites_it {
             let text = words::NO_HIGH_VALUE_DISTRIBUTION.sentences(self.language);
             let rule = "dataset-hvd-distribution".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, text));
+            findings.push(self.finding(Severity::Warning, rule, &entity, property, text));
         }
-        if has_category && !has_law {
+        if has_category && !cites_regulation {
             let text = words::CATEGORY_WITHOUT_LAW.sentences(self.language);
             let rule = "hvd-legislation".to_owned();
-            findings.push(self.finding(Severity::Warning, rule, &entity, law, text));
+            findings.push(self.finding(Severity::Warning, rule, &entity, property, text));
         }
         findings
     }
@@ -248,7 +247,7 @@ impl Validator<'_> {
 }
 
 /// Appends the offending value, if there is one, to a message.
-fn quoted(message: String, test: Test, objects: &[Object]) -> String {
+fn with_offending_value(message: String, test: Test, objects: &[Object]) -> String {
     /// Enough to recognise the value.
     const QUOTED_CHARS_MAX: usize = 80;
     let Test::HasForm(form) = test else { return message };

@@ -82,38 +82,42 @@ pub fn description(
     agency: &AgencyId,
     publisher: Option<&Publisher>,
 ) -> Result<Description, ComposeError> {
-    let iri = match given(new.iri.as_deref()) {
-        Some(iri) => absolute("iri", iri)?,
-        None => derive_iri(required("title", &new.title)?, agency),
+    let iri = match non_empty(new.iri.as_deref()) {
+        Some(iri) => require_absolute_iri("iri", iri)?,
+        None => derive_iri(require_texts("title", &new.title)?, agency),
     };
 
     let mut graph = Composer { triples: Vec::new(), iri: iri.clone() };
     let dataset = Node::Iri(iri.clone());
-    graph.iri(&dataset, RDF_TYPE, term::DCAT_CLASS_DATASET);
-    graph.texts(&dataset, term::DCTERMS_TITLE, required("title", &new.title)?);
-    graph.texts(&dataset, term::DCTERMS_DESCRIPTION, required("description", &new.description)?);
-    graph.texts(&dataset, term::DCAT_KEYWORD, texts("keyword", &new.keyword)?);
+    graph.add_iri(&dataset, RDF_TYPE, term::DCAT_CLASS_DATASET);
+    graph.add_texts(&dataset, term::DCTERMS_TITLE, require_texts("title", &new.title)?);
+    graph.add_texts(
+        &dataset,
+        term::DCTERMS_DESCRIPTION,
+        require_texts("description", &new.description)?,
+    );
+    graph.add_texts(&dataset, term::DCAT_KEYWORD, validate_texts("keyword", &new.keyword)?);
 
     for theme in &new.theme {
-        graph.iri(&dataset, term::DCAT_THEME, &theme_iri(theme)?);
+        graph.add_iri(&dataset, term::DCAT_THEME, &theme_iri(theme)?);
     }
-    if let Some(page) = given(new.landing_page.as_deref()) {
-        graph.iri(&dataset, term::DCAT_LANDING_PAGE, &web("landing_page", page)?);
+    if let Some(page) = non_empty(new.landing_page.as_deref()) {
+        graph.add_iri(&dataset, term::DCAT_LANDING_PAGE, &require_web_url("landing_page", page)?);
     }
     if let Some(publisher) = publisher {
-        graph.publisher(&dataset, publisher)?;
+        graph.add_publisher(&dataset, publisher)?;
     }
-    graph.contact(&dataset, new)?;
+    graph.add_contact(&dataset, new)?;
 
-    let licence = given(new.licence.as_deref()).map(licence_iri).transpose()?;
+    let licence = non_empty(new.licence.as_deref()).map(licence_iri).transpose()?;
     // The licence belongs on the distributions, and on the dataset only if there are none.
     if new.distribution.is_empty()
         && let Some(licence) = &licence
     {
-        graph.iri(&dataset, term::DCTERMS_LICENSE, licence);
+        graph.add_iri(&dataset, term::DCTERMS_LICENSE, licence);
     }
     for distribution in &new.distribution {
-        graph.distribution(&dataset, distribution, licence.as_deref())?;
+        graph.add_distribution(&dataset, distribution, licence.as_deref())?;
     }
     Ok(Description::new(&iri, graph.triples)?)
 }
@@ -158,90 +162,95 @@ impl Composer {
         self.triples.push((subject.clone(), predicate.to_owned(), object));
     }
 
-    fn iri(&mut self, subject: &Node, predicate: &str, iri: &str) {
+    fn add_iri(&mut self, subject: &Node, predicate: &str, iri: &str) {
         self.add(subject, predicate, Object::Iri(iri.to_owned()));
     }
 
-    fn texts(&mut self, subject: &Node, predicate: &str, texts: Vec<Text>) {
+    fn add_texts(&mut self, subject: &Node, predicate: &str, texts: Vec<Text>) {
         for text in texts {
             self.add(subject, predicate, text.to_object());
         }
     }
 
     /// Creates a node of `class` whose IRI ends in `name`, and links `subject` to it.
-    fn part(&mut self, subject: &Node, predicate: &str, class: &str, name: &str) -> Node {
+    fn add_part(&mut self, subject: &Node, predicate: &str, class: &str, name: &str) -> Node {
         let iri = part_iri(&self.iri, name);
-        self.iri(subject, predicate, &iri);
+        self.add_iri(subject, predicate, &iri);
         let node = Node::Iri(iri);
-        self.iri(&node, RDF_TYPE, class);
+        self.add_iri(&node, RDF_TYPE, class);
         node
     }
 
-    fn publisher(&mut self, dataset: &Node, publisher: &Publisher) -> Result<(), ComposeError> {
-        let iri = absolute("publisher", &publisher.iri)?;
-        self.iri(dataset, term::DCTERMS_PUBLISHER, &iri);
+    fn add_publisher(&mut self, dataset: &Node, publisher: &Publisher) -> Result<(), ComposeError> {
+        let iri = require_absolute_iri("publisher", &publisher.iri)?;
+        self.add_iri(dataset, term::DCTERMS_PUBLISHER, &iri);
         let agent = Node::Iri(iri);
-        self.iri(&agent, RDF_TYPE, term::FOAF_AGENT);
-        self.texts(&agent, term::FOAF_NAME, texts("publisher", &publisher.name)?);
+        self.add_iri(&agent, RDF_TYPE, term::FOAF_AGENT);
+        self.add_texts(&agent, term::FOAF_NAME, validate_texts("publisher", &publisher.name)?);
         if let Some(kind) = &publisher.kind {
-            self.iri(&agent, term::DCTERMS_TYPE, &absolute("publisher", kind)?);
+            self.add_iri(&agent, term::DCTERMS_TYPE, &require_absolute_iri("publisher", kind)?);
         }
         Ok(())
     }
 
-    fn contact(&mut self, dataset: &Node, new: &NewDataset) -> Result<(), ComposeError> {
-        let name = given(new.contact_name.as_deref());
-        let email = given(new.contact_email.as_deref()).map(mailto).transpose()?;
+    fn add_contact(&mut self, dataset: &Node, new: &NewDataset) -> Result<(), ComposeError> {
+        let name = non_empty(new.contact_name.as_deref());
+        let email = non_empty(new.contact_email.as_deref()).map(mailto).transpose()?;
         if name.is_none() && email.is_none() {
             return Ok(());
         }
 
         let contact =
-            self.part(dataset, term::DCAT_CONTACT_POINT, term::VCARD_ORGANIZATION, "contact");
+            self.add_part(dataset, term::DCAT_CONTACT_POINT, term::VCARD_ORGANIZATION, "contact");
         if let Some(name) = name {
             self.add(&contact, term::VCARD_FN, Object::plain(name));
         }
         if let Some(email) = email {
-            self.iri(&contact, term::VCARD_HAS_EMAIL, &email);
+            self.add_iri(&contact, term::VCARD_HAS_EMAIL, &email);
         }
         Ok(())
     }
 
-    fn distribution(
+    fn add_distribution(
         &mut self,
         dataset: &Node,
         new: &NewDistribution,
         licence: Option<&str>,
     ) -> Result<Node, ComposeError> {
-        let access_url = given(Some(&new.access_url))
+        let access_url = non_empty(Some(&new.access_url))
             .ok_or(ComposeError::Missing { field: "distribution.access_url" })?;
-        let access_url = web("distribution.access_url", access_url)?;
-        let download_url = given(new.download_url.as_deref())
-            .map(|url| web("distribution.download_url", url))
+        let access_url = require_web_url("distribution.access_url", access_url)?;
+        let download_url = non_empty(new.download_url.as_deref())
+            .map(|url| require_web_url("distribution.download_url", url))
             .transpose()?;
 
-        let offered = [Some(access_url.as_str()), download_url.as_deref(), new.format.as_deref()];
-        let name = distribution_name(offered.map(Option::unwrap_or_default));
+        let identifying_fields =
+            [Some(access_url.as_str()), download_url.as_deref(), new.format.as_deref()];
+        let name = distribution_name(identifying_fields.map(Option::unwrap_or_default));
         let class = term::DCAT_CLASS_DISTRIBUTION;
-        let node = self.part(dataset, term::DCAT_DISTRIBUTION, class, &name);
+        let node = self.add_part(dataset, term::DCAT_DISTRIBUTION, class, &name);
 
-        self.iri(&node, term::DCAT_ACCESS_URL, &access_url);
+        self.add_iri(&node, term::DCAT_ACCESS_URL, &access_url);
         if let Some(url) = &download_url {
-            self.iri(&node, term::DCAT_DOWNLOAD_URL, url);
+            self.add_iri(&node, term::DCAT_DOWNLOAD_URL, url);
         }
-        if let Some(format) = given(new.format.as_deref()) {
+        if let Some(format) = non_empty(new.format.as_deref()) {
             self.add(&node, term::DCTERMS_FORMAT, values::format(format));
         }
         if let Some(licence) = licence {
-            self.iri(&node, term::DCTERMS_LICENSE, licence);
+            self.add_iri(&node, term::DCTERMS_LICENSE, licence);
         }
-        self.texts(&node, term::DCTERMS_TITLE, texts("distribution.title", &new.title)?);
+        self.add_texts(
+            &node,
+            term::DCTERMS_TITLE,
+            validate_texts("distribution.title", &new.title)?,
+        );
         Ok(node)
     }
 }
 
 /// Trims a field. Returns `None` if it is empty, which is how a form sends an unused field.
-fn given(field: Option<&str>) -> Option<&str> {
+fn non_empty(field: Option<&str>) -> Option<&str> {
     field.map(str::trim).filter(|text| !text.is_empty())
 }
 
@@ -250,11 +259,11 @@ fn invalid(field: &'static str, value: &str, expected: &'static str) -> ComposeE
 }
 
 /// Returns the non-empty texts, trimmed and with validated language tags.
-fn texts(field: &'static str, texts: &[Text]) -> Result<Vec<Text>, ComposeError> {
+fn validate_texts(field: &'static str, texts: &[Text]) -> Result<Vec<Text>, ComposeError> {
     let mut validated = Vec::new();
     for typed in texts {
-        let Some(text) = given(Some(&typed.text)) else { continue };
-        let language = match given(typed.language.as_deref()) {
+        let Some(text) = non_empty(Some(&typed.text)) else { continue };
+        let language = match non_empty(typed.language.as_deref()) {
             Some(tag) => {
                 let invalid_tag = || invalid(field, tag, "a language tag such as sv or en");
                 Some(crate::rdf::language_tag(tag).ok_or_else(invalid_tag)?)
@@ -266,12 +275,12 @@ fn texts(field: &'static str, texts: &[Text]) -> Result<Vec<Text>, ComposeError>
     Ok(validated)
 }
 
-fn required(field: &'static str, given: &[Text]) -> Result<Vec<Text>, ComposeError> {
-    let texts = texts(field, given)?;
+fn require_texts(field: &'static str, typed: &[Text]) -> Result<Vec<Text>, ComposeError> {
+    let texts = validate_texts(field, typed)?;
     if texts.is_empty() { Err(ComposeError::Missing { field }) } else { Ok(texts) }
 }
 
-fn absolute(field: &'static str, iri: &str) -> Result<String, ComposeError> {
+fn require_absolute_iri(field: &'static str, iri: &str) -> Result<String, ComposeError> {
     Iri::parse(iri.to_owned())
         .map(Iri::into_inner)
         .map_err(|_| invalid(field, iri, "an absolute IRI such as https://example.org/dataset/1"))
@@ -280,8 +289,8 @@ fn absolute(field: &'static str, iri: &str) -> Result<String, ComposeError> {
 /// Trims a typed URL, and adds `https://` if it begins with a host name instead of a scheme.
 pub fn address_meant(typed: &str) -> String {
     let typed = typed.trim();
-    let place = typed.split(['/', '?', '#']).next().unwrap_or_default();
-    let (host, port) = place.split_once(':').unwrap_or((place, "443"));
+    let authority = typed.split(['/', '?', '#']).next().unwrap_or_default();
+    let (host, port) = authority.split_once(':').unwrap_or((authority, "443"));
     let is_host = host.contains('.')
         && host.split('.').all(|label| !label.is_empty())
         && !host.contains(['@', ' '])
@@ -293,19 +302,26 @@ pub fn address_meant(typed: &str) -> String {
 /// that an IRI cannot contain are percent-encoded, and letters such as å are kept.
 pub fn web_url(typed: &str) -> Option<String> {
     let typed = typed.trim();
-    let iri = Iri::parse(typed.to_owned()).ok().or_else(|| {
-        let is_list = [" http://", " https://"].iter().any(|next| typed.contains(next));
-        let iri = Iri::parse(escape(typed)).ok()?;
-        let has_valid_host = iri.authority().is_some_and(|host| !host.contains('%'));
-        (has_valid_host && !is_list && !typed.contains(char::is_control)).then_some(iri)
-    })?;
+    let iri = Iri::parse(typed.to_owned()).ok().or_else(|| parse_after_escaping(typed))?;
 
     let is_web = ["http", "https"].iter().any(|scheme| iri.scheme().eq_ignore_ascii_case(scheme));
     let has_host = iri.authority().is_some_and(|authority| !authority.is_empty());
     (is_web && has_host).then(|| iri.into_inner())
 }
 
-fn web(field: &'static str, address: &str) -> Result<String, ComposeError> {
+/// Parses a URL with characters that must be percent-encoded, unless that would hide a mistake.
+fn parse_after_escaping(typed: &str) -> Option<Iri<String>> {
+    let has_several_urls = [" http://", " https://"].iter().any(|next| typed.contains(next));
+    if has_several_urls || typed.contains(char::is_control) {
+        return None;
+    }
+
+    let iri = Iri::parse(escape(typed)).ok()?;
+    let has_valid_host = iri.authority().is_some_and(|host| !host.contains('%'));
+    has_valid_host.then_some(iri)
+}
+
+fn require_web_url(field: &'static str, address: &str) -> Result<String, ComposeError> {
     web_url(address)
         .ok_or_else(|| invalid(field, address, "a URL that begins with https:// or http://"))
 }

@@ -80,16 +80,16 @@ impl<'a> Document<'a> {
     #[must_use]
     pub fn with_blanks_of(mut self, name: &str) -> Self {
         let hash = blake3::hash(name.as_bytes());
-        let first = hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
+        let offset = hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
         for (subject, _, object) in &mut self.triples {
             if let Node::Blank(number) = &**subject {
-                *subject = Cow::Owned(Node::Blank(number.wrapping_add(first)));
+                *subject = Cow::Owned(Node::Blank(number.wrapping_add(offset)));
             }
             if let Object::Blank(number) = &**object {
-                *object = Cow::Owned(Object::Blank(number.wrapping_add(first)));
+                *object = Cow::Owned(Object::Blank(number.wrapping_add(offset)));
             }
         }
-        self.blanks = self.blanks.wrapping_add(first);
+        self.blanks = self.blanks.wrapping_add(offset);
         self
     }
 

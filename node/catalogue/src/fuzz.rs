@@ -59,8 +59,8 @@ pub fn inventory(data: &[u8]) {
     let csv = to_csv(&rows.collect::<Vec<_>>(), language);
     let place = Place::File { form: None, base: None, is_whole: true };
     let task = Task { agency, place, language, check: None, is_wanted: true };
-    let read = reading::read(&task, csv.as_bytes(), &crate::fetch::NoWeb);
-    let rows = read.ok().flatten().filter(has_rows).expect("an export is an inventory");
+    let result = reading::read(&task, csv.as_bytes(), &crate::fetch::NoWeb);
+    let rows = result.ok().flatten().filter(has_rows).expect("an export is an inventory");
     let published = Published::new(agency, None, imported.entries);
     let merged = merge(&rows, &published, CheckOptions::default()).expect("an export is valid");
     let bodies = published.entries.iter().map(|entry| entry.description.encode());
@@ -122,37 +122,37 @@ fn rdf(data: &[u8], format: Format) {
     for triple in &triples {
         assert_valid(triple);
     }
-    for form in Format::ALL {
-        if let Some(read) = round_trip(&triples, form) {
-            assert_same(&triples, &read, form);
+    for other_format in Format::ALL {
+        if let Some(parsed) = round_trip(&triples, other_format) {
+            assert_same(&triples, &parsed, other_format);
         }
     }
 
-    let Some(found) = imported(data, format.into()) else { return };
-    entries(&found, data);
+    let Some(imported) = import_as(data, format.into()) else { return };
+    check_entries(&imported, data);
     // A feed depends on named graphs, which N-Triples cannot express.
-    if found.format == Form::Feed {
+    if imported.format == Form::Feed {
         return;
     }
 
-    let lines = written(&triples, Format::NTriples);
-    let other = imported(&lines, Format::NTriples.into()).map(|other| other.entries);
-    assert!(other.as_ref() == Some(&found.entries), "other records from another format");
+    let lines = serialise(&triples, Format::NTriples);
+    let other = import_as(&lines, Format::NTriples.into()).map(|other| other.entries);
+    assert!(other.as_ref() == Some(&imported.entries), "other records from another format");
 }
 
 /// A `data.json` of DCAT-US.
 pub fn data_json(data: &[u8]) {
-    other_form(data, Form::DcatUs);
+    check_mapped_format(data, Form::DcatUs);
 }
 
 /// A response of CKAN's API.
 pub fn ckan(data: &[u8]) {
-    other_form(data, Form::Ckan);
+    check_mapped_format(data, Form::Ckan);
 }
 
 /// A record in ISO 19139 or ISO 19115-3.
 pub fn iso(data: &[u8]) {
-    other_form(data, Format::RdfXml.into());
+    check_mapped_format(data, Format::RdfXml.into());
 }
 
 /// A CSW response: read as a file, and harvested from a server that gives it for every request.
@@ -175,39 +175,40 @@ pub fn csw(data: &[u8]) {
     let agency = AgencyId::from_bytes([1; 32]);
     let read = import::harvest(&Server(data), "https://geo.example/csw", &options, None, &agency);
     if let Ok(import::Harvested::Read(harvest)) = read {
-        entries(&harvest.imported, data);
+        check_entries(&harvest.imported, data);
     }
 }
 
 /// A DCAT-AP Feed.
 pub fn feed(data: &[u8]) {
-    other_form(data, Form::Feed);
+    check_mapped_format(data, Form::Feed);
 }
 
 /// Checks that a format that is mapped to DCAT gives valid triples, deterministically.
-fn other_form(data: &[u8], form: Form) {
-    let Some(found) = imported(data, form) else { return };
-    entries(&found, data);
-    for entry in &found.entries {
+fn check_mapped_format(data: &[u8], form: Form) {
+    let Some(imported) = import_as(data, form) else { return };
+    check_entries(&imported, data);
+    for entry in &imported.entries {
         entry.description.owned_triples().for_each(|triple| assert_valid(&triple));
     }
-    let second = imported(data, form).map(|import| import.entries);
-    assert!(second.as_ref() == Some(&found.entries), "other records the second time");
+    let second = import_as(data, form).map(|import| import.entries);
+    assert!(second.as_ref() == Some(&imported.entries), "other records the second time");
 }
 
 /// Checks the invariants of imported entries, in any format.
-fn entries(found: &Imported, data: &[u8]) {
-    for entry in &found.entries {
+fn check_entries(imported: &Imported, data: &[u8]) {
+    for entry in &imported.entries {
         let bytes = entry.description.encode();
         assert_eq!(Description::decode(&bytes).as_ref(), Ok(&entry.description));
     }
-    let names: BTreeSet<&str> = found.entries.iter().map(|entry| entry.description.iri()).collect();
-    assert_eq!(names.len(), found.entries.len(), "two entries of one name");
-    assert!(found.warnings.len() <= FINDINGS_MAX);
-    assert!(check::check(found, data, CheckOptions::default()).len() <= FINDINGS_MAX);
+    let names: BTreeSet<&str> =
+        imported.entries.iter().map(|entry| entry.description.iri()).collect();
+    assert_eq!(names.len(), imported.entries.len(), "two entries of one name");
+    assert!(imported.warnings.len() <= FINDINGS_MAX);
+    assert!(check::check(imported, data, CheckOptions::default()).len() <= FINDINGS_MAX);
 }
 
-fn imported(data: &[u8], form: Form) -> Option<Imported> {
+fn import_as(data: &[u8], form: Form) -> Option<Imported> {
     let options = ImportOptions { format: Some(form), ..ImportOptions::default() };
     import::read(data, &options, &AgencyId::from_bytes([1; 32])).ok()
 }
@@ -230,14 +231,14 @@ fn assert_valid((subject, predicate, object): &Triple) {
     }
 }
 
-fn written(triples: &[Triple], format: Format) -> Vec<u8> {
+fn serialise(triples: &[Triple], format: Format) -> Vec<u8> {
     rdf::write(triples.iter().map(|(s, p, o)| (s, p.as_str(), o)), format)
 }
 
 /// Serialises a graph and parses it again. Returns `None` if the graph is empty and the format
 /// cannot express that.
 fn round_trip(triples: &[Triple], format: Format) -> Option<Vec<Triple>> {
-    let bytes = written(triples, format);
+    let bytes = serialise(triples, format);
     match rdf::parse(&bytes, format, None) {
         Ok(graph) => Some(graph.triples().collect()),
         Err(error) => {
@@ -278,7 +279,7 @@ pub fn export(data: &[u8]) {
             }
         }
     }
-    translated(&description);
+    check_translations(&description);
     for kind in [RecordKind::Dataset, RecordKind::DataService, RecordKind::Catalogue] {
         drop(check::description(kind, &description, CheckOptions::default()));
     }
@@ -290,7 +291,7 @@ pub fn export(data: &[u8]) {
 }
 
 /// Checks that the export for portals and each profile's translation are still valid RDF.
-fn translated(description: &Description) {
+fn check_translations(description: &Description) {
     let id = AgencyId::from_bytes([1; 32]);
     let address = "https://data.example/datasets/dcat".to_owned();
     let agency =
@@ -313,14 +314,14 @@ pub fn patch(data: &[u8]) {
     let json = parts.next().unwrap_or_default();
     let file = parts.next().unwrap_or_default();
     let Ok(patch) = serde_json::from_slice::<DatasetPatch>(json) else { return };
-    let Some(found) = imported(file, Format::Turtle.into()) else { return };
+    let Some(imported) = import_as(file, Format::Turtle.into()) else { return };
 
     let apply = |before: &Description| {
         let mut editor = Editor::new(before);
         editor.apply(&patch).ok()?;
         editor.finish().ok()
     };
-    for before in found.entries.iter().map(|entry| &entry.description) {
+    for before in imported.entries.iter().map(|entry| &entry.description) {
         let Some(after) = apply(before) else { continue };
         assert_eq!(after.iri(), before.iri());
         assert_eq!(Description::decode(&after.encode()).as_ref(), Ok(&after));

@@ -107,7 +107,7 @@ fn json_points(value: &Value, points: &mut Vec<(f64, f64)>) {
 /// Adds the points of a WKT geometry. `GeoSPARQL` allows the IRI of a coordinate system as a
 /// prefix.
 fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
-    let (system, text) = match text.strip_prefix('<') {
+    let (coordinate_system, text) = match text.strip_prefix('<') {
         Some(rest) => rest.split_once('>')?,
         None => ("", text),
     };
@@ -116,10 +116,10 @@ fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
         return None;
     }
 
-    let before = points.len();
-    add(&upper.trim().parse().ok()?, points);
-    if system.ends_with(LATITUDE_FIRST) {
-        for point in points.iter_mut().skip(before) {
+    let earlier_count = points.len();
+    add_wkt_points(&upper.trim().parse().ok()?, points);
+    if coordinate_system.ends_with(LATITUDE_FIRST) {
+        for point in points.iter_mut().skip(earlier_count) {
             *point = (point.1, point.0);
         }
     }
@@ -127,7 +127,7 @@ fn wkt_points(text: &str, points: &mut Vec<(f64, f64)>) -> Option<()> {
 }
 
 /// Adds all points of a WKT geometry.
-fn add(geometry: &Wkt<f64>, points: &mut Vec<(f64, f64)>) {
+fn add_wkt_points(geometry: &Wkt<f64>, points: &mut Vec<(f64, f64)>) {
     let mut add_coords =
         |coords: &[Coord<f64>]| points.extend(coords.iter().map(|coord| (coord.x, coord.y)));
     match geometry {
@@ -151,7 +151,7 @@ fn add(geometry: &Wkt<f64>, points: &mut Vec<(f64, f64)>) {
         }
         Wkt::GeometryCollection(many) => {
             for member in many.geometries() {
-                add(member, points);
+                add_wkt_points(member, points);
             }
         }
     }

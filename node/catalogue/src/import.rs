@@ -258,8 +258,8 @@ fn split_entries<E>(
     let reader::Page { form, mut graph, left_out, .. } = page;
     let mut warnings = graph.warnings().to_vec();
     let triples = graph.len();
-    let kinds = split::Entities::find(&graph);
-    warnings.extend(identity::name(&mut graph, &kinds, agency, form.has_identifiers())?);
+    let unnamed_entities = split::Entities::find(&graph);
+    warnings.extend(identity::name(&mut graph, &unnamed_entities, agency, form.has_identifiers())?);
     warnings.truncate(FINDINGS_MAX);
 
     // The entities are found again, because naming the blank ones changed their term IDs.
@@ -275,10 +275,10 @@ fn split_entries<E>(
     not_carried.subjects.extend(left_out.subjects);
 
     let mut entries = Vec::new();
-    let mut unclear = Vec::new();
+    let mut access_notices = Vec::new();
     let mut skipped = parts.too_large.clone();
     for part in &parts.entries {
-        let entry = match entry(&graph, part) {
+        let entry = match build_entry(&graph, part) {
             Ok(entry) => entry,
             Err(error) if skipped.len() >= SKIPPED_MAX => return Err(error),
             Err(error) => {
@@ -286,7 +286,7 @@ fn split_entries<E>(
                 continue;
             }
         };
-        unclear.extend(crate::access::notice(&entry.description));
+        access_notices.extend(crate::access::notice(&entry.description));
         entries.push((graph.iri(part.entity), keep(entry)));
     }
 
@@ -303,7 +303,7 @@ fn split_entries<E>(
     };
 
     let notices = inspect::notices(&graph, &entities, &parts);
-    graph.annotations.extend(Notice::first_of_each_kind(unclear));
+    graph.annotations.extend(Notice::first_of_each_kind(access_notices));
     graph.annotations.extend(notices);
     graph.annotations.undescribed = inspect::undescribed(&graph, &entities);
     graph.annotations.skipped = skipped;
@@ -311,13 +311,17 @@ fn split_entries<E>(
 }
 
 /// Builds the entry for one entity's triples.
-fn entry(graph: &Graph, part: &split::EntityTriples) -> Result<Entry, ImportError> {
+fn build_entry(graph: &Graph, part: &split::EntityTriples) -> Result<Entry, ImportError> {
     let iri = graph.iri(part.entity).unwrap_or_default();
-    Ok(Entry { kind: part.kind, description: numbered(graph, iri, &part.triples)? })
+    Ok(Entry { kind: part.kind, description: build_description(graph, iri, &part.triples)? })
 }
 
 /// Builds an entity's description, with canonically numbered blank nodes.
-fn numbered(graph: &Graph, iri: &str, triples: &[[TermId; 3]]) -> Result<Description, ImportError> {
+fn build_description(
+    graph: &Graph,
+    iri: &str,
+    triples: &[[TermId; 3]],
+) -> Result<Description, ImportError> {
     let numbers = canonical::number(graph, triples)
         .map_err(|canonical::Entangled| ImportError::Entangled { iri: iri.to_owned() })?;
     let number = |term| numbers.get(&term).copied().unwrap_or(u32::MAX);
@@ -331,7 +335,7 @@ pub(crate) fn renumbered(description: &Description) -> Result<Description, Impor
     let iri = description.iri();
     let bytes = rdf::write(description.triples(), rdf::Format::NTriples);
     let graph = rdf::parse(&bytes, rdf::Format::NTriples, None)?;
-    numbered(&graph, iri, graph.ids())
+    build_description(&graph, iri, graph.ids())
 }
 
 pub(crate) fn count(number: usize) -> u64 {

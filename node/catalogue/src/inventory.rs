@@ -272,12 +272,12 @@ impl Merged {
         for (number, entry) in rows {
             for mut finding in check::description(entry.kind, &entry.description, options) {
                 let is_error = finding.severity == Severity::Error;
-                let list = if is_error { &mut errors } else { &mut warnings };
+                let findings = if is_error { &mut errors } else { &mut warnings };
                 // A publisher is described in many datasets, and is reported once.
                 let key = (finding.rule.clone(), finding.subject.clone(), finding.path.clone());
-                if list.len() < FINDINGS_MAX && seen.insert(key) {
+                if findings.len() < FINDINGS_MAX && seen.insert(key) {
                     finding.line = Some(count(*number));
-                    list.push(finding);
+                    findings.push(finding);
                 }
             }
         }

@@ -57,20 +57,23 @@ pub fn links(resource: &Resource) -> Vec<Link<'_>> {
 
     // Releases up to 0.4.0 followed only each distribution's first URL. Its file keeps its name, by
     // which programs and removals know it, so only other first URLs can make that name ambiguous.
-    let mut all_urls = BTreeMap::<String, BTreeSet<String>>::new();
-    let mut first_urls = all_urls.clone();
+    let mut all_urls_by_name = BTreeMap::<String, BTreeSet<String>>::new();
+    let mut first_urls_by_name = all_urls_by_name.clone();
     for (link, is_first) in &links {
-        all_urls.entry(link.file_name.clone()).or_default().insert(link.address.clone());
+        all_urls_by_name.entry(link.file_name.clone()).or_default().insert(link.address.clone());
         if *is_first {
-            first_urls.entry(link.file_name.clone()).or_default().insert(link.address.clone());
+            first_urls_by_name
+                .entry(link.file_name.clone())
+                .or_default()
+                .insert(link.address.clone());
         }
     }
 
     for (link, _) in &mut links {
-        let rivals = first_urls
-            .get(&link.file_name)
-            .filter(|addresses| addresses.contains(&link.address))
-            .or(all_urls.get(&link.file_name));
+        let rivals = match first_urls_by_name.get(&link.file_name) {
+            Some(first_urls) if first_urls.contains(&link.address) => Some(first_urls),
+            _ => all_urls_by_name.get(&link.file_name),
+        };
         if rivals.is_some_and(|addresses| addresses.len() > 1) {
             let hash = blake3::hash(link.address.as_bytes()).to_hex();
             link.file_name = file_name(link, &format!("-{:.8}", hash.as_str()));
@@ -101,15 +104,18 @@ pub(crate) fn destinations(distribution: &Distribution) -> Vec<(String, LeadsTo)
 /// file of that download. Both have the same rows.
 #[doc(hidden)]
 pub fn derived_files(description: &Description, links: &[Link<'_>]) -> Vec<(String, String)> {
-    let (apis, downloads): (Vec<_>, Vec<_>) = links
-        .iter()
-        .partition(|link| link.leads_to != LeadsTo::File || link.address.contains("/rowstore/"));
+    // The rowstore of `EntryScape` is an API whose URLs look like those of files.
+    let is_api =
+        |link: &&Link<'_>| link.leads_to != LeadsTo::File || link.address.contains("/rowstore/");
+    let (apis, downloads): (Vec<_>, Vec<_>) = links.iter().partition(is_api);
+
     let mut pairs = BTreeSet::new();
     let distributions = description.entity_objects(term::DCAT_DISTRIBUTION).iter();
     for node in distributions.filter_map(Object::as_node).take(DOWNLOADS_MAX) {
-        let texts = |property| description.objects(&node, property).iter().filter_map(Object::text);
-        let sources: BTreeSet<&str> = texts(term::DCTERMS_SOURCE).collect();
-        let urls = texts(term::DCAT_DOWNLOAD_URL).chain(texts(term::DCAT_ACCESS_URL));
+        let values_of =
+            |property| description.objects(&node, property).iter().filter_map(Object::text);
+        let sources: BTreeSet<&str> = values_of(term::DCTERMS_SOURCE).collect();
+        let urls = values_of(term::DCAT_DOWNLOAD_URL).chain(values_of(term::DCAT_ACCESS_URL));
         let urls: BTreeSet<_> = urls.filter_map(vocabulary::web_address).collect();
         let Some(api) = apis.iter().find(|link| urls.contains(&*link.address)) else { continue };
 
@@ -147,32 +153,34 @@ const FILE_FORMATS: [&str; 19] = [
 ];
 
 fn leads_to(distribution: &Distribution, address: &str, is_download: bool) -> LeadsTo {
-    let states = |keys: &[&str]| {
+    let has_format_among = |keys: &[&str]| {
         let mut formats = distribution.format.iter().chain(&distribution.media_type);
         formats.any(|raw| keys.contains(&&*vocabulary::format(raw).key))
     };
     // Other APIs can have the same route as PxWeb.
-    let has_only_route = || {
+    let lacks_pxweb_marker = || {
         let lower = address.to_lowercase();
         ![".px", "pxweb", "/doris/", "/table/", "/v2/tables/"]
             .iter()
             .any(|marker| lower.contains(marker))
     };
     match vocabulary::service(address) {
-        Some(Service::PxWeb) if is_download && states(&FILE_FORMATS) && has_only_route() => {
+        Some(Service::PxWeb)
+            if is_download && has_format_among(&FILE_FORMATS) && lacks_pxweb_marker() =>
+        {
             LeadsTo::File
         }
         Some(Service::PxWeb) => LeadsTo::Table,
-        _ if states(&["WMS", "WMTS", "WFS", "SPARQL"]) => LeadsTo::Service,
+        _ if has_format_among(&["WMS", "WMTS", "WFS", "SPARQL"]) => LeadsTo::Service,
         // `Api` is only a guess from a word in the URL, so the description takes precedence.
-        Some(Service::Api) if is_download || states(&FILE_FORMATS) => LeadsTo::File,
+        Some(Service::Api) if is_download || has_format_among(&FILE_FORMATS) => LeadsTo::File,
         Some(_) => LeadsTo::Service,
         None => LeadsTo::File,
     }
 }
 
 /// The file extension of each format, for URLs that have none.
-const ENDS: [(&str, &str); 11] = [
+const EXTENSIONS: [(&str, &str); 11] = [
     ("CSV", "csv"),
     ("TSV", "tsv"),
     ("XLSX", "xlsx"),
@@ -186,41 +194,48 @@ const ENDS: [(&str, &str); 11] = [
     ("ZIP", "zip"),
 ];
 
-/// Builds a file name from a URL's host and last path segment. `mark` is a suffix that
-/// distinguishes URLs which would get the same name.
-fn file_name(link: &Link<'_>, mark: &str) -> String {
-    let Link { distribution, address, .. } = link;
-    let is_table = link.leads_to == LeadsTo::Table;
-    let address = vocabulary::table_of_version_2(address).unwrap_or(address);
-    let place = address.split(['?', '#']).next().unwrap_or_default();
-    let place = place.split_once("://").map_or(place, |(_, place)| place).trim_end_matches('/');
-    let (host, path) = place.split_once('/').unwrap_or((place, ""));
-    // The user name and the port are left out.
-    let host = host.rsplit('@').next().unwrap_or_default().to_lowercase();
-    let host = host.split(':').next().unwrap_or_default();
-
-    let last = vocabulary::unescaped(path.rsplit('/').next().unwrap_or_default());
-    let is_end =
-        |end: &&str| (1..=8).contains(&end.len()) && end.chars().all(char::is_alphanumeric);
-    let (stem, end) = match last.rsplit_once('.').filter(|(_, end)| is_end(end)) {
-        Some((stem, end)) => (stem, Some(end)),
-        None if is_table => (&*last, Some("px")),
-        None => {
-            let stated = distribution.format.iter().chain(&distribution.media_type);
-            let end = |raw| ENDS.iter().find(|(key, _)| *key == vocabulary::format(raw).key);
-            (&*last, stated.filter_map(|raw| end(raw)).map(|(_, end)| *end).next())
-        }
+/// Builds a file name from a URL's host and last path segment. `suffix` distinguishes URLs
+/// which would get the same name.
+fn file_name(link: &Link<'_>, suffix: &str) -> String {
+    let address = vocabulary::table_of_version_2(&link.address).unwrap_or(&link.address);
+    let (host, path) = host_and_path(address);
+    let last_segment = vocabulary::unescaped(path.rsplit('/').next().unwrap_or_default());
+    let (stem, extension) = match last_segment.rsplit_once('.') {
+        Some((stem, extension)) if is_extension(extension) => (stem, Some(extension)),
+        _ if link.leads_to == LeadsTo::Table => (&*last_segment, Some("px")),
+        _ => (&*last_segment, extension_of_format(link.distribution)),
     };
-    let end = end.map_or_default(|end| format!(".{end}"));
+    let extension = extension.map_or_default(|extension| format!(".{extension}"));
 
-    let before = [plain(host).as_str(), &plain(stem)].join("_");
-    let before = before.trim_matches(['.', '_', ' ']);
-    let room = FILE_NAME_BYTES_MAX - mark.len() - end.len();
-    format!("{}{mark}{end}", prefix(before, room).trim_end())
+    let name = [safe_in_file_name(&host), safe_in_file_name(stem)].join("_");
+    let name = name.trim_matches(['.', '_', ' ']);
+    let name_bytes_max = FILE_NAME_BYTES_MAX - suffix.len() - extension.len();
+    format!("{}{suffix}{extension}", prefix(name, name_bytes_max).trim_end())
+}
+
+/// Returns a URL's host in lower case, without a user name or a port, and its path.
+fn host_and_path(url: &str) -> (String, &str) {
+    let url = url.split(['?', '#']).next().unwrap_or_default();
+    let without_scheme = url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/');
+    let (authority, path) = without_scheme.split_once('/').unwrap_or((without_scheme, ""));
+    let mut host = authority.rsplit('@').next().unwrap_or_default().to_lowercase();
+    host.truncate(host.find(':').unwrap_or(host.len()));
+    (host, path)
+}
+
+fn is_extension(text: &str) -> bool {
+    (1..=8).contains(&text.len()) && text.chars().all(char::is_alphanumeric)
+}
+
+fn extension_of_format(distribution: &Distribution) -> Option<&'static str> {
+    distribution.format.iter().chain(&distribution.media_type).find_map(|raw| {
+        let format = vocabulary::format(raw);
+        EXTENSIONS.iter().find(|(key, _)| *key == format.key).map(|(_, extension)| *extension)
+    })
 }
 
 /// Replaces the characters that are not allowed in a file name.
-fn plain(text: &str) -> String {
+fn safe_in_file_name(text: &str) -> String {
     let is_bad = |c: char| c.is_control() || is_bidi_control(c) || r#"/\:*?"<>|"#.contains(c);
     text.replace(is_bad, "-")
 }

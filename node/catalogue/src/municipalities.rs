@@ -24,6 +24,12 @@ const FORMS: [&str; 6] = ["kommun", "kommuns", "stad", "stads", "municipality", 
 const OTHER_NAMES: [(&str, &str); 3] =
     [("falu", "falun"), ("gothenburg", "göteborg"), ("region gotland", "gotland")];
 
+/// What an encoded polyline adds to each digit to make it printable.
+const POLYLINE_OFFSET: u8 = 63;
+
+/// The bit of a polyline's digit which says that the number has more digits.
+const POLYLINE_CONTINUES: u8 = 32;
+
 /// A municipality (kommun).
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
@@ -103,12 +109,15 @@ pub(crate) fn is_separate_body(name: &str) -> bool {
 #[doc(hidden)]
 pub fn named_in(name: &str) -> Option<&'static Municipality> {
     let name: String = name.chars().take(PUBLISHER_CHARS_MAX).collect();
-    named(&words(&name)).or_else(|| {
-        let parts = name.split([',', '/', '(', ':', '|', '–']).flat_map(|part| part.split(" - "));
-        parts.map(words).find_map(|part| {
-            let after = |word| part.rsplit_once(word).map(|(_, rest)| rest);
-            [Some(&*part), after(" i "), after(" vid ")].into_iter().flatten().find_map(with_form)
-        })
+    if let Some(municipality) = named(&words(&name)) {
+        return Some(municipality);
+    }
+
+    let parts = name.split([',', '/', '(', ':', '|', '–']).flat_map(|part| part.split(" - "));
+    parts.map(words).find_map(|part| {
+        // The organisation may follow "in" or "at", as in `Biblioteket i Umeå kommun`.
+        let named_after = |preposition| named_with_form(part.rsplit_once(preposition)?.1);
+        named_with_form(&part).or_else(|| named_after(" i ")).or_else(|| named_after(" vid "))
     })
 }
 
@@ -130,18 +139,19 @@ pub fn of_label(label: &str) -> Option<&'static Municipality> {
         });
     }
     let exact = all().iter().find(|municipality| municipality.name == name.trim_start());
-    exact.or_else(|| of_publisher(name)).filter(|municipality| {
-        code.is_empty() || municipality.code.ends_with(code) && code.len() > 2
-    })
+    let municipality = exact.or_else(|| of_publisher(name))?;
+    let has_that_code = code.len() > 2 && municipality.code.ends_with(code);
+    (code.is_empty() || has_that_code).then_some(municipality)
 }
 
 /// Finds the municipality at a longitude and latitude. Near a border it may be the neighbour.
 pub fn at(position: (f64, f64)) -> Option<&'static Municipality> {
-    let (x, y) = position;
+    let (longitude, latitude) = position;
     let near = all().iter().filter(|municipality| {
         let Bounds { west, south, east, north } = municipality.bounds;
-        (west - 3.0 * MARGIN_DEGREES..=east + 3.0 * MARGIN_DEGREES).contains(&x)
-            && (south - MARGIN_DEGREES..=north + MARGIN_DEGREES).contains(&y)
+        // In Sweden, a degree of longitude is up to three times shorter than one of latitude.
+        (west - 3.0 * MARGIN_DEGREES..=east + 3.0 * MARGIN_DEGREES).contains(&longitude)
+            && (south - MARGIN_DEGREES..=north + MARGIN_DEGREES).contains(&latitude)
     });
     if let Some(containing) = near.clone().find(|candidate| candidate.contains(position)) {
         return Some(containing);
@@ -155,12 +165,9 @@ pub fn at(position: (f64, f64)) -> Option<&'static Municipality> {
 /// Decodes a line of the generated files: an encoded polyline of longitudes and latitudes, in
 /// thousandths of a degree.
 pub fn decode_line(text: &str) -> Vec<(f64, f64)> {
-    let steps = text.as_bytes().split_inclusive(|byte| *byte < 63 + 32).map(|digits| {
-        let add = |sum: i32, byte: &u8| (sum << 5) | i32::from(byte.wrapping_sub(63) & 31);
-        let value = digits.iter().rev().fold(0, add);
-        f64::from(if value & 1 == 1 { !(value >> 1) } else { value >> 1 })
-    });
-    let mut steps = steps.fuse();
+    let numbers =
+        text.as_bytes().split_inclusive(|byte| *byte < POLYLINE_OFFSET + POLYLINE_CONTINUES);
+    let mut steps = numbers.map(decode_polyline_number).fuse();
 
     let mut line = Vec::new();
     let mut longitude = 0.0;
@@ -171,6 +178,15 @@ pub fn decode_line(text: &str) -> Vec<(f64, f64)> {
         line.push((longitude / 1_000.0, latitude / 1_000.0));
     }
     line
+}
+
+fn decode_polyline_number(digits: &[u8]) -> f64 {
+    // Each digit has five bits, and the least significant digit comes first.
+    let add_digit =
+        |sum: i32, byte: &u8| (sum << 5) | i32::from(byte.wrapping_sub(POLYLINE_OFFSET) & 31);
+    let zigzag = digits.iter().rev().fold(0, add_digit);
+    let is_negative = zigzag & 1 == 1;
+    f64::from(if is_negative { !(zigzag >> 1) } else { zigzag >> 1 })
 }
 
 /// Returns the words of a name in lower case, with one space between them.
@@ -195,7 +211,7 @@ pub(crate) fn named(name: &str) -> Option<&'static Municipality> {
 }
 
 /// Finds a municipality in words that begin with the name of its organisation.
-fn with_form(words: &str) -> Option<&'static Municipality> {
+fn named_with_form(words: &str) -> Option<&'static Municipality> {
     let words: Vec<&str> = words.strip_prefix("the ").unwrap_or(words).split(' ').collect();
     let name = match words.as_slice() {
         ["city" | "municipality", "of", name @ ..] => name,
@@ -203,6 +219,13 @@ fn with_form(words: &str) -> Option<&'static Municipality> {
         _ => words.get(..words.iter().position(|word| FORMS.contains(word))?)?,
     };
     named(&name.join(" "))
+}
+
+/// Returns the distance from the origin to the segment that goes one step from its start.
+fn distance_from_origin((x, y): (f64, f64), (step_x, step_y): (f64, f64)) -> f64 {
+    let nearest_on_line = -(x * step_x + y * step_y) / step_x.hypot(step_y).powi(2);
+    let fraction = nearest_on_line.clamp(0.0, 1.0);
+    (x + fraction * step_x).hypot(y + fraction * step_y)
 }
 
 impl Municipality {
@@ -218,8 +241,8 @@ impl Municipality {
         let name = fields.next()?;
         let centre = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
         let rings: Vec<_> = fields.map(decode_line).collect();
-        let corner = |&(x, y): &(f64, f64)| Bounds { west: x, south: y, east: x, north: y };
-        let bounds = rings.iter().flatten().map(corner).reduce(Bounds::and)?;
+        let point_bounds = |&(x, y): &(f64, f64)| Bounds { west: x, south: y, east: x, north: y };
+        let bounds = rings.iter().flatten().map(point_bounds).reduce(Bounds::and)?;
         let keys = [words(name), without_accents(&words(name))];
         Some(Self { code, name, county: code.get(..2)?, centre, bounds, rings, keys })
     }
@@ -237,14 +260,13 @@ impl Municipality {
     }
 
     /// Returns the distance to its border, in degrees of latitude.
-    fn distance(&self, (x, y): (f64, f64)) -> f64 {
-        let squeeze = y.to_radians().cos();
+    fn distance(&self, (longitude, latitude): (f64, f64)) -> f64 {
+        // The position is the origin, and longitudes are scaled to the length of latitudes there.
+        let longitude_scale = latitude.to_radians().cos();
         let distances = self.edges().map(|(from, to)| {
-            let start = ((from.0 - x) * squeeze, from.1 - y);
-            let step = ((to.0 - from.0) * squeeze, to.1 - from.1);
-            let along = -(start.0 * step.0 + start.1 * step.1) / step.0.hypot(step.1).powi(2);
-            let along = along.clamp(0.0, 1.0);
-            (start.0 + along * step.0).hypot(start.1 + along * step.1)
+            let start = ((from.0 - longitude) * longitude_scale, from.1 - latitude);
+            let step = ((to.0 - from.0) * longitude_scale, to.1 - from.1);
+            distance_from_origin(start, step)
         });
         distances.fold(f64::INFINITY, f64::min)
     }

@@ -51,16 +51,74 @@ pub struct Area {
 fn split_form(name: &str) -> (Option<Level>, String) {
     let name = words(name);
     let name = name.strip_prefix("the ").unwrap_or(&name);
-    let without = |prefixes: &[&str], suffixes: &[&str]| {
+    let without_form = |prefixes: &[&str], suffixes: &[&str]| {
         let rest = prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name);
         let rest = suffixes.iter().find_map(|suffix| rest.strip_suffix(suffix)).unwrap_or(rest);
         (rest != name).then_some(rest)
     };
-    let municipal =
-        without(&["city of ", "municipality of "], &[" kommun", " stad", " municipality", " city"]);
-    let regional = without(&["region "], &[" län", " county", "regionen", " läns landsting"]);
-    let level = municipal.map(|_| Level::Municipality).or(regional.map(|_| Level::County));
-    (level, municipal.or(regional).unwrap_or(name).to_owned())
+    let municipal = without_form(
+        &["city of ", "municipality of "],
+        &[" kommun", " stad", " municipality", " city"],
+    );
+    let regional = without_form(&["region "], &[" län", " county", "regionen", " läns landsting"]);
+    match (municipal, regional) {
+        (Some(bare_name), _) => (Some(Level::Municipality), bare_name.to_owned()),
+        (None, Some(bare_name)) => (Some(Level::County), bare_name.to_owned()),
+        (None, None) => (None, name.to_owned()),
+    }
+}
+
+/// Finds a county by its name or that of its region, without the form and the genitive ending.
+fn county_code(bare_name: &str) -> Option<&'static str> {
+    let renamed = COUNTY_OF_REGION.iter().find(|(region, _)| *region == bare_name);
+    let county_name = renamed.map_or(bare_name, |(_, county)| county);
+    let county = municipalities::counties().iter().find(|county| {
+        let (_, name) = split_form(county.name);
+        name.trim_end_matches('s') == county_name
+    })?;
+    Some(county.code)
+}
+
+/// What an organisation's number or type says that it is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum BodyKind {
+    Governs(Level),
+    Other,
+}
+
+impl BodyKind {
+    /// The first digits of an organisation number give the legal form.
+    fn of_number(number: &str) -> Option<Self> {
+        match number.as_bytes() {
+            [b'2', b'1', ..] => Some(Self::Governs(Level::Municipality)),
+            [b'2', b'3', ..] => Some(Self::Governs(Level::County)),
+            [b'2' | b'5' | b'7' | b'8', ..] => Some(Self::Other),
+            _ => None,
+        }
+    }
+
+    fn of_publisher_type(iri: &str) -> Option<Self> {
+        let (_, code) = iri.split_once("/publishertype/")?;
+        Some(match code {
+            "LocalAuthority" => Self::Governs(Level::Municipality),
+            "RegionalAuthority" => Self::Governs(Level::County),
+            _ => Self::Other,
+        })
+    }
+
+    const fn level(self) -> Option<Level> {
+        match self {
+            Self::Governs(level) => Some(level),
+            Self::Other => None,
+        }
+    }
+}
+
+/// The area in an organisation's name.
+struct NamedArea {
+    area: Area,
+    /// Whether the name has more than the area and its form.
+    is_department: bool,
 }
 
 impl Area {
@@ -69,14 +127,7 @@ impl Area {
         let bare = name.trim_end_matches('s');
         let code = match level {
             Level::Municipality => municipalities::named(name).map(|known| known.code),
-            Level::County => {
-                let renamed = COUNTY_OF_REGION.iter().find(|(region, _)| *region == bare);
-                let bare = renamed.map_or(bare, |(_, county)| county);
-                let mut counties = municipalities::counties().iter();
-                counties
-                    .find(|county| split_form(county.name).1.trim_end_matches('s') == bare)
-                    .map(|known| known.code)
-            }
+            Level::County => county_code(bare),
         };
         Self { level, code: code.map(str::to_owned), name: bare.to_owned() }
     }
@@ -144,39 +195,29 @@ impl Organisation {
     /// IRI of its type.
     pub fn identify(name: &str, identifier: Option<&str>, kind: Option<&str>) -> Self {
         let number = identifier.and_then(organisation_number);
-        let by_number = number.as_ref().and_then(|number| match number.as_bytes() {
-            [b'2', b'1', ..] => Some(Some(Level::Municipality)),
-            [b'2', b'3', ..] => Some(Some(Level::County)),
-            [b'2' | b'5' | b'7' | b'8', ..] => Some(None),
-            _ => None,
-        });
-        let by_type =
-            kind.and_then(|iri| iri.split_once("/publishertype/")).map(|(_, code)| match code {
-                "LocalAuthority" => Some(Level::Municipality),
-                "RegionalAuthority" => Some(Level::County),
-                _ => None,
-            });
-        let stated = by_number.or(by_type);
-        let is_other_body = stated == Some(None) || municipalities::is_separate_body(name);
-        let named = if is_other_body { None } else { Self::area_of(name, stated.flatten()) };
-
-        let is_department = named.as_ref().is_some_and(|(_, is_department)| *is_department);
-        let area = named.map(|(area, _)| area);
+        let stated_kind = number
+            .as_deref()
+            .and_then(BodyKind::of_number)
+            .or(kind.and_then(BodyKind::of_publisher_type));
+        let is_other_body =
+            stated_kind == Some(BodyKind::Other) || municipalities::is_separate_body(name);
+        let stated_level = stated_kind.and_then(BodyKind::level);
+        let named_area = if is_other_body { None } else { Self::area_of(name, stated_level) };
+        let is_department = named_area.as_ref().is_some_and(|named| named.is_department);
+        let area = named_area.map(|named| named.area);
 
         let unit = identifier.and_then(|text| split_unit(text).1).map(fold);
-        let key = match &area {
-            Some(Area { code: Some(code), .. }) => code.clone(),
-            Some(Area { level, name, .. }) => format!("{level:?} {name}"),
-            None => match (&number, &unit) {
-                (Some(number), Some(unit)) => format!("{number}-{unit}"),
-                (Some(number), None) => number.clone(),
-                (None, _) => format!("named {}", name.to_lowercase()),
-            },
+        let key = match (&area, &number, &unit) {
+            (Some(Area { code: Some(code), .. }), ..) => code.clone(),
+            (Some(Area { level, name, .. }), ..) => format!("{level:?} {name}"),
+            (None, Some(number), Some(unit)) => format!("{number}-{unit}"),
+            (None, Some(number), None) => number.clone(),
+            (None, None, _) => format!("named {}", name.to_lowercase()),
         };
 
         // The form gives the agency's own IRI to any publisher that has no number.
-        let is_iri = |text: &&str| text.contains(':') && !text.starts_with("urn:dela:");
-        let iri = identifier.filter(is_iri).map(str::to_owned);
+        let is_stated_iri = |text: &&str| text.contains(':') && !text.starts_with("urn:dela:");
+        let iri = identifier.filter(is_stated_iri).map(str::to_owned);
         let identity =
             Self { key, area, is_department, is_other_body, number, unit, iri, ..Self::default() };
         identity.with_names([name])
@@ -220,10 +261,10 @@ impl Organisation {
     /// then differs from the same name in another organisation's catalogue.
     #[must_use]
     pub fn within(mut self, owner: &Self) -> Self {
-        if self.is_same_body(owner) && (owner.number.is_some() || owner.area.is_some()) {
+        if self.is_same_body(owner) && !owner.has_only_name() {
             return Self { names: [self.names, owner.names.clone()].concat(), ..owner.clone() };
         }
-        if self.number.is_some() || self.area.is_some() {
+        if !self.has_only_name() {
             return self;
         }
 
@@ -251,22 +292,24 @@ impl Organisation {
         }
         if let (Some(number), Some(other_number)) = (&self.number, &other.number) {
             // A member states its number without a suffix.
-            let shares_name = || self.names.iter().any(|name| other.names.contains(name));
-            return number == other_number && (self.unit == other.unit || shares_name());
+            return number == other_number && (self.unit == other.unit || self.shares_name(other));
         }
         if self.iri.is_some() && self.iri == other.iri {
             return true;
         }
 
-        let scopes = self.scope.as_ref().zip(other.scope.as_ref());
-        scopes.is_none_or(|(own, others)| own == others)
-            && self.names.iter().any(|name| other.names.contains(name))
+        let is_in_other_scope =
+            self.scope.is_some() && other.scope.is_some() && self.scope != other.scope;
+        !is_in_other_scope && self.shares_name(other)
+    }
+
+    fn shares_name(&self, other: &Self) -> bool {
+        self.names.iter().any(|name| other.names.contains(name))
     }
 
     /// Returns whether it is the other organisation itself, and not one of its departments.
     pub fn is_same_body(&self, other: &Self) -> bool {
-        self.is(other)
-            && (!self.is_department || self.names.iter().any(|name| other.names.contains(name)))
+        self.is(other) && (!self.is_department || self.shares_name(other))
     }
 
     /// Returns whether it is a mere name in the catalogue of a municipality or a region.
@@ -282,7 +325,8 @@ impl Organisation {
 
     /// Returns, for each organisation, the index of the first one that is the same.
     pub fn group(all: &[&Self]) -> Vec<usize> {
-        let mut firsts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        // A group is known by the index of its first organisation.
+        let mut groups_by_identifier: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         let mut groups = Vec::with_capacity(all.len());
         for (index, organisation) in all.iter().enumerate() {
             let identifiers = organisation
@@ -291,45 +335,56 @@ impl Organisation {
                 .chain(&organisation.iri)
                 .chain([&organisation.key])
                 .chain(&organisation.names);
-            let candidates = identifiers.clone().filter_map(|text| firsts.get(text.as_str()));
-            let first = candidates
+            let candidates =
+                identifiers.clone().filter_map(|text| groups_by_identifier.get(text.as_str()));
+            let group = candidates
                 .flatten()
                 .copied()
-                .find(|first| all.get(*first).is_some_and(|other| other.is(organisation)))
+                .find(|group| all.get(*group).is_some_and(|other| other.is(organisation)))
                 .unwrap_or(index);
 
             for text in identifiers {
-                let known = firsts.entry(text).or_default();
-                if !known.contains(&first) && known.len() < NAMESAKES_MAX {
-                    known.push(first);
+                let known_groups = groups_by_identifier.entry(text).or_default();
+                if !known_groups.contains(&group) && known_groups.len() < NAMESAKES_MAX {
+                    known_groups.push(group);
                 }
             }
-            groups.push(first);
+            groups.push(group);
         }
         groups
     }
 
-    /// Returns the area in a name, and whether the name has more than the area and its form.
-    fn area_of(name: &str, stated: Option<Level>) -> Option<(Area, bool)> {
-        // A name in two languages, as in `Umeå Kommun/Municipality of Umeå`.
-        if let Some((one, other)) = name.split_once('/').filter(|(_, rest)| !rest.contains('/'))
-            && let Some((area, false)) = Self::area_of(one, stated)
-            && Self::area_of(other, stated).is_some_and(|(same, _)| same.is(&area))
-        {
-            return Some((area, false));
+    /// Finds the area in a name, which must agree with the level that the number or type states.
+    fn area_of(name: &str, stated_level: Option<Level>) -> Option<NamedArea> {
+        if let Some(area) = Self::area_in_two_languages(name, stated_level) {
+            return Some(NamedArea { area, is_department: false });
         }
 
-        let (form, bare) = split_form(name);
-        let known = municipalities::of_publisher(name);
-        let Some(known) =
-            known.filter(|known| stated != Some(Level::County) || known.code == GOTLAND)
-        else {
-            let level = form.filter(|form| stated.is_none_or(|stated| stated == *form))?;
-            return Some((Area::named(level, &bare), false));
+        let (level_in_name, bare_name) = split_form(name);
+        let municipality = municipalities::of_publisher(name).filter(|municipality| {
+            stated_level != Some(Level::County) || municipality.code == GOTLAND
+        });
+        let Some(municipality) = municipality else {
+            let level = level_in_name?;
+            let agrees = stated_level.is_none_or(|stated| stated == level);
+            return agrees
+                .then(|| NamedArea { area: Area::named(level, &bare_name), is_department: false });
         };
-        let is_exact = municipalities::named(&bare).is_some_and(|exact| exact.code == known.code);
-        let area = Area::named(Level::Municipality, &words(known.name));
-        (is_exact || stated.is_some()).then_some((area, !is_exact))
+
+        // A longer name is a department's only if its number or type shows that it is no other
+        // body.
+        let is_exact =
+            municipalities::named(&bare_name).is_some_and(|exact| exact.code == municipality.code);
+        let area = Area::named(Level::Municipality, &words(municipality.name));
+        (is_exact || stated_level.is_some()).then_some(NamedArea { area, is_department: !is_exact })
+    }
+
+    /// Finds the area in a name such as `Umeå Kommun/Municipality of Umeå`.
+    fn area_in_two_languages(name: &str, stated_level: Option<Level>) -> Option<Area> {
+        let (first, second) = name.split_once('/').filter(|(_, rest)| !rest.contains('/'))?;
+        let first = Self::area_of(first, stated_level).filter(|named| !named.is_department)?;
+        let second = Self::area_of(second, stated_level)?;
+        second.area.is(&first.area).then_some(first.area)
     }
 
     /// Returns whether it is a municipality, known or not, or a department of one.

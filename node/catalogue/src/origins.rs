@@ -50,38 +50,55 @@ struct EntryFacts {
     catalogues: Vec<String>,
 }
 
+/// The catalogues in a harvest, by their IRIs.
+struct Catalogues<'a> {
+    entry_counts: BTreeMap<&'a str, usize>,
+    /// The publisher of each catalogue, if it has a name.
+    owners: BTreeMap<&'a str, Option<&'a StatedPublisher>>,
+}
+
+impl<'a> Catalogues<'a> {
+    fn of(entries: &'a [Statement], facts: &'a [EntryFacts]) -> Self {
+        let mut entry_counts: BTreeMap<&str, usize> = BTreeMap::new();
+        for iri in facts.iter().flat_map(|entry| &entry.catalogues) {
+            *entry_counts.entry(iri).or_default() += 1;
+        }
+
+        let mut owners = BTreeMap::new();
+        for (entry, facts) in entries.iter().zip(facts) {
+            if entry.kind == RecordKind::Catalogue {
+                let owner = facts.publisher.as_ref().filter(|stated| !stated.party.name.is_empty());
+                owners.insert(entry.iri.as_str(), owner);
+            }
+        }
+        Self { entry_counts, owners }
+    }
+
+    /// Returns the publisher of the catalogue that an entry is or belongs to.
+    fn owner_of(&self, entry: &Statement, facts: &EntryFacts) -> Option<&'a StatedPublisher> {
+        let owner = |iri: &str| self.owners.get(iri).copied().flatten();
+        // A portal has every entry, so the smallest catalogue is the publisher's own.
+        let with_owner = facts.catalogues.iter().filter(|iri| owner(iri).is_some());
+        let smallest = with_owner.min_by_key(|iri| self.entry_counts.get(iri.as_str()));
+        owner(&entry.iri).or_else(|| owner(smallest?)).or_else(|| self.sole_owner())
+    }
+
+    fn sole_owner(&self) -> Option<&'a StatedPublisher> {
+        if self.owners.len() == 1 { *self.owners.values().next()? } else { None }
+    }
+}
+
 /// Finds the origins of the entries that were harvested from `address`.
 pub fn find(entries: &[Statement], address: &str) -> Origins {
     let facts: Vec<EntryFacts> = entries.iter().map(EntryFacts::read).collect();
-    let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
-    for iri in facts.iter().flat_map(|entry| &entry.catalogues) {
-        *sizes.entry(iri).or_default() += 1;
-    }
-
-    let catalogues =
-        entries.iter().zip(&facts).filter(|(entry, _)| entry.kind == RecordKind::Catalogue);
-    let catalogues: BTreeMap<&str, Option<&StatedPublisher>> = catalogues
-        .map(|(entry, facts)| {
-            let publisher = facts.publisher.as_ref().filter(|stated| !stated.party.name.is_empty());
-            (entry.iri.as_str(), publisher)
-        })
-        .collect();
-    let sole_owner =
-        if catalogues.len() == 1 { catalogues.values().next().copied().flatten() } else { None };
+    let catalogues = Catalogues::of(entries, &facts);
 
     let mut origins = Origins::default();
     let mut indexes: BTreeMap<(Party, Party), usize> = BTreeMap::new();
     for (entry, facts) in entries.iter().zip(&facts) {
-        // A portal has every entry, so the smallest catalogue is the publisher's own.
-        let parents = facts
-            .catalogues
-            .iter()
-            .filter_map(|iri| Some((sizes.get(iri.as_str()), (*catalogues.get(iri.as_str())?)?)));
-        let parent = parents.min_by_key(|(size, _)| *size).map(|(_, owner)| owner);
-        let itself = catalogues.get(entry.iri.as_str()).copied().flatten();
-        let owner = itself.or(parent).or(sole_owner);
+        let owner = catalogues.owner_of(entry, facts);
 
-        let (origin, is_unnamed) = origin(facts.publisher.as_ref(), owner, address);
+        let (origin, is_unnamed) = entry_origin(facts.publisher.as_ref(), owner, address);
         let key = (origin.publisher.clone(), origin.owner.clone());
         let index = *indexes.entry(key).or_insert(origins.distinct.len());
         if index == origins.distinct.len() {
@@ -94,27 +111,17 @@ pub fn find(entries: &[Statement], address: &str) -> Origins {
 }
 
 /// Returns an entry's origin, and whether its publisher has no name.
-fn origin(
+fn entry_origin(
     stated: Option<&StatedPublisher>,
     owner: Option<&StatedPublisher>,
     address: &str,
 ) -> (Origin, bool) {
-    let is_owner = |stated: &StatedPublisher| {
-        stated.party.name.is_empty()
-            && (stated.party.iri.is_none()
-                || owner.is_some_and(|owner| owner.party.iri == stated.party.iri))
-    };
-    // Of the bodies that share an IRI, the one whose catalogue has the entry is meant.
-    let is_among_rivals = |stated: &StatedPublisher| {
-        let identity = owner.map(|owner| Organisation::of_party(&owner.party));
-        identity.is_some_and(|owner| stated.rivals.iter().any(|name| owner.is_named(name)))
-    };
-    let publisher = stated.filter(|stated| !is_owner(stated) && !is_among_rivals(stated)).or(owner);
+    let publisher = stated.filter(|stated| !means_owner(stated, owner)).or(owner);
     let mut publisher = publisher.cloned().unwrap_or_default();
 
     let is_unnamed = publisher.party.name.is_empty();
     if is_unnamed {
-        let stand_in = stand_in(publisher.party.iri.as_deref().unwrap_or(address));
+        let stand_in = stand_in_name(publisher.party.iri.as_deref().unwrap_or(address));
         publisher.party.name = publisher.party.number.clone().unwrap_or(stand_in);
     }
 
@@ -127,9 +134,9 @@ fn origin(
 
     // A portal's contact is not that of the organisations in it.
     if let Some(owner) = owner {
-        let of_owner = Organisation::of_party(&owner.party);
-        let identity = Organisation::of_party(&origin.publisher).within(&of_owner);
-        if identity.is(&of_owner) || identity.is_part_of(&of_owner) {
+        let owning_body = Organisation::of_party(&owner.party);
+        let identity = Organisation::of_party(&origin.publisher).within(&owning_body);
+        if identity.is(&owning_body) || identity.is_part_of(&owning_body) {
             origin.email = origin.email.or_else(|| owner.email.clone());
             origin.homepage = origin.homepage.or_else(|| owner.homepage.clone());
         }
@@ -137,9 +144,21 @@ fn origin(
     (origin, is_unnamed)
 }
 
+/// Returns whether an entry's publisher stands for the owner of its catalogue.
+fn means_owner(stated: &StatedPublisher, owner: Option<&StatedPublisher>) -> bool {
+    let has_owner_iri = owner.is_some_and(|owner| owner.party.iri == stated.party.iri);
+    if stated.party.name.is_empty() && (stated.party.iri.is_none() || has_owner_iri) {
+        return true;
+    }
+
+    // Of the bodies that share an IRI, the one whose catalogue has the entry is meant.
+    let owning_body = owner.map(|owner| Organisation::of_party(&owner.party));
+    owning_body.is_some_and(|body| stated.rivals.iter().any(|name| body.is_named(name)))
+}
+
 /// Returns a name for an unnamed publisher. Many organisations can share a host, so it also has a
 /// short hash of the URL, whose other parts may be secret.
-fn stand_in(address: &str) -> String {
+fn stand_in_name(address: &str) -> String {
     let hash = blake3::hash(address.as_bytes()).to_hex();
     format!("{} ({:.4})", prefix(&host(address), LISTING_TEXT_BYTES_MAX / 2), hash.as_str())
 }
@@ -169,13 +188,14 @@ impl EntryFacts {
             && publisher.email.is_none()
         {
             let contacts = Resource::of(&description).contact_point.into_iter();
-            publisher.email = contacts.flat_map(|contact| contact.email).find(|email| fits(email));
+            publisher.email =
+                contacts.flat_map(|contact| contact.email).find(|email| fits_in_listing(email));
         }
         Self { publisher, catalogues: catalogues.collect() }
     }
 }
 
-fn fits(text: &str) -> bool {
+fn fits_in_listing(text: &str) -> bool {
     !text.is_empty() && text.len() <= LISTING_TEXT_BYTES_MAX
 }
 
@@ -186,7 +206,8 @@ impl StatedPublisher {
             return Self { party, ..Self::default() };
         };
         let texts = |property| description.objects(&node, property).iter().filter_map(Object::text);
-        let first = |property| texts(property).find(|text| fits(text)).map(str::to_owned);
+        let first_fitting =
+            |property| texts(property).find(|text| fits_in_listing(text)).map(str::to_owned);
 
         let names = description.objects(&node, term::FOAF_NAME).iter().filter_map(Text::of);
         let names: Vec<Text> = names.collect();
@@ -198,17 +219,17 @@ impl StatedPublisher {
         }
 
         let mut party = Party::named(&clean_name(main_name(&names).unwrap_or_default()));
-        party.iri = Node::iri(&node).filter(|iri| fits(iri)).map(str::to_owned);
-        party.kind = first(term::DCTERMS_TYPE);
+        party.iri = Node::iri(&node).filter(|iri| fits_in_listing(iri)).map(str::to_owned);
+        party.kind = first_fitting(term::DCTERMS_TYPE);
         party.number = node
             .iri()
             .into_iter()
             .chain(texts(term::DCTERMS_IDENTIFIER))
             .find_map(organisation_number);
 
-        let email =
-            first(term::FOAF_MBOX).map(|address| address.trim_start_matches("mailto:").to_owned());
-        Self { party, rivals: Vec::new(), email, homepage: first(term::FOAF_HOMEPAGE) }
+        let email = first_fitting(term::FOAF_MBOX)
+            .map(|address| address.trim_start_matches("mailto:").to_owned());
+        Self { party, rivals: Vec::new(), email, homepage: first_fitting(term::FOAF_HOMEPAGE) }
     }
 }
 
@@ -221,16 +242,16 @@ fn different_bodies(names: &[Text]) -> Vec<String> {
     let mut bodies: Vec<(&Text, Organisation)> = Vec::new();
     for name in names.iter().take(NAMES_MAX) {
         let identity = Organisation::identify(&name.text, None, None);
-        let is_known = |organisation: &Organisation| {
+        let has_known_area = |organisation: &Organisation| {
             organisation.area.as_ref().is_some_and(|area| area.code.is_some())
         };
         // The name of an unknown area may be spelt differently in another language.
-        let differs = |(other_name, other): &(&Text, Organisation)| {
-            let is_comparable =
-                other_name.language == name.language || is_known(other) && is_known(&identity);
+        let is_different_body = |(other_name, other): &(&Text, Organisation)| {
+            let is_comparable = other_name.language == name.language
+                || has_known_area(other) && has_known_area(&identity);
             is_comparable && !other.is(&identity)
         };
-        if identity.area.is_some() && bodies.iter().all(differs) {
+        if identity.area.is_some() && bodies.iter().all(is_different_body) {
             bodies.push((name, identity));
         }
     }
@@ -325,7 +346,7 @@ mod tests {
     fn a_publisher_without_a_name_is_named_after_its_iri() {
         let [.., origin]: [_; 4] = origins_of(ABY_INSIDE_A_PORTAL).try_into().unwrap();
 
-        assert_eq!(origin.publisher, stand_in("https://okand.example/org"));
+        assert_eq!(origin.publisher, stand_in_name("https://okand.example/org"));
         assert_eq!(origin.owner, "Portalverket");
         assert_eq!(origin.email, None);
     }
@@ -394,6 +415,9 @@ mod tests {
 
     #[test]
     fn different_urls_on_one_host_have_different_stand_ins() {
-        assert_ne!(stand_in("https://portal.example/aby"), stand_in("https://portal.example/beby"));
+        assert_ne!(
+            stand_in_name("https://portal.example/aby"),
+            stand_in_name("https://portal.example/beby")
+        );
     }
 }

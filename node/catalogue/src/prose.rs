@@ -60,10 +60,10 @@ impl Prose {
     pub fn read(text: &str) -> Self {
         let text = unescaped(crate::text::prefix(text, BYTES_MAX));
         let mut reader = Reader { keeps_lines: !markup::has_lines(&text), ..Reader::default() };
-        for markup in markup::parts(&text) {
+        for markup in markup::tokens(&text) {
             match markup {
-                Markup::Text(text) => reader.text(&entities::decoded(text)),
-                Markup::Tag(tag) => reader.tag(&tag),
+                Markup::Text(text) => reader.add_text(&entities::decoded(text)),
+                Markup::Tag(tag) => reader.add_tag(&tag),
             }
         }
         reader.end_block();
@@ -74,11 +74,11 @@ impl Prose {
 /// Returns a description as plain text on one line, for search results, feeds and tables.
 pub fn plain(text: &str) -> String {
     let mut line = String::new();
-    let mut add = |parts: &[Part], before: &str| {
+    let mut add_block = |parts: &[Part], bullet: &str| {
         if !line.is_empty() {
             line.push(' ');
         }
-        line.push_str(before);
+        line.push_str(bullet);
         for part in parts {
             match part {
                 Part::Text(text) | Part::Link { text, .. } => line.push_str(text),
@@ -88,8 +88,8 @@ pub fn plain(text: &str) -> String {
     };
     for block in Prose::read(text).blocks {
         match block {
-            Block::Paragraph(parts) => add(&parts, ""),
-            Block::List(items) => items.iter().for_each(|parts| add(parts, "• ")),
+            Block::Paragraph(parts) => add_block(&parts, ""),
+            Block::List(items) => items.iter().for_each(|parts| add_block(parts, "• ")),
         }
     }
     line
@@ -136,39 +136,39 @@ struct Reader {
 impl Reader {
     /// Adds text. As in Markdown, an empty line ends a paragraph, and a line may begin a list item
     /// or a heading.
-    fn text(&mut self, text: &str) {
-        for (place, line) in text.split('\n').enumerate() {
-            if place > 0 {
+    fn add_text(&mut self, text: &str) {
+        for (line_index, line) in text.split('\n').enumerate() {
+            if line_index > 0 {
                 if self.is_line_blank || self.kind == Kind::Heading {
                     self.end_block();
                 }
-                self.space();
+                self.add_space();
                 self.is_line_blank = true;
             }
             let mut line = line;
-            let begin = line.trim_start();
-            if self.begins_line() && !begin.is_empty() {
-                if let Some(item) = words::item(begin) {
+            let content = line.trim_start();
+            if self.begins_line() && !content.is_empty() {
+                if let Some(item) = words::list_item_text(content) {
                     self.end_block();
                     self.kind = Kind::Item;
                     line = item;
-                } else if let Some(heading) = words::heading(begin) {
+                } else if let Some(heading) = words::heading_text(content) {
                     self.end_block();
                     self.kind = Kind::Heading;
                     line = heading;
-                } else if self.keeps_lines && !begin.starts_with(char::is_lowercase) {
+                } else if self.keeps_lines && !content.starts_with(char::is_lowercase) {
                     // The break is kept unless a lower-case start shows that the sentence goes on.
                     self.end_line();
                 }
             }
-            self.line(line);
+            self.add_line(line);
         }
     }
 
-    fn line(&mut self, line: &str) {
+    fn add_line(&mut self, line: &str) {
         for c in line.chars() {
             if c.is_whitespace() {
-                self.space();
+                self.add_space();
             } else if !c.is_control() && !is_invisible(c) {
                 self.run.push(c);
                 self.is_line_blank = false;
@@ -176,7 +176,7 @@ impl Reader {
         }
     }
 
-    fn space(&mut self) {
+    fn add_space(&mut self) {
         let follows_text = match self.parts.last() {
             _ if !self.run.is_empty() => !self.run.ends_with(' '),
             None | Some(Part::Break) => false,
@@ -197,7 +197,7 @@ impl Reader {
         self.is_line_blank || (is_after_break && self.run.trim().is_empty())
     }
 
-    fn tag(&mut self, tag: &Tag<'_>) {
+    fn add_tag(&mut self, tag: &Tag<'_>) {
         match (tag.name.to_ascii_lowercase().as_str(), tag.closes) {
             ("br", _) => {
                 // Two consecutive breaks are commonly used as a paragraph break.
@@ -219,7 +219,7 @@ impl Reader {
             }
             // Editors put the text of an item in paragraphs.
             ("p" | "div", _) if self.kind == Kind::Item && self.is_empty() => {}
-            ("td" | "th" | "dd", _) => self.space(),
+            ("td" | "th" | "dd", _) => self.add_space(),
             (name, _) if markup::is_block(name) => self.end_block(),
             _ => {}
         }
@@ -228,23 +228,25 @@ impl Reader {
     /// Ends a link, or the text before one.
     fn end_run(&mut self) {
         let run = core::mem::take(&mut self.run);
-        match self.link.take() {
-            None => words::add_linked(&run, &mut self.parts),
-            Some(address) => {
-                let text = run.trim();
-                if run.starts_with(' ') {
-                    words::add_text(" ", &mut self.parts);
-                }
-                if !text.is_empty() {
-                    self.parts.push(Part::Link { text: text.to_owned(), address });
-                    self.run.extend(run.ends_with(' ').then_some(' '));
-                }
+        let Some(address) = self.link.take() else {
+            return words::add_with_links(&run, &mut self.parts);
+        };
+
+        // Spaces at the ends of a link's text are moved out of the link.
+        if run.starts_with(' ') {
+            words::add_text(" ", &mut self.parts);
+        }
+        let text = run.trim();
+        if !text.is_empty() {
+            self.parts.push(Part::Link { text: text.to_owned(), address });
+            if run.ends_with(' ') {
+                self.run.push(' ');
             }
         }
     }
 
     /// Removes trailing whitespace from the current line.
-    fn trim(&mut self) {
+    fn trim_line_end(&mut self) {
         if let Some(Part::Text(text)) = self.parts.last_mut() {
             text.truncate(text.trim_end().len());
             if text.is_empty() {
@@ -255,7 +257,7 @@ impl Reader {
 
     fn end_line(&mut self) {
         self.end_run();
-        self.trim();
+        self.trim_line_end();
         if !matches!(self.parts.last(), None | Some(Part::Break)) {
             self.parts.push(Part::Break);
         }
@@ -264,7 +266,7 @@ impl Reader {
     fn end_block(&mut self) {
         self.end_run();
         self.run.clear();
-        self.trim();
+        self.trim_line_end();
         if self.parts.last() == Some(&Part::Break) {
             self.parts.pop();
         }

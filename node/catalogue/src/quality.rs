@@ -68,14 +68,15 @@ impl Marks {
         let resource = &*shared_files::with_files(stated, files);
         let mut distributions: Vec<u64> =
             resource.distribution.iter().map(indicators::met_by_distribution).collect();
-        let added = distributions.iter_mut().skip(stated.distribution.len());
-        for (met, (file, _)) in added.zip(shared_files::uploaded(stated, files)) {
+        let of_uploaded_files = distributions.iter_mut().skip(stated.distribution.len());
+        // The distributions of uploaded files follow the stated ones, in the same order.
+        for (met, (file, _)) in of_uploaded_files.zip(shared_files::uploaded(stated, files)) {
             if file.has_table() {
                 *met |= indicators::met_by_table();
             }
         }
 
-        let best = distributions.iter().copied().max_by_key(|met| points_of(*met));
+        let best_distribution = distributions.iter().copied().max_by_key(|met| points_of(*met));
         let met = indicators::met_by_dataset(description, resource);
         let is_open_format = |met: &u64| {
             let has = |name| Indicator::bit(name).is_some_and(|bit| met >> bit & 1 == 1);
@@ -84,7 +85,7 @@ impl Marks {
         let extra = extra_bits(description, resource)
             | u64::from(has_mandatory_properties(resource)) << Self::MANDATORY
             | u64::from(distributions.iter().any(is_open_format)) << Self::OPEN_FORMAT;
-        Self { dataset: met | best.unwrap_or_default() | extra, distributions }
+        Self { dataset: met | best_distribution.unwrap_or_default() | extra, distributions }
     }
 
     /// Returns whether a bit is set for the dataset.
@@ -100,29 +101,33 @@ impl Marks {
 
 /// Returns the bits for the facts that are not indicators.
 fn extra_bits(description: &Description, resource: &Resource) -> u64 {
-    let bit = |holds: bool, bit: u32| u64::from(holds) << bit;
+    let bit_if = |holds: bool, bit: u32| u64::from(holds) << bit;
     let distributions = &resource.distribution;
-    let open = distributions.iter().any(is_open)
+    let is_openly_licensed = distributions.iter().any(has_open_licence)
         || resource.license.iter().any(|raw| is_open_licence(raw));
     let entity = description.entity();
-    let mut extra = bit(open, Marks::OPEN_LICENCE);
-    extra |= bit(distributions.iter().any(|form| !form.access_service.is_empty()), Marks::SERVICE);
+    let mut extra = bit_if(is_openly_licensed, Marks::OPEN_LICENCE);
+    extra |= bit_if(
+        distributions.iter().any(|distribution| !distribution.access_service.is_empty()),
+        Marks::SERVICE,
+    );
 
     if !check::is_high_value(description, &entity) {
         return extra;
     }
-    let covered = description
+    let has_high_value_part = description
         .subjects()
         .iter()
         .any(|subject| subject.name != entity && check::is_high_value(description, &subject.name));
 
     let is_category = |iri: &String| vocabulary::published::high_value_category(iri).is_some();
-    extra |= bit(true, Marks::HIGH_VALUE);
-    extra |= bit(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);
-    extra |= bit(covered, Marks::HIGH_VALUE_DISTRIBUTION);
-    extra |= bit(open, Marks::HIGH_VALUE_LICENCE);
-    let download = distributions.iter().any(|form| !form.download_url.is_empty());
-    extra | bit(download, Marks::HIGH_VALUE_DOWNLOAD)
+    extra |= bit_if(true, Marks::HIGH_VALUE);
+    extra |= bit_if(resource.hvd_category.iter().any(is_category), Marks::HIGH_VALUE_CATEGORY);
+    extra |= bit_if(has_high_value_part, Marks::HIGH_VALUE_DISTRIBUTION);
+    extra |= bit_if(is_openly_licensed, Marks::HIGH_VALUE_LICENCE);
+    let has_download =
+        distributions.iter().any(|distribution| !distribution.download_url.is_empty());
+    extra | bit_if(has_download, Marks::HIGH_VALUE_DOWNLOAD)
 }
 
 fn has_mandatory_properties(resource: &Resource) -> bool {
@@ -130,11 +135,12 @@ fn has_mandatory_properties(resource: &Resource) -> bool {
     let mut texts = [&resource.title, &resource.description].into_iter().chain(names);
     let has_texts =
         texts.all(|translations| translations.iter().any(|text| !text.text.trim().is_empty()));
-    has_texts && resource.distribution.iter().all(|form| !form.access_url.is_empty())
+    has_texts
+        && resource.distribution.iter().all(|distribution| !distribution.access_url.is_empty())
 }
 
-fn is_open(form: &Distribution) -> bool {
-    form.license.iter().any(|raw| is_open_licence(raw))
+fn has_open_licence(distribution: &Distribution) -> bool {
+    distribution.license.iter().any(|raw| is_open_licence(raw))
 }
 
 fn is_open_licence(raw: &str) -> bool {

@@ -265,22 +265,25 @@ fn read_place(task: &Task, file: &[u8], fetch: &dyn Fetch) -> Result<Option<Read
             let options = ImportOptions { format: *form, base: base.clone(), is_whole: *is_whole };
             if task.check.is_none() {
                 // Only a check needs all descriptions at once.
-                let (read, annotations) =
-                    import::read_keeping(file, &options, &task.agency, |entry| task.keep(&entry))?;
-                let reading = task.build_reading(read, None, Validators::default());
+                let (imported, annotations) =
+                    import::read_keeping(file, &options, &task.agency, |entry| {
+                        task.summarise_entry(&entry)
+                    })?;
+                let reading = task.build_reading(imported, None, Validators::default());
                 return Ok(Some(task.annotate(reading, &annotations)));
             }
-            let (read, annotations) =
+            let (imported, annotations) =
                 import::read_keeping(file, &options, &task.agency, |entry| entry)?;
-            let reading = task.check_and_build(read, file, Validators::default());
+            let reading = task.check_and_build(imported, file, Validators::default());
             Ok(Some(task.annotate(reading, &annotations)))
         }
         Place::Address { address, kind, known } => {
             let options = HarvestOptions { kind: *kind };
-            let read =
+            let changed =
                 import::harvest_annotated(fetch, address, &options, known.as_ref(), &task.agency)?;
-            Ok(read.map(|(whole, annotations)| {
-                let reading = task.check_and_build(whole.imported, &whole.body, whole.validators);
+            Ok(changed.map(|(harvested, annotations)| {
+                let reading =
+                    task.check_and_build(harvested.imported, &harvested.body, harvested.validators);
                 task.annotate(reading, &annotations)
             }))
         }
@@ -297,18 +300,14 @@ struct EntrySummary {
 impl Task {
     /// Adds the format's name and the notices to the report and to the check.
     fn annotate(&self, mut reading: Reading, annotations: &Annotations) -> Reading {
-        reading.account.add_private(import::private_ids(annotations, &self.agency));
-        let skipped = annotations.skipped.iter().filter_map(ImportError::entry);
-        let unread = skipped.chain(annotations.undescribed.iter().map(String::as_str));
-        let unread = unread.map(|iri| EntityId::of(&self.agency, iri));
-        reading.account.add_changes(ChangeKind::Changed, unread);
+        self.add_absent_entries(&mut reading.account, annotations);
 
         let Account { report, check, .. } = &mut reading.account;
         let notices = || annotations.notices().iter().map(|notice| notice.finding(self.language));
         if let Some(format) = annotations.format {
             format.clone_into(&mut report.format);
         }
-        let skipped = annotations.skipped.iter().map(|error| self.about_skipped(error));
+        let skipped = annotations.skipped.iter().map(|error| self.skipped_entry_finding(error));
         report.warnings.splice(..0, skipped.take(LISTED_MAX / 10).chain(notices()));
         report.warnings.truncate(LISTED_MAX);
 
@@ -316,15 +315,23 @@ impl Task {
             check.format.clone_from(&report.format);
             // The notices precede the other warnings, so that the limit does not hide them.
             let is_error = |finding: &Finding| finding.severity == Severity::Error;
-            let errors = check.findings.partition_point(is_error);
-            check.findings.splice(errors..errors, notices());
+            let error_count = check.findings.partition_point(is_error);
+            check.findings.splice(error_count..error_count, notices());
             check.findings.truncate(LISTED_MAX);
-            check.warnings = import::count(check.findings.len().saturating_sub(errors));
+            check.warnings = import::count(check.findings.len().saturating_sub(error_count));
         }
         reading
     }
 
-    fn about_skipped(&self, error: &ImportError) -> Finding {
+    /// Lists the entries that the source marks as not public, and those that were not read whole.
+    fn add_absent_entries(&self, account: &mut Account, annotations: &Annotations) {
+        account.add_private(import::private_ids(annotations, &self.agency));
+        let skipped = annotations.skipped.iter().filter_map(ImportError::entry);
+        let unread = skipped.chain(annotations.undescribed.iter().map(String::as_str));
+        account.add_changes(ChangeKind::Changed, unread.map(|iri| EntityId::of(&self.agency, iri)));
+    }
+
+    fn skipped_entry_finding(&self, error: &ImportError) -> Finding {
         let why = words(
             "Posten hoppas över. En tidigare version av den ligger kvar.",
             "The entry is skipped. Any earlier version of it stays.",
@@ -341,7 +348,7 @@ impl Task {
         }
     }
 
-    fn keep(&self, entry: &Entry) -> EntrySummary {
+    fn summarise_entry(&self, entry: &Entry) -> EntrySummary {
         let is_wanted = self.is_wanted || inventory::is_row(entry);
         let statement = is_wanted.then(|| Statement::describe(entry.kind, &entry.description));
         EntrySummary { kind: entry.kind, readable_links: readable_links(entry), statement }
@@ -354,14 +361,22 @@ impl Task {
         source: &[u8],
         validators: Validators,
     ) -> Reading {
-        let options = |profile| CheckOptions { profile, language: self.language };
-        // Rows are checked when they have become datasets.
         let has_rows = imported.entries.iter().any(inventory::is_row);
-        let report = |profile| check::report(&imported, source, options(profile));
-        let check = self
-            .check
-            .map(|profile| if has_rows { CheckReport::default() } else { report(profile) });
-        self.build_reading(imported.keeping(|entry| self.keep(&entry)), check, validators)
+        let check = match self.check {
+            None => None,
+            // Rows are checked when they have become datasets.
+            Some(_) if has_rows => Some(CheckReport::default()),
+            Some(profile) => Some(check::report(
+                &imported,
+                source,
+                CheckOptions { profile, language: self.language },
+            )),
+        };
+        self.build_reading(
+            imported.keeping(|entry| self.summarise_entry(&entry)),
+            check,
+            validators,
+        )
     }
 
     fn build_reading(
@@ -370,7 +385,7 @@ impl Task {
         check: Option<CheckReport>,
         validators: Validators,
     ) -> Reading {
-        let report = report(&imported, self.language);
+        let report = import_report(&imported, self.language);
         let statements =
             imported.entries.into_iter().filter_map(|summary| summary.statement).collect();
         Reading { statements, account: Account { report, check, validators } }
@@ -388,7 +403,7 @@ pub(crate) fn readable_links(entry: &Entry) -> usize {
 }
 
 /// Summarises an import's format, counts and warnings.
-fn report(imported: &Imported<EntrySummary>, language: Language) -> ImportReport {
+fn import_report(imported: &Imported<EntrySummary>, language: Language) -> ImportReport {
     let count = |kind| {
         let entries = imported.entries.iter().filter(|entry| entry.kind == kind);
         import::count(entries.count())

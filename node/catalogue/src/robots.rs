@@ -26,41 +26,51 @@ pub fn allows(file: &[u8], path: &str) -> bool {
     let file = evaluated_part(file);
     let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
 
-    // The outer option is set once a group names Dela. The groups for `*` then do not apply.
-    let mut own: Option<Verdict> = None;
-    let mut common: Verdict = None;
-    let mut is_own = false;
-    let mut is_common = false;
-    let mut has_rules = false;
-
-    for (key, value) in file.split(is_line_end).filter_map(record) {
+    let mut names_dela = false;
+    let mut dela_verdict: Verdict = None;
+    let mut common_verdict: Verdict = None;
+    let mut group = Group::default();
+    for (key, value) in file.split(is_line_end).filter_map(key_and_value) {
         let is_allow = key.eq_ignore_ascii_case(b"allow");
         if key.eq_ignore_ascii_case(b"user-agent") {
-            if has_rules {
-                is_own = false;
-                is_common = false;
-                has_rules = false;
-            }
-            let is_token = |byte: &u8| byte.is_ascii_alphabetic() || b"-_".contains(byte);
-            let token = value.split(|byte| !is_token(byte)).next().unwrap_or_default();
-            is_own |= token.eq_ignore_ascii_case(AGENT);
-            is_common |= value == b"*";
-            if is_own && own.is_none() {
-                own = Some(None);
-            }
+            group.add_agent(value);
+            names_dela |= group.is_for_dela;
         } else if is_allow || key.eq_ignore_ascii_case(b"disallow") {
-            has_rules = true;
+            group.has_rules = true;
             let verdict = match_length(value, &path).map(|length| (length, is_allow));
-            if is_own {
-                own = own.max(Some(verdict));
+            if group.is_for_dela {
+                dela_verdict = dela_verdict.max(verdict);
             }
-            if is_common {
-                common = common.max(verdict);
+            if group.is_for_all {
+                common_verdict = common_verdict.max(verdict);
             }
         }
     }
 
-    path == "/robots.txt" || own.unwrap_or(common).is_none_or(|(_, is_allowed)| is_allowed)
+    // Once a group names Dela, the groups for `*` do not apply.
+    let verdict = if names_dela { dela_verdict } else { common_verdict };
+    path == "/robots.txt" || verdict.is_none_or(|(_, is_allowed)| is_allowed)
+}
+
+/// The `User-agent` lines that are being read, and the rules after them.
+#[derive(Default)]
+struct Group {
+    is_for_dela: bool,
+    is_for_all: bool,
+    has_rules: bool,
+}
+
+impl Group {
+    /// Adds a `User-agent` line, which begins a new group if it follows a rule.
+    fn add_agent(&mut self, agent: &[u8]) {
+        if self.has_rules {
+            *self = Self::default();
+        }
+        let is_in_token = |byte: &u8| byte.is_ascii_alphabetic() || b"-_".contains(byte);
+        let product_token = agent.split(|byte| !is_in_token(byte)).next().unwrap_or_default();
+        self.is_for_dela |= product_token.eq_ignore_ascii_case(AGENT);
+        self.is_for_all |= agent == b"*";
+    }
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "slice methods pass references")]
@@ -69,7 +79,7 @@ fn is_line_end(byte: &u8) -> bool {
 }
 
 /// Splits a line into its key and value, without the comment.
-fn record(line: &[u8]) -> Option<(&[u8], &[u8])> {
+fn key_and_value(line: &[u8]) -> Option<(&[u8], &[u8])> {
     let line = line.split(|byte| *byte == b'#').next()?;
     let mut parts = line.splitn(2, |byte| *byte == b':');
     Some((parts.next()?.trim_ascii(), parts.next()?.trim_ascii()))
@@ -81,24 +91,26 @@ fn match_length(pattern: &[u8], path: &str) -> Option<usize> {
         return None;
     }
 
-    let anchored = pattern.strip_suffix(b"$");
-    let mut parts = anchored.unwrap_or(pattern).split(|byte| *byte == b'*').map(normalise);
+    // `*` matches any text, and a final `$` the end of the path. Each counts one towards the
+    // length.
+    let without_anchor = pattern.strip_suffix(b"$");
+    let mut parts = without_anchor.unwrap_or(pattern).split(|byte| *byte == b'*').map(normalise);
     let first = parts.next()?;
-    let mut rest = path.strip_prefix(first.as_str())?;
+    let mut unmatched = path.strip_prefix(first.as_str())?;
     let mut length = first.len();
-    if anchored.is_some() {
+    if without_anchor.is_some() {
         length += 1;
         if let Some(last) = parts.next_back() {
-            rest = rest.strip_suffix(last.as_str())?;
+            unmatched = unmatched.strip_suffix(last.as_str())?;
             length += 1 + last.len();
-        } else if !rest.is_empty() {
+        } else if !unmatched.is_empty() {
             return None;
         }
     }
 
     // The first occurrence of each part leaves the most room for those after it.
     for part in parts {
-        rest = rest.split_once(part.as_str())?.1;
+        unmatched = unmatched.split_once(part.as_str())?.1;
         length += 1 + part.len();
     }
     Some(length)
@@ -107,30 +119,30 @@ fn match_length(pattern: &[u8], path: &str) -> Option<usize> {
 /// Gives equivalent spellings one form (section 2.2.2): unreserved characters are decoded, and all
 /// that are neither unreserved nor delimiters are encoded. That includes a literal `*` or `$`.
 fn normalise(mut bytes: &[u8]) -> String {
-    let digit = |byte: u8| char::from(byte).to_digit(16);
     let mut text = String::with_capacity(bytes.len());
     while let [first, rest @ ..] = bytes {
-        let escaped = match (first, rest) {
-            (b'%', [high, low, after @ ..]) => digit(*high)
-                .zip(digit(*low))
-                .and_then(|(high, low)| Some((u8::try_from(high * 16 + low).ok()?, after))),
-            _ => None,
-        };
-        let (byte, after) = escaped.unwrap_or((*first, rest));
-        let is_delimiter = escaped.is_none() && b":/?@!&()+,;=[]".contains(&byte);
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) || is_delimiter {
+        let escape = split_percent_escape(bytes);
+        let (byte, after) = escape.unwrap_or((*first, rest));
+        let is_unreserved = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+        let is_delimiter = escape.is_none() && b":/?@!&()+,;=[]".contains(&byte);
+        if is_unreserved || is_delimiter {
             text.push(char::from(byte));
         } else {
+            let hex_digit = |half: u8| char::from_digit(u32::from(half), 16);
             text.push('%');
-            text.extend(
-                [byte >> 4, byte & 15]
-                    .iter()
-                    .filter_map(|half| char::from_digit(u32::from(*half), 16)),
-            );
+            text.extend([byte >> 4, byte & 15].into_iter().filter_map(hex_digit));
         }
         bytes = after;
     }
     text
+}
+
+/// Decodes a leading escape such as `%2F`, and returns it with the bytes after it.
+fn split_percent_escape(bytes: &[u8]) -> Option<(u8, &[u8])> {
+    let [b'%', high, low, after @ ..] = bytes else { return None };
+    let digit = |byte: u8| char::from(byte).to_digit(16);
+    let byte = u8::try_from(digit(*high)? * 16 + digit(*low)?).ok()?;
+    Some((byte, after))
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ pub fn with_files_at<'a>(
 
     let licence = only_licence(resource);
     let added = uploaded(resource, files)
-        .map(|(file, edition)| distribution(&file.name, edition, url_of(file), licence));
+        .map(|(file, edition)| file_distribution(&file.name, edition, url_of(file), licence));
     let mut effective = resource.clone();
     effective.distribution.extend(added);
 
@@ -68,11 +68,9 @@ pub fn last_change(resource: &Resource, files: &[DataFile]) -> Option<FileChange
     let changes = files.iter().filter_map(|file| {
         let is_new_edition = file.editions.len() > 1;
         let at = file.newest()?.issued_at;
-        (is_new_edition || !linked.contains(&file.name)).then(|| FileChange {
-            name: file.name.clone(),
-            at,
-            is_new_edition,
-        })
+        // Reading a link for the first time is not a change.
+        let is_change = is_new_edition || !linked.contains(&file.name);
+        is_change.then(|| FileChange { name: file.name.clone(), at, is_new_edition })
     });
     changes.max_by_key(|change| change.at)
 }
@@ -128,7 +126,7 @@ fn only_licence(resource: &Resource) -> Option<&String> {
     licences.next().filter(|first| licences.all(|other| other == *first))
 }
 
-fn distribution(
+fn file_distribution(
     name: &str,
     edition: &Edition,
     url: String,

@@ -81,7 +81,8 @@ pub struct Format {
 /// Returns the licences of a dataset and its distributions, one per key. An explicit "no licence"
 /// is omitted.
 pub fn licences_of(resource: &Resource) -> BTreeSet<Licence> {
-    let of_distributions = resource.distribution.iter().flat_map(|form| &form.license);
+    let of_distributions =
+        resource.distribution.iter().flat_map(|distribution| &distribution.license);
     let all = resource.license.iter().chain(of_distributions).map(|raw| licence(raw));
     let stated = all.filter(|licence| !["", "none"].contains(&licence.key.as_str()));
     let each: BTreeMap<_, _> = stated.map(|licence| (licence.key.clone(), licence)).collect();
@@ -90,8 +91,10 @@ pub fn licences_of(resource: &Resource) -> BTreeSet<Licence> {
 
 /// Returns the formats of a dataset's distributions, one per key.
 pub fn formats_of(resource: &Resource) -> BTreeSet<Format> {
-    let all =
-        resource.distribution.iter().flat_map(|form| form.format.iter().chain(&form.media_type));
+    let all = resource
+        .distribution
+        .iter()
+        .flat_map(|distribution| distribution.format.iter().chain(&distribution.media_type));
     let stated = all.map(|raw| format(raw)).filter(|format| !format.key.is_empty());
     let each: BTreeMap<_, _> = stated.map(|format| (format.key.clone(), format)).collect();
     each.into_values().collect()
@@ -130,11 +133,11 @@ fn codes(values: &[String], find: fn(&str) -> Option<&'static Concept>) -> BTree
 /// Returns whether a resource has an API: it has an endpoint, or a distribution refers to a data
 /// service, has a service's URL or has a format that only services use.
 pub fn has_api(resource: &Resource) -> bool {
-    let is_service = |form: &Distribution| {
-        let mut stated = form.format.iter().chain(&form.media_type);
-        !form.access_service.is_empty()
+    let is_service = |distribution: &Distribution| {
+        let mut stated = distribution.format.iter().chain(&distribution.media_type);
+        !distribution.access_service.is_empty()
             || stated.any(|raw| formats::is_service(&format(raw).key))
-            || form.access_url.iter().any(|to| service(to).is_some())
+            || distribution.access_url.iter().any(|url| service(url).is_some())
     };
     !resource.endpoint_url.is_empty() || resource.distribution.iter().any(is_service)
 }
@@ -153,17 +156,20 @@ pub fn moment(raw: &str) -> Option<Timestamp> {
 /// Returns the modification date that the agency states: the dataset's own, or else the latest of
 /// its distributions.
 pub fn changed(resource: &Resource) -> Option<&str> {
-    last([&resource.modified])
-        .or_else(|| last(resource.distribution.iter().map(|distribution| &distribution.modified)))
+    latest_date([&resource.modified]).or_else(|| {
+        latest_date(resource.distribution.iter().map(|distribution| &distribution.modified))
+    })
 }
 
 /// Returns the release date that the agency states: the dataset's own, or else the latest of its
 /// distributions.
 pub fn issued(resource: &Resource) -> Option<&str> {
-    last([&resource.issued]).or_else(|| last(resource.distribution.iter().map(|form| &form.issued)))
+    latest_date([&resource.issued]).or_else(|| {
+        latest_date(resource.distribution.iter().map(|distribution| &distribution.issued))
+    })
 }
 
-fn last<'a>(dates: impl IntoIterator<Item = &'a Option<String>>) -> Option<&'a str> {
+fn latest_date<'a>(dates: impl IntoIterator<Item = &'a Option<String>>) -> Option<&'a str> {
     let dates = dates.into_iter().flatten();
     let known = dates.filter_map(|raw| Some((moment(raw)?, raw.trim())));
     known.max_by_key(|(moment, _)| *moment).map(|(_, raw)| raw)
@@ -186,19 +192,19 @@ impl<T: Clone> ValueCache<T> {
     }
 
     /// Returns the cached result for `raw`, or computes it with `read`.
-    fn get_or_read(values: &RefCell<Self>, raw: &str, read: fn(&str) -> T) -> T {
+    fn get_or_read(cache: &RefCell<Self>, raw: &str, read: fn(&str) -> T) -> T {
         if raw.len() > CACHED_BYTES_MAX {
             return read(raw);
         }
-        if let Some(known) = values.borrow().0.get(raw) {
-            return known.clone();
+        if let Some(cached) = cache.borrow().0.get(raw) {
+            return cached.clone();
         }
         let value = read(raw);
-        let known = &mut values.borrow_mut().0;
-        if known.len() >= CACHED_VALUES_MAX {
-            known.clear();
+        let cached = &mut cache.borrow_mut().0;
+        if cached.len() >= CACHED_VALUES_MAX {
+            cached.clear();
         }
-        known.insert(raw.to_owned(), value.clone());
+        cached.insert(raw.to_owned(), value.clone());
         value
     }
 }
@@ -208,7 +214,7 @@ impl<T: Clone> ValueCache<T> {
 const UNKNOWN_CHARS_MAX: usize = 80;
 
 /// Returns an unrecognised value for display: on one line and truncated.
-fn unknown(raw: &str) -> String {
+fn unknown_label(raw: &str) -> String {
     let line = one_line(raw);
     // The ellipsis counts towards the limit.
     if line.chars().count() <= UNKNOWN_CHARS_MAX {
@@ -220,7 +226,7 @@ fn unknown(raw: &str) -> String {
 
 /// Normalises an IRI for comparison: in lower case, and without the scheme, `www.` and trailing
 /// slashes.
-fn bare(raw: &str) -> String {
+fn comparable_iri(raw: &str) -> String {
     let lower = written(raw).to_lowercase();
     let rest =
         lower.strip_prefix("https://").or_else(|| lower.strip_prefix("http://")).unwrap_or(&lower);
@@ -263,10 +269,10 @@ mod tests {
 
     #[test]
     fn unknown_values_are_shown_on_one_line() {
-        assert_eq!(unknown("  Fri\n användning "), "Fri användning");
-        let long = unknown(&"å".repeat(500));
+        assert_eq!(unknown_label("  Fri\n användning "), "Fri användning");
+        let long = unknown_label(&"å".repeat(500));
         assert_eq!(long.chars().count(), UNKNOWN_CHARS_MAX);
         assert!(long.ends_with('…'));
-        assert_eq!(unknown(&"å".repeat(UNKNOWN_CHARS_MAX)), "å".repeat(UNKNOWN_CHARS_MAX));
+        assert_eq!(unknown_label(&"å".repeat(UNKNOWN_CHARS_MAX)), "å".repeat(UNKNOWN_CHARS_MAX));
     }
 }

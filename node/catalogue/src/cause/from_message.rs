@@ -86,22 +86,25 @@ pub fn fetch_cause(error: &FetchError) -> Option<FetchCause> {
 
 /// Returns the error in one line of the message about an inventory's cells.
 pub fn cell_error(line: &str) -> Option<CellError<'_>> {
-    let (place, message) = line.strip_prefix(BEFORE_ROW)?.split_once(BEFORE_MESSAGE)?;
-    let (row, column) = match place.split_once(BEFORE_COLUMN) {
+    // A line reads `row 7, column Licence: "value" reason`, where the column and value are
+    // optional.
+    let (location, message) = line.strip_prefix(BEFORE_ROW)?.split_once(BEFORE_MESSAGE)?;
+    let (row, column) = match location.split_once(BEFORE_COLUMN) {
         Some((row, column)) => (row, Some(column)),
-        None => (place, None),
+        None => (location, None),
     };
-    let (value, why) = match message.strip_prefix('"').and_then(|rest| rest.rsplit_once("\" ")) {
-        Some((value, why)) => (Some(value), why),
+    let (value, reason) = match message.strip_prefix('"').and_then(|rest| rest.rsplit_once("\" ")) {
+        Some((value, reason)) => (Some(value), reason),
         None => (None, message),
     };
 
-    let fault = CellFault::ALL.iter().copied().find(|fault| fits(fault.template(), why));
+    let fault =
+        CellFault::ALL.iter().copied().find(|fault| matches_template(fault.template(), reason));
     Some(CellError { row: row.parse().ok()?, column, value, fault })
 }
 
 /// Returns whether a whole message is a template with some details.
-fn fits(template: &str, message: &str) -> bool {
+fn matches_template(template: &str, message: &str) -> bool {
     let Some((start, _)) = template.split_once(DETAIL) else { return message == template };
     let end = template.rsplit(DETAIL).next().unwrap_or_default();
     message.starts_with(start) && message.ends_with(end)

@@ -96,7 +96,9 @@ impl Form {
             Self::Resource => !matches!(object, Object::Literal(_)),
             Self::Literal => matches!(object, Object::Literal(_)),
             Self::Date => is_date(object),
-            Self::Datatype(name) => xsd_type_of(object) == Some(name) && is_lexical(name, object),
+            Self::Datatype(name) => {
+                xsd_type_of(object) == Some(name) && is_valid_for_datatype(name, object)
+            }
             Self::WholeNumber => match object {
                 Object::Literal(literal) => literal.text.trim().parse::<u64>().is_ok(),
                 Object::Iri(_) | Object::Blank(_) => false,
@@ -105,20 +107,20 @@ impl Form {
             Self::Cc0 => iri_of(object) == Some(CC0),
             Self::Licence => {
                 iri_of(object).is_some_and(|iri| iri == CC0 || CREATIVE_COMMONS.contains(&iri))
-                    || authority(object, "licence/").is_some()
+                    || eu_code(object, "licence/").is_some()
             }
-            Self::Theme => authority(object, "data-theme/")
+            Self::Theme => eu_code(object, "data-theme/")
                 .is_some_and(|code| vocabulary::published::theme(code).is_some()),
-            Self::PublisherType => code_of(object, PUBLISHER_TYPES)
+            Self::PublisherType => code_after(object, PUBLISHER_TYPES)
                 .is_some_and(|word| PUBLISHER_TYPE_WORDS.contains(&word)),
-            Self::AccessRights => authority(object, "access-right/")
+            Self::AccessRights => eu_code(object, "access-right/")
                 .is_some_and(|code| vocabulary::published::access_right(code).is_some()),
-            Self::Frequency => authority(object, "frequency/")
+            Self::Frequency => eu_code(object, "frequency/")
                 .is_some_and(|code| vocabulary::published::frequency(code).is_some()),
-            Self::LanguageCode => authority(object, "language/").is_some_and(|code| {
+            Self::LanguageCode => eu_code(object, "language/").is_some_and(|code| {
                 code.len() == 3 && code.bytes().all(|byte| byte.is_ascii_uppercase())
             }),
-            Self::HighValueCategory => code_of(object, "http://data.europa.eu/bna/")
+            Self::HighValueCategory => code_after(object, "http://data.europa.eu/bna/")
                 .is_some_and(|code| vocabulary::published::high_value_category(code).is_some()),
             Self::Organisation => is_organisation(object),
         }
@@ -294,13 +296,13 @@ fn datatype_remedy(name: &str) -> Words {
 }
 
 /// Returns the rest of an IRI after `start`, if it is a single path segment.
-fn code_of<'a>(object: &'a Object, start: &str) -> Option<&'a str> {
+fn code_after<'a>(object: &'a Object, start: &str) -> Option<&'a str> {
     let code = iri_of(object)?.strip_prefix(start)?;
     Some(code).filter(|code| !code.is_empty() && !code.contains(['/', '#', '?']))
 }
 
 /// Returns the code of a value of one of the EU's authority tables.
-fn authority<'a>(object: &'a Object, table: &str) -> Option<&'a str> {
+fn eu_code<'a>(object: &'a Object, table: &str) -> Option<&'a str> {
     let path = iri_of(object)?.strip_prefix(AUTHORITY)?;
     let code = path.strip_prefix(table)?;
     Some(code).filter(|code| !code.is_empty() && !code.contains(['/', '#', '?']))
@@ -327,14 +329,14 @@ fn is_mailto(object: &Object) -> bool {
 }
 
 /// Returns whether a literal's text is valid for its datatype, as SHACL requires.
-fn is_lexical(datatype: &str, object: &Object) -> bool {
+fn is_valid_for_datatype(datatype: &str, object: &Object) -> bool {
     let text = object.text().unwrap_or_default().trim();
     match datatype {
         "nonNegativeInteger" => is_digits(text.strip_prefix('+').unwrap_or(text)),
         "decimal" => {
             let number = text.strip_prefix(['+', '-']).unwrap_or(text);
-            let (whole, part) = number.split_once('.').unwrap_or((number, ""));
-            is_digits(&format!("{whole}{part}"))
+            let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
+            is_digits(&format!("{integer}{fraction}"))
         }
         "hexBinary" => {
             text.len().is_multiple_of(2) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -342,21 +344,27 @@ fn is_lexical(datatype: &str, object: &Object) -> bool {
         "duration" => {
             text.trim_start_matches('-').starts_with('P') && text.ends_with(char::is_uppercase)
         }
-        // A year, month or date with an optional time zone, or a date and time.
-        _ => {
-            let mut parts = text.trim_start_matches('-').splitn(2, 'T');
-            let date = parts.next().unwrap_or_default();
-            let year = date.split('-').next().unwrap_or_default();
-            is_digits(year.trim_end_matches('Z'))
-                && (datatype == "gYear" || crate::calendar::is_possible_date(text))
-                && (datatype != "dateTime" || parts.next().is_some())
-        }
+        _ => is_valid_date_text(datatype, text),
     }
+}
+
+/// Returns whether a text is a year, month or date with an optional time zone, or a date and time.
+fn is_valid_date_text(datatype: &str, text: &str) -> bool {
+    let mut parts = text.trim_start_matches('-').splitn(2, 'T');
+    let date = parts.next().unwrap_or_default();
+    let year = date.split('-').next().unwrap_or_default();
+
+    let has_year = is_digits(year.trim_end_matches('Z'));
+    let lacks_required_time = datatype == "dateTime" && parts.next().is_none();
+    has_year
+        && !lacks_required_time
+        && (datatype == "gYear" || crate::calendar::is_possible_date(text))
 }
 
 fn is_date(object: &Object) -> bool {
     xsd_type_of(object).is_some_and(|name| {
-        ["date", "dateTime", "gYear", "gYearMonth"].contains(&name) && is_lexical(name, object)
+        ["date", "dateTime", "gYear", "gYearMonth"].contains(&name)
+            && is_valid_for_datatype(name, object)
     })
 }
 

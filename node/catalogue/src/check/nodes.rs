@@ -23,7 +23,7 @@ pub(super) struct Nodes {
 
 impl Nodes {
     pub(super) fn of(kind: RecordKind, description: &Description) -> Self {
-        Self { by_class: by_class(kind, description), paths: paths(description) }
+        Self { by_class: nodes_by_class(kind, description), paths: shortest_paths(description) }
     }
 
     pub(super) fn of_class(&self, class: Class) -> &[Node] {
@@ -41,7 +41,7 @@ impl Nodes {
     }
 }
 
-fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<Node>> {
+fn nodes_by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<Node>> {
     let class = match kind {
         RecordKind::Dataset => Class::Dataset,
         RecordKind::DataService => Class::DataService,
@@ -79,11 +79,12 @@ fn by_class(kind: RecordKind, description: &Description) -> BTreeMap<Class, Vec<
 }
 
 /// Finds a shortest path to every node that is reachable from the entity.
-fn paths(description: &Description) -> BTreeMap<Node, String> {
+fn shortest_paths(description: &Description) -> BTreeMap<Node, String> {
     let entity = description.entity();
     let by_name: BTreeMap<&Node, _> =
         description.subjects().iter().map(|subject| (&subject.name, subject)).collect();
 
+    // A breadth-first search reaches each node by a shortest path first.
     let mut paths = BTreeMap::from([(entity.clone(), String::new())]);
     let mut queue = VecDeque::from([entity]);
     while let Some(node) = queue.pop_front() {
@@ -95,18 +96,16 @@ fn paths(description: &Description) -> BTreeMap<Node, String> {
         for property in &subject.properties {
             let has_several = property.objects.len() > 1;
             for (index, object) in (1..).zip(&property.objects) {
-                let Some(next) = object.as_node().filter(|next| by_name.contains_key(next)) else {
-                    continue;
-                };
-                if paths.contains_key(&next) {
+                let Some(child) = object.as_node() else { continue };
+                if !by_name.contains_key(&child) || paths.contains_key(&child) {
                     continue;
                 }
 
                 let slash = if prefix.is_empty() { "" } else { "/" };
                 let position = if has_several { format!("[{index}]") } else { String::new() };
                 let step = rdf::shortened(&property.predicate);
-                paths.insert(next.clone(), format!("{prefix}{slash}{step}{position}"));
-                queue.push_back(next);
+                paths.insert(child.clone(), format!("{prefix}{slash}{step}{position}"));
+                queue.push_back(child);
             }
         }
     }

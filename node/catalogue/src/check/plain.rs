@@ -45,26 +45,32 @@ impl<'a> PlainFinding<'a> {
     /// Selects the plain parts of a finding.
     pub fn new(finding: &'a Finding, language: Language, medium: Medium) -> Self {
         let has_property = finding.path.is_some();
-        let is_plain = |text: &&str| {
-            // In a finding about a property, a URL is an IRI of the description or a vocabulary.
-            let mut after_schemes = text.split("://").skip(1);
-            let has_url = after_schemes.any(|rest| rest.starts_with(char::is_alphanumeric));
-            let is_foreign =
-                medium == Medium::Page && COMMAND_MARKS.iter().any(|mark| text.contains(mark));
-            !(text.is_empty() || has_rdf_term(text) || is_foreign || has_property && has_url)
-        };
-        let plain = |text: &'a str| Some(text).filter(is_plain);
+        let if_plain = |text: &'a str| is_plain(text, has_property, medium).then_some(text);
 
-        // Such a finding's message ends with the faulty value, and makes sense without it.
-        let message_and_value = if has_property { finding.message.split_once(": ") } else { None };
-        let without_value = message_and_value.map(|(message, _)| message);
-        let message = plain(&finding.message).or_else(|| plain(without_value?));
+        // The message about a property ends with the faulty value, and makes sense without it.
+        let without_value = match finding.message.split_once(": ") {
+            Some((message, _value)) if has_property => Some(message),
+            _ => None,
+        };
+        let message = if_plain(&finding.message).or_else(|| without_value.and_then(if_plain));
         Self {
             message: message.unwrap_or(TECHNICAL_FINDING.text(language)),
-            why: plain(&finding.why).unwrap_or_default(),
-            remedy: plain(&finding.remedy).unwrap_or_default(),
+            why: if_plain(&finding.why).unwrap_or_default(),
+            remedy: if_plain(&finding.remedy).unwrap_or_default(),
         }
     }
+}
+
+/// Returns whether a text has nothing that a clerk would not understand.
+fn is_plain(text: &str, is_about_property: bool, medium: Medium) -> bool {
+    let mut after_schemes = text.split("://").skip(1);
+    let has_url = after_schemes.any(|rest| rest.starts_with(char::is_alphanumeric));
+    // In a finding about a property, a URL is an IRI of the description or a vocabulary.
+    let has_iri = is_about_property && has_url;
+    let has_command =
+        medium == Medium::Page && COMMAND_MARKS.iter().any(|mark| text.contains(mark));
+
+    !text.is_empty() && !has_rdf_term(text) && !has_iri && !has_command
 }
 
 fn has_rdf_term(text: &str) -> bool {

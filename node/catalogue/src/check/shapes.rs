@@ -63,8 +63,8 @@ pub(super) fn violations(description: &Description) -> impl Iterator<Item = Viol
     description.subjects().iter().flat_map(move |subject| {
         let node = &subject.name;
         let classes = subject.objects(RDF_TYPE).iter().filter_map(Object::text);
-        let applying = classes.filter_map(|class| SHAPES.get(class)).flatten();
-        applying.filter_map(move |shape| {
+        let shapes = classes.filter_map(|class| SHAPES.get(class)).flatten();
+        shapes.filter_map(move |shape| {
             let test = shape.first_violation(subject.objects(&shape.property))?;
             Some(Violation { class: shape.class, node, property: &shape.property, test })
         })
@@ -74,13 +74,16 @@ pub(super) fn violations(description: &Description) -> impl Iterator<Item = Viol
 impl Shape {
     /// Returns the first constraint that `values` violate.
     fn first_violation(&self, values: &[Object]) -> Option<Test> {
-        if values.len() < self.count.0 {
+        let (count_min, count_max) = self.count;
+        if values.len() < count_min {
             return Some(Test::Present);
         }
-        if let Some(form) = self.form.filter(|form| !values.iter().all(|value| form.fits(value))) {
+        if let Some(form) = self.form
+            && !values.iter().all(|value| form.fits(value))
+        {
             return Some(Test::HasForm(form));
         }
-        (values.len() > self.count.1).then_some(Test::AtMostOne)
+        (values.len() > count_max).then_some(Test::AtMostOne)
     }
 }
 

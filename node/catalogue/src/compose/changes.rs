@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use dela_protocol::api::{DescriptionChanges, PropertyValue};
 use dela_protocol::dcat::term;
-use dela_protocol::description::Description;
+use dela_protocol::description::{Description, Node};
 
 use super::patch::urls_of;
 use crate::text::truncated;
@@ -26,8 +26,8 @@ const PARTS: [&str; 4] = [
 
 /// Returns the values that only one of the descriptions has.
 pub fn between(before: &Description, after: &Description) -> DescriptionChanges {
-    let old = values(before);
-    let new = values(after);
+    let old = count_values(before);
+    let new = count_values(after);
     let mut changes = DescriptionChanges::default();
     changes.removed = surplus(&old, &new);
     changes.added = surplus(&new, &old);
@@ -53,39 +53,43 @@ pub fn lost_properties(changes: &DescriptionChanges) -> Vec<String> {
         for value in values {
             // The licence moves between a dataset and its distributions.
             let is_licence = value.property == "distribution.licence";
-            *losses.entry(if is_licence { "licence" } else { &value.property }).or_default() +=
-                step;
+            let property = if is_licence { "licence" } else { &value.property };
+            *losses.entry(property).or_default() += step;
         }
     }
     losses.into_iter().filter(|(_, lost)| *lost > 0).map(|(name, _)| name.to_owned()).collect()
 }
 
 /// Counts the values that are reachable from the entity, each with its property path.
-fn values(description: &Description) -> Counts {
+fn count_values(description: &Description) -> Counts {
     let mut counts = Counts::new();
     let mut visited = BTreeSet::from([description.entity()]);
     let mut queue = VecDeque::from([(description.entity(), PropertyValue::default())]);
 
     while let Some((node, parent)) = queue.pop_front() {
-        let properties = description.subject(&node).into_iter().flat_map(|part| &part.properties);
-        for property in properties.filter(|property| property.predicate != term::RDF_TYPE) {
+        let Some(subject) = description.subject(&node) else { continue };
+        for property in
+            subject.properties.iter().filter(|property| property.predicate != term::RDF_TYPE)
+        {
             let path = format!("{}.{}", parent.property, field_name(&property.predicate));
             for object in &property.objects {
                 let mut value = parent.clone();
                 value.property = truncated(path.trim_start_matches('.'), LABEL_CHARS_MAX);
-                let is_distribution = property.predicate == term::DCAT_DISTRIBUTION;
-                let part = object.as_node().filter(|part| description.subject(part).is_some());
-                // The IRI of such a part only names it. Other IRIs, such as a theme's, are values.
-                let is_own_part = part.is_some() && PARTS.contains(&&*property.predicate);
 
-                if let Some(part) = part.filter(|part| visited.insert(part.clone())) {
-                    if is_distribution {
-                        let url = urls_of(description, &part).first().copied();
-                        value.distribution = url.map(|url| truncated(url, LABEL_CHARS_MAX));
+                let child = object.as_node().filter(|child| description.subject(child).is_some());
+                // The IRI of a part only names it. Other IRIs, such as a theme's, are values.
+                let is_part = child.is_some() && PARTS.contains(&&*property.predicate);
+
+                if let Some(child) = child
+                    && visited.insert(child.clone())
+                {
+                    if property.predicate == term::DCAT_DISTRIBUTION {
+                        value.distribution = distribution_label(description, &child);
                     }
-                    queue.push_back((part, value.clone()));
+                    queue.push_back((child, value.clone()));
                 }
-                if !is_own_part && let Some(text) = object.text() {
+
+                if !is_part && let Some(text) = object.text() {
                     text.clone_into(&mut value.value);
                     value.language = tag_of(object).map(str::to_owned);
                     *counts.entry(value).or_default() += 1;
@@ -94,6 +98,11 @@ fn values(description: &Description) -> Counts {
         }
     }
     counts
+}
+
+/// Returns the URL by which a change identifies a distribution.
+fn distribution_label(description: &Description, distribution: &Node) -> Option<String> {
+    urls_of(description, distribution).first().map(|url| truncated(url, LABEL_CHARS_MAX))
 }
 
 /// Returns the API's name for a property, or else its local name.

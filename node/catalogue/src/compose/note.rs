@@ -8,7 +8,10 @@ use dela_protocol::dcat::Text;
 use dela_protocol::id::AgencyId;
 use dela_protocol::note::{Benefit, Note, NoteKind, RequestState};
 
-use super::{ComposeError, absolute, given, invalid, licence_iri, required, texts, web};
+use super::{
+    ComposeError, invalid, licence_iri, non_empty, require_absolute_iri, require_texts,
+    require_web_url, validate_texts,
+};
 
 /// The maximum length of a title or another single-line field.
 const LINE_CHARS_MAX: usize = 200;
@@ -22,9 +25,12 @@ const NAMED_MAX: usize = 20;
 /// Composes a note of `agency`. Its subjects are identified by IRIs.
 pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     let is_answer = new.kind == NoteKind::Answer;
-    let title =
-        if is_answer { texts("title", &new.title)? } else { required("title", &new.title)? };
-    let text = texts("text", &new.text)?;
+    let title = if is_answer {
+        validate_texts("title", &new.title)?
+    } else {
+        require_texts("title", &new.title)?
+    };
+    let text = validate_texts("text", &new.text)?;
 
     // An answer needs a text if it declines the request or names no dataset.
     let needs_text =
@@ -47,23 +53,23 @@ pub fn note(new: &NewNote, agency: &AgencyId) -> Result<Note, ComposeError> {
     text.iter().try_for_each(|value| check_length("text", &value.text, TEXT_CHARS_MAX))?;
 
     let mut note = Note {
-        about: parse_each("about", &new.about, absolute)?,
-        dataset: parse_each("dataset", &new.dataset, absolute)?,
-        page: parse_each("page", &new.page, web)?,
-        creator: line("creator", new.creator.as_deref())?,
-        cost: line("cost", new.cost.as_deref())?,
+        about: parse_each("about", &new.about, require_absolute_iri)?,
+        dataset: parse_each("dataset", &new.dataset, require_absolute_iri)?,
+        page: parse_each("page", &new.page, require_web_url)?,
+        creator: optional_line("creator", new.creator.as_deref())?,
+        cost: optional_line("cost", new.cost.as_deref())?,
         benefit: new.benefit.as_ref().map(benefit).transpose()?,
         state: new.state,
-        code_repository: given(new.code_repository.as_deref())
-            .map(|address| web("code_repository", address))
+        code_repository: non_empty(new.code_repository.as_deref())
+            .map(|address| require_web_url("code_repository", address))
             .transpose()?,
-        license: given(new.licence.as_deref()).map(licence_iri).transpose()?,
+        license: non_empty(new.licence.as_deref()).map(licence_iri).transpose()?,
         title,
         text,
         ..Note::new("", new.kind)
     };
-    note.iri = match given(new.iri.as_deref()) {
-        Some(iri) => absolute("iri", iri)?,
+    note.iri = match non_empty(new.iri.as_deref()) {
+        Some(iri) => require_absolute_iri("iri", iri)?,
         None => derive_iri(&note, agency),
     };
     Ok(note)
@@ -78,18 +84,20 @@ fn parse_each(
     if iris.len() > NAMED_MAX {
         return Err(invalid(field, &iris.len().to_string(), "within the limit of 20 values"));
     }
-    iris.iter().filter_map(|iri| given(Some(iri))).map(|iri| read(field, iri)).collect()
+    iris.iter().filter_map(|iri| non_empty(Some(iri))).map(|iri| read(field, iri)).collect()
 }
 
-fn line(field: &'static str, text: Option<&str>) -> Result<Option<String>, ComposeError> {
-    let Some(text) = given(text) else { return Ok(None) };
+fn optional_line(field: &'static str, text: Option<&str>) -> Result<Option<String>, ComposeError> {
+    let Some(text) = non_empty(text) else { return Ok(None) };
     check_length(field, text, LINE_CHARS_MAX)?;
     Ok(Some(text.to_owned()))
 }
 
 fn check_length(field: &'static str, text: &str, chars_max: usize) -> Result<(), ComposeError> {
-    let Some((end, _)) = text.char_indices().nth(chars_max) else { return Ok(()) };
-    let beginning: String = text.get(..end).unwrap_or_default().chars().take(40).collect();
+    let Some((limit_offset, _)) = text.char_indices().nth(chars_max) else { return Ok(()) };
+
+    // The error quotes only the start of the text.
+    let beginning: String = text.get(..limit_offset).unwrap_or_default().chars().take(40).collect();
     let expected = match chars_max {
         LINE_CHARS_MAX => "within the limit of 200 characters",
         _ => "within the limit of 10,000 characters",
@@ -98,33 +106,34 @@ fn check_length(field: &'static str, text: &str, chars_max: usize) -> Result<(),
 }
 
 fn benefit(new: &Benefit) -> Result<Benefit, ComposeError> {
-    let required =
-        |field, text: &str| line(field, Some(text))?.ok_or(ComposeError::Missing { field });
+    let required_line = |field, text: &str| {
+        optional_line(field, Some(text))?.ok_or(ComposeError::Missing { field })
+    };
     Ok(Benefit {
-        value: required("benefit.value", &new.value)?,
-        unit: required("benefit.unit", &new.unit)?,
-        period: line("benefit.period", new.period.as_deref())?,
-        measured: line("benefit.measured", new.measured.as_deref())?,
+        value: required_line("benefit.value", &new.value)?,
+        unit: required_line("benefit.unit", &new.unit)?,
+        period: optional_line("benefit.period", new.period.as_deref())?,
+        measured: optional_line("benefit.measured", new.measured.as_deref())?,
     })
 }
 
 /// Derives an IRI from the agency and the note's content.
 fn derive_iri(note: &Note, agency: &AgencyId) -> String {
     let mut hasher = blake3::Hasher::new();
-    let mut part = |text: &str| {
+    let mut hash_part = |text: &str| {
         hasher.update(&u64::try_from(text.len()).unwrap_or(u64::MAX).to_be_bytes());
         hasher.update(text.as_bytes());
     };
 
-    part(note.kind.name());
+    hash_part(note.kind.name());
     for Text { text, language } in note.title.iter().chain(&note.text) {
-        part(text);
-        part(language.as_deref().unwrap_or_default());
+        hash_part(text);
+        hash_part(language.as_deref().unwrap_or_default());
     }
     for iri in &note.about {
-        part(iri);
+        hash_part(iri);
     }
-    part(note.state.map_or("", RequestState::name));
+    hash_part(note.state.map_or("", RequestState::name));
 
     let hash = hasher.finalize().to_hex();
     format!("urn:dela:{agency}:note:{}", hash.get(..32).unwrap_or_default())

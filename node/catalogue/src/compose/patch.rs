@@ -12,8 +12,8 @@ use dela_protocol::description::{Description, Node, Object, Triple};
 
 use super::draft::{EditError, canonical_description, prune_unreachable};
 use super::{
-    ComposeError, Composer, absolute, given, invalid, licence_iri, mailto, texts, theme_iri, web,
-    web_url,
+    ComposeError, Composer, invalid, licence_iri, mailto, non_empty, require_absolute_iri,
+    require_web_url, theme_iri, validate_texts, web_url,
 };
 use crate::triples::{DescriptionExt as _, object_of, tag_of};
 use crate::vocabulary;
@@ -32,7 +32,7 @@ fn stated_fields(dataset: &NewDataset) -> DatasetPatch {
     fn list<T: Clone>(values: &[T]) -> Option<Vec<T>> {
         (!values.is_empty()).then(|| values.to_vec())
     }
-    let text = |value: &Option<String>| given(value.as_deref()).map(str::to_owned);
+    let text = |value: &Option<String>| non_empty(value.as_deref()).map(str::to_owned);
     let mut patch = DatasetPatch::default();
     patch.title = list(&dataset.title);
     patch.description = list(&dataset.description);
@@ -61,7 +61,8 @@ impl<'a> Editor<'a> {
 
     /// Applies the fields of a [`NewDataset`], whose one contact point replaces several.
     fn apply_stated(&mut self, mut patch: DatasetPatch) -> Result<(), ComposeError> {
-        if self.parts(term::DCAT_CONTACT_POINT).len() > 1 {
+        // Empty fields leave several contact points alone, and a stated contact replaces them all.
+        if self.linked_nodes(term::DCAT_CONTACT_POINT).len() > 1 {
             patch.contact_name.take_if(|name| name.is_empty());
             patch.contact_email.take_if(|address| address.is_empty());
             if patch.contact_name.is_some() || patch.contact_email.is_some() {
@@ -77,6 +78,7 @@ impl<'a> Editor<'a> {
             self.set(property, []);
         }
 
+        // An empty value clears a field, whereas `None` would keep it.
         let mut patch = stated_fields(dataset);
         patch.keyword.get_or_insert_default();
         patch.theme.get_or_insert_default();
@@ -85,10 +87,12 @@ impl<'a> Editor<'a> {
         patch.landing_page.get_or_insert_default();
 
         // Keep a contact point that has details which JSON cannot state, such as a phone number.
-        let contacts = self.parts(term::DCAT_CONTACT_POINT);
-        let with_field = [term::RDF_TYPE, term::VCARD_FN, term::VCARD_HAS_EMAIL];
-        let mut details = self.graph.triples.iter().filter(|(node, ..)| contacts.contains(node));
-        if details.all(|(_, property, _)| with_field.contains(&property.as_str())) {
+        let contacts = self.linked_nodes(term::DCAT_CONTACT_POINT);
+        let properties_with_field = [term::RDF_TYPE, term::VCARD_FN, term::VCARD_HAS_EMAIL];
+        let has_further_details = self.graph.triples.iter().any(|(node, property, _)| {
+            contacts.contains(node) && !properties_with_field.contains(&property.as_str())
+        });
+        if !has_further_details {
             patch.contact_name.get_or_insert_default();
             patch.contact_email.get_or_insert_default();
         }
@@ -109,10 +113,14 @@ impl<'a> Editor<'a> {
             self.set_iris(term::DCAT_THEME, themes, theme_iri)?;
         }
         if let Some(iris) = &patch.conforms_to {
-            self.set_iris(term::DCTERMS_CONFORMS_TO, iris, |iri| absolute("conforms_to", iri))?;
+            self.set_iris(term::DCTERMS_CONFORMS_TO, iris, |iri| {
+                require_absolute_iri("conforms_to", iri)
+            })?;
         }
         if let Some(page) = &patch.landing_page {
-            self.set_iris(term::DCAT_LANDING_PAGE, [page], |url| web("landing_page", url))?;
+            self.set_iris(term::DCAT_LANDING_PAGE, [page], |url| {
+                require_web_url("landing_page", url)
+            })?;
         }
         if let Some(frequency) = &patch.frequency {
             self.set_iris(term::DCTERMS_ACCRUAL_PERIODICITY, [frequency], frequency_iri)?;
@@ -131,7 +139,8 @@ impl<'a> Editor<'a> {
     pub fn take_publisher(&mut self, other: &Description, is_stated: bool) {
         let publishers = other.entity_objects(term::DCTERMS_PUBLISHER);
         let current = self.before.entity_objects(term::DCTERMS_PUBLISHER);
-        if !is_stated && !current.is_empty() && current != publishers {
+        let has_other_publisher = !current.is_empty() && current != publishers;
+        if has_other_publisher && !is_stated {
             return;
         }
         self.set(term::DCTERMS_PUBLISHER, publishers.to_vec());
@@ -157,7 +166,7 @@ impl<'a> Editor<'a> {
         found.map(|(.., object)| object.clone()).collect()
     }
 
-    fn parts(&self, property: &str) -> Vec<Node> {
+    fn linked_nodes(&self, property: &str) -> Vec<Node> {
         self.values(&self.entry, property).iter().filter_map(Object::as_node).collect()
     }
 
@@ -178,7 +187,7 @@ impl<'a> Editor<'a> {
         typed: impl IntoIterator<Item = &'t String>,
         parse: impl Fn(&str) -> Result<String, ComposeError>,
     ) -> Result<(), ComposeError> {
-        let stated = typed.into_iter().filter_map(|text| given(Some(text)));
+        let stated = typed.into_iter().filter_map(|text| non_empty(Some(text)));
         let iris: Vec<String> = stated.map(parse).collect::<Result<_, _>>()?;
         self.set(property, iris.into_iter().map(Object::Iri));
         Ok(())
@@ -193,37 +202,17 @@ impl<'a> Editor<'a> {
     ) -> Result<(), ComposeError> {
         let mut values = self.values(&self.entry, property);
 
-        let stated_language = |text: &Text| given(text.language.as_deref()).map(str::to_lowercase);
-        // A text without a language is not in one for which the change has another text.
-        let main_language = main_language(&values).filter(|main| {
-            let mut written = changed.iter().filter(|text| given(Some(&text.text)).is_some());
-            !written.any(|text| stated_language(text).as_ref() == Some(main))
-        });
-        let with_language = |text: &Text| Text {
-            text: text.text.clone(),
-            language: stated_language(text).or_else(|| main_language.clone()),
-        };
-        let changed: Vec<Text> = changed.iter().map(with_language).collect();
+        let changed = with_default_language(changed, &values);
 
         let untagged = changed.iter().find(|text| text.language.is_none());
-        let all_are_tagged = values.len() > 1 && values.iter().all(|old| tag_of(old).is_some());
-        if all_are_tagged && let Some(text) = untagged {
+        let has_translations = values.len() > 1 && values.iter().all(|old| tag_of(old).is_some());
+        if has_translations && let Some(text) = untagged {
             let expected = "marked with a language, and the dataset has several translations";
             return Err(invalid(field, &text.text, expected));
         }
 
-        let earlier = values.clone();
-        for text in &changed {
-            let language = text.language.as_deref();
-            // `en` replaces `en-gb`, unless the dataset has both. A removal names its tag exactly.
-            let is_removal = given(Some(&text.text)).is_none();
-            if is_removal || earlier.iter().any(|old| tag_of(old) == language) {
-                values.retain(|old| tag_of(old) != language);
-            } else {
-                values.retain(|old| base_language(tag_of(old)) != base_language(language));
-            }
-        }
-        values.extend(texts(field, &changed)?.iter().map(Text::to_object));
+        remove_replaced_translations(&mut values, &changed);
+        values.extend(validate_texts(field, &changed)?.iter().map(Text::to_object));
 
         if values.is_empty() || changed.is_empty() {
             return Err(ComposeError::Missing { field });
@@ -234,7 +223,9 @@ impl<'a> Editor<'a> {
 
     fn change_keywords(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
         let mut keywords = match &patch.keyword {
-            Some(keywords) => texts("keyword", keywords)?.iter().map(Text::to_object).collect(),
+            Some(keywords) => {
+                validate_texts("keyword", keywords)?.iter().map(Text::to_object).collect()
+            }
             None => self.values(&self.entry, term::DCAT_KEYWORD),
         };
 
@@ -242,10 +233,10 @@ impl<'a> Editor<'a> {
             keyword.text().is_some_and(|text| text.to_lowercase() == typed.text.to_lowercase())
                 && (typed.language.is_none() || tag_of(keyword) == typed.language.as_deref())
         };
-        for removed in texts("remove_keyword", &patch.remove_keyword)? {
+        for removed in validate_texts("remove_keyword", &patch.remove_keyword)? {
             keywords.retain(|keyword| !is_same(keyword, &removed));
         }
-        for added in texts("add_keyword", &patch.add_keyword)? {
+        for added in validate_texts("add_keyword", &patch.add_keyword)? {
             if !keywords.iter().any(|keyword| is_same(keyword, &added)) {
                 keywords.push(added.to_object());
             }
@@ -259,6 +250,7 @@ impl<'a> Editor<'a> {
     fn change_contact(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
         let link = term::DCAT_CONTACT_POINT;
         let is_blank = |text: &str| text.trim().is_empty();
+        // An error refers to the first field that is set.
         let (field, value) = match (&patch.contact_name, &patch.contact_email) {
             (None, None) => return Ok(()),
             (Some(name), Some(address)) if is_blank(name) && is_blank(address) => {
@@ -269,13 +261,16 @@ impl<'a> Editor<'a> {
             (None, Some(address)) => ("contact_email", address),
         };
 
-        let contact = match self.parts(link).as_slice() {
+        let contact = match self.linked_nodes(link).as_slice() {
             [] => {
-                let new = self.graph.part(&self.entry, link, term::VCARD_ORGANIZATION, "contact");
+                let new_contact =
+                    self.graph.add_part(&self.entry, link, term::VCARD_ORGANIZATION, "contact");
                 // A contact point that was just removed may have had this IRI.
                 let triples = &mut self.graph.triples;
-                triples.retain(|(node, property, _)| *node != new || property == term::RDF_TYPE);
-                new
+                triples.retain(|(node, property, _)| {
+                    *node != new_contact || property == term::RDF_TYPE
+                });
+                new_contact
             }
             [only] => only.clone(),
             _ => {
@@ -287,15 +282,19 @@ impl<'a> Editor<'a> {
         };
 
         if let Some(name) = &patch.contact_name {
-            self.set_on(&contact, term::VCARD_FN, given(Some(name)).map(Object::plain));
+            self.set_on(&contact, term::VCARD_FN, non_empty(Some(name)).map(Object::plain));
         }
         if let Some(address) = &patch.contact_email {
-            let iri = given(Some(address)).map(mailto).transpose()?;
+            let iri = non_empty(Some(address)).map(mailto).transpose()?;
             self.set_on(&contact, term::VCARD_HAS_EMAIL, iri.map(Object::Iri));
         }
 
-        let mut triples = self.graph.triples.iter();
-        if !triples.any(|(node, property, _)| *node == contact && property != term::RDF_TYPE) {
+        let has_details = self
+            .graph
+            .triples
+            .iter()
+            .any(|(node, property, _)| *node == contact && property != term::RDF_TYPE);
+        if !has_details {
             self.set(link, []);
         }
         Ok(())
@@ -303,7 +302,7 @@ impl<'a> Editor<'a> {
 
     /// Changes the distributions and the licence, which DCAT states on each of them.
     fn change_distributions(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
-        let earlier = self.parts(term::DCAT_DISTRIBUTION);
+        let earlier = self.linked_nodes(term::DCAT_DISTRIBUTION);
         let mut kept = if patch.distribution.is_some() { Vec::new() } else { earlier.clone() };
         for typed in &patch.remove_distribution {
             let url = web_url(typed).unwrap_or_else(|| typed.clone());
@@ -315,7 +314,9 @@ impl<'a> Editor<'a> {
 
         let common_licence = self.common_licence(&earlier);
         for new in patch.distribution.iter().flatten().chain(&patch.add_distribution) {
-            if self.keep_distributions(new, &earlier, patch.add_distribution.contains(new))? {
+            let is_addition = patch.add_distribution.contains(new);
+            let already_exists = self.keep_distributions(new, &earlier, is_addition)?;
+            if already_exists {
                 continue;
             }
             let node = self.add_distribution(new, &earlier)?;
@@ -324,18 +325,29 @@ impl<'a> Editor<'a> {
             }
         }
 
-        let mut licensed = self.parts(term::DCAT_DISTRIBUTION);
+        self.change_licence(patch, common_licence)
+    }
+
+    /// Sets the licence of each distribution, and of the entry if it has none or states its own.
+    fn change_licence(
+        &mut self,
+        patch: &DatasetPatch,
+        earlier_licence: Option<Object>,
+    ) -> Result<(), ComposeError> {
+        let distributions = self.linked_nodes(term::DCAT_DISTRIBUTION);
         let licence = match &patch.licence {
-            Some(typed) => given(Some(typed)).map(licence_iri).transpose()?.map(Object::Iri),
+            Some(typed) => non_empty(Some(typed)).map(licence_iri).transpose()?.map(Object::Iri),
             // The dataset's files keep their licence when its last link is removed.
-            None if licensed.is_empty() && common_licence.is_some() => common_licence,
+            None if distributions.is_empty() && earlier_licence.is_some() => earlier_licence,
             None => return Ok(()),
         };
-        if licensed.is_empty() || !self.values(&self.entry, term::DCTERMS_LICENSE).is_empty() {
-            licensed.push(self.entry.clone());
+
+        let has_own_licence = !self.values(&self.entry, term::DCTERMS_LICENSE).is_empty();
+        for distribution in &distributions {
+            self.set_on(distribution, term::DCTERMS_LICENSE, licence.clone());
         }
-        for node in &licensed {
-            self.set_on(node, term::DCTERMS_LICENSE, licence.clone());
+        if distributions.is_empty() || has_own_licence {
+            self.set(term::DCTERMS_LICENSE, licence);
         }
         Ok(())
     }
@@ -354,7 +366,7 @@ impl<'a> Editor<'a> {
         new: &NewDistribution,
     ) -> Result<(Node, Description), ComposeError> {
         let mut stated = Composer { triples: Vec::new(), iri: self.graph.iri.clone() };
-        let node = stated.distribution(&self.entry, new, None)?;
+        let node = stated.add_distribution(&self.entry, new, None)?;
         Ok((node, Description::new(&stated.iri, stated.triples)?))
     }
 
@@ -369,10 +381,10 @@ impl<'a> Editor<'a> {
         let before = self.before;
         let titles = stated.objects(&node, term::DCTERMS_TITLE);
         // A replacement may be meant to correct the spelling of a format.
-        let formats = if is_addition { format_keys } else { formats_of };
+        let comparable_formats = if is_addition { format_keys } else { formats_of };
         let is_described = |old: &&Node| {
             urls_of(before, old) == urls_of(&stated, &node)
-                && formats(before, old) == formats(&stated, &node)
+                && comparable_formats(before, old) == comparable_formats(&stated, &node)
                 && (titles.is_empty() || before.objects(old, term::DCTERMS_TITLE) == titles)
         };
         let described: Vec<&Node> = earlier.iter().filter(is_described).collect();
@@ -397,6 +409,9 @@ impl<'a> Editor<'a> {
         let urls = urls_of(&stated, &node);
         let has_same_data = |old: &Node| urls_of(before, old).first() == urls.first();
         let has_same_format = |old: &Node| format_keys(before, old) == format_keys(&stated, &node);
+
+        // The new distribution inherits from the most similar earlier one that shares a URL with
+        // it.
         let predecessor = earlier
             .iter()
             .filter(|old| urls_of(before, old).iter().any(|url| urls.contains(url)))
@@ -437,6 +452,40 @@ fn format_keys(description: &Description, distribution: &Node) -> Vec<Object> {
         format.text().and_then(vocabulary::format_key).map_or(format, Object::plain)
     };
     formats_of(description, distribution).into_iter().map(key).collect()
+}
+
+/// Gives each changed text without a language that of the value which it replaces.
+fn with_default_language(changed: &[Text], values: &[Object]) -> Vec<Text> {
+    let stated_language = |text: &Text| non_empty(text.language.as_deref()).map(str::to_lowercase);
+    let has_text_in = |language: &String| {
+        let mut written = changed.iter().filter(|text| non_empty(Some(&text.text)).is_some());
+        written.any(|text| stated_language(text).as_ref() == Some(language))
+    };
+    // A text without a language is not in one for which the change has another text.
+    let default_language = main_language(values).filter(|language| !has_text_in(language));
+
+    let with_language = |text: &Text| Text {
+        text: text.text.clone(),
+        language: stated_language(text).or_else(|| default_language.clone()),
+    };
+    changed.iter().map(with_language).collect()
+}
+
+/// Removes the values in the languages of the changed texts.
+fn remove_replaced_translations(values: &mut Vec<Object>, changed: &[Text]) {
+    let original_values = values.clone();
+    for text in changed {
+        let language = text.language.as_deref();
+        let is_removal = non_empty(Some(&text.text)).is_none();
+        let has_exact_tag = original_values.iter().any(|old| tag_of(old) == language);
+
+        // `en` replaces `en-gb`, unless the dataset has both. A removal names its tag exactly.
+        if is_removal || has_exact_tag {
+            values.retain(|old| tag_of(old) != language);
+        } else {
+            values.retain(|old| base_language(tag_of(old)) != base_language(language));
+        }
+    }
 }
 
 /// Returns the language of the text that one without a language replaces: the only one, or Swedish.

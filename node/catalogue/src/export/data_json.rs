@@ -39,9 +39,9 @@ const LISTS: [&str; 2] = ["bureauCode", "programCode"];
 
 /// Writes the `data.json` of the agency named `agency`, to be served at the URL `address`.
 pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> Vec<u8> {
-    let data: Vec<&Description> =
+    let datasets: Vec<&Description> =
         descriptions.iter().filter(|description| is_data(description)).collect();
-    let identifiers = Identifiers::of(&data);
+    let identifiers = Identifiers::of(&datasets);
     // The datasets are appended to the text one at a time. Holding them all as JSON values would
     // take several times as much memory.
     let mut text = json!({
@@ -52,10 +52,11 @@ pub fn data_json(descriptions: &[Description], agency: &str, address: &str) -> V
         "describedBy": format!("{SCHEMA}/catalog.json"),
     })
     .to_string();
+    // The closing brace is removed, so that the list can follow.
     text.pop();
     text.push_str(",\"dataset\":[");
-    for (at, description) in data.into_iter().enumerate() {
-        text.push_str(if at == 0 { "\n" } else { ",\n" });
+    for (index, description) in datasets.into_iter().enumerate() {
+        text.push_str(if index == 0 { "\n" } else { ",\n" });
         let entity = Entity { description, node: description.entity() };
         text.push_str(&entity.dataset(&identifiers, agency).to_string());
     }
@@ -73,21 +74,23 @@ struct Identifiers<'a>(HashMap<&'a str, &'a str>);
 
 impl<'a> Identifiers<'a> {
     /// Uses each dataset's own identifier if it is unique, and otherwise its IRI.
-    fn of(data: &[&'a Description]) -> Self {
+    fn of(datasets: &[&'a Description]) -> Self {
         let stated_identifier = |description: &&'a Description| {
             let stated = description.entity_objects(term::DCTERMS_IDENTIFIER);
             stated.iter().find_map(Object::text).filter(|text| !text.trim().is_empty())
         };
 
-        let mut users: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-        for description in data {
+        let mut datasets_by_name: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for description in datasets {
             for name in stated_identifier(description).into_iter().chain([description.iri()]) {
-                users.entry(name).or_default().insert(description.iri());
+                datasets_by_name.entry(name).or_default().insert(description.iri());
             }
         }
 
-        let is_unique = |name: &&str| users.get(name).is_some_and(|users| users.len() == 1);
-        let named = data.iter().map(|description| {
+        let is_unique = |name: &&str| {
+            datasets_by_name.get(name).is_some_and(|datasets_by_name| datasets_by_name.len() == 1)
+        };
+        let named = datasets.iter().map(|description| {
             (description.iri(), stated_identifier(description).filter(is_unique))
         });
         Self(named.map(|(iri, name)| (iri, name.unwrap_or(iri))).collect())
@@ -106,13 +109,13 @@ impl Fields {
         Self(Map::from_iter([("@type".to_owned(), Value::from(class))]))
     }
 
-    fn one(&mut self, name: &str, value: Option<impl Into<Value>>) {
+    fn insert(&mut self, name: &str, value: Option<impl Into<Value>>) {
         let value = value.map(Into::into).filter(|value: &Value| value.as_str() != Some(""));
         self.0.extend(value.map(|value| (name.to_owned(), value)));
     }
 
-    fn list(&mut self, name: &str, values: Vec<impl Into<Value>>) {
-        self.one(name, Some(values).filter(|values| !values.is_empty()));
+    fn insert_list(&mut self, name: &str, values: Vec<impl Into<Value>>) {
+        self.insert(name, Some(values).filter(|values| !values.is_empty()));
     }
 }
 
@@ -126,93 +129,103 @@ impl Entity<'_> {
     fn dataset(&self, identifiers: &Identifiers<'_>, agency: &str) -> Value {
         let resource = Resource::of(self.description);
         let mut fields = Fields::new("dcat:Dataset");
-        fields.one("identifier", Some(identifiers.name(&resource.iri)));
-        fields.one("title", self.text(term::DCTERMS_TITLE));
-        fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
+        fields.insert("identifier", Some(identifiers.name(&resource.iri)));
+        fields.insert("title", self.text(term::DCTERMS_TITLE));
+        fields.insert("description", self.text(term::DCTERMS_DESCRIPTION));
 
         let keywords: BTreeSet<String> =
             resource.keyword.iter().map(|keyword| keyword.text.clone()).collect();
-        fields.list("keyword", keywords.into_iter().collect());
-        fields.one("modified", resource.modified.clone().or_else(|| resource.issued.clone()));
-        fields.one("issued", resource.issued.clone());
+        fields.insert_list("keyword", keywords.into_iter().collect());
+        fields.insert("modified", resource.modified.clone().or_else(|| resource.issued.clone()));
+        fields.insert("issued", resource.issued.clone());
 
         let publisher = self.children(term::DCTERMS_PUBLISHER).next();
         let publisher = publisher.and_then(|publisher| publisher.organization(0));
-        fields.one("publisher", Some(publisher.unwrap_or_else(|| organization(agency))));
-        fields.one("contactPoint", contact(&resource.contact_point));
-        fields.one("accessLevel", Some(self.access_level(&resource)));
-        fields.one("license", licence(&resource));
-        fields.one("spatial", place(&resource));
-        fields.one("temporal", self.temporal(&resource.temporal));
+        fields.insert("publisher", Some(publisher.unwrap_or_else(|| organization(agency))));
+        fields.insert("contactPoint", contact(&resource.contact_point));
+        fields.insert("accessLevel", Some(self.access_level(&resource)));
+        fields.insert("license", licence(&resource));
+        fields.insert("spatial", spatial_coverage(&resource));
+        fields.insert("temporal", self.temporal(&resource.temporal));
 
-        let updated = resource.accrual_periodicity.first();
-        fields.one("accrualPeriodicity", updated.map(|raw| interval(raw)));
-        fields.list("language", resource.language.iter().map(|raw| language(raw)).collect());
-        fields.one("landingPage", resource.landing_page.first().cloned());
-        fields.list("references", self.texts_of(REFERENCES));
+        let frequency = resource.accrual_periodicity.first();
+        fields.insert("accrualPeriodicity", frequency.map(|raw| interval(raw)));
+        fields.insert_list("language", resource.language.iter().map(|raw| language(raw)).collect());
+        fields.insert("landingPage", resource.landing_page.first().cloned());
+        fields.insert_list("references", self.texts_of(REFERENCES));
 
-        let theme = |raw: String| {
-            vocabulary::published::theme(&raw).map_or(raw, |theme| theme.english.to_owned())
+        let theme_label = |raw: String| {
+            vocabulary::published::theme(&raw)
+                .map_or(raw, |theme_label| theme_label.english.to_owned())
         };
-        fields.list("theme", self.texts_of(term::DCAT_THEME).into_iter().map(theme).collect());
-        let wholes = [term::DCTERMS_IS_PART_OF, term::DCAT_IN_SERIES];
-        let whole = wholes.iter().flat_map(|property| self.texts_of(property)).next();
-        fields.one("isPartOf", whole.map(|whole| identifiers.name(&whole).to_owned()));
+        fields.insert_list(
+            "theme",
+            self.texts_of(term::DCAT_THEME).into_iter().map(theme_label).collect(),
+        );
+        let parent_properties = [term::DCTERMS_IS_PART_OF, term::DCAT_IN_SERIES];
+        let parent = parent_properties.iter().flat_map(|property| self.texts_of(property)).next();
+        fields.insert("isPartOf", parent.map(|parent| identifiers.name(&parent).to_owned()));
 
         let distributions = self.children(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
         let is_imported = !self.texts_of(&format!("{POD}accessLevel")).is_empty();
-        let distributions = distributions.flat_map(|(node, form)| {
+        let distributions = distributions.flat_map(|(node, distribution)| {
             // This format has one download URL for each distribution.
-            (0..form.download_url.len().clamp(1, DOWNLOADS_MAX))
-                .map(move |index| node.distribution(form, index, is_imported))
+            (0..distribution.download_url.len().clamp(1, DOWNLOADS_MAX))
+                .map(move |index| node.distribution(distribution, index, is_imported))
         });
-        fields.list("distribution", distributions.collect());
+        fields.insert_list("distribution", distributions.collect());
 
-        self.shared(&mut fields);
+        self.add_common_fields(&mut fields);
         Value::Object(fields.0)
     }
 
     /// Writes a distribution. The import of a `data.json` copies the download URL to the access URL,
     /// so the copy is left out again if the dataset `is_imported` from one.
-    fn distribution(&self, form: &Distribution, download: usize, is_imported: bool) -> Value {
+    fn distribution(
+        &self,
+        distribution: &Distribution,
+        download_index: usize,
+        is_imported: bool,
+    ) -> Value {
         let mut fields = Fields::new("dcat:Distribution");
-        fields.one("title", self.text(term::DCTERMS_TITLE));
-        fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
+        fields.insert("title", self.text(term::DCTERMS_TITLE));
+        fields.insert("description", self.text(term::DCTERMS_DESCRIPTION));
 
-        let is_copy = is_imported && form.access_url == form.download_url;
-        let access_url = if is_copy { None } else { form.access_url.first() };
-        fields.one("accessURL", access_url.cloned());
-        fields.one("downloadURL", form.download_url.get(download).cloned());
+        let is_copy = is_imported && distribution.access_url == distribution.download_url;
+        let access_url = if is_copy { None } else { distribution.access_url.first() };
+        fields.insert("accessURL", access_url.cloned());
+        fields.insert("downloadURL", distribution.download_url.get(download_index).cloned());
 
-        let formats = || form.media_type.iter().chain(&form.format);
+        let formats = || distribution.media_type.iter().chain(&distribution.format);
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));
-        fields.one("mediaType", media_type.map(|iri| iri.replacen(MEDIA_TYPES, "", 1)));
-        let format = form.format.iter().chain(&form.media_type).next();
+        fields.insert("mediaType", media_type.map(|iri| iri.replacen(MEDIA_TYPES, "", 1)));
+        let format = distribution.format.iter().chain(&distribution.media_type).next();
         // A format that is not an IRI or a media type is kept as written.
-        let named = |raw: &String| {
+        let format_label = |raw: &String| {
             if raw.contains('/') { vocabulary::format(raw).label } else { raw.clone() }
         };
-        fields.one("format", format.map(named));
+        fields.insert("format", format.map(format_label));
 
-        fields.one("license", form.license.first().cloned());
-        self.shared(&mut fields);
+        fields.insert("license", distribution.license.first().cloned());
+        self.add_common_fields(&mut fields);
         Value::Object(fields.0)
     }
 
     /// Adds the fields common to datasets and distributions, and the Project Open Data properties.
-    fn shared(&self, fields: &mut Fields) {
-        fields.one("rights", self.texts_of(term::DCTERMS_RIGHTS).into_iter().next());
-        fields.one("conformsTo", self.texts_of(term::DCTERMS_CONFORMS_TO).into_iter().next());
-        fields.one("describedBy", self.texts_of(DESCRIBED_BY).into_iter().next());
+    fn add_common_fields(&self, fields: &mut Fields) {
+        fields.insert("rights", self.texts_of(term::DCTERMS_RIGHTS).into_iter().next());
+        fields.insert("conformsTo", self.texts_of(term::DCTERMS_CONFORMS_TO).into_iter().next());
+        fields.insert("describedBy", self.texts_of(DESCRIBED_BY).into_iter().next());
         let subject = self.description.subject(&self.node);
         for property in subject.map_or_default(|subject| subject.properties.as_slice()) {
             let Some(name) = property.predicate.strip_prefix(POD) else { continue };
-            let mut values: Vec<Value> = property.objects.iter().filter_map(value).collect();
+            let mut values: Vec<Value> =
+                property.objects.iter().filter_map(to_json_value).collect();
             if name == "accessLevel" || values.is_empty() {
                 continue;
             }
             let is_list = values.len() > 1 || LISTS.contains(&name);
-            fields.one(name, if is_list { Some(Value::from(values)) } else { values.pop() });
+            fields.insert(name, if is_list { Some(Value::from(values)) } else { values.pop() });
         }
     }
 
@@ -312,13 +325,13 @@ fn contact(contacts: &[Contact]) -> Option<Value> {
     let contact = contacts.iter().find(|contact| !contact.email.is_empty());
     let contact = contact.or_else(|| contacts.first())?;
     let mut fields = Fields::new("vcard:Contact");
-    fields.one("fn", contact.name.first().cloned());
-    fields.one("hasEmail", contact.email.first().map(|email| format!("mailto:{email}")));
+    fields.insert("fn", contact.name.first().cloned());
+    fields.insert("hasEmail", contact.email.first().map(|email| format!("mailto:{email}")));
     (fields.0.len() > 1).then_some(Value::Object(fields.0))
 }
 
 /// Returns the spatial coverage: a name, an IRI or a bounding box.
-fn place(resource: &Resource) -> Option<String> {
+fn spatial_coverage(resource: &Resource) -> Option<String> {
     let corners = |text: &String| {
         let Bounds { west, south, east, north } = Bounds::of(text)?;
         Some(format!("{west},{south},{east},{north}"))
@@ -328,7 +341,7 @@ fn place(resource: &Resource) -> Option<String> {
 }
 
 /// Converts an RDF value to JSON, according to its datatype.
-fn value(object: &Object) -> Option<Value> {
+fn to_json_value(object: &Object) -> Option<Value> {
     let text = object.text()?;
     let datatype = datatype_of(object).and_then(|iri| iri.rsplit('#').next()).unwrap_or_default();
     let is_json = ["boolean", "integer", "double", "JSON"].contains(&datatype);

@@ -1,11 +1,12 @@
 //! Adds a dataset's shared files to its exported description, as distributions at a node.
 
-use dela_protocol::dcat::{Resource, term};
+use dela_protocol::dcat::{Distribution, Resource, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 
 use crate::shared_files::with_files_at;
+use crate::triples::DescriptionExt as _;
 use crate::vocabulary;
 
 /// The prefix of the IRIs of media types.
@@ -34,6 +35,49 @@ fn format_object(format: String) -> Object {
     }
 }
 
+fn date_time(text: String) -> Object {
+    Object::typed(text, format!("{}dateTime", term::XSD))
+}
+
+/// Returns the properties of a shared file as a distribution.
+fn file_properties(
+    file: Distribution,
+    dataset_page: &str,
+    legislation: &[Object],
+) -> Vec<(&'static str, Object)> {
+    let size_datatype = format!("{}nonNegativeInteger", term::XSD);
+    let mut properties = vec![
+        (term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned())),
+        (term::DCAT_BYTE_SIZE, Object::typed(file.byte_size.unwrap_or_default(), size_datatype)),
+    ];
+
+    for law in legislation {
+        properties.push((term::DCATAP_APPLICABLE_LEGISLATION, law.clone()));
+    }
+    for title in file.title {
+        properties.push((term::DCTERMS_TITLE, Object::plain(title.text)));
+    }
+    for format in file.format {
+        properties.push((term::DCTERMS_FORMAT, format_object(format)));
+    }
+    if let Some(modified) = file.modified {
+        properties.push((term::DCTERMS_MODIFIED, date_time(modified)));
+    }
+
+    properties.push((term::DCAT_ACCESS_URL, Object::Iri(dataset_page.to_owned())));
+    for url in file.download_url {
+        properties.push((term::DCAT_DOWNLOAD_URL, Object::Iri(url)));
+    }
+    for name in file.media_type {
+        let iri = format!("{MEDIA_TYPES}{}", name.trim_start_matches(MEDIA_TYPES));
+        properties.push((term::DCAT_MEDIA_TYPE, Object::Iri(iri)));
+    }
+    for licence in file.license {
+        properties.push((term::DCTERMS_LICENSE, Object::Iri(licence)));
+    }
+    properties
+}
+
 /// Adds the files, and the date of the newest edition, unless that makes the description too large.
 pub fn add(description: &mut Description, files: &[DataFile], site: &str, dataset: &EntityId) {
     // Most entries have no files, so their descriptions are not parsed.
@@ -44,62 +88,29 @@ pub fn add(description: &mut Description, files: &[DataFile], site: &str, datase
     let resource = Resource::of(description);
     let effective = with_files_at(&resource, files, |file| url(site, dataset, file)).into_owned();
     let entity = Node::Iri(description.iri().to_owned());
-    let known = description.triples();
-    let mut triples: Vec<Triple> = known
-        .map(|(subject, predicate, object)| (subject.clone(), predicate.to_owned(), object.clone()))
-        .collect();
+    let mut triples: Vec<Triple> = description.owned_triples().collect();
 
-    if let Some(at) = effective.modified.filter(|at| Some(&**at) != vocabulary::changed(&resource))
+    if let Some(modified) = effective.modified
+        && Some(modified.as_str()) != vocabulary::changed(&resource)
     {
         triples.retain(|(subject, predicate, _)| {
             *subject != entity || predicate != term::DCTERMS_MODIFIED
         });
-        let at = Object::typed(at, format!("{}dateTime", term::XSD));
-        triples.push((entity.clone(), term::DCTERMS_MODIFIED.to_owned(), at));
+        triples.push((entity.clone(), term::DCTERMS_MODIFIED.to_owned(), date_time(modified)));
     }
 
-    for distribution in effective.distribution.into_iter().skip(resource.distribution.len()) {
-        let address = distribution.iri.unwrap_or_default();
-        let subject = Node::Iri(address.clone());
-        let mut add_property = |predicate: &str, object: Object| {
-            triples.push((subject.clone(), predicate.to_owned(), object));
-        };
-        add_property(term::RDF_TYPE, Object::Iri(term::DCAT_CLASS_DISTRIBUTION.to_owned()));
-
-        let bytes = distribution.byte_size.unwrap_or_default();
-        let datatype = format!("{}nonNegativeInteger", term::XSD);
-        add_property(term::DCAT_BYTE_SIZE, Object::typed(bytes, datatype));
-        for law in description.objects(&entity, term::DCATAP_APPLICABLE_LEGISLATION) {
-            add_property(term::DCATAP_APPLICABLE_LEGISLATION, law.clone());
+    // The files follow the distributions that the description already has.
+    let dataset_page = format!("{site}/dataset/{dataset}");
+    let legislation = description.objects(&entity, term::DCATAP_APPLICABLE_LEGISLATION);
+    for mut file in effective.distribution.into_iter().skip(resource.distribution.len()) {
+        let iri = file.iri.take().unwrap_or_default();
+        for (predicate, object) in file_properties(file, &dataset_page, legislation) {
+            triples.push((Node::Iri(iri.clone()), predicate.to_owned(), object));
         }
-
-        for title in distribution.title {
-            add_property(term::DCTERMS_TITLE, Object::plain(title.text));
-        }
-        for format in distribution.format {
-            add_property(term::DCTERMS_FORMAT, format_object(format));
-        }
-        if let Some(at) = distribution.modified {
-            add_property(
-                term::DCTERMS_MODIFIED,
-                Object::typed(at, format!("{}dateTime", term::XSD)),
-            );
-        }
-
-        let iri = |name: &String| format!("{MEDIA_TYPES}{}", name.trim_start_matches(MEDIA_TYPES));
-        for (predicate, addresses) in [
-            (term::DCAT_ACCESS_URL, vec![format!("{site}/dataset/{dataset}")]),
-            (term::DCAT_DOWNLOAD_URL, distribution.download_url),
-            (term::DCAT_MEDIA_TYPE, distribution.media_type.iter().map(iri).collect()),
-            (term::DCTERMS_LICENSE, distribution.license),
-        ] {
-            for iri in addresses {
-                add_property(predicate, Object::Iri(iri));
-            }
-        }
-        triples.push((entity.clone(), term::DCAT_DISTRIBUTION.to_owned(), Object::Iri(address)));
+        triples.push((entity.clone(), term::DCAT_DISTRIBUTION.to_owned(), Object::Iri(iri)));
     }
 
+    // This fails if the description becomes too large, and it then stays as it is.
     if let Ok(with_files) = Description::new(description.iri(), triples) {
         *description = with_files;
     }

@@ -22,6 +22,7 @@ pub fn taken_over(
     former: &Publisher,
     successor: &Publisher,
 ) -> Result<Description, DescriptionError> {
+    // The blank nodes get the IRIs under which portals know them from the former agency.
     let named = merge::merge([original], |description, trees| {
         portal::name_blanks(agency, description, trees)
     });
@@ -39,30 +40,41 @@ pub fn taken_over(
             *subject != entry || predicate != term::DCTERMS_PUBLISHER
         });
         triples.retain(|(subject, ..)| subject.iri() != Some(&successor.iri));
-        triples.extend(agent(&entry, term::DCTERMS_PUBLISHER, successor));
+        triples.extend(agent_triples(&entry, term::DCTERMS_PUBLISHER, successor));
+
+        // The former agency is credited.
         let has_creator = !named.entity_objects(term::DCTERMS_CREATOR).is_empty();
-        let credit = if has_creator {
+        let former_role = if has_creator {
             "http://purl.org/dc/terms/contributor"
         } else {
             term::DCTERMS_CREATOR
         };
         match publishers.first() {
-            Some(publisher) => triples.push((entry.clone(), credit.to_owned(), publisher.clone())),
-            None => triples.extend(agent(&entry, credit, former)),
+            Some(publisher) => {
+                triples.push((entry.clone(), former_role.to_owned(), publisher.clone()));
+            }
+            None => triples.extend(agent_triples(&entry, former_role, former)),
         }
     }
 
+    triples.extend(provenance_triples(entry, agency, former));
+    Description::new(original.iri(), triples)
+}
+
+/// Returns the triples which state that an entry was previously published by another agency.
+fn provenance_triples(entry: Node, agency: &AgencyId, former: &Publisher) -> Vec<Triple> {
     let provenance = format!("urn:dela:{agency}:provenance");
-    let mut say = |predicate: &str, object| {
-        triples.push((Node::Iri(provenance.clone()), predicate.to_owned(), object));
-    };
-    say(term::RDF_TYPE, Object::Iri(PROVENANCE_STATEMENT.to_owned()));
+    let statement = Node::Iri(provenance.clone());
+    let class = Object::Iri(PROVENANCE_STATEMENT.to_owned());
+    let mut triples = vec![(statement.clone(), term::RDF_TYPE.to_owned(), class)];
+
     for (language, words) in [("sv", "Tidigare publicerad av"), ("en", "Previously published by")] {
         let name = Text::in_languages(&former.name, &[language]).unwrap_or_default();
-        say(term::DCTERMS_DESCRIPTION, Object::in_language(format!("{words} {name}"), language));
+        let text = Object::in_language(format!("{words} {name}"), language);
+        triples.push((statement.clone(), term::DCTERMS_DESCRIPTION.to_owned(), text));
     }
     triples.push((entry, PROVENANCE.to_owned(), Object::Iri(provenance)));
-    Description::new(original.iri(), triples)
+    triples
 }
 
 /// Returns whether a publisher has the agency's IRI, or identifies the same organisation.
@@ -86,7 +98,7 @@ fn is_agency(
 }
 
 /// Returns the triples that give an entry an agent in a role.
-fn agent(entry: &Node, role: &str, agent: &Publisher) -> Vec<Triple> {
+fn agent_triples(entry: &Node, role: &str, agent: &Publisher) -> Vec<Triple> {
     let names = agent.name.iter().map(|name| (term::FOAF_NAME, name.to_object()));
     let kind = agent.kind.clone().map(|kind| (term::DCTERMS_TYPE, Object::Iri(kind)));
     (names.chain(kind).chain([(term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()))]))

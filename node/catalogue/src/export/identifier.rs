@@ -18,7 +18,20 @@ const ADMS_IDENTIFIER: &str = "http://www.w3.org/ns/adms#identifier";
 const ADMS_CLASS_IDENTIFIER: &str = "http://www.w3.org/ns/adms#Identifier";
 const SKOS_NOTATION: &str = "http://www.w3.org/2004/02/skos/core#notation";
 
-impl Document<'_> {
+impl<'a> Document<'a> {
+    /// Gives an entry an `adms:identifier`, which is a node with the identifier as its notation.
+    fn add_other_identifier(&mut self, entry: Cow<'a, Node>, notation: Object) {
+        let blank = self.blanks;
+        self.blanks = blank.wrapping_add(1);
+        let node: Cow<'_, Node> = Cow::Owned(Node::Blank(blank));
+        let class = Object::Iri(ADMS_CLASS_IDENTIFIER.to_owned());
+        self.triples.extend([
+            (entry, Cow::Borrowed(ADMS_IDENTIFIER), Cow::Owned(Object::Blank(blank))),
+            (node.clone(), Cow::Borrowed(term::RDF_TYPE), Cow::Owned(class)),
+            (node, Cow::Borrowed(SKOS_NOTATION), Cow::Owned(notation)),
+        ]);
+    }
+
     /// Sets each entry's `dcterms:identifier` to its IRI. The agency's own identifiers move to
     /// `adms:identifier`, DCAT-AP's property for other identifiers.
     #[must_use]
@@ -26,7 +39,8 @@ impl Document<'_> {
         let entries: BTreeSet<&str> = entries.into_iter().collect();
         for (subject, predicate, object) in core::mem::take(&mut self.triples) {
             let entry = subject.iri().filter(|iri| entries.contains(iri));
-            if entry.is_none() || *predicate != *term::DCTERMS_IDENTIFIER {
+            let is_identifier_of_entry = entry.is_some() && *predicate == *term::DCTERMS_IDENTIFIER;
+            if !is_identifier_of_entry {
                 self.triples.push((subject, predicate, object));
                 continue;
             }
@@ -39,19 +53,10 @@ impl Document<'_> {
                     continue;
                 }
             };
-            if literal.text() == entry {
-                continue;
+            let repeats_iri = literal.text() == entry;
+            if !repeats_iri {
+                self.add_other_identifier(subject, literal);
             }
-
-            let blank = self.blanks;
-            self.blanks = blank.wrapping_add(1);
-            let node: Cow<'_, Node> = Cow::Owned(Node::Blank(blank));
-            let class = Object::Iri(ADMS_CLASS_IDENTIFIER.to_owned());
-            self.triples.extend([
-                (subject, Cow::Borrowed(ADMS_IDENTIFIER), Cow::Owned(Object::Blank(blank))),
-                (node.clone(), Cow::Borrowed(term::RDF_TYPE), Cow::Owned(class)),
-                (node, Cow::Borrowed(SKOS_NOTATION), Cow::Owned(literal)),
-            ]);
         }
 
         for iri in entries {

@@ -23,21 +23,20 @@ pub(super) fn merge<'a>(
     name_blanks: impl Fn(&Description, &mut BlankTrees<'_>) -> HashMap<u32, String>,
 ) -> Document<'a> {
     let mut triples: Vec<Triple<'a>> = Vec::new();
-    let mut shared: HashMap<Hash, u32> = HashMap::new();
-    let mut next = 0_u32;
+    let mut numbers_by_key: HashMap<Hash, u32> = HashMap::new();
+    let mut next_number = 0_u32;
 
     for description in descriptions {
         let mut trees = BlankTrees::new(description);
         let names = name_blanks(description, &mut trees);
         let keys = trees.keys();
-        let mut own: HashMap<u32, u32> = HashMap::new();
+        let mut numbers_by_blank: HashMap<u32, u32> = HashMap::new();
         // Blank nodes with the same key become one node, also across descriptions.
-        let mut number = |blank: u32| {
-            let number = match keys.get(&blank) {
-                Some(key) => shared.entry(*key),
-                None => return *own.entry(blank).or_insert_with(|| take(&mut next)),
-            };
-            *number.or_insert_with(|| take(&mut next))
+        let mut renumber = |blank: u32| match keys.get(&blank) {
+            Some(key) => {
+                *numbers_by_key.entry(*key).or_insert_with(|| take_number(&mut next_number))
+            }
+            None => *numbers_by_blank.entry(blank).or_insert_with(|| take_number(&mut next_number)),
         };
 
         for (subject, predicate, object) in description.triples() {
@@ -45,13 +44,13 @@ pub(super) fn merge<'a>(
                 Node::Iri(_) => Cow::Borrowed(subject),
                 Node::Blank(blank) => Cow::Owned(match names.get(blank) {
                     Some(name) => Node::Iri(name.clone()),
-                    None => Node::Blank(number(*blank)),
+                    None => Node::Blank(renumber(*blank)),
                 }),
             };
             let object = match object {
                 Object::Blank(blank) => Cow::Owned(match names.get(blank) {
                     Some(name) => Object::Iri(name.clone()),
-                    None => Object::Blank(number(*blank)),
+                    None => Object::Blank(renumber(*blank)),
                 }),
                 Object::Iri(_) | Object::Literal(_) => Cow::Borrowed(object),
             };
@@ -59,12 +58,12 @@ pub(super) fn merge<'a>(
         }
     }
 
-    let mut document = Document { triples, blanks: next };
+    let mut document = Document { triples, blanks: next_number };
     document.tidy();
     document
 }
 
-fn take(next: &mut u32) -> u32 {
+fn take_number(next: &mut u32) -> u32 {
     let number = *next;
     *next = number.saturating_add(1);
     number
@@ -97,47 +96,58 @@ impl<'a> BlankTrees<'a> {
         let names: Vec<&Node> = self.subjects.keys().copied().collect();
         for name in names {
             if let Node::Iri(iri) = name {
-                self.name(name, blake3::hash(iri.as_bytes()).into(), &mut keys, 0);
+                self.assign_keys(name, blake3::hash(iri.as_bytes()).into(), &mut keys, 0);
             }
         }
         keys
     }
 
     /// Gives the blank nodes below a node their keys.
-    fn name(&mut self, node: &Node, key: Hash, keys: &mut HashMap<u32, Hash>, depth: u32) {
+    fn assign_keys(
+        &mut self,
+        node: &Node,
+        parent_key: Hash,
+        keys: &mut HashMap<u32, Hash>,
+        depth: u32,
+    ) {
         if depth > DEPTH_MAX {
             return;
         }
-        let mut twins: HashMap<Hash, u32> = HashMap::new();
+
+        // Siblings with the same content are numbered, so that they stay distinct.
+        let mut occurrences: HashMap<Hash, u32> = HashMap::new();
         for (predicate, blank) in blanks_below(self.subjects.get(node).copied()) {
-            let Some(content) = self.content(blank, 0) else { continue };
-            let twin = twins.entry(content).or_default();
-            *twin += 1;
+            let Some(content_hash) = self.content(blank, 0) else { continue };
+            let occurrence = occurrences.entry(content_hash).or_default();
+            *occurrence += 1;
+
             let mut hasher = blake3::Hasher::new();
-            hasher.update(&key).update(predicate.as_bytes()).update(b"\0");
-            hasher.update(&content).update(&twin.to_le_bytes());
+            hasher.update(&parent_key).update(predicate.as_bytes()).update(b"\0");
+            hasher.update(&content_hash).update(&occurrence.to_le_bytes());
             let key = hasher.finalize().into();
+
             keys.insert(blank, key);
-            self.name(&Node::Blank(blank), key, keys, depth + 1);
+            self.assign_keys(&Node::Blank(blank), key, keys, depth + 1);
         }
     }
 
     /// Hashes the content of a blank node and its descendants, starting at `depth`. Returns `None`
     /// if they are not a tree.
     pub(super) fn content(&mut self, blank: u32, depth: u32) -> Option<Hash> {
-        if depth > DEPTH_MAX || self.references.get(&blank) != Some(&1) {
+        let has_one_parent = self.references.get(&blank) == Some(&1);
+        if depth > DEPTH_MAX || !has_one_parent {
             return None;
         }
         if let Some(known) = self.contents.get(&blank) {
             return *known;
         }
-        let content = self.hash(blank, depth);
+        let content = self.hash_statements(blank, depth);
         self.contents.insert(blank, content);
         content
     }
 
     /// Hashes the statements about a blank node, regardless of their order.
-    fn hash(&mut self, blank: u32, depth: u32) -> Option<Hash> {
+    fn hash_statements(&mut self, blank: u32, depth: u32) -> Option<Hash> {
         let name = Node::Blank(blank);
         let mut statements: Vec<Vec<u8>> = Vec::new();
         let subject = self.subjects.get(&name).copied();
@@ -146,7 +156,7 @@ impl<'a> BlankTrees<'a> {
                 let mut bytes = property.predicate.as_bytes().to_vec();
                 bytes.push(0);
                 match object {
-                    Object::Blank(below) => bytes.extend(self.content(*below, depth + 1)?),
+                    Object::Blank(child) => bytes.extend(self.content(*child, depth + 1)?),
                     Object::Iri(iri) => bytes.extend(format!("<{iri}").into_bytes()),
                     Object::Literal(literal) => {
                         let kind = match &literal.kind {

@@ -67,7 +67,7 @@ pub fn dataset_of_table_api(iri: &str) -> Option<EntityId> {
 
 impl<'a> Document<'a> {
     /// Returns the properties of a resource. The document must be sorted.
-    fn about(&self, subject: &str) -> impl Iterator<Item = (&str, &Object)> + use<'_, 'a> {
+    fn properties_of(&self, subject: &str) -> impl Iterator<Item = (&str, &Object)> + use<'_, 'a> {
         let subject = Node::Iri(subject.to_owned());
         let start = self.triples.partition_point(|triple| *triple.0 < subject);
         self.triples
@@ -78,7 +78,10 @@ impl<'a> Document<'a> {
     }
 
     fn values(&self, subject: &str, predicate: &str) -> Vec<Object> {
-        self.about(subject).filter(|pair| pair.0 == predicate).map(|pair| pair.1.clone()).collect()
+        self.properties_of(subject)
+            .filter(|pair| pair.0 == predicate)
+            .map(|pair| pair.1.clone())
+            .collect()
     }
 
     fn instances(&self, class: &str) -> Vec<&str> {
@@ -95,41 +98,67 @@ impl<'a> Document<'a> {
     }
 }
 
+/// The properties that the unified publisher takes from only one source: name, type and number.
+const PUBLISHER_PROPERTIES: [&str; 3] =
+    [term::FOAF_NAME, term::DCTERMS_TYPE, term::DCTERMS_IDENTIFIER];
+
+/// Replaces the aliases of the publisher with its IRI, and drops their [`PUBLISHER_PROPERTIES`].
+fn replace_aliases(document: &mut Document<'_>, aliases: &BTreeSet<String>, publisher: &str) {
+    document.triples.retain_mut(|(subject, predicate, object)| {
+        // An IRI may also be the agency's home page, which must stay.
+        let refers_to_agent = ["/publisher", "/creator", "/rightsHolder", "#agent"]
+            .iter()
+            .any(|suffix| predicate.ends_with(suffix));
+        if refers_to_agent && object.text().is_some_and(|name| aliases.contains(name)) {
+            *object = Cow::Owned(iri(publisher));
+        }
+
+        let is_about_alias = subject.iri().is_some_and(|name| aliases.contains(name));
+        if !is_about_alias {
+            return true;
+        }
+        *subject = Cow::Owned(Node::Iri(publisher.to_owned()));
+        !PUBLISHER_PROPERTIES.contains(&&**predicate)
+    });
+}
+
 impl Export {
-    /// Builds the catalogue. `shared` has the files of each description, which are added to it.
+    /// Builds the catalogue. `shared_files` has the files of each description, which are added to
+    /// it.
     pub fn catalogue<'a>(
         &self,
         descriptions: &'a mut [Description],
-        shared: &[Vec<DataFile>],
+        shared_files: &[Vec<DataFile>],
     ) -> Document<'a> {
-        for (description, shared) in descriptions.iter_mut().zip(shared) {
+        for (description, shared_files) in descriptions.iter_mut().zip(shared_files) {
             let id = EntityId::of(&self.agency.id, description.iri());
-            files::add(description, shared, &self.site, &id);
+            files::add(description, shared_files, &self.site, &id);
         }
 
         let mut document = portal::catalogue(descriptions, &self.agency);
         document.tidy();
         let publisher = self.unify_publisher(&mut document);
-        document.absorb(self.defaults(&document, descriptions, &publisher));
+        document.absorb(self.missing_defaults(&document, descriptions, &publisher));
 
         let is_part = |catalogue: &&str| {
             document.triples().any(|(_, predicate, part)| {
                 predicate == term::DCTERMS_HAS_PART && part.text() == Some(catalogue)
             })
         };
-        let main = document
+        let main_catalogue = document
             .instances(term::DCAT_CLASS_CATALOG)
             .into_iter()
             .find(|catalogue| !is_part(catalogue));
 
         let mut services = Document::default();
         let mut high_value = Vec::new();
-        for (description, shared) in descriptions.iter().zip(shared) {
-            let service = self.table_api(&document, description.iri(), shared, &mut services);
-            if let Some(main) = main
+        for (description, shared_files) in descriptions.iter().zip(shared_files) {
+            let service =
+                self.describe_table_api(&document, description.iri(), shared_files, &mut services);
+            if let Some(main_catalogue) = main_catalogue
                 && let Some(service) = &service
             {
-                services.say(main, term::DCAT_SERVICE, iri(service));
+                services.say(main_catalogue, term::DCAT_SERVICE, iri(service));
             }
             if is_high_value(description, &Node::Iri(description.iri().to_owned())) {
                 high_value.extend(service.into_iter().chain([description.iri().to_owned()]));
@@ -137,84 +166,91 @@ impl Export {
         }
 
         document.absorb(services);
-        document.triples.extend(classes(&document, high_value).triples);
+        document.triples.extend(range_classes(&document, high_value).triples);
         document
     }
 
     /// Gives all publishers that are the agency one IRI, and returns that.
     fn unify_publisher(&self, document: &mut Document<'_>) -> String {
         let official = self.number.as_ref().map(|number| format!("{ORGANISATION}{number}"));
+        let mut aliases = self.iris_of_agency(document, official.as_deref());
+
+        // An IRI at the national portal is best, and a URN is worst.
+        let best_alias = aliases.iter().min_by_key(|alias| {
+            (
+                !alias.starts_with(ORGANISATION),
+                alias.starts_with("urn:"),
+                **alias != self.agency.iri,
+            )
+        });
+        let publisher = official.or(best_alias.cloned()).unwrap_or_else(|| self.agency.iri.clone());
+        aliases.retain(|alias| *alias != publisher && !alias.starts_with(ORGANISATION));
+
+        let mut added = self.describe_publisher(document, &publisher, &aliases);
+        replace_aliases(document, &aliases, &publisher);
+        for alias in aliases {
+            added.say(&publisher, SAME_AS, iri(alias));
+        }
+        document.absorb(added);
+        publisher
+    }
+
+    /// Returns the IRIs of the publishers that are the agency. `official` is its IRI at the portal.
+    fn iris_of_agency(&self, document: &Document<'_>, official: Option<&str>) -> BTreeSet<String> {
         let agency = Organisation::of_agency(
             &self.agency.name,
             self.number.as_deref(),
             self.agency.kind.as_deref(),
         );
 
-        let mut aliases: BTreeSet<String> = document
+        let mut publishers: BTreeSet<String> = document
             .triples()
             .filter(|(_, predicate, _)| *predicate == term::DCTERMS_PUBLISHER)
             .filter_map(|(.., publisher)| Some(publisher.as_node()?.iri()?.to_owned()))
             .collect();
-        aliases.retain(|publisher| {
+        publishers.retain(|publisher| {
             // A department can have an IRI of its own at the portal.
-            if official.is_some() && publisher.starts_with(ORGANISATION) {
-                return official.as_ref() == Some(publisher);
+            if let Some(official) = official
+                && publisher.starts_with(ORGANISATION)
+            {
+                return publisher == official;
             }
             let names = document.values(publisher, term::FOAF_NAME);
             let names: Vec<Text> = names.iter().filter_map(Text::of).collect();
             Organisation::of_agency(&names, Some(publisher), None).is_same_body(&agency)
         });
+        publishers
+    }
 
-        let best = aliases.iter().min_by_key(|candidate| {
-            (
-                !candidate.starts_with(ORGANISATION),
-                candidate.starts_with("urn:"),
-                **candidate != self.agency.iri,
-            )
-        });
-        let own = official.or(best.cloned()).unwrap_or_else(|| self.agency.iri.clone());
-        aliases.retain(|candidate| *candidate != own && !candidate.starts_with(ORGANISATION));
+    /// Describes the unified publisher. Each property comes from the first source that has it: the
+    /// publisher itself, the agency's profile, or an alias.
+    fn describe_publisher(
+        &self,
+        document: &Document<'_>,
+        publisher: &str,
+        aliases: &BTreeSet<String>,
+    ) -> Document<'static> {
+        let names = self.agency.name.iter().map(Text::to_object).collect();
+        let kind = self.agency.kind.iter().map(iri).collect();
+        let number = self.number.iter().map(Object::plain).collect();
 
         let mut added = Document::default();
-        added.say(&own, term::RDF_TYPE, iri(term::FOAF_AGENT));
-        let single_valued: [(_, Vec<Object>); 3] = [
-            (term::FOAF_NAME, self.agency.name.iter().map(Text::to_object).collect()),
-            (term::DCTERMS_TYPE, self.agency.kind.iter().map(iri).collect()),
-            (term::DCTERMS_IDENTIFIER, self.number.iter().map(Object::plain).collect()),
-        ];
-        for (predicate, profile_values) in single_valued.clone() {
-            let others = aliases.iter().map(|alias| document.values(alias, predicate));
-            let mut sources =
-                [document.values(&own, predicate), profile_values].into_iter().chain(others);
+        added.say(publisher, term::RDF_TYPE, iri(term::FOAF_AGENT));
+        for (predicate, from_profile) in PUBLISHER_PROPERTIES.into_iter().zip([names, kind, number])
+        {
+            let from_aliases = aliases.iter().map(|alias| document.values(alias, predicate));
+            let mut sources = [document.values(publisher, predicate), from_profile]
+                .into_iter()
+                .chain(from_aliases);
             for value in sources.find(|values| !values.is_empty()).unwrap_or_default() {
-                added.say(&own, predicate, value);
+                added.say(publisher, predicate, value);
             }
         }
-
-        document.triples.retain_mut(|(subject, predicate, object)| {
-            // An IRI may also be the agency's home page, which must stay.
-            let is_agent = ["/publisher", "/creator", "/rightsHolder", "#agent"]
-                .iter()
-                .any(|suffix| predicate.ends_with(suffix));
-            if is_agent && object.text().is_some_and(|name| aliases.contains(name)) {
-                *object = Cow::Owned(iri(&own));
-            }
-            let is_merged = subject.iri().is_some_and(|name| aliases.contains(name));
-            if is_merged {
-                *subject = Cow::Owned(Node::Iri(own.clone()));
-            }
-            !is_merged || single_valued.iter().all(|(name, _)| name != predicate)
-        });
-
-        for former in aliases {
-            added.say(&own, SAME_AS, iri(former));
-        }
-        document.absorb(added);
-        own
+        added
     }
 
     /// Returns the publishers, contacts and catalogue properties that the descriptions lack.
-    fn defaults(
+    fn missing_defaults(
         &self,
         document: &Document<'_>,
         descriptions: &[Description],
@@ -227,27 +263,30 @@ impl Export {
             .iter()
             .flat_map(|description| document.values(description.iri(), term::DCTERMS_MODIFIED));
         let modified = modified_dates.max_by_key(|date| date.text().and_then(vocabulary::moment));
-        for entry in descriptions.iter().map(Description::iri).chain(catalogues.iter().copied()) {
+
+        let entries = descriptions.iter().map(Description::iri).chain(catalogues.iter().copied());
+        for entry in entries.filter(|entry| document.properties_of(entry).next().is_some()) {
             let is_catalogue = catalogues.contains(&entry);
-            let is_own = document
+            let is_published_by_agency = document
                 .values(entry, term::DCTERMS_PUBLISHER)
                 .iter()
                 .all(|value| value.text() == Some(publisher));
-            let is_main_catalogue = entry == self.agency.address;
-            for (predicate, value) in [
-                (term::DCTERMS_PUBLISHER, Some(iri(publisher))),
-                (term::DCTERMS_LICENSE, (is_catalogue && self.is_cc0).then(|| iri(CC0))),
-                (term::DCTERMS_MODIFIED, if is_main_catalogue { modified.clone() } else { None }),
-                (
-                    term::DCAT_CONTACT_POINT,
-                    (is_own && !is_catalogue && self.email.is_some()).then(|| iri(&contact)),
-                ),
-            ] {
-                let is_missing = document.about(entry).next().is_some()
-                    && document.values(entry, predicate).is_empty();
-                if is_missing && let Some(value) = value {
+            let mut add_if_missing = |predicate, value| {
+                if document.values(entry, predicate).is_empty() {
                     added.say(entry, predicate, value);
                 }
+            };
+
+            add_if_missing(term::DCTERMS_PUBLISHER, iri(publisher));
+            if is_catalogue && self.is_cc0 {
+                add_if_missing(term::DCTERMS_LICENSE, iri(CC0));
+            }
+            let is_main_catalogue = entry == self.agency.address;
+            if is_main_catalogue && let Some(modified) = &modified {
+                add_if_missing(term::DCTERMS_MODIFIED, modified.clone());
+            }
+            if is_published_by_agency && !is_catalogue && self.email.is_some() {
+                add_if_missing(term::DCAT_CONTACT_POINT, iri(&contact));
             }
         }
 
@@ -266,18 +305,18 @@ impl Export {
     }
 
     /// Describes the API for a dataset's tables, if it has any, and returns its IRI.
-    fn table_api(
+    fn describe_table_api(
         &self,
         document: &Document<'_>,
         dataset: &str,
-        shared: &[DataFile],
+        shared_files: &[DataFile],
         added: &mut Document<'_>,
     ) -> Option<String> {
-        let mut tables = shared
+        let mut files_with_tables = shared_files
             .iter()
             .filter(|file| file.newest().is_some_and(|edition| !edition.tables.is_empty()))
             .peekable();
-        tables.peek()?;
+        files_with_tables.peek()?;
 
         let site = &self.site;
         let id = EntityId::of(&self.agency.id, dataset);
@@ -294,6 +333,7 @@ impl Export {
             added.say(&service, predicate, value);
         }
 
+        // The service inherits these properties from its dataset.
         for predicate in [
             term::DCTERMS_TITLE,
             term::DCTERMS_PUBLISHER,
@@ -310,10 +350,8 @@ impl Export {
             }
         }
 
-        for file in tables
-            .map(|file| files::url(site, &id, file))
-            .filter(|url| document.about(url).next().is_some())
-        {
+        let file_urls = files_with_tables.map(|file| files::url(site, &id, file));
+        for file in file_urls.filter(|url| document.properties_of(url).next().is_some()) {
             added.say(&file, term::DCAT_ACCESS_SERVICE, iri(&service));
             for licence in document.values(&file, term::DCTERMS_LICENSE) {
                 added.say(&service, term::DCTERMS_LICENSE, licence);
@@ -324,15 +362,15 @@ impl Export {
 }
 
 /// States the [`RANGES`] for these entries, their distributions and their contacts.
-fn classes(document: &Document<'_>, mut subjects: Vec<String>) -> Document<'static> {
+fn range_classes(document: &Document<'_>, mut subjects: Vec<String>) -> Document<'static> {
     let mut added = Document::default();
     let mut seen = BTreeSet::new();
     while let Some(subject) = subjects.pop() {
-        for (predicate, object) in document.about(&subject) {
+        for (predicate, object) in document.properties_of(&subject) {
             let Object::Iri(value) = object else { continue };
-            if [term::DCAT_DISTRIBUTION, term::DCAT_CONTACT_POINT].contains(&predicate)
-                && seen.insert(value)
-            {
+            let leads_to_part =
+                [term::DCAT_DISTRIBUTION, term::DCAT_CONTACT_POINT].contains(&predicate);
+            if leads_to_part && seen.insert(value) {
                 subjects.push(value.clone());
             }
             if predicate == term::DCATAP_HVD_CATEGORY {

@@ -57,7 +57,7 @@ pub fn catalogue<'a>(descriptions: &'a [Description], agency: &Agency) -> Docume
 }
 
 /// Derives an IRI for a resource from its `kind` and its identifying `content`.
-fn name(agency: &AgencyId, kind: &str, content: &[u8]) -> String {
+fn derive_iri(agency: &AgencyId, kind: &str, content: &[u8]) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"dela:portal\0").update(kind.as_bytes()).update(b"\0").update(content);
     let hash = hasher.finalize().to_hex();
@@ -70,8 +70,8 @@ pub(super) fn name_blanks(
     description: &Description,
     trees: &mut BlankTrees<'_>,
 ) -> HashMap<u32, String> {
-    let mut names = HashMap::new();
-    let mut taken = BTreeSet::new();
+    let mut iris = HashMap::new();
+    let mut used_contents = BTreeSet::new();
     for (subject, predicate, object) in description.triples() {
         let Object::Blank(blank) = object else { continue };
         let kind = match predicate {
@@ -80,37 +80,35 @@ pub(super) fn name_blanks(
             term::DCAT_CONTACT_POINT => "contact",
             _ => continue,
         };
-        if names.contains_key(blank) {
+        if iris.contains_key(blank) {
             continue;
         }
 
-        let mut content = match kind {
-            "distribution" => addresses(description, subject, *blank),
-            _ => trees.content(*blank, 0).map(|hash| hash.to_vec()),
+        let content = if kind == "distribution" {
+            distribution_identity(description, subject, *blank)
+                .filter(|content| !used_contents.contains(content))
+        } else {
+            trees.content(*blank, 0).map(|hash| hash.to_vec())
         };
-        if kind == "distribution" && content.as_ref().is_some_and(|content| taken.contains(content))
-        {
-            content = None;
-        }
 
         // A duplicate, or a node that is not a tree, is identified by its number instead. The
         // importer derived that number from the node's content.
         let content =
             content.unwrap_or_else(|| format!("{}\n{blank}", description.iri()).into_bytes());
-        names.insert(*blank, name(agency, kind, &content));
-        taken.insert(content);
+        iris.insert(*blank, derive_iri(agency, kind, &content));
+        used_contents.insert(content);
     }
-    names
+    iris
 }
 
 /// Returns the identifying content of a distribution: its dataset's IRI and its URLs.
-fn addresses(description: &Description, dataset: &Node, blank: u32) -> Option<Vec<u8>> {
+fn distribution_identity(description: &Description, dataset: &Node, blank: u32) -> Option<Vec<u8>> {
     let node = Node::Blank(blank);
-    let mut known = vec![dataset.iri()?];
+    let mut lines = vec![dataset.iri()?];
     for predicate in [term::DCAT_ACCESS_URL, term::DCAT_DOWNLOAD_URL] {
-        known.extend(description.objects(&node, predicate).iter().filter_map(Object::text));
+        lines.extend(description.objects(&node, predicate).iter().filter_map(Object::text));
     }
-    (known.len() > 1).then(|| known.join("\n").into_bytes())
+    (lines.len() > 1).then(|| lines.join("\n").into_bytes())
 }
 
 /// Removes catalogue records and all references to them.
@@ -134,66 +132,80 @@ fn drop_records(document: &mut Document<'_>) {
 /// Gives a contact that is also a publisher or creator its own IRI, and moves the vCard properties
 /// there.
 fn separate_contacts(document: &mut Document<'_>, agency: &AgencyId) {
-    let values = |wanted: &[&str]| -> BTreeSet<String> {
-        let iri_value = |(_, predicate, object): &Triple<'_>| match &**object {
-            Object::Iri(iri) if wanted.contains(&&**predicate) => Some(iri.clone()),
-            _ => None,
-        };
-        document.triples.iter().filter_map(iri_value).collect()
-    };
-    let agents = values(&[term::DCTERMS_PUBLISHER, term::DCTERMS_CREATOR]);
-    let contacts = values(&[term::DCAT_CONTACT_POINT]);
-    let renamed: BTreeMap<&String, String> = contacts
+    let agents = iri_values(document, &[term::DCTERMS_PUBLISHER, term::DCTERMS_CREATOR]);
+    let contacts = iri_values(document, &[term::DCAT_CONTACT_POINT]);
+    let contact_iris: BTreeMap<&String, String> = contacts
         .intersection(&agents)
-        .map(|iri| (iri, name(agency, "contact", iri.as_bytes())))
+        .map(|iri| (iri, derive_iri(agency, "contact", iri.as_bytes())))
         .collect();
-    if renamed.is_empty() {
+    if contact_iris.is_empty() {
         return;
     }
 
-    let mut copied = Vec::new();
-    document.triples.retain_mut(|(subject, predicate, object)| {
-        if **predicate == *term::DCAT_CONTACT_POINT
-            && let Object::Iri(iri) = &**object
-            && let Some(name) = renamed.get(iri)
-        {
-            *object = Cow::Owned(Object::Iri(name.clone()));
-            return true;
-        }
-        let Some(name) = subject.iri().and_then(|iri| renamed.get(&iri.to_owned())) else {
-            return true;
-        };
-        let node = Cow::Owned(Node::Iri(name.clone()));
-        let is_class = object.text().is_some_and(|class| class.starts_with(VCARD));
-        if predicate.starts_with(VCARD) || (**predicate == *term::RDF_TYPE && is_class) {
-            *subject = node;
-        } else if **predicate == *term::FOAF_NAME {
-            copied.push((node, Cow::Borrowed(term::VCARD_FN), object.clone()));
-        } else if **predicate == *term::FOAF_MBOX {
-            copied.push((node, Cow::Borrowed(term::VCARD_HAS_EMAIL), object.clone()));
-        }
-        true
-    });
+    let from_agents = move_contact_properties(document, &contact_iris);
+    for contact in contact_iris.into_values() {
+        complete_contact(document, &contact, &from_agents);
+    }
+}
 
-    for name in renamed.into_values() {
-        let has = |triples: &[Triple<'_>], wanted: &str| {
-            let is_match = |(subject, predicate, _): &Triple<'_>| {
-                subject.iri() == Some(&name) && **predicate == *wanted
-            };
-            triples.iter().any(is_match)
-        };
-        // Copy only the properties that the contact lacks.
-        let missing: Vec<&str> = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE]
-            .into_iter()
-            .filter(|wanted| !has(&document.triples, wanted))
-            .collect();
-        let wanted = copied.iter().filter(|(subject, predicate, _)| {
-            subject.iri() == Some(&name) && missing.contains(&&**predicate)
-        });
-        document.triples.extend(wanted.cloned());
-        if missing.contains(&term::RDF_TYPE) {
-            document.say(&name, term::RDF_TYPE, Object::Iri(term::VCARD_KIND.to_owned()));
+/// Returns the IRIs that are values of these properties.
+fn iri_values(document: &Document<'_>, properties: &[&str]) -> BTreeSet<String> {
+    let iri_value = |(_, predicate, object): &Triple<'_>| match &**object {
+        Object::Iri(iri) if properties.contains(&&**predicate) => Some(iri.clone()),
+        _ => None,
+    };
+    document.triples.iter().filter_map(iri_value).collect()
+}
+
+/// Moves the contact links and the vCard properties of agents to the IRIs in `contact_iris`.
+/// Returns the agents' names and addresses as vCard properties of those contacts.
+fn move_contact_properties<'a>(
+    document: &mut Document<'a>,
+    contact_iris: &BTreeMap<&String, String>,
+) -> Vec<Triple<'a>> {
+    let mut from_agents = Vec::new();
+    for (subject, predicate, object) in &mut document.triples {
+        if **predicate == *term::DCAT_CONTACT_POINT
+            && let Object::Iri(agent) = &**object
+            && let Some(contact) = contact_iris.get(agent)
+        {
+            *object = Cow::Owned(Object::Iri(contact.clone()));
+            continue;
         }
+
+        let Some(contact) = subject.iri().and_then(|iri| contact_iris.get(&iri.to_owned())) else {
+            continue;
+        };
+        let contact = Cow::Owned(Node::Iri(contact.clone()));
+        let is_vcard_class = **predicate == *term::RDF_TYPE
+            && object.text().is_some_and(|class| class.starts_with(VCARD));
+        if predicate.starts_with(VCARD) || is_vcard_class {
+            *subject = contact;
+        } else if **predicate == *term::FOAF_NAME {
+            from_agents.push((contact, Cow::Borrowed(term::VCARD_FN), object.clone()));
+        } else if **predicate == *term::FOAF_MBOX {
+            from_agents.push((contact, Cow::Borrowed(term::VCARD_HAS_EMAIL), object.clone()));
+        }
+    }
+    from_agents
+}
+
+/// Gives a contact the name, address and class that it lacks.
+fn complete_contact<'a>(document: &mut Document<'a>, contact: &str, from_agents: &[Triple<'a>]) {
+    let has_property = |wanted: &str| {
+        document
+            .triples()
+            .any(|(subject, predicate, _)| subject.iri() == Some(contact) && predicate == wanted)
+    };
+    let required = [term::VCARD_FN, term::VCARD_HAS_EMAIL, term::RDF_TYPE];
+    let missing: Vec<&str> = required.into_iter().filter(|wanted| !has_property(wanted)).collect();
+
+    let fillers = from_agents.iter().filter(|(subject, predicate, _)| {
+        subject.iri() == Some(contact) && missing.contains(&&**predicate)
+    });
+    document.triples.extend(fillers.cloned());
+    if missing.contains(&term::RDF_TYPE) {
+        document.say(contact, term::RDF_TYPE, Object::Iri(term::VCARD_KIND.to_owned()));
     }
 }
 
@@ -218,13 +230,14 @@ impl Structure {
             let has_class = |class: &str| types.iter().any(|stated| stated.text() == Some(class));
             let is_data =
                 has_class(term::DCAT_CLASS_DATASET) || has_class(term::DCAT_DATASET_SERIES);
-            if has_class(term::DCAT_CLASS_CATALOG)
+            let is_catalogue = has_class(term::DCAT_CLASS_CATALOG)
                 && !is_data
-                && !has_class(term::DCAT_DATA_SERVICE)
-            {
+                && !has_class(term::DCAT_DATA_SERVICE);
+            if is_catalogue {
                 structure.catalogues.insert(description.iri().to_owned(), BTreeSet::new());
             } else {
-                structure.entries.insert(description.iri().to_owned(), !is_data);
+                let is_service = !is_data;
+                structure.entries.insert(description.iri().to_owned(), is_service);
             }
         }
 
@@ -233,19 +246,20 @@ impl Structure {
             if predicate == term::DCTERMS_PUBLISHER {
                 *structure.publishers.entry(object.clone()).or_default() += 1;
             }
-            structure.link(subject, predicate, object);
+            structure.record_link(subject, predicate, object);
         }
         structure
     }
 
     /// Records a triple if it makes a catalogue or an entry part of a catalogue.
-    fn link(&mut self, subject: &str, predicate: &str, object: &str) {
-        let is_catalogue = |iri: &str| self.catalogues.contains_key(iri);
-        if predicate == term::DCTERMS_IS_PART_OF && is_catalogue(subject) && is_catalogue(object) {
+    fn record_link(&mut self, subject: &str, predicate: &str, object: &str) {
+        let is_between_catalogues =
+            self.catalogues.contains_key(subject) && self.catalogues.contains_key(object);
+        if is_between_catalogues && predicate == term::DCTERMS_IS_PART_OF {
             self.parts.insert(subject.to_owned());
-        } else if PARTS.contains(&predicate) && is_catalogue(subject) && is_catalogue(object) {
+        } else if is_between_catalogues && PARTS.contains(&predicate) {
             self.parts.insert(object.to_owned());
-        } else if lists(predicate)
+        } else if lists_members(predicate)
             && self.entries.contains_key(object)
             && let Some(members) = self.catalogues.get_mut(subject)
         {
@@ -255,7 +269,7 @@ impl Structure {
 
     /// Returns the main catalogue. It prefers one that is not part of another, then the one with
     /// the most members, then the lowest IRI.
-    fn main(&self) -> Option<&str> {
+    fn main_catalogue(&self) -> Option<&str> {
         self.catalogues
             .iter()
             .min_by_key(|(iri, members)| {
@@ -267,7 +281,7 @@ impl Structure {
     /// Rewrites the document to have one main catalogue, with the other non-empty ones as its parts
     /// and every entry listed.
     fn restructure(&self, document: &mut Document<'_>, agency: &Agency) {
-        let main = self.main().unwrap_or(&agency.address).to_owned();
+        let main = self.main_catalogue().unwrap_or(&agency.address).to_owned();
         let is_shown = |iri: &str| {
             iri == main || self.catalogues.get(iri).is_some_and(|members| !members.is_empty())
         };
@@ -275,13 +289,16 @@ impl Structure {
             let (Some(subject), Some(object)) = (subject.iri(), object.text()) else {
                 return true;
             };
+            let refers_to_entry = self.entries.contains_key(object);
             if self.catalogues.contains_key(subject) {
-                let listed = self.entries.contains_key(object);
-                return is_shown(subject) && (!PARTS.contains(&&**predicate) || listed);
+                // The links between catalogues are added again below.
+                let links_catalogues = PARTS.contains(&&**predicate) && !refers_to_entry;
+                return is_shown(subject) && !links_catalogues;
             }
             // Only catalogues in this document may list its entries.
-            !matches!(&**predicate, term::DCAT_DATASET | term::DCAT_SERVICE)
-                || !self.entries.contains_key(object)
+            let lists_entry =
+                refers_to_entry && matches!(&**predicate, term::DCAT_DATASET | term::DCAT_SERVICE);
+            !lists_entry
         });
 
         for part in self.catalogues.keys().filter(|part| **part != main && is_shown(part)) {
@@ -328,7 +345,7 @@ impl Structure {
 }
 
 /// Returns whether a property of a catalogue lists its members.
-fn lists(predicate: &str) -> bool {
+fn lists_members(predicate: &str) -> bool {
     matches!(predicate, term::DCAT_DATASET | term::DCAT_SERVICE)
         || (PARTS.contains(&predicate) && predicate != term::DCTERMS_IS_PART_OF)
 }

@@ -54,7 +54,7 @@ impl Profile {
                 let mut translation =
                     Translation { output: Vec::with_capacity(input.len()), blanks };
                 for subject in input.chunk_by(|a, b| a.0 == b.0) {
-                    translation.subject(subject);
+                    translation.translate_subject(subject);
                 }
                 *triples = translation.output;
             }
@@ -104,7 +104,7 @@ struct Translation<'a, 'b> {
 
 impl<'a> Translation<'a, '_> {
     /// Translates the triples of one subject.
-    fn subject(&mut self, input: &[Triple<'a>]) {
+    fn translate_subject(&mut self, input: &[Triple<'a>]) {
         for triple @ (subject, predicate, object) in input {
             let standard_iri: fn(&str) -> Option<String> = match &**predicate {
                 term::DCTERMS_FORMAT => vocabulary::file_type,
@@ -119,57 +119,54 @@ impl<'a> Translation<'a, '_> {
             };
             match object.text().and_then(standard_iri) {
                 Some(iri) => self.push(subject.clone(), predicate.clone(), Object::Iri(iri)),
-                None => self.value(triple),
+                None => self.translate_plain_value(triple),
             }
         }
-        self.media_type(input);
+        self.add_media_type(input);
     }
 
     /// Adds the media type of a distribution that has exactly one format and no media type.
-    fn media_type(&mut self, input: &[Triple<'a>]) {
-        let values = |wanted: &'static str| {
+    fn add_media_type(&mut self, input: &[Triple<'a>]) {
+        let values_of = |wanted: &'static str| {
             input.iter().filter(move |(_, predicate, _)| **predicate == *wanted)
         };
-        if values(term::DCAT_MEDIA_TYPE).next().is_some() || !is_distribution(input) {
+        if values_of(term::DCAT_MEDIA_TYPE).next().is_some() || !is_distribution(input) {
             return;
         }
-        let formats: BTreeSet<String> = values(term::DCTERMS_FORMAT)
+        let media_types: BTreeSet<String> = values_of(term::DCTERMS_FORMAT)
             .filter_map(|(.., object)| object.text())
             .filter_map(vocabulary::media_type)
             .collect();
 
-        if values(term::DCTERMS_FORMAT).count() == 1
+        if values_of(term::DCTERMS_FORMAT).count() == 1
             && let Some((subject, ..)) = input.first()
-            && let Some(only) = formats.into_iter().next()
+            && let Some(media_type) = media_types.into_iter().next()
         {
-            self.push(subject.clone(), Cow::Borrowed(term::DCAT_MEDIA_TYPE), Object::Iri(only));
+            self.push(
+                subject.clone(),
+                Cow::Borrowed(term::DCAT_MEDIA_TYPE),
+                Object::Iri(media_type),
+            );
         }
     }
 
     /// Translates a value that has no vocabulary term.
-    fn value(&mut self, triple: &Triple<'a>) {
+    fn translate_plain_value(&mut self, triple: &Triple<'a>) {
         let (subject, predicate, object) = triple;
         let Object::Literal(literal) = &**object else {
             self.output.push(triple.clone());
             return;
         };
 
-        let class = NODES.iter().find(|(property, _)| **predicate == **property);
-        let is_node = class.is_some() || ADDRESSES.contains(&&**predicate);
-        if is_node && let Some(iri) = node_named(&literal.text) {
+        let node_class =
+            NODES.iter().find(|(property, _)| **predicate == **property).map(|(_, class)| *class);
+        let expects_node = node_class.is_some() || ADDRESSES.contains(&&**predicate);
+        if expects_node && let Some(iri) = url_as_iri(&literal.text) {
             self.push(subject.clone(), predicate.clone(), Object::Iri(iri));
-        } else if let Some((_, class)) = class {
-            let blank = *self.blanks;
-            *self.blanks = blank.wrapping_add(1);
-            let node: Cow<'a, Node> = Cow::Owned(Node::Blank(blank));
-            let label =
-                if *class == SKOS_CONCEPT { term::SKOS_PREF_LABEL } else { term::RDFS_LABEL };
-            self.push(subject.clone(), predicate.clone(), Object::Blank(blank));
-            let class = Object::Iri((*class).to_owned());
-            self.push(node.clone(), Cow::Borrowed(term::RDF_TYPE), class);
-            self.output.push((node, Cow::Borrowed(label), object.clone()));
-        } else if let Some(datatype) = datatype(predicate, &literal.text)
-            .filter(|datatype| xsd_type_of(object) != Some(datatype))
+        } else if let Some(class) = node_class {
+            self.wrap_in_labelled_node(triple, class);
+        } else if let Some(datatype) = expected_datatype(predicate, &literal.text)
+            && xsd_type_of(object) != Some(datatype)
         {
             let datatype = format!("{}{datatype}", term::XSD);
             let object = Object::typed(literal.text.trim().to_owned(), datatype);
@@ -177,6 +174,18 @@ impl<'a> Translation<'a, '_> {
         } else {
             self.output.push(triple.clone());
         }
+    }
+
+    /// Replaces the literal of a triple with a blank node of `class` that has it as its label.
+    fn wrap_in_labelled_node(&mut self, (subject, predicate, literal): &Triple<'a>, class: &str) {
+        let blank = *self.blanks;
+        *self.blanks = blank.wrapping_add(1);
+        let node: Cow<'a, Node> = Cow::Owned(Node::Blank(blank));
+        let label = if class == SKOS_CONCEPT { term::SKOS_PREF_LABEL } else { term::RDFS_LABEL };
+
+        self.push(subject.clone(), predicate.clone(), Object::Blank(blank));
+        self.push(node.clone(), Cow::Borrowed(term::RDF_TYPE), Object::Iri(class.to_owned()));
+        self.output.push((node, Cow::Borrowed(label), literal.clone()));
     }
 
     fn push(&mut self, subject: Cow<'a, Node>, predicate: Cow<'a, str>, object: Object) {
@@ -203,7 +212,7 @@ fn is_distribution(input: &[Triple<'_>]) -> bool {
 }
 
 /// Returns text as an IRI if it is an HTTP, HTTPS or FTP URL.
-fn node_named(text: &str) -> Option<String> {
+fn url_as_iri(text: &str) -> Option<String> {
     let text = text.trim();
     let is_address =
         ["http://", "https://", "ftp://"].iter().any(|scheme| text.starts_with(scheme));
@@ -211,17 +220,17 @@ fn node_named(text: &str) -> Option<String> {
 }
 
 /// Returns the datatype that DCAT-AP expects for a property, if the text is valid for it.
-fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
+fn expected_datatype(predicate: &str, text: &str) -> Option<&'static str> {
     let text = text.trim();
     match predicate {
         term::DCTERMS_ISSUED
         | term::DCTERMS_MODIFIED
         | term::DCAT_START_DATE
-        | term::DCAT_END_DATE => date(text),
+        | term::DCAT_END_DATE => date_datatype(text),
         term::DCAT_BYTE_SIZE => is_digits(text).then_some("nonNegativeInteger"),
         DCAT_SPATIAL_RESOLUTION => {
-            let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
-            (is_digits(whole) && is_digits(part)).then_some("decimal")
+            let (integer, fraction) = text.split_once('.').unwrap_or((text, "0"));
+            (is_digits(integer) && is_digits(fraction)).then_some("decimal")
         }
         DCAT_TEMPORAL_RESOLUTION => {
             let is_duration = text.len() > 2
@@ -240,21 +249,24 @@ fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
 }
 
 /// Returns the XML Schema date type that text looks like.
-fn date(text: &str) -> Option<&'static str> {
+fn date_datatype(text: &str) -> Option<&'static str> {
     // Every digit becomes a zero: `0000-00-00`.
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
+
+    // The date must exist. Timestamps begin in 1970, but the calendar repeats every 400 years.
     let month_and_day = text.get(4..text.len().min(10))?;
-    // Timestamps begin in 1970, so a year of the same kind stands in.
     let year: u32 = text.get(..4)?.parse().ok()?;
-    crate::vocabulary::moment(&format!("{}{month_and_day}", 2000 + year % 400))?;
+    let equivalent_year = 2000 + year % 400;
+    crate::vocabulary::moment(&format!("{equivalent_year}{month_and_day}"))?;
+
     match shape.as_str() {
         "0000" => Some("gYear"),
         "0000-00" => Some("gYearMonth"),
         "0000-00-00" => Some("date"),
         _ => {
             let time = shape.strip_prefix("0000-00-00T00:00:00")?;
-            let fraction = time.trim_start_matches('.').trim_start_matches('0');
-            matches!(fraction, "" | "Z" | "+00:00" | "-00:00").then_some("dateTime")
+            let zone = time.trim_start_matches('.').trim_start_matches('0');
+            matches!(zone, "" | "Z" | "+00:00" | "-00:00").then_some("dateTime")
         }
     }
 }
@@ -278,15 +290,15 @@ mod tests {
             ("i maj", None),
             ("2024-5-6", None),
         ] {
-            assert_eq!(date(text), expected, "{text}");
+            assert_eq!(date_datatype(text), expected, "{text}");
         }
     }
 
     #[test]
     fn a_value_has_the_datatype_of_its_property_if_it_fits() {
-        assert_eq!(datatype(term::DCAT_BYTE_SIZE, "1 kB"), None);
-        assert_eq!(datatype(DCAT_SPATIAL_RESOLUTION, "10.5"), Some("decimal"));
-        assert_eq!(datatype(term::SPDX_CHECKSUM_VALUE, "00fF"), Some("hexBinary"));
-        assert_eq!(datatype(DCAT_TEMPORAL_RESOLUTION, "P1D"), Some("duration"));
+        assert_eq!(expected_datatype(term::DCAT_BYTE_SIZE, "1 kB"), None);
+        assert_eq!(expected_datatype(DCAT_SPATIAL_RESOLUTION, "10.5"), Some("decimal"));
+        assert_eq!(expected_datatype(term::SPDX_CHECKSUM_VALUE, "00fF"), Some("hexBinary"));
+        assert_eq!(expected_datatype(DCAT_TEMPORAL_RESOLUTION, "P1D"), Some("duration"));
     }
 }

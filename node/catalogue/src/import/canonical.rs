@@ -27,8 +27,8 @@ pub(super) fn number(
     graph: &Graph,
     triples: &[[TermId; 3]],
 ) -> Result<HashMap<TermId, u32>, Entangled> {
-    let touching = with_blank_nodes(graph, triples);
-    let mut blanks = touching
+    let with_blanks = with_blank_nodes(graph, triples);
+    let mut blanks = with_blanks
         .iter()
         .flat_map(|[subject, _, object]| [*subject, *object])
         .filter(|term| graph.is_blank(*term));
@@ -38,10 +38,10 @@ pub(super) fn number(
         return Ok(HashMap::from([(first, 0)]));
     }
 
-    if steps(graph, &touching) > STEPS_MAX {
+    if steps_upper_bound(graph, &with_blanks) > STEPS_MAX {
         return Err(Entangled);
     }
-    let dataset = dataset(graph, &touching);
+    let dataset = to_dataset(graph, &with_blanks);
     let labels = dataset.canonicalize_blank_nodes(CanonicalizationAlgorithm::Rdfc10 {
         hash_algorithm: CanonicalizationHashAlgorithm::Sha256,
     });
@@ -69,7 +69,7 @@ pub(super) fn text(
         .map(|triple| {
             let [subject, predicate, object] = triple.map(|term| match numbers.get(&term) {
                 Some(number) => format!("_:{number}"),
-                None => spelled(graph.term(term)),
+                None => canonical_term(graph.term(term)),
             });
             format!("{subject} {predicate} {object}")
         })
@@ -79,7 +79,7 @@ pub(super) fn text(
     Ok(format!("{number}\n{}", lines.join("\n")))
 }
 
-fn spelled(term: &Object) -> String {
+fn canonical_term(term: &Object) -> String {
     match term {
         Object::Iri(iri) => format!("<{iri}>"),
         Object::Blank(number) => format!("_:{number}"),
@@ -102,7 +102,7 @@ fn with_blank_nodes(graph: &Graph, triples: &[[TermId; 3]]) -> Vec<[TermId; 3]> 
 }
 
 /// Converts triples to an RDF dataset, in which each blank node is labelled with its term ID.
-fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
+fn to_dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
     let blank = |term: TermId| BlankNode::new_unchecked(format!("b{term}"));
     let mut dataset = Dataset::new();
     for [subject, predicate, object] in triples {
@@ -135,75 +135,101 @@ fn dataset(graph: &Graph, triples: &[[TermId; 3]]) -> Dataset {
 /// A blank node whose own triples are unique costs one hash. The others are compared by following
 /// their references to each other: each of `n` connected nodes visits all the others, once for each
 /// permutation of similar references.
-fn steps(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
-    let signatures = signatures(graph, triples);
-    let mut signature_counts: HashMap<u64, u32> = HashMap::new();
-    for signature in signatures.values() {
-        *signature_counts.entry(*signature).or_default() += 1;
-    }
+fn steps_upper_bound(graph: &Graph, triples: &[[TermId; 3]]) -> u64 {
+    let neighbours = references_between_similar_nodes(graph, triples);
 
-    let is_tied = |term: &TermId| {
-        signatures
-            .get(term)
-            .and_then(|signature| signature_counts.get(signature))
-            .is_some_and(|number| *number > 1)
-    };
-
-    let mut neighbours: BTreeMap<TermId, Vec<(u64, TermId)>> = BTreeMap::new();
-    for [subject, predicate, object] in triples {
-        if subject != object && is_tied(subject) && is_tied(object) {
-            let object_signature = signatures.get(object);
-            let subject_signature = signatures.get(subject);
-            let edge =
-                |direction: u8, signature: Option<&u64>| hash(&(direction, predicate, signature));
-            neighbours.entry(*subject).or_default().push((edge(0, object_signature), *object));
-            neighbours.entry(*object).or_default().push((edge(1, subject_signature), *subject));
-        }
-    }
-
+    // Each connected group of similar nodes is compared by itself.
     let mut seen = BTreeSet::new();
     let mut steps = 0_u64;
     for start in neighbours.keys() {
-        let mut nodes = 0_u64;
-        let mut orders = 1_u64;
+        let mut node_count = 0_u64;
+        let mut permutations = 1_u64;
         let mut stack = vec![*start];
         while let Some(node) = stack.pop() {
             if !seen.insert(node) {
                 continue;
             }
-            nodes += 1;
-            let mut groups: BTreeMap<u64, u64> = BTreeMap::new();
-            for (edge, other) in neighbours.get(&node).into_iter().flatten() {
-                let number = groups.entry(*edge).or_default();
-                *number += 1;
-                // The product grows to the factorial of the size of each group of similar
-                // references.
-                orders = orders.saturating_mul(*number);
-                stack.push(*other);
+            node_count += 1;
+
+            // The product grows to the factorial of the size of each group of similar references.
+            let mut counts_by_edge: BTreeMap<u64, u64> = BTreeMap::new();
+            for (edge_hash, neighbour) in neighbours.get(&node).into_iter().flatten() {
+                let similar_count = counts_by_edge.entry(*edge_hash).or_default();
+                *similar_count += 1;
+                permutations = permutations.saturating_mul(*similar_count);
+                stack.push(*neighbour);
             }
         }
 
-        let steps_per_order = nodes.saturating_mul(nodes).saturating_mul(nodes);
-        steps = steps.saturating_add(steps_per_order.saturating_mul(orders));
+        let steps_per_permutation =
+            node_count.saturating_mul(node_count).saturating_mul(node_count);
+        steps = steps.saturating_add(steps_per_permutation.saturating_mul(permutations));
     }
     steps
+}
+
+/// Returns the neighbours of each blank node whose signature is not unique, among other such nodes.
+/// Each comes with a hash that is equal for references that cannot be told apart.
+fn references_between_similar_nodes(
+    graph: &Graph,
+    triples: &[[TermId; 3]],
+) -> BTreeMap<TermId, Vec<(u64, TermId)>> {
+    const OUTGOING: u8 = 0;
+    const INCOMING: u8 = 1;
+
+    let signatures = signatures(graph, triples);
+    let mut signature_counts: HashMap<u64, u32> = HashMap::new();
+    for signature in signatures.values() {
+        *signature_counts.entry(*signature).or_default() += 1;
+    }
+    let has_twin = |term: &TermId| {
+        let count = signatures.get(term).and_then(|signature| signature_counts.get(signature));
+        count.is_some_and(|count| *count > 1)
+    };
+
+    let mut neighbours: BTreeMap<TermId, Vec<(u64, TermId)>> = BTreeMap::new();
+    for [subject, predicate, object] in triples {
+        if subject != object && has_twin(subject) && has_twin(object) {
+            let outgoing = hash(&(OUTGOING, predicate, signatures.get(object)));
+            let incoming = hash(&(INCOMING, predicate, signatures.get(subject)));
+            neighbours.entry(*subject).or_default().push((outgoing, *object));
+            neighbours.entry(*object).or_default().push((incoming, *subject));
+        }
+    }
+    neighbours
+}
+
+/// A term as it appears in the signature of a blank node, to which all other blank nodes look
+/// alike.
+#[derive(Hash)]
+enum TermView {
+    Named(TermId),
+    Itself,
+    OtherBlank,
+}
+
+impl TermView {
+    fn from_node(node: TermId, term: TermId, graph: &Graph) -> Self {
+        if !graph.is_blank(term) {
+            Self::Named(term)
+        } else if term == node {
+            Self::Itself
+        } else {
+            Self::OtherBlank
+        }
+    }
 }
 
 /// Hashes each blank node's own triples, like the first-degree hash of RDFC-1.0.
 fn signatures(graph: &Graph, triples: &[[TermId; 3]]) -> HashMap<TermId, u64> {
     let mut hashes: HashMap<TermId, Vec<u64>> = HashMap::new();
     for [subject, predicate, object] in triples {
-        // All other blank nodes hash alike, and differently from the node itself.
-        let view = |me: TermId, term: TermId| match (graph.is_blank(term), term == me) {
-            (false, _) => (0_u8, term),
-            (true, true) => (1, 0),
-            (true, false) => (2, 0),
-        };
         let mut ends = vec![*subject, *object];
         ends.dedup();
-        for me in ends.into_iter().filter(|term| graph.is_blank(*term)) {
-            let signature = hash(&(view(me, *subject), predicate, view(me, *object)));
-            hashes.entry(me).or_default().push(signature);
+        for node in ends.into_iter().filter(|term| graph.is_blank(*term)) {
+            let subject_view = TermView::from_node(node, *subject, graph);
+            let object_view = TermView::from_node(node, *object, graph);
+            hashes.entry(node).or_default().push(hash(&(subject_view, predicate, object_view)));
         }
     }
     hashes

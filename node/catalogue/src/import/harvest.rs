@@ -113,22 +113,24 @@ pub(crate) fn harvest_annotated(
     agency: &AgencyId,
 ) -> Result<Option<(Harvest, Annotations)>, HarvestError> {
     let mut session = Session::new(fetch);
-    let Some(whole) = whole(&mut session, address, options, known)? else { return Ok(None) };
-    let import = |error| unreadable(address, error);
+    let Some(catalogue) = read_whole_catalogue(&mut session, address, options, known)? else {
+        return Ok(None);
+    };
+    let to_error = |error| unreadable(address, error);
     let (imported, mut annotations) =
-        split_entries(whole.page, agency, |entry| entry).map_err(import)?;
-    annotations.extend(session.guessed.take());
-    super::inspect::locate(&mut annotations, &whole.body);
+        split_entries(catalogue.page, agency, |entry| entry).map_err(to_error)?;
+    annotations.extend(session.encoding_notice.take());
+    super::inspect::locate(&mut annotations, &catalogue.body);
 
     // EntryStore dates a recursive export by its newest entry, so a deletion takes the date back.
-    let mut validators = whole.validators;
+    let mut validators = catalogue.validators;
     if address.contains("recursive=") {
         validators = Validators::default();
     }
     let harvest = Harvest {
         imported,
         validators,
-        body: whole.body,
+        body: catalogue.body,
         documents: session.documents,
         bytes: session.bytes,
     };
@@ -143,7 +145,7 @@ struct WholeCatalogue {
 }
 
 /// Detects the kind of source and reads all of it. Returns `None` if it has not changed.
-fn whole(
+fn read_whole_catalogue(
     session: &mut Session<'_>,
     address: &str,
     options: &HarvestOptions,
@@ -152,25 +154,7 @@ fn whole(
     let from_pages =
         |page| WholeCatalogue { page, validators: Validators::default(), body: Vec::new() };
     let is_auto = options.kind == SourceKind::Auto;
-    if let Some(page) = csw::by_address(session, address, options.kind)? {
-        return Ok(Some(from_pages(page)));
-    }
-
-    if options.kind == SourceKind::Ckan || (is_auto && ckan::is_api(address)) {
-        let page = ckan::harvest(session, address, address)?;
-        return page.map(|page| Some(from_pages(page))).ok_or_else(|| HarvestError::Answer {
-            address: address.to_owned(),
-            what: "is not a CKAN site: there is no API at /api/3/action/status_show".to_owned(),
-            hint: "use the URL of the site's front page",
-        });
-    }
-
-    ckan::refuse_ignored_filter(session, address)?;
-    // With content negotiation, CKAN answers its front page with DCAT and ignores the facets.
-    if is_auto
-        && ckan::has_facet(address)
-        && let Some(page) = ckan::harvest(session, address, address)?
-    {
+    if let Some(page) = harvest_by_address(session, address, options.kind)? {
         return Ok(Some(from_pages(page)));
     }
 
@@ -185,13 +169,7 @@ fn whole(
     };
 
     let document = &mut response.document;
-    if is_auto && let Some(page) = csw::by_response(session, address, document)? {
-        return Ok(Some(from_pages(page)));
-    }
-    if is_auto
-        && (rdf::is_web_page(&document.body) || ckan::is_api(&document.address))
-        && let Some(page) = ckan::harvest(session, address, &document.address)?
-    {
+    if is_auto && let Some(page) = harvest_by_response(session, address, document)? {
         return Ok(Some(from_pages(page)));
     }
     if is_feed(session, document, options)? {
@@ -203,6 +181,47 @@ fn whole(
         Some(first) => WholeCatalogue { page, validators: first.validators, body: first.body },
         None => from_pages(page),
     }))
+}
+
+/// Harvests a source whose URL or stated kind shows that it is a CSW endpoint or a CKAN site.
+fn harvest_by_address(
+    session: &mut Session<'_>,
+    address: &str,
+    kind: SourceKind,
+) -> Result<Option<Page>, HarvestError> {
+    if let Some(page) = csw::by_address(session, address, kind)? {
+        return Ok(Some(page));
+    }
+
+    let is_auto = kind == SourceKind::Auto;
+    if kind == SourceKind::Ckan || (is_auto && ckan::is_api(address)) {
+        let page = ckan::harvest(session, address, address)?;
+        return page.map(Some).ok_or_else(|| HarvestError::Answer {
+            address: address.to_owned(),
+            what: "is not a CKAN site: there is no API at /api/3/action/status_show".to_owned(),
+            hint: "use the URL of the site's front page",
+        });
+    }
+
+    ckan::refuse_ignored_filter(session, address)?;
+    // With content negotiation, CKAN answers its front page with DCAT and ignores the facets.
+    if is_auto && ckan::has_facet(address) {
+        return ckan::harvest(session, address, address);
+    }
+    Ok(None)
+}
+
+/// Harvests a source whose first response shows that it is a CSW endpoint or a CKAN site.
+fn harvest_by_response(
+    session: &mut Session<'_>,
+    address: &str,
+    document: &Document,
+) -> Result<Option<Page>, HarvestError> {
+    if let Some(page) = csw::by_response(session, address, document)? {
+        return Ok(Some(page));
+    }
+    let may_be_ckan = rdf::is_web_page(&document.body) || ckan::is_api(&document.address);
+    if may_be_ckan { ckan::harvest(session, address, &document.address) } else { Ok(None) }
 }
 
 /// Returns whether a document is a feed. One that arrived in a format without named graphs is
@@ -219,9 +238,11 @@ fn is_feed(
         return Ok(false);
     }
 
-    if !matches!(form(document), None | Some(Form::Rdf(Format::TriG | Format::NQuads)))
-        || Format::sniff(&document.body) == Format::RdfXml
-    {
+    // A feed needs named graphs, so a document in a format without them is requested again.
+    let may_have_named_graphs =
+        matches!(stated_form(document), None | Some(Form::Rdf(Format::TriG | Format::NQuads)))
+            && Format::sniff(&document.body) != Format::RdfXml;
+    if !may_have_named_graphs {
         let address = document.address.clone();
         *document = session.document(&address, feed::ACCEPT)?;
     }
@@ -236,7 +257,7 @@ fn document_page(document: &Document, options: &HarvestOptions) -> Result<Page, 
     let form = match options.kind {
         SourceKind::DcatUs => Some(Form::DcatUs),
         SourceKind::Auto | SourceKind::Rdf | SourceKind::Ckan | SourceKind::DcatApFeed => {
-            form(document)
+            stated_form(document)
         }
     };
     let base = Some(document.address.clone());
@@ -246,18 +267,17 @@ fn document_page(document: &Document, options: &HarvestOptions) -> Result<Page, 
 
 /// Returns the format that a document's media type or file name states. Returns `None` for XML and
 /// JSON, which servers often mislabel and which are reliably detected from the content.
-fn form(document: &Document) -> Option<Form> {
-    match Format::sniff(&document.body) {
-        Format::RdfXml | Format::JsonLd => None,
-        _ => {
-            let path = document.address.split(['?', '#']).next().unwrap_or_default();
-            let by_media_type = document.media_type.as_deref().and_then(Format::from_media_type);
-            let stated = by_media_type.or_else(|| Format::from_file_name(path));
-            stated
-                .filter(|format| !matches!(format, Format::RdfXml | Format::JsonLd))
-                .map(Form::Rdf)
-        }
+fn stated_form(document: &Document) -> Option<Form> {
+    // Servers often mislabel XML and JSON, which are reliably detected from the content.
+    let is_xml_or_json = |format| matches!(format, Format::RdfXml | Format::JsonLd);
+    if is_xml_or_json(Format::sniff(&document.body)) {
+        return None;
     }
+
+    let path = document.address.split(['?', '#']).next().unwrap_or_default();
+    let by_media_type = document.media_type.as_deref().and_then(Format::from_media_type);
+    let stated = by_media_type.or_else(|| Format::from_file_name(path))?;
+    (!is_xml_or_json(stated)).then_some(Form::Rdf(stated))
 }
 
 /// A document and its `Link` headers.
@@ -285,12 +305,12 @@ struct Session<'a> {
     /// Warnings about characters that were replaced in API responses.
     remarks: Vec<Remark>,
     /// The warning about the first response whose encoding was guessed.
-    guessed: Option<rdf::Notice>,
+    encoding_notice: Option<rdf::Notice>,
 }
 
 impl<'a> Session<'a> {
     fn new(fetch: &'a dyn Fetch) -> Self {
-        Self { fetch, documents: 0, bytes: 0, remarks: Vec::new(), guessed: None }
+        Self { fetch, documents: 0, bytes: 0, remarks: Vec::new(), encoding_notice: None }
     }
 
     /// Fetches a document. Returns `None` if it matches the validators in `known`.
@@ -310,9 +330,9 @@ impl<'a> Session<'a> {
         match answer {
             Answer::Found(mut document) => {
                 self.bytes = self.bytes.saturating_add(super::count(document.body.len()));
-                let guessed =
+                let encoding_notice =
                     rdf::decode::to_utf_8(&mut document.body, document.media_type.as_deref());
-                self.guessed = self.guessed.take().or(guessed);
+                self.encoding_notice = self.encoding_notice.take().or(encoding_notice);
                 Ok(Some(Response { document, links }))
             }
             Answer::NotModified if known.is_some() => Ok(None),

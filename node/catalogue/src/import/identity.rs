@@ -52,12 +52,12 @@ const KEYS: [Key; 4] = [
 ];
 
 /// Assigns an IRI to every entity that lacks one, throughout the graph, and returns a warning for
-/// each. If the format uses `identifiers` instead of IRIs, entities named by identifier get none.
+/// each. If the format uses identifiers instead of IRIs, entities named by identifier get none.
 pub(super) fn name(
     graph: &mut Graph,
     entities: &Entities,
     agency: &AgencyId,
-    identifiers: bool,
+    uses_identifiers: bool,
 ) -> Result<Vec<Remark>, ImportError> {
     let unnamed: Vec<TermId> =
         entities.iter().map(|(term, _)| term).filter(|term| graph.is_blank(*term)).collect();
@@ -73,11 +73,14 @@ pub(super) fn name(
         _ => None,
     };
 
+    // Returns the name and the value of the best key that no other entity shares.
     let unique_key = |entity: TermId| {
-        KEYS.iter()
-            .zip(&keys)
-            .find_map(|(key, values)| Some((key.name, values.unique(entity)?.to_owned())))
-            .or_else(|| (only_catalogue == Some(entity)).then(|| ("catalogue", String::new())))
+        for (key, values) in KEYS.iter().zip(&keys) {
+            if let Some(value) = values.unique(entity) {
+                return Some((key.name, value.to_owned()));
+            }
+        }
+        (only_catalogue == Some(entity)).then(|| ("catalogue", String::new()))
     };
 
     // Entities without a unique key are told apart by their content.
@@ -86,29 +89,31 @@ pub(super) fn name(
         contents.insert(*entity, subjects.content(*entity, entities)?);
     }
 
-    let mut names = HashMap::new();
-    let mut twins: HashMap<(&str, &str), u32> = HashMap::new();
+    let mut iris = HashMap::new();
+    let mut duplicate_counts: HashMap<(&str, &str), u32> = HashMap::new();
     let mut remarks = Vec::new();
     for entity in &unnamed {
         let (from, value) = unique_key(*entity).unwrap_or_else(|| {
-            let shared = KEYS
-                .iter()
-                .zip(&keys)
-                .find_map(|(key, values)| Some((key.name, values.twins(*entity, &contents)?)));
+            // Identical entities are numbered.
+            let shared = KEYS.iter().zip(&keys).find_map(|(key, values)| {
+                Some((key.name, values.shared_by_identical(*entity, &contents)?))
+            });
             let content = contents.get(entity).map_or("", String::as_str);
             let (from, value) = shared.unwrap_or(("content", content));
-            let number = twins.entry((from, value)).or_default();
+            let number = duplicate_counts.entry((from, value)).or_default();
             *number += 1;
             (from, format!("{number}\n{value}"))
         });
-        let iri = iri(agency, from, &value);
-        if !(identifiers && from == KEYS[0].name) {
+        let iri = derive_iri(agency, from, &value);
+
+        let is_named_as_usual = uses_identifiers && from == KEYS[0].name;
+        if !is_named_as_usual {
             let title = subjects.title(*entity).map(str::to_owned);
             remarks.push(Remark::new(Noticed::Unnamed { from, title }, &iri));
         }
-        names.insert(*entity, iri);
+        iris.insert(*entity, iri);
     }
-    graph.name_blank_nodes(&names);
+    graph.name_blank_nodes(&iris);
     Ok(remarks)
 }
 
@@ -116,11 +121,11 @@ pub(super) fn name(
 pub(super) fn of_private(entry: &PrivateEntry, agency: &AgencyId) -> String {
     match entry {
         PrivateEntry::Iri(iri) => iri.clone(),
-        PrivateEntry::Identifier(identifier) => iri(agency, KEYS[0].name, identifier),
+        PrivateEntry::Identifier(identifier) => derive_iri(agency, KEYS[0].name, identifier),
     }
 }
 
-fn iri(agency: &AgencyId, from: &str, value: &str) -> String {
+fn derive_iri(agency: &AgencyId, from: &str, value: &str) -> String {
     let hash = blake3::hash(format!("dela:identity\0{from}\0{value}").as_bytes());
     let hash = hash.to_hex();
     format!("urn:dela:{agency}:{}", hash.get(..32).unwrap_or_default())
@@ -129,23 +134,27 @@ fn iri(agency: &AgencyId, from: &str, value: &str) -> String {
 /// The values of one key for all unnamed entities.
 #[derive(Default)]
 struct Values {
-    of: HashMap<TermId, String>,
-    sharing: HashMap<String, Vec<TermId>>,
+    by_entity: HashMap<TermId, String>,
+    entities_by_value: HashMap<String, Vec<TermId>>,
 }
 
 impl Values {
     /// Returns an entity's value if no other entity has it.
     fn unique(&self, entity: TermId) -> Option<&str> {
-        let value = self.of.get(&entity)?;
-        (self.sharing.get(value)?.len() == 1).then_some(value)
+        let value = self.by_entity.get(&entity)?;
+        (self.entities_by_value.get(value)?.len() == 1).then_some(value)
     }
 
     /// Returns an entity's value if all entities that share it are identical.
-    fn twins(&self, entity: TermId, contents: &HashMap<TermId, String>) -> Option<&str> {
-        let value = self.of.get(&entity)?;
+    fn shared_by_identical(
+        &self,
+        entity: TermId,
+        contents: &HashMap<TermId, String>,
+    ) -> Option<&str> {
+        let value = self.by_entity.get(&entity)?;
         let content = contents.get(&entity)?;
         let same = |other: &TermId| contents.get(other) == Some(content);
-        self.sharing.get(value)?.iter().all(same).then_some(value)
+        self.entities_by_value.get(value)?.iter().all(same).then_some(value)
     }
 }
 
@@ -182,7 +191,7 @@ impl<'a> Subjects<'a> {
 
     /// Returns the values of a key.
     fn values(&self, key: &Key, entities: &[TermId]) -> Values {
-        let mut found = Values::default();
+        let mut key_values = Values::default();
         for entity in entities {
             let subjects: Vec<TermId> = if key.of_distributions {
                 self.objects(*entity, term::DCAT_DISTRIBUTION).collect()
@@ -203,11 +212,11 @@ impl<'a> Subjects<'a> {
                 .collect();
             if !values.is_empty() {
                 let value = values.into_iter().collect::<Vec<_>>().join("\n");
-                found.sharing.entry(value.clone()).or_default().push(*entity);
-                found.of.insert(*entity, value);
+                key_values.entities_by_value.entry(value.clone()).or_default().push(*entity);
+                key_values.by_entity.insert(*entity, value);
             }
         }
-        found
+        key_values
     }
 
     fn title(&self, entity: TermId) -> Option<&'a str> {
@@ -219,13 +228,13 @@ impl<'a> Subjects<'a> {
     /// Returns all statements about an entity or referring to it, in canonical form.
     fn content(&self, entity: TermId, entities: &Entities) -> Result<String, ImportError> {
         let mut seen = BTreeSet::from([entity]);
-        let mut to_do = vec![entity];
+        let mut pending = vec![entity];
         let mut triples = self.references.get(&entity).cloned().unwrap_or_default();
-        while let Some(subject) = to_do.pop() {
+        while let Some(subject) = pending.pop() {
             for triple @ [_, _, object] in self.graph.triples_of(subject) {
                 triples.push(*triple);
                 if entities.kind(*object).is_none() && seen.insert(*object) {
-                    to_do.push(*object);
+                    pending.push(*object);
                 }
             }
             if triples.len() > TRIPLES_MAX {

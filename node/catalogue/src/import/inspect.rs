@@ -83,18 +83,18 @@ const NOT_IN_XML: NoticeKind = NoticeKind {
 
 /// Returns the warnings about a graph that has been split into entries.
 pub(super) fn notices(graph: &Graph, entities: &Entities, parts: &SplitGraph) -> Vec<Notice> {
-    let all = listed(graph, entities).chain(shared(graph, entities));
-    Notice::first_of_each_kind(all.chain(of_terms(graph, parts)))
+    let all = members_without_entries(graph, entities).chain(entries_sharing_iri(graph, entities));
+    Notice::first_of_each_kind(all.chain(term_notices(graph, parts)))
 }
 
 /// Sets the lines of these warnings, from the file that they are about.
 pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
-    let is_own = |notice: &&mut Notice| {
+    let is_from_inspection = |notice: &&mut Notice| {
         [&UNDESCRIBED, &UNTYPED, &SHARED_IRI, &NOT_IN_XML].contains(&notice.kind)
             || text::KINDS.contains(&notice.kind)
     };
     let mut notices: Vec<&mut Notice> =
-        annotations.notices_mut().iter_mut().filter(is_own).collect();
+        annotations.notices_mut().iter_mut().filter(is_from_inspection).collect();
     if notices.is_empty() {
         return;
     }
@@ -109,7 +109,7 @@ pub(super) fn locate(annotations: &mut Annotations, file: &[u8]) {
 }
 
 /// Returns the IRI of a resource, or its title if the file gives it no IRI.
-fn name(graph: &Graph, node: TermId) -> String {
+fn display_name(graph: &Graph, node: TermId) -> String {
     let title = || {
         let is_title =
             |[_, predicate, _]: &&[TermId; 3]| graph.iri(*predicate) == Some(term::DCTERMS_TITLE);
@@ -124,7 +124,7 @@ fn name(graph: &Graph, node: TermId) -> String {
 }
 
 /// Finds the members of a catalogue that do not become entries.
-fn listed(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
+fn members_without_entries(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let lists: Vec<TermId> =
         graph.find(&[term::DCAT_DATASET, term::DCAT_SERVICE]).into_values().collect();
     let members = graph.ids().iter().filter(|[_, predicate, _]| lists.contains(predicate));
@@ -133,31 +133,34 @@ fn listed(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
         members.filter(|member| entities.kind(*member).is_none()).collect();
     lost.into_iter().map(|member| {
         let kind = if graph.triples_of(member).is_empty() { &UNDESCRIBED } else { &UNTYPED };
-        Notice::new(kind, name(graph, member))
+        Notice::new(kind, display_name(graph, member))
     })
 }
 
 /// Returns the IRIs of the members of a catalogue that the graph does not describe. An export that lacks
 /// some has been cut off, so it also returns the datasets that lack one of their distributions.
 pub(super) fn undescribed(graph: &Graph, entities: &Entities) -> Vec<String> {
-    let lacking = |properties: &[&'static str]| {
+    let links_to_undescribed = |properties: &[&'static str]| {
         let properties: Vec<TermId> = graph.find(properties).into_values().collect();
         let links =
             graph.ids().iter().filter(move |[_, property, _]| properties.contains(property));
         links.filter(|[.., object]| graph.triples_of(*object).is_empty())
     };
-    let members = lacking(&[term::DCAT_DATASET, term::DCAT_SERVICE]).map(|[.., member]| *member);
-    let mut found: BTreeSet<TermId> = members.collect();
-    if !found.is_empty() {
-        let datasets = lacking(&[term::DCAT_DISTRIBUTION]).map(|[dataset, ..]| *dataset);
-        found.extend(datasets.filter(|dataset| entities.kind(*dataset).is_some()));
+    let members =
+        links_to_undescribed(&[term::DCAT_DATASET, term::DCAT_SERVICE]).map(|[.., member]| *member);
+    let mut incomplete: BTreeSet<TermId> = members.collect();
+    // Such an export has been cut off, so a dataset may have lost a distribution too.
+    if !incomplete.is_empty() {
+        let datasets =
+            links_to_undescribed(&[term::DCAT_DISTRIBUTION]).map(|[dataset, ..]| *dataset);
+        incomplete.extend(datasets.filter(|dataset| entities.kind(*dataset).is_some()));
     }
-    found.into_iter().filter_map(|node| graph.iri(node).map(str::to_owned)).collect()
+    incomplete.into_iter().filter_map(|node| graph.iri(node).map(str::to_owned)).collect()
 }
 
 /// Finds the entries and distributions that look like two with one IRI. RDF has merged them, so
 /// the only sign is that they have two of everything.
-fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
+fn entries_sharing_iri(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
     let properties = [
         term::DCTERMS_TITLE,
         term::DCTERMS_DESCRIPTION,
@@ -174,9 +177,15 @@ fn shared(graph: &Graph, entities: &Entities) -> impl Iterator<Item = Notice> {
 
     nodes.into_iter().filter_map(move |node| {
         let triples = graph.triples_of(node);
-        let two = |property| two_in_one_language(graph, triples, property);
-        let (one, other) = two(title).or_else(|| two(description).and_then(|_| two(identifier)))?;
-        Some(Notice::new(&SHARED_IRI, name(graph, node)).with(format!("{one}; {other}")))
+        let two_values = |property| two_in_one_language(graph, triples, property);
+        // Two titles are evidence enough. Two identifiers are common, so they need two
+        // descriptions.
+        let (one, other) = match two_values(title) {
+            Some(titles) => titles,
+            None if two_values(description).is_some() => two_values(identifier)?,
+            None => return None,
+        };
+        Some(Notice::new(&SHARED_IRI, display_name(graph, node)).with(format!("{one}; {other}")))
     })
 }
 
@@ -186,23 +195,21 @@ fn two_in_one_language<'a>(
     triples: &[[TermId; 3]],
     property: Option<TermId>,
 ) -> Option<(&'a str, &'a str)> {
-    let mut first: HashMap<Option<&str>, &str> = HashMap::new();
+    let mut first_by_language: HashMap<Option<&str>, &str> = HashMap::new();
     let statements = triples.iter().filter(|[_, predicate, _]| Some(*predicate) == property);
     statements.map(|[.., object]| *object).find_map(|object| {
         let Object::Literal(literal) = graph.term(object) else { return None };
         let language = tag_of(graph.term(object));
         let text = Some(literal.text.trim()).filter(|text| !text.is_empty())?;
-        let earlier = *first.entry(language).or_insert(text);
+        let earlier = *first_by_language.entry(language).or_insert(text);
         (earlier != text).then_some((earlier, text))
     })
 }
 
-/// Finds damaged texts and the properties that RDF/XML cannot express. Each is reported once, and
-/// an entry has at most one warning of each kind about its texts.
-fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
-    let terms = || (0..).take(graph.term_count()).map(|id| (id, graph.term(id)));
+/// Returns each damaged literal, with the kind of damage and the word that shows it.
+fn damaged_texts(graph: &Graph) -> HashMap<TermId, (&'static NoticeKind, &str)> {
     let texts = || {
-        terms().filter_map(|(id, term)| match term {
+        (0..).take(graph.term_count()).filter_map(|id| match graph.term(id) {
             Object::Literal(literal) => Some((id, literal.text.as_str())),
             Object::Iri(_) | Object::Blank(_) => None,
         })
@@ -213,15 +220,19 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
         // A half character in JSON has its own warning.
         replacements: graph.warnings().iter().all(|remark| remark.what != Noticed::HalfCharacter),
     };
-    let mut damaged: HashMap<TermId, (&'static NoticeKind, &str)> =
-        texts().filter_map(|(id, text)| Some((id, text::damage(text, signs)?))).collect();
+    texts().filter_map(|(id, text)| Some((id, text::damage(text, signs)?))).collect()
+}
 
+/// Finds damaged texts and the properties that RDF/XML cannot express. Each is reported once, and
+/// an entry has at most one warning of each kind about its texts.
+fn term_notices(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
+    let mut damaged = damaged_texts(graph);
     let mut is_checked = vec![false; graph.term_count()];
     let mut notices = Vec::new();
     for part in &parts.entries {
-        let mut reported = Vec::new();
+        let mut reported_rules = Vec::new();
         for [_, predicate, object] in &part.triples {
-            let about = |kind| Notice::new(kind, name(graph, part.entity));
+            let notice_about_entry = |kind| Notice::new(kind, display_name(graph, part.entity));
             let is_first_use = is_checked
                 .get_mut(*predicate as usize)
                 .is_some_and(|checked| !core::mem::replace(checked, true));
@@ -229,15 +240,15 @@ fn of_terms(graph: &Graph, parts: &SplitGraph) -> Vec<Notice> {
                 && let Some(iri) = graph.iri(*predicate).filter(|iri| !rdf::is_xml_name(iri))
                 && !iri.starts_with(INVENTORY)
             {
-                notices.push(about(&NOT_IN_XML).with(iri));
+                notices.push(notice_about_entry(&NOT_IN_XML).with(iri));
             }
 
             if !damaged.is_empty()
                 && let Some((kind, word)) = damaged.remove(object)
-                && !reported.contains(&kind.rule)
+                && !reported_rules.contains(&kind.rule)
             {
-                reported.push(kind.rule);
-                notices.push(about(kind).with(word));
+                reported_rules.push(kind.rule);
+                notices.push(notice_about_entry(kind).with(word));
             }
         }
     }

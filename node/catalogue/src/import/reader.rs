@@ -49,15 +49,18 @@ pub(super) fn page(bytes: &[u8], options: &ImportOptions) -> Result<Page, Import
         return Ok(page);
     }
     let Decoded { text, notice } = decode(bytes, None)?;
-    let read = text_page(&text, options);
+    let parsed = text_page(&text, options);
     // A server's error can parse as an empty catalogue, or as a package.
-    let may_be_error = read.as_ref().map_or(true, |page| {
-        text.trim_start().starts_with('{') && (page.form == Form::Ckan || page.items() == 0)
-    });
+    let may_be_error = match &parsed {
+        Ok(page) => {
+            text.trim_start().starts_with('{') && (page.form == Form::Ckan || page.items() == 0)
+        }
+        Err(_) => true,
+    };
     if may_be_error && let Some(error) = rdf::server_error(&text) {
         return Err(error.into());
     }
-    let mut page = read?;
+    let mut page = parsed?;
     page.graph.annotations.extend(notice);
     Ok(page)
 }
@@ -84,18 +87,18 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         return Ok(page);
     }
 
-    let looks = Format::sniff(bytes);
+    let detected = Format::sniff(bytes);
     let format = match options.format {
         Some(Form::DcatUs) => return Ok(dcat_us::read(bytes, base)?),
         Some(Form::Ckan) => return Ok(ckan::read(bytes, base)?),
         Some(Form::Feed) => {
-            return feed::whole(&named(bytes, looks, base.unwrap_or(FALLBACK_BASE))?);
+            return feed::whole(&named(bytes, detected, base.unwrap_or(FALLBACK_BASE))?);
         }
         Some(Form::Rdf(format)) => format,
-        None => looks,
+        None => detected,
     };
 
-    if looks == Format::JsonLd {
+    if detected == Format::JsonLd {
         match json::shape(bytes) {
             json::Shape::DcatUs => return Ok(dcat_us::read(bytes, base)?),
             json::Shape::Ckan => return Ok(ckan::read(bytes, base)?),
@@ -105,22 +108,37 @@ fn text_page(text: &str, options: &ImportOptions) -> Result<Page, ImportError> {
         }
     }
 
-    let (format, named) = match rdf::parse_named(bytes, format, base) {
-        Err(error) if format != looks => match rdf::parse_named(bytes, looks, base) {
-            // Turtle is the fallback for unrecognised content, so its error counts only if it is
-            // further into the file.
-            Err(other) if looks == Format::Turtle && other.line <= error.line => Err(error)?,
-            read => (looks, read?),
-        },
-        read => (format, read?),
-    };
-
+    let (format, named) = parse_as_stated_or_detected(bytes, format, detected, base)?;
     if feed::is_feed(&named.graph) {
         return feed::whole(&named);
     }
     let mut graph = named.merged();
     let (paging, left_out) = hydra::extract_paging(&mut graph);
     Ok(Page { form: format.into(), graph, left_out, paging })
+}
+
+/// Parses RDF in its stated syntax, or else in the detected one. Returns the syntax that worked.
+fn parse_as_stated_or_detected(
+    bytes: &[u8],
+    stated: Format,
+    detected: Format,
+    base: Option<&str>,
+) -> Result<(Format, NamedGraphs), ParseError> {
+    let stated_error = match rdf::parse_named(bytes, stated, base) {
+        Ok(graphs) => return Ok((stated, graphs)),
+        Err(error) if stated == detected => return Err(error),
+        Err(error) => error,
+    };
+
+    match rdf::parse_named(bytes, detected, base) {
+        Ok(graphs) => Ok((detected, graphs)),
+        // Turtle is the fallback for unrecognised content, so its error counts only if it is
+        // further into the file.
+        Err(error) if detected == Format::Turtle && error.line <= stated_error.line => {
+            Err(stated_error)
+        }
+        Err(error) => Err(error),
+    }
 }
 
 /// Reads a document with named graphs.
@@ -139,6 +157,7 @@ pub(super) fn mentions_feed(bytes: &[u8]) -> bool {
 /// `options.is_whole` is set.
 pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, ImportError> {
     let mut page = page(bytes, options)?;
+    // One page of several is an error, or a warning if the caller accepts it as the whole.
     let (error, remark) = if let Some(next) = page.paging.next.take() {
         (ImportError::OnePage { next: next.clone() }, Remark::new(Noticed::OnePage { next }, ""))
     } else {
@@ -151,10 +170,10 @@ pub(super) fn whole(bytes: &[u8], options: &ImportOptions) -> Result<Page, Impor
         if !is_partial {
             return Ok(page);
         }
-        let share = total.map_or_default(|total| format!("{items}/{total}"));
+        let fraction = total.map_or_default(|total| format!("{items}/{total}"));
         (
             ImportError::incomplete(items, total),
-            Remark::new(Noticed::OnePage { next: String::new() }, share),
+            Remark::new(Noticed::OnePage { next: String::new() }, fraction),
         )
     };
 

@@ -125,23 +125,25 @@ pub(super) fn split(graph: &Graph, entities: &Entities) -> Result<SplitGraph, Im
     let mut walk = Walk::new(graph, entities);
     let mut entries = Vec::new();
     let mut too_large = Vec::new();
-    let mut total = 0_usize;
+    let mut total_triples = 0_usize;
     let total_max = graph.len().saturating_mul(SHARED_FACTOR_MAX).max(SHARED_TRIPLES_FREE);
 
     for (entity, kind) in entities.iter() {
-        let part = walk.part(entity);
-        total = total.saturating_add(part.as_ref().map_or(TRIPLES_MAX, Vec::len));
-        if total > total_max {
-            let shared = ImportError::Shared { triples: total };
+        let collected = walk.collect_triples(entity);
+        total_triples =
+            total_triples.saturating_add(collected.as_ref().map_or(TRIPLES_MAX, Vec::len));
+        // Shared resources are copied into each entry, so the total can far exceed the file.
+        if total_triples > total_max {
+            let shared = ImportError::Shared { triples: total_triples };
             return Err(too_large.into_iter().next().unwrap_or(shared));
         }
-        match part {
+        match collected {
             Ok(triples) => entries.push(EntityTriples { entity, kind, triples }),
             Err(error) => too_large.push(error),
         }
     }
 
-    let rest = walk.rest();
+    let rest = walk.unreached_triples();
     Ok(SplitGraph { entries, rest, too_large })
 }
 
@@ -152,7 +154,7 @@ struct Walk<'a> {
     /// The index of each term's first triple as a subject, followed by the number of triples.
     starts: Vec<usize>,
     /// For each subject, the last entity that included it.
-    taken_by: Vec<Option<TermId>>,
+    included_by: Vec<Option<TermId>>,
     /// Triples in which a catalogue lists a member, by the member.
     membership: HashMap<TermId, Vec<[TermId; 3]>>,
     /// The same, as a set: they are left out of the catalogue.
@@ -167,19 +169,23 @@ impl<'a> Walk<'a> {
     fn new(graph: &'a Graph, entities: &'a Entities) -> Self {
         // The triples are sorted by subject, so each term's triples are one range.
         let mut starts = Vec::with_capacity(graph.term_count() + 1);
-        let mut at = 0;
+        let mut triple_index = 0;
         for term in 0..=graph.term_count() {
-            while graph.ids().get(at).is_some_and(|[subject, ..]| (*subject as usize) < term) {
-                at += 1;
+            while graph
+                .ids()
+                .get(triple_index)
+                .is_some_and(|[subject, ..]| (*subject as usize) < term)
+            {
+                triple_index += 1;
             }
-            starts.push(at);
+            starts.push(triple_index);
         }
 
         let mut walk = Self {
             graph,
             entities,
             starts,
-            taken_by: vec![None; graph.term_count()],
+            included_by: vec![None; graph.term_count()],
             membership: HashMap::new(),
             listed: BTreeSet::new(),
             records: HashMap::new(),
@@ -201,11 +207,12 @@ impl<'a> Walk<'a> {
             return;
         };
         for [subject, predicate, object] in self.graph.ids() {
-            if *predicate == topic
-                && self.entities.kind(*object).is_some()
-                && self.entities.kind(*subject).is_none()
-                && self.triples_of(*subject).contains(&[*subject, rdf_type, class])
-            {
+            if *predicate != topic {
+                continue;
+            }
+            let is_about_entity =
+                self.entities.kind(*object).is_some() && self.entities.kind(*subject).is_none();
+            if is_about_entity && self.triples_of(*subject).contains(&[*subject, rdf_type, class]) {
                 self.records.entry(*object).or_default().push(*subject);
                 self.is_record.insert(*subject);
             }
@@ -214,10 +221,10 @@ impl<'a> Walk<'a> {
 
     /// Assigns each triple by which a catalogue lists a member to that member.
     fn find_membership(&mut self) {
-        let mut members: HashMap<TermId, Vec<TermId>> = HashMap::new();
+        let mut topics_by_record: HashMap<TermId, Vec<TermId>> = HashMap::new();
         for (entity, records) in &self.records {
             for record in records {
-                members.entry(*record).or_default().push(*entity);
+                topics_by_record.entry(*record).or_default().push(*entity);
             }
         }
 
@@ -230,9 +237,10 @@ impl<'a> Walk<'a> {
                 if !predicates.contains(predicate) || subject == object {
                     continue;
                 }
-                let itself = self.entities.kind(*object).map(|_| *object);
-                let described = members.get(object).into_iter().flatten().copied();
-                for member in itself.into_iter().chain(described) {
+                // A catalogue lists a member either directly or through its catalogue record.
+                let listed_entity = self.entities.kind(*object).map(|_| *object);
+                let topics = topics_by_record.get(object).into_iter().flatten().copied();
+                for member in listed_entity.into_iter().chain(topics) {
                     if member != catalogue {
                         self.membership.entry(member).or_default().push(*triple);
                         self.listed.insert(*triple);
@@ -249,23 +257,24 @@ impl<'a> Walk<'a> {
     }
 
     /// Collects the triples of one entity.
-    fn part(&mut self, entity: TermId) -> Result<Vec<[TermId; 3]>, ImportError> {
+    fn collect_triples(&mut self, entity: TermId) -> Result<Vec<[TermId; 3]>, ImportError> {
         let mut triples = self.membership.get(&entity).cloned().unwrap_or_default();
-        let mut to_do = vec![entity];
-        to_do.extend(self.records.get(&entity).into_iter().flatten());
-        for subject in &to_do {
-            self.take(*subject, entity);
+        let mut pending = vec![entity];
+        pending.extend(self.records.get(&entity).into_iter().flatten());
+        for subject in &pending {
+            self.include(*subject, entity);
         }
 
-        while let Some(subject) = to_do.pop() {
+        while let Some(subject) = pending.pop() {
             for triple in self.triples_of(subject) {
+                // A triple that lists a member is stored with the member, not the catalogue.
                 if subject == entity && self.listed.contains(triple) {
                     continue;
                 }
                 triples.push(*triple);
                 let [_, predicate, object] = triple;
-                if self.follows(*predicate, *object) && self.take(*object, entity) {
-                    to_do.push(*object);
+                if self.belongs_with_subject(*predicate, *object) && self.include(*object, entity) {
+                    pending.push(*object);
                 }
             }
             if triples.len() > TRIPLES_MAX {
@@ -279,7 +288,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Returns whether a triple's object belongs in the same record as its subject.
-    fn follows(&self, predicate: TermId, object: TermId) -> bool {
+    fn belongs_with_subject(&self, predicate: TermId, object: TermId) -> bool {
         !self.triples_of(object).is_empty()
             && self.entities.kind(object).is_none()
             && !self.is_record.contains(&object)
@@ -287,14 +296,16 @@ impl<'a> Walk<'a> {
     }
 
     /// Marks a subject as included in `entity`. Returns false if it already was.
-    fn take(&mut self, subject: TermId, entity: TermId) -> bool {
-        self.taken_by.get_mut(subject as usize).is_some_and(|by| by.replace(entity) != Some(entity))
+    fn include(&mut self, subject: TermId, entity: TermId) -> bool {
+        self.included_by
+            .get_mut(subject as usize)
+            .is_some_and(|by| by.replace(entity) != Some(entity))
     }
 
     /// Returns the triples that no entity includes.
-    fn rest(&self) -> Vec<[TermId; 3]> {
+    fn unreached_triples(&self) -> Vec<[TermId; 3]> {
         let taken =
-            |subject: &TermId| self.taken_by.get(*subject as usize).is_some_and(Option::is_some);
+            |subject: &TermId| self.included_by.get(*subject as usize).is_some_and(Option::is_some);
         self.graph.ids().iter().filter(|[subject, ..]| !taken(subject)).copied().collect()
     }
 }
@@ -307,9 +318,9 @@ impl SplitGraph {
             return 0;
         };
         let triples = self.entries.iter().flat_map(|part| &part.triples);
-        let found: BTreeSet<TermId> =
+        let instances: BTreeSet<TermId> =
             triples.filter(|[_, p, o]| p == rdf_type && o == class).map(|[s, ..]| *s).collect();
-        found.len()
+        instances.len()
     }
 
     /// Lists the subjects that belong to no entry, each with the reason.
@@ -323,7 +334,8 @@ impl SplitGraph {
             }
         }
 
-        // A subject that is referred to but not included is a vocabulary: see `follows`.
+        // A subject that is referred to but not included is a vocabulary: see
+        // `belongs_with_subject`.
         let carried = self.entries.iter().flat_map(|part| &part.triples);
         let referred: BTreeSet<TermId> = carried
             .map(|[.., object]| *object)

@@ -418,7 +418,7 @@ fn assert_lossless(bytes: &[u8], format: Format, name: &str) {
     assert!(carried.iter().eq(graph.ids()), "{name}: not all triples are accounted for");
 
     for part in &parts.entries {
-        let Ok(entry) = entry(&graph, part) else { continue };
+        let Ok(entry) = build_entry(&graph, part) else { continue };
         let source = part.triples.iter().filter_map(|t| graph.renumbered(*t, |term| term));
         let described = entry.description.triples();
         let described = described.map(|(s, p, o)| (s.clone(), p.to_owned(), o.clone()));

@@ -52,14 +52,14 @@ impl Budget {
 
     /// Fails if the rows up to this one exceed a limit.
     pub(super) fn refuse(&self, row: usize) -> Result<(), ParseError> {
-        let limit = if self.values.get() > self.values_max {
+        let exceeded_limit = if self.values.get() > self.values_max {
             format!("{} values in new and edited lists", self.values_max)
         } else if self.bytes.get() > self.bytes_max {
             format!("{} MiB of new text", self.bytes_max >> 20)
         } else {
             return Ok(());
         };
-        let message = format!("at row {row}, the inventory {EXCEEDS_LIMIT} of {limit}");
+        let message = format!("at row {row}, the inventory {EXCEEDS_LIMIT} of {exceeded_limit}");
         Err(ParseError::new(None, message, "split the file, and import each part with --add-only"))
     }
 }

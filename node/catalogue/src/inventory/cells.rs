@@ -55,7 +55,7 @@ pub(super) fn unescape(text: &str) -> &str {
 }
 
 /// Returns whether a cell is empty or has a common placeholder for no value.
-pub(super) fn is_none(text: &str) -> bool {
+pub(super) fn is_empty_cell(text: &str) -> bool {
     ["", "-", NONE, "—", "n/a"].iter().any(|none| text.eq_ignore_ascii_case(none))
 }
 
@@ -78,20 +78,38 @@ fn begins_url(text: &str) -> bool {
 }
 
 /// Returns the offsets at which the first value of a text may end.
-fn ends(text: &str) -> impl Iterator<Item = usize> {
+fn possible_value_ends(text: &str) -> impl Iterator<Item = usize> {
     let is_url = begins_url(text);
-    let is_end = move |(at, mark): &(usize, &str)| {
-        let next = text.get(at + 1..).unwrap_or_default();
-        let is_spaced = next.is_empty() || next.starts_with(char::is_whitespace);
-        match *mark {
+    let ends_value = move |(offset, separator): &(usize, &str)| {
+        let following = text.get(offset + 1..).unwrap_or_default();
+        let is_followed_by_space =
+            following.is_empty() || following.starts_with(char::is_whitespace);
+        match *separator {
             "\n" => true,
-            " " => is_url && begins_url(next),
-            // These are also parts of URLs.
-            _ => !is_url || is_spaced || begins_url(next),
+            " " => is_url && begins_url(following),
+            // The other separators are also parts of URLs.
+            _ => !is_url || is_followed_by_space || begins_url(following),
         }
     };
-    let marks = text.match_indices(|c| c == ' ' || SEPARATORS.contains(&c));
-    marks.filter(is_end).map(|(at, _)| at).chain([text.len()])
+    let separators = text.match_indices(|c| c == ' ' || SEPARATORS.contains(&c));
+    separators.filter(ends_value).map(|(offset, _)| offset).chain([text.len()])
+}
+
+/// Returns the length of the longest value at the start of a text: up to a separator, or further if
+/// that completes a label or one of the `published` values.
+fn first_value_length(text: &str, published: &[&str], is_label: impl Fn(&str) -> bool) -> usize {
+    let mut ends = possible_value_ends(text).take(LABEL_PARTS_MAX);
+    let plain_length = ends.next().unwrap_or(text.len());
+    let label_length = ends.filter(|end| text.get(..*end).is_some_and(&is_label)).last();
+
+    let is_first_value = |value: &str| {
+        let after = text.strip_prefix(value);
+        after.is_some_and(|after| after.is_empty() || after.starts_with(['\n', ';']))
+    };
+    let matching = published.iter().filter(|value| is_first_value(value));
+    let published_length = matching.map(|value| value.len()).max();
+
+    plain_length.max(label_length.unwrap_or(0)).max(published_length.unwrap_or(0))
 }
 
 /// Splits a cell into values. A separator does not split one of the `published` values, nor a text
@@ -105,16 +123,8 @@ pub(super) fn split<'a>(
     let mut values = Vec::new();
     let mut rest = cell.trim_start_matches(is_gap);
     while !rest.is_empty() {
-        let mut candidates = ends(rest).take(LABEL_PARTS_MAX);
-        let first_end = candidates.next().unwrap_or(rest.len());
-        let label_end = candidates.filter(|end| rest.get(..*end).is_some_and(&is_label)).last();
-        let is_whole = |value: &&&str| {
-            let after = rest.strip_prefix(**value);
-            after.is_some_and(|after| after.is_empty() || after.starts_with(['\n', ';']))
-        };
-        let published_end = published.iter().filter(is_whole).map(|value| value.len()).max();
-        let end = label_end.max(published_end).unwrap_or(first_end).max(first_end);
-        let (value, after) = rest.split_at_checked(end)?;
+        let length = first_value_length(rest, published, &is_label);
+        let (value, after) = rest.split_at_checked(length)?;
         values.push(value.trim());
         if values.len() > VALUES_MAX {
             return None;

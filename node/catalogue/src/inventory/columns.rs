@@ -222,49 +222,64 @@ const ENGLISH: [&str; 5] = ["en", "eng", "engelska", "english", "engelsk"];
 
 /// Languages that have no column. `Title (de)` must not be taken for a title with a hint.
 fn is_other_language(hint: &str) -> bool {
-    let is_named = |it: &crate::vocabulary::Concept| {
-        [it.code, it.swedish, it.english].iter().any(|name| fold(name) == hint)
+    let is_named = |language: &crate::vocabulary::Concept| {
+        [language.code, language.swedish, language.english].iter().any(|name| fold(name) == hint)
     };
     hint.len() == 2 || crate::vocabulary::LANGUAGES.iter().any(is_named)
 }
 
 /// Finds the field that a header names.
-pub(super) fn recognise(header: &str) -> Option<Heading> {
+pub(super) fn recognise_header(header: &str) -> Option<Heading> {
     if header.len() > HEADER_BYTES_MAX {
         return None;
     }
 
-    let find = |name: &str| NAMES.get(&fold(name)).copied();
-    if let Some(heading) = find(header) {
+    if let Some(heading) = heading_named(header) {
         return Some(heading);
     }
 
+    // A hint follows the name in brackets, as in `Titel (engelska)`.
     let header = header.trim();
     let (name, hint) = header.split_once(['(', '[']).unwrap_or((header, ""));
     let hint = fold(hint.split([')', ']', ',']).next().unwrap_or_default());
-    let words: Vec<String> = name.split([' ', '_', '-', '@', '.', '\n']).map(fold).collect();
-    let is_language = |word: &&str| SWEDISH.contains(word) || ENGLISH.contains(word);
-    let stated = words.iter().chain([&hint]).map(String::as_str).find(is_language);
+    let words = name.split([' ', '_', '-', '@', '.', '\n']);
+    let words: Vec<String> = words.map(fold).collect();
 
-    // `pa` is the folded Swedish word in `Titel på engelska`.
-    let is_filler = |word: &&str| ["pa", "in", "dct", "dcterms", "dcat"].contains(word);
-    let rest = words.iter().map(String::as_str);
-    let rest: String = rest.filter(|word| !is_language(word) && !is_filler(word)).collect();
-    let unprefixed = || {
-        let (_, local_name) =
-            name.split_once(':').filter(|(prefix, _)| prefix.starts_with("dc"))?;
-        find(local_name)
-    };
-    let first_line = || find(name.lines().next()?);
-    let heading = find(&rest).or_else(unprefixed).or_else(first_line)?;
+    let heading = heading_named(&without_language_and_fillers(&words))
+        .or_else(|| heading_named(without_dublin_core_prefix(name)?))
+        .or_else(|| heading_named(name.lines().next()?))?;
+    let translated =
+        TRANSLATED.iter().find(|(main, english)| [*main, *english].contains(&heading.field));
+    let Some(&(main_field, english_field)) = translated else { return Some(heading) };
 
-    let pair = TRANSLATED.iter().find(|(main, english)| [*main, *english].contains(&heading.field));
-    match (pair, stated) {
-        (Some((main, english)), Some(language)) => {
-            let field = if ENGLISH.contains(&language) { *english } else { *main };
+    match words.iter().chain([&hint]).find(|word| is_language_word(word)) {
+        Some(language) => {
+            let field =
+                if ENGLISH.contains(&language.as_str()) { english_field } else { main_field };
             Some(Heading { field, has_language: true, ..heading })
         }
-        (Some(_), None) if is_other_language(&hint) => None,
-        _ => Some(heading),
+        None if is_other_language(&hint) => None,
+        None => Some(heading),
     }
+}
+
+fn heading_named(name: &str) -> Option<Heading> {
+    NAMES.get(&fold(name)).copied()
+}
+
+fn is_language_word(word: &str) -> bool {
+    SWEDISH.contains(&word) || ENGLISH.contains(&word)
+}
+
+fn without_language_and_fillers(words: &[String]) -> String {
+    // `pa` is the folded Swedish word in `Titel på engelska`.
+    let is_filler = |word: &str| ["pa", "in", "dct", "dcterms", "dcat"].contains(&word);
+    let words = words.iter().map(String::as_str);
+    words.filter(|word| !is_language_word(word) && !is_filler(word)).collect()
+}
+
+/// Returns the local part of a name such as `dcterms:title`.
+fn without_dublin_core_prefix(name: &str) -> Option<&str> {
+    let (prefix, local_name) = name.split_once(':')?;
+    prefix.starts_with("dc").then_some(local_name)
 }

@@ -21,79 +21,89 @@ pub(super) fn parse(text: &str) -> Result<Object, CellFault> {
     if let Ok(object) = date(text) {
         return Ok(object);
     }
-    let timed = text.rsplit_once([' ', 'T']).filter(|(_, time)| time.contains(':'));
-    let (day, time) = timed.unwrap_or((text, ""));
+    let (day, time) = match text.rsplit_once([' ', 'T']) {
+        Some((day, time)) if time.contains(':') => (day, time),
+        _ => (text, ""),
+    };
     let day = iso_day(day.trim())?;
-    let full = match time {
+    let iso_text = match time {
         "" | "00:00" | "0:00" | "00:00:00" => day,
         _ => {
-            let hour = if time.find(':') == Some(1) { "0" } else { "" };
-            let seconds = if time.len() <= 5 { ":00" } else { "" };
-            format!("{day}T{hour}{time}{seconds}")
+            let hour_padding = if time.find(':') == Some(1) { "0" } else { "" };
+            let missing_seconds = if time.len() <= "hh:mm".len() { ":00" } else { "" };
+            format!("{day}T{hour_padding}{time}{missing_seconds}")
         }
     };
-    date(&full).map_err(|_| CellFault::InvalidDate)
+    date(&iso_text).map_err(|_| CellFault::InvalidDate)
 }
 
 fn month_named(name: &str) -> Option<u32> {
     let name = name.to_lowercase();
-    let begins = |month: &str| {
+    let abbreviates = |month: &str| {
         name.len() > 2
             && month.get(..name.len()).is_some_and(|prefix| prefix.eq_ignore_ascii_case(&name))
     };
-    let is_it = |month: &Words| begins(month.swedish) || begins(month.english);
-    (1..).zip(&MONTHS).find(|(_, names)| is_it(names)).map(|(number, _)| number)
+    let is_named = |month: &Words| abbreviates(month.swedish) || abbreviates(month.english);
+    (1..).zip(&MONTHS).find(|(_, names)| is_named(names)).map(|(number, _)| number)
 }
 
 fn iso_day(text: &str) -> Result<String, CellFault> {
     let parts: Vec<&str> =
         text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();
-    let number = |part: &str| part.parse::<u32>().map_err(|_| CellFault::InvalidDate);
-    let month = |part: &str| month_named(part).map_or_else(|| number(part), Ok);
 
     let (year, month, day) = match *parts.as_slice() {
-        [serial] if serial.len() == 5 => {
-            let days = serial
-                .parse()
-                .ok()
-                .filter(|days| SERIALS.contains(days))
-                .ok_or(CellFault::InvalidDate)?;
-            let day =
-                Date::from_julian_day(SERIAL_EPOCH + days).map_err(|_| CellFault::InvalidDate)?;
-            return Ok(format!("{}-{:02}-{:02}", day.year(), u8::from(day.month()), day.day()));
-        }
+        [serial] if serial.len() == 5 => return day_of_serial_number(serial),
         [digits] if digits.len() == 8 => {
-            let all = number(digits)?;
-            (all / 10_000, all / 100 % 100, all % 100)
+            let yyyymmdd = parse_number(digits)?;
+            (yyyymmdd / 10_000, yyyymmdd / 100 % 100, yyyymmdd % 100)
         }
-        // 2011/12 may be two years.
-        [year, name] if year.len() == 4 && month_named(name).is_some() => {
-            return Ok(format!("{}-{:02}", number(year)?, month(name)?));
+        // After a year, a month must be named, because 2011/12 may be two years.
+        [year, month] if year.len() == 4 && month_named(month).is_some() => {
+            return Ok(format!("{}-{:02}", parse_number(year)?, parse_month(month)?));
         }
-        [name, year] if year.len() == 4 => {
-            return Ok(format!("{}-{:02}", number(year)?, month(name)?));
+        [month, year] if year.len() == 4 => {
+            return Ok(format!("{}-{:02}", parse_number(year)?, parse_month(month)?));
         }
-        [year, name, day] if year.len() == 4 && number(year).is_ok() => {
-            (number(year)?, month(name)?, number(day)?)
+        [year, month, day] if year.len() == 4 && parse_number(year).is_ok() => {
+            (parse_number(year)?, parse_month(month)?, parse_number(day)?)
         }
         [first, second, year] if year.len() == 4 => {
-            let first_number = month(first)?;
-            let second_number = month(second)?;
-            let is_day_first = match (month_named(first), month_named(second)) {
-                (Some(_), _) => false,
-                (None, Some(_)) => true,
-                _ if first_number > 12 || first_number == second_number => true,
-                _ if text.contains('.') && second_number <= 12 => true,
-                _ if second_number > 12 => false,
-                _ => return Err(CellFault::AmbiguousDate),
-            };
-            if is_day_first {
-                (number(year)?, second_number, first_number)
-            } else {
-                (number(year)?, first_number, second_number)
-            }
+            let (month, day) = month_and_day(first, second, text.contains('.'))?;
+            (parse_number(year)?, month, day)
         }
         _ => return Err(CellFault::InvalidDate),
     };
     Ok(format!("{year:04}-{month:02}-{day:02}"))
+}
+
+fn parse_number(text: &str) -> Result<u32, CellFault> {
+    text.parse().map_err(|_| CellFault::InvalidDate)
+}
+
+fn parse_month(name_or_number: &str) -> Result<u32, CellFault> {
+    month_named(name_or_number).map_or_else(|| parse_number(name_or_number), Ok)
+}
+
+/// Converts a spreadsheet's count of days.
+fn day_of_serial_number(serial: &str) -> Result<String, CellFault> {
+    let days = serial.parse().ok().filter(|days| SERIALS.contains(days));
+    let days = days.ok_or(CellFault::InvalidDate)?;
+    let date = Date::from_julian_day(SERIAL_EPOCH + days).map_err(|_| CellFault::InvalidDate)?;
+    Ok(format!("{}-{:02}-{:02}", date.year(), u8::from(date.month()), date.day()))
+}
+
+/// Tells the month from the day in a date that ends with its year.
+fn month_and_day(first: &str, second: &str, has_dots: bool) -> Result<(u32, u32), CellFault> {
+    let first_number = parse_month(first)?;
+    let second_number = parse_month(second)?;
+    let is_day_first = match (month_named(first), month_named(second)) {
+        (Some(_), _) => false,
+        (None, Some(_)) => true,
+        _ if first_number > 12 || first_number == second_number => true,
+        _ if second_number > 12 => false,
+        // Countries that write dates with dots put the day first.
+        _ if has_dots => true,
+        _ => return Err(CellFault::AmbiguousDate),
+    };
+    Ok(if is_day_first { (second_number, first_number) } else { (first_number, second_number) })
 }

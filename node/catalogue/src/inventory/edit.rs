@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple};
+use dela_protocol::description::{Description, Literal, LiteralKind, Node, Object, Triple};
 
 use super::budget::Budget;
 use super::cells::{self, VALUES_MAX};
@@ -18,6 +18,7 @@ use super::row::Row;
 use super::{Published, distributions, sheet, values};
 use crate::cause::CellFault;
 use crate::check::HIGH_VALUE_REGULATION;
+use crate::compose::Publisher;
 use crate::compose::draft::{Issuer, values::ends_before_it_begins};
 use crate::language::Language;
 use crate::rdf::Notice;
@@ -74,7 +75,7 @@ const PERIOD: NestedResource = NestedResource {
     fields: &[Field::Start, Field::End],
 };
 
-fn is_in(kind: &LiteralKind, language: &str) -> bool {
+fn is_in_language(kind: &LiteralKind, language: &str) -> bool {
     matches!(kind, LiteralKind::Language(tag) if tag.split('-').next() == Some(language))
 }
 
@@ -82,61 +83,75 @@ fn is_in(kind: &LiteralKind, language: &str) -> bool {
 /// title only in another language.
 fn main_language(graph: &Graph) -> LiteralKind {
     let titles = graph.objects(&graph.dataset(), term::DCTERMS_TITLE);
-    let kinds = titles.into_iter().filter_map(|title| match title {
-        Object::Literal(literal) if !is_in(&literal.kind, "en") => Some(&literal.kind),
+    let languages = titles.into_iter().filter_map(|title| match title {
+        Object::Literal(literal) if !is_in_language(&literal.kind, "en") => Some(&literal.kind),
         _ => None,
     });
-    let kind = kinds.min_by_key(|kind| (!is_in(kind, "sv"), **kind != LiteralKind::Plain));
-    kind.cloned().unwrap_or_else(|| LiteralKind::Language("sv".to_owned()))
+    // Swedish comes first, and then a title without a language.
+    let preferred =
+        languages.min_by_key(|kind| (!is_in_language(kind, "sv"), **kind != LiteralKind::Plain));
+    preferred.cloned().unwrap_or_else(|| LiteralKind::Language("sv".to_owned()))
 }
 
 /// Returns the values of a resource that a column shows, each with its display text.
-pub(super) fn shown(
+pub(super) fn shown_values(
     graph: &Graph,
     node: &Node,
     field: Field,
     language: Language,
 ) -> Vec<(Object, String)> {
-    let main = matches!(field, Field::Title | Field::Description | Field::Keywords)
-        .then(|| main_language(graph));
-    let is_shown = |object: &&Object| match (object, &main) {
-        (Object::Literal(text), Some(main)) => {
-            text.kind == *main
-                || is_in(&text.kind, "sv")
-                || !matches!(text.kind, LiteralKind::Language(_))
+    let is_in_main_language = matches!(field, Field::Title | Field::Description | Field::Keywords);
+    let main_language = is_in_main_language.then(|| main_language(graph));
+
+    let mut shown = Vec::new();
+    for predicate in values::predicates(field) {
+        for value in graph.objects(node, predicate) {
+            if belongs_in_column(value, field, main_language.as_ref())
+                && let Some(text) = values::display_text(graph, field, value, language)
+            {
+                shown.push((value.clone(), text));
+            }
         }
-        (Object::Literal(text), None) if field.is_english() => is_in(&text.kind, "en"),
-        _ => main.is_none() && !field.is_english(),
-    };
+    }
 
-    let objects =
-        values::predicates(field).iter().flat_map(|predicate| graph.objects(node, predicate));
-    let words =
-        |object: &Object| Some((object.clone(), values::show(graph, field, object, language)?));
-    let mut shown_values: Vec<_> = objects.filter(is_shown).filter_map(words).collect();
-
-    if let Some(main) = &main {
-        shown_values.sort_by_key(
-            |(object, _)| !matches!(object, Object::Literal(literal) if literal.kind == *main),
+    if let Some(main_language) = &main_language {
+        // Texts in the main language come first.
+        shown.sort_by_key(
+            |(value, _)| !matches!(value, Object::Literal(text) if text.kind == *main_language),
         );
     }
     if field == Field::ContactName {
         // A contact without a name is published with its address as the name.
-        let email = first(graph, node, Field::ContactEmail, language);
-        shown_values.retain(|(_, name)| *name != email);
+        let email = first_shown(graph, node, Field::ContactEmail, language);
+        shown.retain(|(_, name)| *name != email);
     }
-    shown_values
+    shown
+}
+
+/// Returns whether a value is in a column's language. `main_language` is given for the columns that
+/// have an English counterpart.
+fn belongs_in_column(value: &Object, field: Field, main_language: Option<&LiteralKind>) -> bool {
+    let Object::Literal(Literal { kind, .. }) = value else {
+        return main_language.is_none() && !field.is_english();
+    };
+    match main_language {
+        Some(main_language) => {
+            let is_untagged = !matches!(kind, LiteralKind::Language(_));
+            kind == main_language || is_in_language(kind, "sv") || is_untagged
+        }
+        None => !field.is_english() || is_in_language(kind, "en"),
+    }
 }
 
 /// Returns the form in which any spelling of a value is equal, or `None` if there is no value.
-pub(super) fn key(field: Field, text: &str) -> Option<Object> {
+pub(super) fn comparable_value(field: Field, text: &str) -> Option<Object> {
     let parse = || values::parse(field, text, &LiteralKind::Plain);
-    (!cells::is_none(text)).then(|| parse().unwrap_or_else(|_| Object::plain(text)))
+    (!cells::is_empty_cell(text)).then(|| parse().unwrap_or_else(|_| Object::plain(text)))
 }
 
 /// Returns the display text of the first value, or an empty string.
-pub(super) fn first(graph: &Graph, node: &Node, field: Field, language: Language) -> String {
-    shown(graph, node, field, language).into_iter().next().map_or_default(|(_, text)| text)
+pub(super) fn first_shown(graph: &Graph, node: &Node, field: Field, language: Language) -> String {
+    shown_values(graph, node, field, language).into_iter().next().map_or_default(|(_, text)| text)
 }
 
 /// Returns the cell that an export has for a field.
@@ -148,12 +163,13 @@ pub(super) fn exported(graph: &Graph, field: Field, language: Language) -> Strin
         distributions::exported(graph, field)
     } else if let Some(part) = [CONTACT, PERIOD].iter().find(|part| part.fields.contains(&field)) {
         let parts = graph.parts(part.predicate);
-        parts.first().map_or_default(|node| first(graph, node, field, language))
+        parts.first().map_or_default(|node| first_shown(graph, node, field, language))
     } else if LISTS.contains(&field) {
-        let texts = shown(graph, &dataset, field, language).into_iter().map(|(_, text)| text);
+        let texts =
+            shown_values(graph, &dataset, field, language).into_iter().map(|(_, text)| text);
         texts.collect::<Vec<_>>().join("; ")
     } else {
-        first(graph, &dataset, field, language)
+        first_shown(graph, &dataset, field, language)
     };
     let fits = sheet::fits(&text) && text.lines().count() <= VALUES_MAX;
     if fits { text } else { TOO_LONG.to_owned() }
@@ -177,7 +193,8 @@ impl<'a> Context<'a> {
         for entry in &published.entries {
             let parts =
                 entry.description.subjects().iter().filter_map(|subject| subject.name.iri());
-            shared.extend(parts.filter(|iri| !seen.insert(*iri)));
+            let seen_before = parts.filter(|iri| !seen.insert(*iri));
+            shared.extend(seen_before);
             if let Some(Issuer::Known { name, iri, triples }) = Issuer::of(&entry.description) {
                 publishers.entry(name.to_lowercase()).or_insert((iri, triples));
             }
@@ -192,36 +209,57 @@ impl<'a> Context<'a> {
 
     /// Returns the IRI and the description of the publisher with a name, or else of the agency.
     fn publisher(&self, name: Option<&str>) -> Option<(String, Vec<Triple>)> {
-        let is_agency = name.is_none_or(|name| self.is_agency(name));
-        let agency = if is_agency { self.published.publisher.as_ref() } else { None };
-        let own_names =
-            agency.into_iter().flat_map(|agency| &agency.name).map(|name| name.text.as_str());
-        let mut names = name.into_iter().chain(own_names);
-        if let Some(known) = names.find_map(|name| self.publishers.get(&name.to_lowercase())) {
-            return Some(known.clone());
+        let means_agency = name.is_none_or(|name| self.is_agency(name));
+        let agency = if means_agency { self.published.publisher.as_ref() } else { None };
+        let agency_names = agency.into_iter().flat_map(|agency| &agency.name);
+        let mut names = name.into_iter().chain(agency_names.map(|name| name.text.as_str()));
+        if let Some(described) = names.find_map(|name| self.publishers.get(&name.to_lowercase())) {
+            return Some(described.clone());
         }
 
-        let mut properties = vec![(term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()))];
-        let iri = if let Some(agency) = agency {
-            properties.extend(agency.name.iter().map(|name| (term::FOAF_NAME, name.to_object())));
-            if let Some(kind) = &agency.kind {
-                properties.push((term::DCTERMS_TYPE, Object::Iri(kind.clone())));
-            }
-            agency.iri.clone()
-        } else {
-            let name = name?;
-            if name.contains("://") && oxiri::Iri::parse(name).is_ok() {
-                return Some((name.to_owned(), Vec::new()));
-            }
-            properties.push((term::FOAF_NAME, Object::plain(name)));
-            let hash = blake3::hash(name.as_bytes()).to_hex();
-            format!("urn:dela:{}:publisher-{}", self.published.agency, hash.get(..16)?)
-        };
+        match agency {
+            Some(agency) => Some(describe_agency(agency)),
+            None => self.new_publisher(name?),
+        }
+    }
 
-        let triple = |(name, object): (&str, _)| (Node::Iri(iri.clone()), name.to_owned(), object);
-        let triples = properties.into_iter().map(triple).collect();
+    /// Describes a publisher that is known only by what a cell says: an IRI or a name.
+    fn new_publisher(&self, name: &str) -> Option<(String, Vec<Triple>)> {
+        if name.contains("://") && oxiri::Iri::parse(name).is_ok() {
+            return Some((name.to_owned(), Vec::new()));
+        }
+        let hash = blake3::hash(name.as_bytes()).to_hex();
+        let iri = format!("urn:dela:{}:publisher-{}", self.published.agency, hash.get(..16)?);
+        let triples = agent_triples(&iri, [(term::FOAF_NAME, Object::plain(name))]);
         Some((iri, triples))
     }
+}
+
+fn describe_agency(agency: &Publisher) -> (String, Vec<Triple>) {
+    let names = agency.name.iter().map(|name| (term::FOAF_NAME, name.to_object()));
+    let kind = agency.kind.iter().map(|kind| (term::DCTERMS_TYPE, Object::Iri(kind.clone())));
+    (agency.iri.clone(), agent_triples(&agency.iri, names.chain(kind)))
+}
+
+fn agent_triples(
+    iri: &str,
+    properties: impl IntoIterator<Item = (&'static str, Object)>,
+) -> Vec<Triple> {
+    let class = (term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()));
+    let triple =
+        |(predicate, object): (&str, _)| (Node::Iri(iri.to_owned()), predicate.to_owned(), object);
+    core::iter::once(class).chain(properties).map(triple).collect()
+}
+
+/// Returns an edited graph as a description, with its blank nodes numbered as in an import.
+fn canonical_description(graph: &Graph) -> Result<Description, String> {
+    let has_blanks = graph.triples().any(|(.., object)| matches!(object, Object::Blank(_)));
+    let description =
+        Description::new(graph.iri(), graph.triples()).map_err(|error| error.to_string())?;
+    if !has_blanks {
+        return Ok(description);
+    }
+    import::renumbered(&description).map_err(|error| error.to_string())
 }
 
 /// Applies one row.
@@ -254,14 +292,9 @@ impl Editor<'_> {
         }
 
         graph.prune(&before);
-        let has_blanks = graph.triples().any(|(.., object)| matches!(object, Object::Blank(_)));
-        let description = match Description::new(graph.iri(), graph.triples()) {
-            Ok(edited) if has_blanks => {
-                import::renumbered(&edited).map_err(|error| error.to_string())
-            }
-            other => other.map_err(|error| error.to_string()),
-        };
-        let description = description.map_err(|why| problems.error(row.number, None, why)).ok()?;
+        let description = canonical_description(&graph)
+            .map_err(|why| problems.error(row.number, None, why))
+            .ok()?;
 
         if vocabulary::is_restricted(&description)
             && !target.published.is_some_and(vocabulary::is_restricted)
@@ -274,18 +307,18 @@ impl Editor<'_> {
     fn apply_cells(&mut self, is_new: bool) {
         let dataset = self.graph.dataset();
         for field in SINGLES {
-            if let Some(text) = self.edited(field) {
+            if let Some(text) = self.edited_text(field) {
                 self.set(&dataset, field, text);
             }
         }
         for field in LISTS {
-            if let Some(text) = self.edited(field) {
+            if let Some(text) = self.edited_text(field) {
                 self.set_list(field, text);
             }
         }
 
-        self.set_part(&CONTACT);
-        self.set_part(&PERIOD);
+        self.set_nested_resource(&CONTACT);
+        self.set_nested_resource(&PERIOD);
         self.set_publisher(is_new);
         distributions::apply(self);
         self.set_legislation();
@@ -295,7 +328,7 @@ impl Editor<'_> {
 
 impl<'a> Editor<'a> {
     /// Returns the text of a cell, unless the column is absent or the cell is as exported.
-    pub(super) fn edited(&self, field: Field) -> Option<&'a str> {
+    pub(super) fn edited_text(&self, field: Field) -> Option<&'a str> {
         let is_exported = |text: &&str| {
             LANGUAGES.iter().any(|language| exported(self.before, field, *language) == *text)
         };
@@ -303,18 +336,24 @@ impl<'a> Editor<'a> {
     }
 
     /// Returns whether a text names a published value.
-    fn names(&self, field: Field, text: &str, value: &Object) -> bool {
-        let words = |language| values::show(&self.graph, field, value, language);
-        let mut words = LANGUAGES.into_iter().filter_map(words);
-        words.any(|it| {
-            it == text || key(field, text).is_some_and(|new| Some(new) == key(field, &it))
-        })
+    fn text_names_value(&self, field: Field, text: &str, value: &Object) -> bool {
+        let display_text = |language| values::display_text(&self.graph, field, value, language);
+        let is_same_value = |shown: &str| {
+            comparable_value(field, text)
+                .is_some_and(|typed| Some(typed) == comparable_value(field, shown))
+        };
+        LANGUAGES
+            .into_iter()
+            .filter_map(display_text)
+            .any(|shown| shown == text || is_same_value(&shown))
     }
 
     /// Returns whether setting a single value would change nothing.
-    pub(super) fn has(&self, node: &Node, field: Field, text: &str) -> bool {
-        let shown = shown(&self.graph, node, field, Language::English);
-        shown.first().map_or(cells::is_none(text), |(value, _)| self.names(field, text, value))
+    pub(super) fn already_has(&self, node: &Node, field: Field, text: &str) -> bool {
+        let shown = shown_values(&self.graph, node, field, Language::English);
+        shown.first().map_or(cells::is_empty_cell(text), |(value, _)| {
+            self.text_names_value(field, text, value)
+        })
     }
 
     fn remove(&mut self, node: &Node, field: Field, value: &Object) {
@@ -343,12 +382,12 @@ impl<'a> Editor<'a> {
 
     /// Replaces the value that a cell shows. An empty cell also removes the further values.
     pub(super) fn set(&mut self, node: &Node, field: Field, text: &str) {
-        if self.has(node, field, text) {
+        if self.already_has(node, field, text) {
             return;
         }
 
-        let is_emptied = cells::is_none(text);
-        let mut old = shown(&self.graph, node, field, Language::English);
+        let is_emptied = cells::is_empty_cell(text);
+        let mut old = shown_values(&self.graph, node, field, Language::English);
         // A media type or a second licence would contradict the new value.
         if !is_emptied && !matches!(field, Field::Format | Field::Licence) {
             old.truncate(1);
@@ -367,14 +406,19 @@ impl<'a> Editor<'a> {
     }
 
     /// Splits a cell into values, or reports that it has too many.
-    pub(super) fn split(&mut self, field: Field, text: &'a str, known: &[&str]) -> Vec<&'a str> {
-        let values = cells::split(text, known, |part| values::is_label(field, part));
-        let parts = |value: &'a str| match field {
-            Field::Format if !known.contains(&value) => values::joined_formats(value),
+    pub(super) fn split_cell(
+        &mut self,
+        field: Field,
+        text: &'a str,
+        published: &[&str],
+    ) -> Vec<&'a str> {
+        let values = cells::split(text, published, |part| values::is_label(field, part));
+        let split_joined_formats = |value: &'a str| match field {
+            Field::Format if !published.contains(&value) => values::joined_formats(value),
             _ => vec![value],
         };
         let values = values
-            .map(|values| values.into_iter().flat_map(parts).collect::<Vec<_>>())
+            .map(|values| values.into_iter().flat_map(split_joined_formats).collect::<Vec<_>>())
             .filter(|values| values.len() <= VALUES_MAX);
         self.context.budget.spend_values(values.as_ref().map_or(VALUES_MAX, Vec::len));
         values.unwrap_or_else(|| {
@@ -386,24 +430,29 @@ impl<'a> Editor<'a> {
     fn set_list(&mut self, field: Field, text: &'a str) {
         let dataset = self.graph.dataset();
         let language = self.language.clone();
-        let old = LANGUAGES.map(|language| shown(self.before, &dataset, field, language)).concat();
-        let known: Vec<&str> = old.iter().map(|(_, words)| words.as_str()).collect();
+        let published =
+            LANGUAGES.map(|language| shown_values(self.before, &dataset, field, language)).concat();
+        let published_texts: Vec<&str> = published.iter().map(|(_, text)| text.as_str()).collect();
 
-        let mut texts = self.split(field, text, &known);
-        let is_no = |text: &str| field == Field::HighValue && cells::yes_or_no(text) == Some(false);
-        texts.retain(|text| !cells::is_none(text) && !is_no(text));
-        let key = |text: &str| key(field, text);
-        let mut wanted: BTreeMap<_, &str> = texts.iter().map(|text| (key(text), *text)).collect();
+        let mut texts = self.split_cell(field, text, &published_texts);
+        let denies_high_value =
+            |text: &str| field == Field::HighValue && cells::yes_or_no(text) == Some(false);
+        texts.retain(|text| !cells::is_empty_cell(text) && !denies_high_value(text));
+        let mut wanted: BTreeMap<_, &str> =
+            texts.iter().map(|text| (comparable_value(field, text), *text)).collect();
         if field == Field::Access && wanted.len() > 1 {
             return self.problems.value(self.row, field, text, CellFault::SeveralValues);
         }
 
-        let old: Vec<_> = old.iter().map(|(value, words)| (value, key(words))).collect();
-        let kept = old.iter().filter(|(_, key)| wanted.contains_key(key));
-        let kept: BTreeSet<&Object> = kept.map(|(value, _)| *value).collect();
-        for (value, key) in &old {
+        // A published value is listed once for each language, and stays if the cell has either
+        // text.
+        let published: Vec<_> =
+            published.iter().map(|(value, text)| (value, comparable_value(field, text))).collect();
+        let still_wanted = published.iter().filter(|(_, key)| wanted.contains_key(key));
+        let still_wanted: BTreeSet<&Object> = still_wanted.map(|(value, _)| *value).collect();
+        for (value, key) in &published {
             wanted.remove(key);
-            if !kept.contains(value) {
+            if !still_wanted.contains(value) {
                 self.remove(&dataset, field, value);
             }
         }
@@ -413,7 +462,7 @@ impl<'a> Editor<'a> {
     }
 
     /// Returns a part of the dataset in a form that can be changed without affecting others.
-    pub(super) fn own(&mut self, predicate: &str, part: &Node, name: &str) -> Node {
+    pub(super) fn make_unshared(&mut self, predicate: &str, part: &Node, name: &str) -> Node {
         if part.iri().is_some_and(|iri| self.context.shared.contains(iri)) {
             self.graph.detach(predicate, part, name)
         } else {
@@ -421,71 +470,86 @@ impl<'a> Editor<'a> {
         }
     }
 
-    fn set_part(&mut self, part: &NestedResource) {
+    fn set_nested_resource(&mut self, resource: &NestedResource) {
         let row = self.row;
-        if part.fields.iter().all(|field| self.edited(*field).is_none()) {
+        if resource.fields.iter().all(|field| self.edited_text(*field).is_none()) {
             return;
         }
 
-        let cell =
+        let stated_cell =
             |field: &Field| Some((*field, row.text(*field).filter(|text| *text != TOO_LONG)?));
-        let cells: Vec<(Field, &str)> = part.fields.iter().filter_map(cell).collect();
+        let cells: Vec<(Field, &str)> = resource.fields.iter().filter_map(stated_cell).collect();
         // Of several contacts or periods, the row describes the one that is most like it.
-        let differences = |node: &Node| {
-            cells.iter().filter(|(field, text)| !self.has(node, *field, text)).count()
+        let count_differences = |node: &Node| {
+            cells.iter().filter(|(field, text)| !self.already_has(node, *field, text)).count()
         };
-        let closest = self.graph.parts(part.predicate).into_iter().min_by_key(differences);
+        let closest =
+            self.graph.parts(resource.predicate).into_iter().min_by_key(count_differences);
 
         let dataset = self.graph.dataset();
         let node = match &closest {
-            Some(node) if differences(node) == 0 => return,
-            Some(node) => self.own(part.predicate, node, part.name),
+            Some(node) if count_differences(node) == 0 => return,
+            Some(node) => self.make_unshared(resource.predicate, node, resource.name),
             None => {
-                let node = self.graph.unused_iri(part.name);
-                self.graph.attach(&dataset, part.predicate, &node, part.class);
+                let node = self.graph.unused_iri(resource.name);
+                self.graph.attach(&dataset, resource.predicate, &node, resource.class);
                 node
             }
         };
 
-        let words = |graph: &Graph, field| first(graph, &node, field, Language::English);
-        let stand_in = Object::plain(words(&self.graph, Field::ContactEmail));
-        let had_stand_in = self.graph.objects(&node, term::VCARD_FN).contains(&&stand_in);
-        self.graph.remove(&node, term::VCARD_FN, &stand_in);
-        for (field, text) in cells {
-            self.set(&node, field, text);
-        }
-
-        let email = words(&self.graph, Field::ContactEmail);
-        let is_unnamed = self.graph.objects(&node, term::VCARD_FN).is_empty();
-        if is_unnamed && !email.is_empty() && (had_stand_in || closest.is_none()) {
-            self.graph.add(&node, term::VCARD_FN, Object::plain(email));
-        }
-
-        let start = words(&self.graph, Field::Start);
-        let end = words(&self.graph, Field::End);
-        if ends_before_it_begins(&start, &end) {
-            self.problems.value(row, Field::End, &end, CellFault::EndBeforeStart);
-        }
+        self.set_nested_cells(&node, &cells, closest.is_none());
+        self.check_period(&node);
         if !self.graph.has_content(&node) {
-            self.graph.remove(&dataset, part.predicate, &object_of(&node));
+            self.graph.remove(&dataset, resource.predicate, &object_of(&node));
+        }
+    }
+
+    /// Applies cells to a contact or a period. A contact without a name has its address as the
+    /// name.
+    fn set_nested_cells(&mut self, node: &Node, cells: &[(Field, &str)], is_new: bool) {
+        let email_in =
+            |graph: &Graph| first_shown(graph, node, Field::ContactEmail, Language::English);
+        let old_email = Object::plain(email_in(&self.graph));
+        let was_named_by_email = self.graph.objects(node, term::VCARD_FN).contains(&&old_email);
+        self.graph.remove(node, term::VCARD_FN, &old_email);
+
+        for (field, text) in cells {
+            self.set(node, *field, text);
+        }
+
+        let email = email_in(&self.graph);
+        let is_unnamed = self.graph.objects(node, term::VCARD_FN).is_empty();
+        let needs_name = is_unnamed && (was_named_by_email || is_new);
+        if needs_name && !email.is_empty() {
+            self.graph.add(node, term::VCARD_FN, Object::plain(email));
+        }
+    }
+
+    fn check_period(&mut self, node: &Node) {
+        let start = first_shown(&self.graph, node, Field::Start, Language::English);
+        let end = first_shown(&self.graph, node, Field::End, Language::English);
+        if ends_before_it_begins(&start, &end) {
+            self.problems.value(self.row, Field::End, &end, CellFault::EndBeforeStart);
         }
     }
 
     fn set_publisher(&mut self, is_new: bool) {
-        if !is_new && self.edited(Field::Publisher).is_none() {
+        if !is_new && self.edited_text(Field::Publisher).is_none() {
             return;
         }
 
         let dataset = self.graph.dataset();
         let name = self.row.value(Field::Publisher);
-        let old = shown(&self.graph, &dataset, Field::Publisher, Language::English);
-        if let Some((value, old)) = old.first() {
-            let is_same = name.is_some_and(|name| name.to_lowercase() == old.to_lowercase());
-            let is_own = |name: &str| self.context.is_agency(name);
-            if is_same || (is_own(old) && name.is_none_or(is_own)) {
+        let published = shown_values(&self.graph, &dataset, Field::Publisher, Language::English);
+        if let Some((old_publisher, old_name)) = published.first() {
+            let is_same_name =
+                name.is_some_and(|name| name.to_lowercase() == old_name.to_lowercase());
+            // An empty cell means the agency, as each of its names does.
+            let is_agency = |name: &str| self.context.is_agency(name);
+            if is_same_name || (is_agency(old_name) && name.is_none_or(is_agency)) {
                 return;
             }
-            self.remove(&dataset, Field::Publisher, value);
+            self.remove(&dataset, Field::Publisher, old_publisher);
         }
 
         if let Some((iri, triples)) = self.context.publisher(name) {
@@ -499,12 +563,13 @@ impl<'a> Editor<'a> {
     /// High-value datasets and their distributions must cite the regulation.
     fn set_legislation(&mut self) {
         let dataset = self.graph.dataset();
-        let [was_high_value, is_high_value] = [self.before, &self.graph]
-            .map(|graph| !graph.objects(&dataset, term::DCATAP_HVD_CATEGORY).is_empty());
-        let old = self.before.parts(term::DCAT_DISTRIBUTION);
+        let was_high_value = self.before.dataset_has(term::DCATAP_HVD_CATEGORY);
+        let is_high_value = self.graph.dataset_has(term::DCATAP_HVD_CATEGORY);
+        let published_distributions = self.before.parts(term::DCAT_DISTRIBUTION);
         let regulation = Object::Iri(HIGH_VALUE_REGULATION.to_owned());
         for node in self.graph.parts(term::DCAT_DISTRIBUTION).iter().chain([&dataset]) {
-            let is_new_distribution = || *node != dataset && !old.contains(node);
+            let is_new_distribution =
+                || *node != dataset && !published_distributions.contains(node);
             if is_high_value && (!was_high_value || is_new_distribution()) {
                 self.graph.add(node, term::DCATAP_APPLICABLE_LEGISLATION, regulation.clone());
             } else if was_high_value && !is_high_value {
@@ -515,24 +580,29 @@ impl<'a> Editor<'a> {
 
     fn require_texts(&mut self, is_new: bool) {
         let row = self.row;
-        let dataset = self.graph.dataset();
-        let column = |main, english| if row.text(main).is_some() { main } else { english };
-        let has = |graph: &Graph, predicate| !graph.objects(&dataset, predicate).is_empty();
-        let title = column(Field::Title, Field::TitleEn);
-        let description = column(Field::Description, Field::DescriptionEn);
+        let column_in_file = |main, english| if row.text(main).is_some() { main } else { english };
+        let title_column = column_in_file(Field::Title, Field::TitleEn);
+        let description_column = column_in_file(Field::Description, Field::DescriptionEn);
 
-        // Otherwise the column would show another language next time, and remove that too.
-        let is_replaced = self.edited(Field::Title).is_some_and(cells::is_none)
-            && !first(&self.graph, &dataset, Field::Title, Language::English).is_empty();
-        let needs_title = is_new || has(self.before, term::DCTERMS_TITLE);
-        if is_replaced || (needs_title && !has(&self.graph, term::DCTERMS_TITLE)) {
-            self.problems.cell(row, title, CellFault::NoTitle);
-        } else if is_new
-            && row.value(Field::Iri).is_none()
-            && row.text(description).is_some()
-            && !has(&self.graph, term::DCTERMS_DESCRIPTION)
-        {
-            self.problems.cell(row, description, CellFault::NoDescription);
+        let needs_description =
+            is_new && row.value(Field::Iri).is_none() && row.text(description_column).is_some();
+        if self.lacks_title(is_new) {
+            self.problems.cell(row, title_column, CellFault::NoTitle);
+        } else if needs_description && !self.graph.dataset_has(term::DCTERMS_DESCRIPTION) {
+            self.problems.cell(row, description_column, CellFault::NoDescription);
         }
+    }
+
+    fn lacks_title(&self, is_new: bool) -> bool {
+        // An emptied column would show a title in another language next time, and remove that too.
+        let dataset = self.graph.dataset();
+        let is_emptied = self.edited_text(Field::Title).is_some_and(cells::is_empty_cell);
+        if is_emptied
+            && !first_shown(&self.graph, &dataset, Field::Title, Language::English).is_empty()
+        {
+            return true;
+        }
+        let needs_title = is_new || self.before.dataset_has(term::DCTERMS_TITLE);
+        needs_title && !self.graph.dataset_has(term::DCTERMS_TITLE)
     }
 }

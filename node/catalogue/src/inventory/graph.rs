@@ -49,6 +49,10 @@ impl Graph {
         own.map(|(_, object)| object).collect()
     }
 
+    pub(super) fn dataset_has(&self, predicate: &str) -> bool {
+        !self.objects(&self.dataset(), predicate).is_empty()
+    }
+
     /// Returns the resources that the dataset refers to with a predicate.
     pub(super) fn parts(&self, predicate: &str) -> Vec<Node> {
         self.objects(&self.dataset(), predicate).into_iter().filter_map(Object::as_node).collect()
@@ -87,15 +91,17 @@ impl Graph {
 
     /// Returns a blank node with a higher number than all that are in use.
     pub(super) fn unused_blank(&self) -> Node {
-        let objects = self.subjects.values().flatten().filter_map(|(_, object)| match object {
-            Object::Blank(number) => Some(number.saturating_add(1)),
-            Object::Iri(_) | Object::Literal(_) => None,
-        });
-        let subjects = match self.subjects.keys().next_back() {
+        let after_objects =
+            self.subjects.values().flatten().filter_map(|(_, object)| match object {
+                Object::Blank(number) => Some(number.saturating_add(1)),
+                Object::Iri(_) | Object::Literal(_) => None,
+            });
+        // Blank nodes sort last, so the last subject has the highest number.
+        let after_subjects = match self.subjects.keys().next_back() {
             Some(Node::Blank(number)) => number.saturating_add(1),
             Some(Node::Iri(_)) | None => 0,
         };
-        Node::Blank(objects.fold(subjects, u32::max))
+        Node::Blank(after_objects.fold(after_subjects, u32::max))
     }
 
     /// Adds a resource of a class, to which `subject` refers.
@@ -116,34 +122,35 @@ impl Graph {
     }
 
     fn reachable(&self, mut to_do: Vec<Node>) -> BTreeSet<Node> {
-        let mut found = BTreeSet::new();
+        let mut reached = BTreeSet::new();
         while let Some(node) = to_do.pop() {
-            if !found.contains(&node) {
+            if !reached.contains(&node) {
                 to_do.extend(self.properties(&node).filter_map(|(_, object)| object.as_node()));
-                found.insert(node);
+                reached.insert(node);
             }
         }
-        found
+        reached
     }
 
     /// Drops the resources that only removed values referred to. Resources that refer to the
     /// dataset, such as its catalogue, stay.
     pub(super) fn prune(&mut self, before: &Self) {
-        let parts = before.reachable(vec![before.dataset()]);
-        let others = before.subjects.keys().filter(|subject| !parts.contains(subject));
-        let mut kept = self.reachable(others.cloned().chain([self.dataset()]).collect());
+        let dataset_parts = before.reachable(vec![before.dataset()]);
+        let outside_dataset =
+            before.subjects.keys().filter(|subject| !dataset_parts.contains(subject));
+        let mut in_use = self.reachable(outside_dataset.cloned().chain([self.dataset()]).collect());
 
         // A catalogue lists the dataset even if the dataset no longer refers to the catalogue.
         let dataset = object_of(&self.dataset());
-        let lists = |(predicate, object): &(String, Object)| {
+        let lists_dataset = |(predicate, object): &(String, Object)| {
             predicate == term::DCAT_DATASET && *object == dataset
         };
         let catalogues =
-            self.subjects.iter().filter(|(_, properties)| properties.iter().any(lists));
-        kept.extend(catalogues.map(|(subject, _)| subject.clone()));
+            self.subjects.iter().filter(|(_, properties)| properties.iter().any(lists_dataset));
+        in_use.extend(catalogues.map(|(subject, _)| subject.clone()));
 
         self.subjects
-            .retain(|subject, properties| kept.contains(subject) && !properties.is_empty());
+            .retain(|subject, properties| in_use.contains(subject) && !properties.is_empty());
     }
 
     pub(super) fn triples(&self) -> impl Iterator<Item = Triple> {

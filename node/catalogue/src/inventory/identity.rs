@@ -26,7 +26,7 @@ pub(super) struct Target<'a> {
 }
 
 /// Titles that differ only in case and spacing are the same. Identifiers must be equal.
-fn key(field: Field, text: &str) -> (Field, String) {
+fn comparable_name(field: Field, text: &str) -> (Field, String) {
     if field == Field::Identifier {
         return (field, tidy(text));
     }
@@ -38,28 +38,38 @@ fn title(row: &Row) -> Option<(Field, &str)> {
 }
 
 /// Returns the cell that identifies a row.
-fn identity(row: &Row) -> Option<(Field, &str)> {
+fn identifying_cell(row: &Row) -> Option<(Field, &str)> {
     let stated = |field| Some((field, row.value(field)?));
     stated(Field::Iri).or_else(|| stated(Field::Identifier)).or_else(|| title(row))
 }
 
-/// An identifier or a title, and whether only datasets without an identifier are sought.
-type Lookup = ((Field, String), bool);
+/// An identifier or a title, and the datasets among which it is sought.
+type Lookup = ((Field, String), Among);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Among {
+    All,
+    WithoutIdentifier,
+}
 
 /// Returns every way to look up a published dataset.
 fn lookups(entry: &Entry) -> Vec<Lookup> {
     let Some(dataset) = entry.description.subjects().first() else { return Vec::new() };
     let keys = |field, predicate| {
         let texts = dataset.objects(predicate).iter().filter_map(|object| object.text());
-        texts.map(move |text| key(field, text))
+        texts.map(move |text| comparable_name(field, text))
     };
     let titles = || keys(Field::Title, term::DCTERMS_TITLE);
-    let all = keys(Field::Identifier, term::DCTERMS_IDENTIFIER).chain(titles());
-    let mut lookups: Vec<Lookup> = all.map(|key| (key, false)).collect();
+    let identifiers_and_titles = keys(Field::Identifier, term::DCTERMS_IDENTIFIER).chain(titles());
+    let mut lookups: Vec<Lookup> = identifiers_and_titles.map(|key| (key, Among::All)).collect();
     if dataset.objects(term::DCTERMS_IDENTIFIER).is_empty() {
-        lookups.extend(titles().map(|key| (key, true)));
+        lookups.extend(titles().map(|key| (key, Among::WithoutIdentifier)));
     }
     lookups
+}
+
+fn is_usable_iri(text: &str) -> bool {
+    oxiri::Iri::parse(text).is_ok() && !is_row(text)
 }
 
 struct Register<'a> {
@@ -87,12 +97,12 @@ impl<'a> Register<'a> {
     }
 
     /// Returns the published datasets that match and have no row yet, if there are any.
-    fn matches(&self, lookup: &Lookup) -> Option<&BTreeSet<&'a str>> {
+    fn unclaimed_matches(&self, lookup: &Lookup) -> Option<&BTreeSet<&'a str>> {
         self.unclaimed.get(lookup).filter(|all| !all.is_empty())
     }
 
     /// Makes the IRI of a new dataset. A title gives the same IRI as in the dataset form.
-    fn mint(&self, field: Field, text: &str) -> String {
+    fn mint_iri(&self, field: Field, text: &str) -> String {
         let title = one_line(text);
         let draft = match field {
             Field::TitleEn => Draft { title_en: title, ..Draft::default() },
@@ -113,39 +123,41 @@ impl<'a> Register<'a> {
         iri
     }
 
-    fn find(&self, row: &Row, field: Field, text: &str) -> Result<String, String> {
+    fn find_iri(&self, row: &Row, field: Field, text: &str) -> Result<String, String> {
         if field == Field::Iri {
-            let is_valid = oxiri::Iri::parse(text).is_ok() && !is_row(text);
-            if !is_valid {
+            if !is_usable_iri(text) {
                 return Err(CellFault::InvalidIri.to_string());
             }
             return Ok(text.to_owned());
         }
-        if let Some(other) = self.seen.get(&key(field, text)) {
-            return Err(CellFault::RepeatedValue.with(&[other]));
+        if let Some(earlier_row) = self.seen.get(&comparable_name(field, text)) {
+            return Err(CellFault::RepeatedValue.with(&[earlier_row]));
         }
 
-        let mut found = self.matches(&(key(field, text), false));
-        if field == Field::Identifier && found.is_none() {
+        let mut matches = self.unclaimed_matches(&(comparable_name(field, text), Among::All));
+        if field == Field::Identifier
+            && matches.is_none()
+            && let Some((title_field, title)) = title(row)
+        {
             // The dataset may have been published before it was given an identifier.
-            found = title(row).and_then(|(field, text)| self.matches(&(key(field, text), true)));
+            let lookup = (comparable_name(title_field, title), Among::WithoutIdentifier);
+            matches = self.unclaimed_matches(&lookup);
         }
 
         let is_url = field == Field::Identifier && text.contains("://");
-        match (found.and_then(BTreeSet::first), found.map_or(0, BTreeSet::len)) {
-            (None, _) if is_url && oxiri::Iri::parse(text).is_ok() && !is_row(text) => {
-                Ok(text.to_owned())
-            }
-            (None, _) => Ok(self.mint(field, text)),
-            (Some(only), 1) => Ok((*only).to_owned()),
-            (Some(_), count) => Err(CellFault::SeveralMatches.with(&[&count])),
+        let match_count = matches.map_or(0, BTreeSet::len);
+        match matches.and_then(BTreeSet::first) {
+            Some(iri) if match_count == 1 => Ok((*iri).to_owned()),
+            Some(_) => Err(CellFault::SeveralMatches.with(&[&match_count])),
+            None if is_url && is_usable_iri(text) => Ok(text.to_owned()),
+            None => Ok(self.mint_iri(field, text)),
         }
     }
 
     fn claim(&mut self, row: &Row, field: Field, text: &str) -> Result<Target<'a>, String> {
-        let iri = self.find(row, field, text)?;
-        if let Some(other) = self.claimed.get(&iri) {
-            return Err(CellFault::RepeatedDataset.with(&[other]));
+        let iri = self.find_iri(row, field, text)?;
+        if let Some(earlier_row) = self.claimed.get(&iri) {
+            return Err(CellFault::RepeatedDataset.with(&[earlier_row]));
         }
         let entry = self.by_iri.get(iri.as_str()).copied();
         if entry.is_some_and(|entry| entry.kind != RecordKind::Dataset) {
@@ -161,7 +173,7 @@ impl<'a> Register<'a> {
         if !row.is_private() {
             let identifier = row.value(Field::Identifier).map(|text| (Field::Identifier, text));
             for (field, text) in identifier.into_iter().chain(title(row)) {
-                self.seen.entry(key(field, text)).or_insert(row.number);
+                self.seen.entry(comparable_name(field, text)).or_insert(row.number);
             }
         }
         Ok(Target { iri, published: entry.map(|entry| &entry.description) })
@@ -184,11 +196,13 @@ pub(super) fn assign<'a>(
     problems: &mut Problems,
 ) -> Assignment<'a> {
     let mut register = Register::new(published);
-    let mut ordered: Vec<_> = rows.iter().map(|row| (identity(row), row)).collect();
+    let mut ordered: Vec<_> = rows.iter().map(|row| (identifying_cell(row), row)).collect();
     // Rows with the most reliable identity claim their datasets first, and among equals the public
     // rows.
     ordered.sort_by_key(|(identity, row)| {
-        (identity.map(|(field, _)| field.min(Field::Title)), row.is_private())
+        // The fields sort as IRI, identifier and title, and the two titles count as one.
+        let reliability_rank = identity.map(|(field, _)| field.min(Field::Title));
+        (reliability_rank, row.is_private())
     });
 
     let mut targets = Vec::new();
@@ -217,57 +231,84 @@ pub(super) fn assign<'a>(
 
     targets.sort_by_key(|(row, _)| row.number);
     let assignment = Assignment { targets, private };
-    report_shifts(&assignment, published, problems);
+    report_shifted_titles(&assignment, published, problems);
     assignment
 }
 
-fn texts<'a>(dataset: &'a Description, predicate: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+fn dataset_texts<'a>(
+    dataset: &'a Description,
+    predicate: &str,
+) -> impl Iterator<Item = &'a str> + use<'a> {
     let objects = dataset.subjects().first().map(|subject| subject.objects(predicate));
     objects.into_iter().flatten().filter_map(|object| object.text())
 }
 
 /// Returns whether a row leaves its dataset one of the titles that it is published with.
 fn keeps_title(row: &Row, dataset: &Description) -> bool {
-    let stated = [Field::Title, Field::TitleEn].map(|field| Some(key(field, row.value(field)?)));
-    let mut titles = texts(dataset, term::DCTERMS_TITLE);
-    title(row).is_none() || titles.any(|text| stated.contains(&Some(key(Field::Title, text))))
+    let stated =
+        [Field::Title, Field::TitleEn].map(|field| Some(comparable_name(field, row.value(field)?)));
+    let mut titles = dataset_texts(dataset, term::DCTERMS_TITLE);
+    title(row).is_none()
+        || titles.any(|text| stated.contains(&Some(comparable_name(Field::Title, text))))
 }
 
 /// Reports each row that takes over the title of another published dataset. When rows are
 /// renumbered, files and addresses would otherwise stay with the numbers and get the wrong titles.
-fn report_shifts(assignment: &Assignment<'_>, published: &Published, problems: &mut Problems) {
-    let all = || assignment.targets.iter().chain(&assignment.private);
-    let rows: BTreeMap<&str, &Row> = all().map(|(row, target)| (&*target.iri, *row)).collect();
+fn report_shifted_titles(
+    assignment: &Assignment<'_>,
+    published: &Published,
+    problems: &mut Problems,
+) {
+    let all_rows = || assignment.targets.iter().chain(&assignment.private);
+    let rows_by_iri = all_rows().map(|(row, target)| (&*target.iri, *row)).collect();
+    let lost_titles = lost_titles(published, &rows_by_iri);
 
-    // The titles that their datasets lose, and whether that is to a row with another title.
-    let mut lost = BTreeMap::new();
-    for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
-        let dataset = &entry.description;
-        let row = rows.get(dataset.iri());
-        if row.is_some_and(|row| row.value(Field::Iri).is_some() || keeps_title(row, dataset)) {
-            continue;
-        }
-        for text in texts(dataset, term::DCTERMS_TITLE) {
-            let known = lost.entry(key(Field::Title, text)).or_insert((dataset, false));
-            if row.is_some() {
-                *known = (dataset, true);
-            }
-        }
-    }
-
-    for (row, target) in all().filter(|(row, _)| row.value(Field::Iri).is_none()) {
+    for (row, target) in all_rows().filter(|(row, _)| row.value(Field::Iri).is_none()) {
         let Some((field, text)) = title(row) else { continue };
-        let Some((owner, is_renamed)) = lost.get(&key(field, text)) else { continue };
+        let Some(lost) = lost_titles.get(&comparable_name(field, text)) else { continue };
         let is_shifted = match target.published {
             Some(dataset) => !keeps_title(row, dataset),
-            None => *is_renamed,
+            None => lost.is_renamed,
         };
         if is_shifted {
-            let shown = |identifier: Option<&str>| excerpt(identifier.unwrap_or("none"));
-            let published = shown(texts(owner, term::DCTERMS_IDENTIFIER).next());
-            let why = CellFault::Shifted.with(&[&published, &shown(row.value(Field::Identifier))]);
+            let quote = |identifier: Option<&str>| excerpt(identifier.unwrap_or("none"));
+            let owner_identifier =
+                quote(dataset_texts(lost.owner, term::DCTERMS_IDENTIFIER).next());
+            let row_identifier = quote(row.value(Field::Identifier));
+            let why = CellFault::Shifted.with(&[&owner_identifier, &row_identifier]);
             let message = format!("\"{}\" {why}", excerpt(text));
             problems.error(row.number, row.column(field), message);
         }
     }
+}
+
+/// A title that the inventory takes from a published dataset.
+struct LostTitle<'a> {
+    owner: &'a Description,
+    /// Whether the dataset has a row with another title. Otherwise it has no row.
+    is_renamed: bool,
+}
+
+fn lost_titles<'a>(
+    published: &'a Published,
+    rows_by_iri: &BTreeMap<&str, &Row>,
+) -> BTreeMap<(Field, String), LostTitle<'a>> {
+    let mut lost = BTreeMap::new();
+    for entry in published.entries.iter().filter(|entry| entry.kind == RecordKind::Dataset) {
+        let owner = &entry.description;
+        let row = rows_by_iri.get(owner.iri());
+        if row.is_some_and(|row| row.value(Field::Iri).is_some() || keeps_title(row, owner)) {
+            continue;
+        }
+
+        // Of several datasets with one title, a renamed one takes precedence.
+        let is_renamed = row.is_some();
+        for title in dataset_texts(owner, term::DCTERMS_TITLE) {
+            let name = comparable_name(Field::Title, title);
+            if is_renamed || !lost.contains_key(&name) {
+                lost.insert(name, LostTitle { owner, is_renamed });
+            }
+        }
+    }
+    lost
 }

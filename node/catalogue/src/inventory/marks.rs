@@ -4,7 +4,7 @@
 //!
 //! Invariant: in a column of statuses, a value that is not understood never publishes its row.
 
-use super::cells::{is_none, yes_or_no};
+use super::cells::{is_empty_cell, yes_or_no};
 use crate::vocabulary::marks::{Mark, has_negation, has_reservation, means_published, words};
 
 /// The maximum number of words in a status. Longer values are comments.
@@ -68,6 +68,80 @@ pub(super) struct MarkColumn {
     needs_value: bool,
 }
 
+/// What a column's header says about its values.
+struct HeaderMeaning {
+    is_status: bool,
+    is_secrecy: bool,
+    holding_answer: Option<bool>,
+}
+
+impl HeaderMeaning {
+    fn of(header: &str) -> Self {
+        let name = words(header.split(['(', '[', '\n']).next().unwrap_or_default());
+        let contains_any = |parts: &[&str]| parts.iter().any(|part| name.concat().contains(part));
+        let is_negated = has_negation(&name);
+        let is_status = names_status(&name);
+        let is_secrecy = contains_any(&SECRECY_PARTS);
+
+        // These Swedish stems mean "assessed" or "reviewed", which reverses the answer that holds a
+        // row back.
+        let is_reviewed = contains_any(&["provad", "granskad", "bedomd"]);
+        let holding_answer = if is_secrecy || contains_any(&WARNING_PARTS) {
+            Some(is_negated == is_reviewed)
+        } else {
+            is_status.then_some(is_negated)
+        };
+        Self { is_status, is_secrecy, holding_answer }
+    }
+}
+
+fn names_status(words: &[String]) -> bool {
+    let last_word = words.iter().rfind(|word| !has_negation(core::slice::from_ref(*word)));
+    last_word.is_some_and(|word| STATUS_ENDS.iter().any(|end| word.ends_with(end)))
+        || words.first().is_some_and(|word| word == "status")
+}
+
+/// What a column's cells say if they are read as statuses.
+#[derive(Default)]
+struct CellCounts {
+    rows: usize,
+    filled: usize,
+    open: usize,
+    closed: usize,
+    suspect: usize,
+    published: usize,
+    /// The cells that are too long to be a status.
+    comments: usize,
+}
+
+impl CellCounts {
+    fn of<'a>(column: &MarkColumn, cells: impl Iterator<Item = &'a str>) -> Self {
+        let mut counts = Self::default();
+        for cell in cells {
+            counts.rows += 1;
+            if is_empty_cell(cell) {
+                continue;
+            }
+            let mark = column.mark(cell);
+            counts.filled += 1;
+            counts.open += usize::from(mark == Mark::Open);
+            counts.closed += usize::from(mark == Mark::Closed);
+            counts.suspect += usize::from(mark == Mark::Suspect);
+            counts.published += usize::from(means_published(cell));
+            counts.comments += usize::from(cell.split_whitespace().count() > STATUS_WORDS_MAX);
+        }
+        counts
+    }
+
+    const fn look_like_statuses(&self) -> bool {
+        let is_brief = self.comments == 0;
+        let has_held_rows = self.closed > 0 || (self.suspect > 0 && is_brief);
+        let is_mixed = self.open > 0 && has_held_rows;
+        let is_mostly_closed = self.closed * 2 > self.filled;
+        (self.published > 0 && is_brief) || is_mixed || is_mostly_closed
+    }
+}
+
 impl MarkColumn {
     /// Judges a column. Returns `None` if the steward has dismissed it with `#`.
     pub(super) fn new<'a>(header: &str, cells: impl Iterator<Item = &'a str>) -> Option<Self> {
@@ -75,61 +149,19 @@ impl MarkColumn {
             return None;
         }
 
-        let name = words(header.split(['(', '[', '\n']).next().unwrap_or_default());
-        let has = |parts: &[&str]| parts.iter().any(|part| name.concat().contains(part));
-        let has_status_ending = |word: &String| STATUS_ENDS.iter().any(|end| word.ends_with(end));
-        let is_negated = has_negation(&name);
-        let is_status = name
-            .iter()
-            .rfind(|word| !has_negation(&[(*word).clone()]))
-            .is_some_and(has_status_ending)
-            || name.first().is_some_and(|word| word == "status");
+        let HeaderMeaning { is_status, is_secrecy, holding_answer } = HeaderMeaning::of(header);
+        let as_statuses = Self { holding_answer, has_statuses: true, needs_value: false };
+        let counts = CellCounts::of(&as_statuses, cells);
+        let has_statuses = is_status || is_secrecy || counts.look_like_statuses();
 
-        let is_secrecy = has(&SECRECY_PARTS);
-        // These Swedish stems mean "assessed" or "reviewed", which reverses the answer that holds a
-        // row back.
-        let is_reviewed = has(&["provad", "granskad", "bedomd"]);
-        let holding_answer = if is_secrecy || has(&WARNING_PARTS) {
-            Some(is_negated == is_reviewed)
-        } else {
-            is_status.then_some(is_negated)
-        };
-
-        let mut column = Self { holding_answer, has_statuses: true, needs_value: false };
-        let mut rows = 0_usize;
-        let mut filled = 0_usize;
-        let mut closed = 0_usize;
-        let mut has_open = false;
-        let mut has_published = false;
-        let mut is_brief = true;
-        let mut has_doubt = false;
-
-        for cell in cells {
-            rows += 1;
-            if !is_none(cell) {
-                let mark = column.mark(cell);
-                filled += 1;
-                closed += usize::from(mark == Mark::Closed);
-                has_doubt |= mark == Mark::Suspect;
-                has_open |= mark == Mark::Open;
-                has_published |= means_published(cell);
-                is_brief &= cell.split_whitespace().count() <= STATUS_WORDS_MAX;
-            }
-        }
-
-        column.has_statuses = is_status
-            || is_secrecy
-            || (has_published && is_brief)
-            || (has_open && (closed > 0 || (has_doubt && is_brief)))
-            || closed * 2 > filled;
-        column.needs_value = has_open
-            && holding_answer != Some(true)
-            && (is_status || (column.has_statuses && filled * 2 > rows));
-        Some(column)
+        let marks_open_rows = counts.open > 0 && holding_answer != Some(true);
+        let is_mostly_filled = counts.filled * 2 > counts.rows;
+        let needs_value = marks_open_rows && (is_status || (has_statuses && is_mostly_filled));
+        Some(Self { holding_answer, has_statuses, needs_value })
     }
 
     pub(super) fn mark(&self, cell: &str) -> Mark {
-        if is_none(cell) {
+        if is_empty_cell(cell) {
             return if self.needs_value { Mark::Unknown } else { Mark::Silent };
         }
         // A column such as "Last published" has dates, or links to where that was.
@@ -141,16 +173,20 @@ impl MarkColumn {
             "ingen" | "inga" | "none" => Some(false),
             // A digit may be a grade, where 1 is not yes.
             "1" if self.holding_answer == Some(true) => return Mark::Unknown,
-            text => yes_or_no(text)
-                .or_else(|| yes_or_no(text.split_once(',')?.0).filter(|is_yes| *is_yes)),
+            text => yes_or_no(text).or_else(|| is_yes_with_comment(text).then_some(true)),
         };
 
         let mark = match answer.zip(self.holding_answer) {
-            Some((answer, holding)) if answer == holding => Mark::Closed,
+            Some((answer, holding_answer)) if answer == holding_answer => Mark::Closed,
+            // The greater of two marks is the stricter.
             Some(_) => Mark::Open.max(Mark::of_prose(cell)),
             None if self.has_statuses => Mark::of_status(cell),
             None => Mark::of_prose(cell),
         };
         if has_reservation(cell) { mark.max(Mark::Suspect) } else { mark }
     }
+}
+
+fn is_yes_with_comment(text: &str) -> bool {
+    text.split_once(',').is_some_and(|(answer, _)| yes_or_no(answer) == Some(true))
 }

@@ -139,8 +139,8 @@ impl Problems {
     }
 
     pub(super) fn error(&mut self, number: usize, column: Option<&str>, message: impl Display) {
-        let at = self.errors.partition_point(|(other, _)| *other <= number);
-        self.errors.insert(at, (number, CellError::line(number, column, message)));
+        let position = self.errors.partition_point(|(other, _)| *other <= number);
+        self.errors.insert(position, (number, CellError::line(number, column, message)));
         self.errors.truncate(LISTED_MAX);
         self.total += 1;
     }

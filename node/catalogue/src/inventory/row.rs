@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use dela_protocol::dcat::term;
 use dela_protocol::description::Description;
 
-use super::cells::is_none;
+use super::cells::is_empty_cell;
 use super::columns::Field;
 use crate::import::ImportError;
 use crate::rdf::{Builder, ParseError};
@@ -56,7 +56,7 @@ impl Row {
 
     /// Returns the text of a cell that has a value.
     pub(super) fn value(&self, field: Field) -> Option<&str> {
-        self.text(field).filter(|text| !is_none(text))
+        self.text(field).filter(|text| !is_empty_cell(text))
     }
 
     pub(super) fn column(&self, field: Field) -> Option<&str> {
@@ -75,7 +75,7 @@ impl Row {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.cells.values().all(|cell| is_none(&cell.text))
+        self.cells.values().all(|cell| is_empty_cell(&cell.text))
     }
 
     pub(super) fn write(self, builder: &mut Builder) -> Result<(), ParseError> {
@@ -96,6 +96,7 @@ impl Row {
     fn read(description: &Description) -> Option<Self> {
         let mut row = Self::new(description.iri().strip_prefix(ROW)?.parse().ok()?);
         for (_, predicate, object) in description.triples() {
+            // A cell's predicate ends with `key:column`, where the column's name is in hexadecimal.
             let Some(name) = predicate.strip_prefix(CELL) else { continue };
             let (key, column) = name.split_once(':')?;
             let column = data_encoding::HEXLOWER.decode(column.as_bytes()).ok()?;

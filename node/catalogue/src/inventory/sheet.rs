@@ -9,7 +9,9 @@ use dela_protocol::api::Finding;
 use dela_tables::{Hidden, Table, WarningCode, read_cells};
 
 use super::cells::{self, CELL_CHARS_MAX};
-use super::columns::{Field, Heading, INSTRUCTIONS_SHEET, LISTS_SHEET, TRANSLATED, recognise};
+use super::columns::{
+    Field, Heading, INSTRUCTIONS_SHEET, LISTS_SHEET, TRANSLATED, recognise_header,
+};
 use super::marks::MarkColumn;
 use super::problems::{self, Problems, excerpt};
 use super::row::Row;
@@ -71,12 +73,13 @@ fn is_workbook(bytes: &[u8]) -> bool {
 
 /// Returns whether a file may be delimited text, and does not begin like RDF, JSON or an archive.
 fn may_be_delimited(bytes: &[u8]) -> bool {
+    // Only ASCII is kept, which drops a byte order mark and the zero bytes of UTF-16.
     let start = bytes.iter().take(SNIFFED_BYTES).filter(|byte| (1..128).contains(*byte));
     let start: String = start.map(|byte| char::from(*byte).to_ascii_lowercase()).collect();
     let mut lines = start.split(['\n', '\r']).map(str::trim);
-    let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
-    let marks = ["<", "{", "[", "@", "_:", "prefix ", "base ", "pk\x03", "\x1f"];
-    first.is_some_and(|line| !marks.iter().any(|mark| line.starts_with(mark)))
+    let first_line = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
+    let other_format_starts = ["<", "{", "[", "@", "_:", "prefix ", "base ", "pk\x03", "\x1f"];
+    first_line.is_some_and(|line| !other_format_starts.iter().any(|mark| line.starts_with(mark)))
         && !start.contains("@prefix")
 }
 
@@ -101,20 +104,21 @@ fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
     let has = |fields| headings_for(fields).next().is_some();
 
     let titles = &[Field::Title, Field::TitleEn];
+    if !has(titles) {
+        // Without titles, the file can only edit datasets that it names by IRI.
+        return has(&[Field::Iri]) && headings.len() > 1 && unknown == 0;
+    }
+
+    let has_exact_title = headings_for(titles).any(|heading| !heading.is_vague);
     let has_description = has(&[Field::Description, Field::DescriptionEn]);
     let has_address = has(&[Field::AccessUrl, Field::DownloadUrl]);
     let is_mostly_known = headings.len() > unknown.max(1);
 
+    // The fewer distinctive headers there are, the more other signs are needed.
     match headings_for(&DISTINCTIVE).filter(|heading| !heading.is_vague).count() {
-        _ if !has(titles) => has(&[Field::Iri]) && headings.len() > 1 && unknown == 0,
-        0 if headings_for(titles).any(|heading| !heading.is_vague) => {
-            is_mostly_known && (has_description || has_address)
-        }
+        0 if has_exact_title => is_mostly_known && (has_description || has_address),
         0 => is_mostly_known && has_address && has(&[Field::Format]),
-        1 => {
-            is_mostly_known
-                || (has_description && headings_for(titles).any(|heading| !heading.is_vague))
-        }
+        1 => is_mostly_known || (has_description && has_exact_title),
         _ => true,
     }
 }
@@ -122,24 +126,28 @@ fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
 impl<'a> Sheet<'a> {
     /// Finds the first row near the top of a table that has the headers of an inventory.
     fn find(table: &'a Table) -> Option<Self> {
-        (0..table.row_numbers().len().min(HEAD_ROWS_MAX)).find_map(|header| {
+        for header in 0..table.row_numbers().len().min(HEAD_ROWS_MAX) {
+            let mut headings = Vec::new();
+            let mut unknown = 0;
             let cells = table.row(header).take(HEAD_COLUMNS_MAX).enumerate();
-            let cells = cells.filter(|(_, text)| !text.trim().is_empty());
-            let named: Vec<_> = cells.map(|(at, text)| Some((at, recognise(text)?))).collect();
-            let headings: Vec<_> = named.iter().flatten().copied().collect();
-            is_inventory(&headings, named.len() - headings.len()).then_some(Self {
-                table,
-                header,
-                headings,
-            })
-        })
+            for (column, text) in cells.filter(|(_, text)| !text.trim().is_empty()) {
+                match recognise_header(text) {
+                    Some(heading) => headings.push((column, heading)),
+                    None => unknown += 1,
+                }
+            }
+            if is_inventory(&headings, unknown) {
+                return Some(Self { table, header, headings });
+            }
+        }
+        None
     }
 
     fn cell(&self, row: usize, column: usize) -> &'a str {
         self.table.columns().get(column).map_or("", |cells| cells.value(row).trim())
     }
 
-    fn number(&self, row: usize) -> usize {
+    fn row_number(&self, row: usize) -> usize {
         self.table.row_numbers().get(row).copied().unwrap_or_default()
     }
 
@@ -152,7 +160,8 @@ impl<'a> Sheet<'a> {
     }
 
     /// Names a column by its letters and its header, such as `C (Licence)`.
-    fn name(&self, column: usize) -> String {
+    fn column_name(&self, column: usize) -> String {
+        // The letters count in base 26 without a zero, so that `AA` follows `Z`.
         let mut place = column + 1;
         let mut letters = String::new();
         while let Some(rest) = place.checked_sub(1) {
@@ -166,7 +175,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Chooses the column of each field.
-    fn fields(&self, problems: &mut Problems) -> BTreeMap<Field, usize> {
+    fn choose_columns(&self, problems: &mut Problems) -> BTreeMap<Field, usize> {
         let mut headings = self.headings.clone();
         // Exact headers choose before vague ones, and those that state a language before the
         // others.
@@ -176,12 +185,12 @@ impl<'a> Sheet<'a> {
 
         for (column, heading) in headings {
             let mut field = heading.field;
-            let is_stated =
-                |field| chosen.get(&field).is_some_and(|(_, heading)| heading.has_language);
-            let main = TRANSLATED.iter().find(|(_, english)| *english == field);
-            if let Some((main, _)) = main
+            // An English header, such as `Title`, means the main language beside `Title (English)`.
+            let is_taken_by_stated_language =
+                chosen.get(&field).is_some_and(|(_, other)| other.has_language);
+            if is_taken_by_stated_language
                 && !heading.has_language
-                && is_stated(field)
+                && let Some((main, _)) = TRANSLATED.iter().find(|(_, english)| *english == field)
             {
                 field = *main;
             }
@@ -193,8 +202,12 @@ impl<'a> Sheet<'a> {
                 None => drop(chosen.insert(field, (column, heading))),
                 Some((_, first)) if heading.is_vague && !first.is_vague => {}
                 Some((first, _)) => {
-                    let message = CellFault::RepeatedColumn.with(&[&self.name(*first)]);
-                    problems.error(self.number(self.header), Some(&self.name(column)), message);
+                    let message = CellFault::RepeatedColumn.with(&[&self.column_name(*first)]);
+                    problems.error(
+                        self.row_number(self.header),
+                        Some(&self.column_name(column)),
+                        message,
+                    );
                 }
             }
         }
@@ -208,7 +221,7 @@ impl<'a> Sheet<'a> {
         values().next().is_some() && values().all(|cell| cell.contains('@') && !cell.contains(' '))
     }
 
-    /// Reports the other columns. In delimited text, a cell beyond the header is a split value.
+    /// Reports the columns that are not imported.
     fn report_columns(
         &self,
         fields: &BTreeMap<Field, usize>,
@@ -216,78 +229,104 @@ impl<'a> Sheet<'a> {
         problems: &mut Problems,
     ) {
         let columns = 0..self.table.columns().len();
-        let last = columns.clone().rfind(|column| !self.cell(self.header, *column).is_empty());
+        let last_with_header =
+            columns.clone().rfind(|column| !self.cell(self.header, *column).is_empty());
         for column in columns.filter(|column| !fields.values().any(|known| known == column)) {
-            let mut filled = self.rows().filter(|row| !self.cell(*row, column).is_empty());
-            if self.table.source().is_empty() && Some(column) > last {
-                for row in filled {
-                    problems.error(self.number(row), Some(&self.name(column)), CellFault::NoHeader);
+            let mut filled_rows = self.rows().filter(|row| !self.cell(*row, column).is_empty());
+            // Delimited text has no sheet name, and there a cell beyond the header is a split
+            // value.
+            if self.table.source().is_empty() && Some(column) > last_with_header {
+                for row in filled_rows {
+                    problems.error(
+                        self.row_number(row),
+                        Some(&self.column_name(column)),
+                        CellFault::NoHeader,
+                    );
                 }
-            } else if !self.cell(self.header, column).is_empty() || filled.next().is_some() {
-                let notice = Notice::new(&problems::UNKNOWN_COLUMN, "").with(self.name(column));
-                annotations.notice(notice.at_line(count(self.number(self.header))));
+            } else if !self.cell(self.header, column).is_empty() || filled_rows.next().is_some() {
+                let notice =
+                    Notice::new(&problems::UNKNOWN_COLUMN, "").with(self.column_name(column));
+                annotations.notice(notice.at_line(count(self.row_number(self.header))));
             }
         }
     }
 
     /// Returns the columns that are not imported, and how each may mark a row.
     fn mark_columns(&self, fields: &BTreeMap<Field, usize>) -> Vec<(usize, MarkColumn)> {
-        let has_values = |row: &usize| fields.values().any(|at| !self.cell(*row, *at).is_empty());
+        let has_values =
+            |row: &usize| fields.values().any(|column| !self.cell(*row, *column).is_empty());
         let rows: Vec<usize> = self.rows().filter(has_values).collect();
-        let others = 0..self.table.columns().len();
-        let others = others.filter(|column| !fields.values().any(|known| known == column));
-        let judged = others.filter_map(|at| {
-            let cells = rows.iter().map(|row| self.cell(*row, at));
-            Some((at, MarkColumn::new(self.cell(self.header, at), cells)?))
+        let not_imported = 0..self.table.columns().len();
+        let not_imported =
+            not_imported.filter(|column| !fields.values().any(|known| known == column));
+        let judged = not_imported.filter_map(|column| {
+            let cells = rows.iter().map(|row| self.cell(*row, column));
+            Some((column, MarkColumn::new(self.cell(self.header, column), cells)?))
         });
         judged.collect()
     }
 
     /// Returns the strictest mark that keeps a row from being published, with its column and value.
     /// A yes in the column for publishing settles the values that are only unknown.
-    fn mark(
+    fn holding_mark(
         &self,
         row: usize,
         columns: &[(usize, MarkColumn)],
         is_approved: bool,
     ) -> Option<(Mark, String)> {
-        let marks = columns.iter().map(|(at, column)| (column.mark(self.cell(row, *at)), *at));
-        let (mark, at) = marks.max()?;
+        let marks =
+            columns.iter().map(|(index, column)| (column.mark(self.cell(row, *index)), *index));
+        let (mark, index) = marks.max()?;
         let is_settled = is_approved && mark == Mark::Unknown;
-        (mark.holds() && !is_settled)
-            .then(|| (mark, format!("{} = \"{}\"", self.name(at), excerpt(self.cell(row, at)))))
+        (mark.holds() && !is_settled).then(|| {
+            (mark, format!("{} = \"{}\"", self.column_name(index), excerpt(self.cell(row, index))))
+        })
     }
 
-    fn read(&self, builder: &mut Builder) -> Result<(), ParseError> {
+    /// Reads the imported cells of a row. Each of `columns` has its field, its index and its name.
+    fn read_row(
+        &self,
+        index: usize,
+        columns: &[(Field, usize, String)],
+        problems: &mut Problems,
+    ) -> Row {
+        let mut row = Row::new(self.row_number(index));
+        for (field, column, name) in columns {
+            let text = cells::tidy(cells::unescape(self.cell(index, *column)));
+            if !fits(&text) {
+                let message = CellFault::CellTooLong.with(&[&CELL_CHARS_MAX]);
+                problems.error(row.number, Some(name), message);
+            }
+            row.insert(*field, name.clone(), text);
+        }
+        row
+    }
+
+    fn write_rows(&self, builder: &mut Builder) -> Result<(), ParseError> {
         let mut problems = Problems::default();
-        let fields = self.fields(&mut problems);
+        let fields = self.choose_columns(&mut problems);
         self.report_columns(&fields, &mut builder.annotations, &mut problems);
-        let marking = self.mark_columns(&fields);
-        let columns: Vec<_> =
-            fields.iter().map(|(field, at)| (*field, *at, self.name(*at))).collect();
+        let mark_columns = self.mark_columns(&fields);
+        let columns: Vec<_> = fields
+            .iter()
+            .map(|(field, column)| (*field, *column, self.column_name(*column)))
+            .collect();
 
         let mut written = 0;
         let mut left_out = 0_usize;
         let mut held = Vec::new();
         for index in self.rows() {
-            let mut row = Row::new(self.number(index));
-            for (field, column, name) in &columns {
-                let text = cells::tidy(cells::unescape(self.cell(index, *column)));
-                if !fits(&text) {
-                    let message = CellFault::CellTooLong.with(&[&CELL_CHARS_MAX]);
-                    problems.error(row.number, Some(name), message);
-                }
-                row.insert(*field, name.clone(), text);
-            }
-
-            let answer = row.value(Field::Publish).and_then(cells::yes_or_no);
-            let is_published = take_marks(&mut row, &mut problems);
+            let mut row = self.read_row(index, &columns, &mut problems);
+            let publish_answer = row.value(Field::Publish).and_then(cells::yes_or_no);
+            let is_published = apply_yes_or_no_columns(&mut row, &mut problems);
             if row.is_empty() {
                 continue;
             }
 
-            let mark = self.mark(index, &marking, answer == Some(true));
-            let is_private = answer == Some(false) || matches!(mark, Some((Mark::Closed, _)));
+            let is_approved = publish_answer == Some(true);
+            let mark = self.holding_mark(index, &mark_columns, is_approved);
+            let is_private =
+                publish_answer == Some(false) || matches!(mark, Some((Mark::Closed, _)));
             let is_wanted = is_published && mark.is_none();
             if !is_published {
                 left_out += 1;
@@ -296,6 +335,7 @@ impl<'a> Sheet<'a> {
                 held.push(Notice::new(kind, "").with(detail).at_line(count(row.number)));
             }
 
+            // A private row is written with only its name, so that its dataset is withdrawn.
             if is_private {
                 row.make_private();
             } else if !is_wanted {
@@ -323,16 +363,16 @@ impl<'a> Sheet<'a> {
         Ok(())
     }
 
-    fn refuse_doubts(&self, tables: &[Table]) -> Result<(), ParseError> {
+    fn refuse_partly_read(&self, tables: &[Table]) -> Result<(), ParseError> {
         // Rows are measured against the first one, which means something only for the header.
-        let of_sheet = self.table.warnings().iter().filter(|warning| {
+        let sheet_doubts = self.table.warnings().iter().filter(|warning| {
             warning.is_any_of(&DOUBTS) || warning.is(WarningCode::RowsUneven) && self.header == 0
         });
-        let of_file = tables
+        let file_doubts = tables
             .iter()
             .flat_map(Table::warnings)
             .filter(|warning| warning.is(WarningCode::TablesLeftOut));
-        let Some(doubt) = of_sheet.chain(of_file).next() else { return Ok(()) };
+        let Some(doubt) = sheet_doubts.chain(file_doubts).next() else { return Ok(()) };
         let message = format!("{PARTLY_READ}. {}", doubt.message.english);
         let hint =
             "nothing was changed; check the file in a spreadsheet program, and save it again";
@@ -342,16 +382,17 @@ impl<'a> Sheet<'a> {
     /// Reports other sheets, hidden cells and a guessed encoding.
     fn report_surroundings(&self, tables: &[Table], annotations: &mut Annotations) {
         let is_template = |name: &str| {
-            let has =
-                |language| [INSTRUCTIONS_SHEET, LISTS_SHEET].map(|sheet| sheet.text(language));
-            has(Language::Swedish).contains(&name) || has(Language::English).contains(&name)
+            [INSTRUCTIONS_SHEET, LISTS_SHEET]
+                .iter()
+                .any(|sheet| [sheet.swedish, sheet.english].contains(&name))
         };
 
-        let hidden = tables.iter().flat_map(Table::hidden).filter_map(|hidden| match hidden {
-            Hidden::Sheet(name) => Some(name.as_str()),
-            Hidden::Rows(_) | Hidden::Columns(_) | Hidden::Comments(_) => None,
-        });
-        for name in tables.iter().map(Table::source).chain(hidden) {
+        let hidden_sheets =
+            tables.iter().flat_map(Table::hidden).filter_map(|hidden| match hidden {
+                Hidden::Sheet(name) => Some(name.as_str()),
+                Hidden::Rows(_) | Hidden::Columns(_) | Hidden::Comments(_) => None,
+            });
+        for name in tables.iter().map(Table::source).chain(hidden_sheets) {
             if name != self.table.source() && !is_template(name) {
                 annotations.notice(Notice::new(&problems::OTHER_SHEET, "").with(excerpt(name)));
             }
@@ -377,27 +418,18 @@ pub(super) fn no_rows(held: Option<Finding>) -> ParseError {
 }
 
 /// Applies and removes the yes-or-no columns. Returns whether the row is to be published.
-fn take_marks(row: &mut Row, problems: &mut Problems) -> bool {
-    let [publish, confidential] = [Field::Publish, Field::Confidential].map(|field| {
-        let text = row.text(field)?;
-        let answer = if cells::is_none(text) { Some(false) } else { cells::yes_or_no(text) };
-        if answer.is_none() {
-            problems.value(row, field, text, CellFault::NotYesOrNo);
-        }
-        answer
-    });
+fn apply_yes_or_no_columns(row: &mut Row, problems: &mut Problems) -> bool {
+    let publish = read_yes_or_no(row, Field::Publish, problems);
+    let confidential = read_yes_or_no(row, Field::Confidential, problems);
     let is_published = publish != Some(false);
+
     if confidential == Some(true) && is_published {
         let column = row.column(Field::Confidential).unwrap_or_default().to_owned();
         match row.value(Field::Access) {
             None => row.insert(Field::Access, column, "NON_PUBLIC".to_owned()),
             Some(access) if super::values::is_public(access) => {
-                problems.value(
-                    row,
-                    Field::Access,
-                    access,
-                    CellFault::Contradiction.with(&[&column]),
-                );
+                let why = CellFault::Contradiction.with(&[&column]);
+                problems.value(row, Field::Access, access, why);
             }
             Some(_) => {}
         }
@@ -405,6 +437,16 @@ fn take_marks(row: &mut Row, problems: &mut Problems) -> bool {
     row.remove(Field::Publish);
     row.remove(Field::Confidential);
     is_published
+}
+
+/// Returns the answer in a column, if the file has it. An empty cell means no.
+fn read_yes_or_no(row: &Row, field: Field, problems: &mut Problems) -> Option<bool> {
+    let text = row.text(field)?;
+    let answer = if cells::is_empty_cell(text) { Some(false) } else { cells::yes_or_no(text) };
+    if answer.is_none() {
+        problems.value(row, field, text, CellFault::NotYesOrNo);
+    }
+    answer
 }
 
 /// Returns whether a file has the header of an inventory.
@@ -432,13 +474,14 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Result<Graph, ParseError>> {
     // Sheets that have rows come first.
     sheets.sort_by_key(|sheet| sheet.rows().next().is_none());
     match sheets.as_slice() {
-        [] => (is_workbook || tables.iter().any(is_data)).then(|| Err(not_an_inventory())),
+        [] if is_workbook || tables.iter().any(is_data) => Some(Err(not_an_inventory())),
+        [] => None,
         [first, second, ..] if second.rows().next().is_some() => {
             let [first, second] = [first, second].map(|sheet| excerpt(sheet.table.source()));
             let message = format!("the sheets \"{first}\" and \"{second}\" {SEVERAL_SHEETS}");
             Some(Err(ParseError::new(None, message, "move all rows to one sheet, or hide one")))
         }
-        [sheet, ..] => Some(graph(sheet, &tables)),
+        [sheet, ..] => Some(provisional_graph(sheet, &tables)),
     }
 }
 
@@ -460,11 +503,11 @@ fn not_an_inventory() -> ParseError {
     )
 }
 
-fn graph(sheet: &Sheet<'_>, tables: &[Table]) -> Result<Graph, ParseError> {
-    sheet.refuse_doubts(tables)?;
+fn provisional_graph(sheet: &Sheet<'_>, tables: &[Table]) -> Result<Graph, ParseError> {
+    sheet.refuse_partly_read(tables)?;
     let mut builder = Builder::new(None)?;
     builder.annotations.format = Some(FORMAT);
-    sheet.read(&mut builder)?;
+    sheet.write_rows(&mut builder)?;
     sheet.report_surroundings(tables, &mut builder.annotations);
     Ok(builder.finish())
 }

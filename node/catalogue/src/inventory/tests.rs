@@ -205,7 +205,7 @@ fn headers_are_recognised_as_people_write_them() {
         ("Title (de)", None),
         ("Titel (finska)", None),
     ] {
-        assert_eq!(columns::recognise(header).map(|column| column.field), field, "{header}");
+        assert_eq!(columns::recognise_header(header).map(|column| column.field), field, "{header}");
     }
 }
 
@@ -214,7 +214,12 @@ fn everything_that_the_template_offers_is_recognised() {
     let untagged = dela_protocol::description::LiteralKind::Plain;
     for language in edit::LANGUAGES {
         for (column, field) in template(language).iter().zip(columns::exported()) {
-            assert_eq!(columns::recognise(column.name).unwrap().field, field, "{}", column.name);
+            assert_eq!(
+                columns::recognise_header(column.name).unwrap().field,
+                field,
+                "{}",
+                column.name
+            );
             for choice in &column.choices {
                 assert!(values::parse(field, choice, &untagged).is_ok(), "{choice}");
             }

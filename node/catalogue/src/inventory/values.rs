@@ -98,9 +98,9 @@ impl Vocabulary {
 
     fn named(&self, text: &str) -> Option<&'static Concept> {
         let name = fold(text);
-        let is_it =
+        let has_name =
             |concept: &&Concept| fold(concept.swedish) == name || fold(concept.english) == name;
-        self.concepts.iter().find(is_it)
+        self.concepts.iter().find(has_name)
     }
 }
 
@@ -115,26 +115,27 @@ pub(super) fn joined_formats(text: &str) -> Vec<&str> {
     /// The first parts of media types, and of `RDF/XML`.
     const QUALIFIERS: [&str; 6] = ["application", "text", "image", "audio", "video", "rdf"];
 
-    let mut named = vec![text];
+    let mut phrases = vec![text];
     for word in [" och ", " samt ", " and ", " & "] {
-        named = named.into_iter().flat_map(|part| part.split(word)).collect();
+        phrases = phrases.into_iter().flat_map(|part| part.split(word)).collect();
     }
 
     let mut parts = Vec::new();
-    for name in named {
-        match name.split_once('/') {
+    for phrase in phrases {
+        match phrase.split_once('/') {
             Some((first, _)) if QUALIFIERS.contains(&fold(first).as_str()) => {
-                parts.push(name.trim());
+                parts.push(phrase.trim());
             }
-            _ => parts.extend(name.split('/').map(str::trim)),
+            _ => parts.extend(phrase.split('/').map(str::trim)),
         }
     }
 
     // `Excel/XLSX` names one format twice.
-    let key =
+    let format_key =
         |part: &str| vocabulary::format_key(if fold(part) == "excel" { "xlsx" } else { part });
-    let keys: Option<BTreeSet<_>> = parts.iter().copied().map(key).collect();
-    if keys.is_some_and(|keys| keys.len() == parts.len()) { parts } else { vec![text] }
+    let keys: Option<BTreeSet<_>> = parts.iter().copied().map(format_key).collect();
+    let are_distinct_formats = keys.is_some_and(|keys| keys.len() == parts.len());
+    if are_distinct_formats { parts } else { vec![text] }
 }
 
 /// Returns the values that the template suggests.
@@ -150,14 +151,15 @@ pub(super) fn choices(field: Field, language: Language) -> Vec<String> {
 }
 
 pub(super) fn is_public(access: &str) -> bool {
-    concept(Field::Access, access) == vocabulary::access_right_iri("PUBLIC")
+    concept_iri(Field::Access, access) == vocabulary::access_right_iri("PUBLIC")
 }
 
-fn concept(field: Field, text: &str) -> Option<String> {
+fn concept_iri(field: Field, text: &str) -> Option<String> {
     let vocabulary = Vocabulary::of(field)?;
     if field == Field::Access {
-        let is_closed = NON_PUBLIC.contains(&fold(text).as_str());
-        if let Some(is_open) = yes_or_no(text).or(is_closed.then_some(false)) {
+        let means_non_public = NON_PUBLIC.contains(&fold(text).as_str());
+        let is_open = yes_or_no(text).or(means_non_public.then_some(false));
+        if let Some(is_open) = is_open {
             return (vocabulary.iri)(if is_open { "PUBLIC" } else { "NON_PUBLIC" });
         }
     }
@@ -174,7 +176,7 @@ fn has_top_level_domain(text: &str) -> bool {
     })
 }
 
-fn licence(text: &str) -> Result<Object, CellFault> {
+fn parse_licence(text: &str) -> Result<Object, CellFault> {
     // A remark with a colon, such as `Licens:CC0`, has the syntax of an IRI.
     let is_link = |iri: &String| iri.contains("://") || iri.starts_with("urn:");
     match (compose::licence_iri(text).ok().filter(is_link), vocabulary::licence_name(text)) {
@@ -184,7 +186,7 @@ fn licence(text: &str) -> Result<Object, CellFault> {
     }
 }
 
-fn address(text: &str) -> Option<Object> {
+fn parse_url(text: &str) -> Option<Object> {
     // Spaces are part of a URL only in the name of a file. Others separate it from a remark.
     let extension = text.rsplit_once('.').map_or("", |(_, extension)| extension);
     let is_file = text.contains('/') && extension.chars().all(|c| c.is_ascii_alphanumeric());
@@ -201,8 +203,8 @@ fn address(text: &str) -> Option<Object> {
 /// Reads one value. `tag` is the language of a text.
 /// A place that is not in the vocabulary is returned as its name.
 pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Object, CellFault> {
-    let known = || concept(field, text).map(Object::Iri);
-    let url = || if text.contains("://") { address(text) } else { None };
+    let concept = || concept_iri(field, text).map(Object::Iri);
+    let url = || if text.contains("://") { parse_url(text) } else { None };
     let literal = |kind: &LiteralKind| {
         let mut object = Object::plain(text);
         if let Object::Literal(literal) = &mut object {
@@ -211,8 +213,8 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         Ok(object)
     };
 
-    let is_text = matches!(field, Field::Description | Field::DescriptionEn);
-    if !is_text && text.chars().count() > compose::draft::ADDRESS_CHARS_MAX {
+    let is_description = matches!(field, Field::Description | Field::DescriptionEn);
+    if !is_description && text.chars().count() > compose::draft::ADDRESS_CHARS_MAX {
         return Err(CellFault::ValueTooLong);
     }
 
@@ -221,16 +223,16 @@ pub(super) fn parse(field: Field, text: &str, tag: &LiteralKind) -> Result<Objec
         Field::TitleEn | Field::DescriptionEn | Field::KeywordsEn => {
             Ok(Object::in_language(text, "en"))
         }
-        Field::Theme => known().or_else(url).ok_or(CellFault::UnknownTheme),
-        Field::Access => known().ok_or(CellFault::UnknownAccessRight),
-        Field::Frequency => known().ok_or(CellFault::UnknownFrequency),
-        Field::Languages => known().or_else(url).ok_or(CellFault::UnknownLanguage),
-        Field::HighValue => known().ok_or(CellFault::UnknownCategory),
-        Field::Place => Ok(known().or_else(url).unwrap_or_else(|| Object::plain(text))),
-        Field::Licence => licence(text),
+        Field::Theme => concept().or_else(url).ok_or(CellFault::UnknownTheme),
+        Field::Access => concept().ok_or(CellFault::UnknownAccessRight),
+        Field::Frequency => concept().ok_or(CellFault::UnknownFrequency),
+        Field::Languages => concept().or_else(url).ok_or(CellFault::UnknownLanguage),
+        Field::HighValue => concept().ok_or(CellFault::UnknownCategory),
+        Field::Place => Ok(concept().or_else(url).unwrap_or_else(|| Object::plain(text))),
+        Field::Licence => parse_licence(text),
         Field::Format => Ok(form::format(vocabulary::format_key(text).unwrap_or(text))),
         Field::AccessUrl | Field::DownloadUrl | Field::LandingPage | Field::ConformsTo => {
-            address(text).ok_or(CellFault::InvalidUrl)
+            parse_url(text).ok_or(CellFault::InvalidUrl)
         }
         Field::Issued | Field::Modified | Field::Start | Field::End => dates::parse(text),
         Field::ContactEmail => form::email(text).map_err(|_| CellFault::InvalidEmail),
@@ -253,15 +255,15 @@ pub(super) fn name_of<'a>(graph: &'a Graph, node: &Node) -> Option<&'a str> {
         term::RDF_VALUE,
     ];
     let names = predicates.into_iter().flat_map(|predicate| graph.objects(node, predicate));
-    let is_other = |name: &&Object| match name {
+    let is_not_swedish = |name: &&Object| match name {
         Object::Literal(literal) => literal.kind != LiteralKind::Language("sv".to_owned()),
         Object::Iri(_) | Object::Blank(_) => true,
     };
-    names.min_by_key(is_other)?.text()
+    names.min_by_key(is_not_swedish)?.text()
 }
 
 /// Returns a value in words, or `None` if it has none, as for a place that is only a geometry.
-pub(super) fn show(
+pub(super) fn display_text(
     graph: &Graph,
     field: Field,
     value: &Object,
@@ -269,27 +271,35 @@ pub(super) fn show(
 ) -> Option<String> {
     let node = value.as_node();
     let name = || name_of(graph, node.as_ref()?);
-    let number = || graph.objects(node.as_ref()?, term::VCARD_HAS_VALUE).first()?.text();
+    let vcard_value = || graph.objects(node.as_ref()?, term::VCARD_HAS_VALUE).first()?.text();
     let raw = match field {
         Field::Publisher => name().or_else(|| value.text()),
-        Field::ContactPhone | Field::ContactEmail => number().or_else(|| value.text()),
+        Field::ContactPhone | Field::ContactEmail => vcard_value().or_else(|| value.text()),
         _ => value.text().or_else(name),
     }?;
 
-    let words = match (field, Vocabulary::of(field)) {
-        (Field::Licence, _) => {
-            let iri = vocabulary::licence_iri(raw);
+    let text = tidy(readable_form(field, raw, language).as_deref().unwrap_or(raw));
+    (!text.is_empty()).then_some(text)
+}
+
+/// Returns the words for a published value, if there are any that are read back as that value.
+fn readable_form(field: Field, raw: &str, language: Language) -> Option<String> {
+    match field {
+        Field::Licence => {
+            let iri = vocabulary::licence_iri(raw)?;
             let label = vocabulary::licence(raw).label;
-            Some(label).filter(|label| iri.is_some() && compose::licence_iri(label).ok() == iri)
+            let is_read_back = compose::licence_iri(&label).is_ok_and(|parsed| parsed == iri);
+            is_read_back.then_some(label)
         }
-        (Field::Format, _) => Some(vocabulary::format(raw).key)
-            .filter(|key| !["", vocabulary::OTHER].contains(&&**key)),
-        (Field::ContactEmail, _) => raw.strip_prefix("mailto:").map(str::to_owned),
-        (Field::ContactPhone, _) => raw.strip_prefix("tel:").map(str::to_owned),
-        (_, Some(terms)) => {
-            (terms.find)(raw).map(|concept| concept.label(language.tag()).to_owned())
+        Field::Format => {
+            let key = vocabulary::format(raw).key;
+            (!key.is_empty() && key != vocabulary::OTHER).then_some(key)
         }
-        (_, None) => None,
-    };
-    Some(tidy(words.as_deref().unwrap_or(raw))).filter(|text| !text.is_empty())
+        Field::ContactEmail => raw.strip_prefix("mailto:").map(str::to_owned),
+        Field::ContactPhone => raw.strip_prefix("tel:").map(str::to_owned),
+        _ => {
+            let concept = (Vocabulary::of(field)?.find)(raw)?;
+            Some(concept.label(language.tag()).to_owned())
+        }
+    }
 }

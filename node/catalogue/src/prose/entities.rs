@@ -25,7 +25,7 @@ pub(super) fn decoded(text: &str) -> Cow<'_, str> {
         let end = after.bytes().take(NAME_BYTES_MAX).position(|byte| byte == b';');
         let name = end.and_then(|end| after.get(..end));
         if let Some(name) = name
-            && let Some(character) = character(name)
+            && let Some(character) = referenced_character(name)
         {
             decoded.push(character);
             rest = after.get(name.len() + 1..).unwrap_or_default();
@@ -38,7 +38,7 @@ pub(super) fn decoded(text: &str) -> Cow<'_, str> {
     Cow::Owned(decoded)
 }
 
-fn character(name: &str) -> Option<char> {
+fn referenced_character(name: &str) -> Option<char> {
     if let Some(number) = name.strip_prefix('#') {
         let code = match number.strip_prefix(['x', 'X']) {
             Some(digits) => u32::from_str_radix(digits, 16).ok()?,

@@ -67,36 +67,39 @@ pub(super) fn is_block(name: &str) -> bool {
 
 /// Returns whether there is any tag in a text.
 pub(super) fn has_tags(text: &str) -> bool {
-    parts(text).any(|part| matches!(part, Markup::Tag(_)))
+    tokens(text).any(|part| matches!(part, Markup::Tag(_)))
 }
 
 /// Returns whether a text has tags that break lines.
 pub(super) fn has_lines(text: &str) -> bool {
     let ends_line = |name: &str| name == "br" || is_block(name);
-    parts(text).any(|part| match part {
+    tokens(text).any(|part| match part {
         Markup::Tag(tag) => ends_line(&tag.name.to_ascii_lowercase()),
         Markup::Text(_) => false,
     })
 }
 
 /// Tokenises a text, skipping comments and the content of hidden elements.
-pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
+pub(super) fn tokens(text: &str) -> impl Iterator<Item = Markup<'_>> {
     let mut rest = text;
     // After one unclosed hidden element, end tags are no longer searched for, to keep the time
     // linear.
     let mut all_closed = true;
     core::iter::from_fn(move || {
         while !rest.is_empty() {
-            if let Some(after) = comment(rest) {
+            if let Some(after) = skip_comment(rest) {
                 rest = after;
                 continue;
             }
-            if let Some((tag, after)) = tag(rest) {
+            if let Some((tag, after)) = parse_tag(rest) {
+                rest = after;
                 let is_hidden = HIDDEN.iter().any(|name| tag.name.eq_ignore_ascii_case(name));
-                let hides = is_hidden && !tag.closes && all_closed;
-                let end = if hides { after_end_of(tag.name, after) } else { None };
-                all_closed &= !hides || end.is_some();
-                rest = end.unwrap_or(after);
+                if is_hidden && !tag.closes && all_closed {
+                    match after_end_of(tag.name, after) {
+                        Some(after_element) => rest = after_element,
+                        None => all_closed = false,
+                    }
+                }
                 return Some(Markup::Tag(tag));
             }
             // Text extends to the next `<`. A `<` that begins no tag is text.
@@ -110,7 +113,7 @@ pub(super) fn parts(text: &str) -> impl Iterator<Item = Markup<'_>> {
 }
 
 /// Skips a leading comment, declaration or processing instruction, and returns the rest.
-fn comment(text: &str) -> Option<&str> {
+fn skip_comment(text: &str) -> Option<&str> {
     let ends =
         [("<!--", "-->"), ("<![", ">"), ("<!doctype", ">"), ("<!DOCTYPE", ">"), ("<?xml", ">")];
     let (begin, end) = ends.iter().find(|(begin, _)| text.starts_with(begin))?;
@@ -120,7 +123,7 @@ fn comment(text: &str) -> Option<&str> {
 }
 
 /// Parses a leading tag, and returns it with the rest of the text.
-fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
+fn parse_tag(text: &str) -> Option<(Tag<'_>, &str)> {
     let inside = text.strip_prefix('<')?;
     let (closes, inside) = match inside.strip_prefix('/') {
         Some(inside) => (true, inside),
@@ -128,8 +131,8 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
     };
 
     let is_name = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
-    let length = inside.bytes().position(|byte| !is_name(byte)).unwrap_or(inside.len());
-    let (name, inside) = inside.split_at_checked(length)?;
+    let name_length = inside.bytes().position(|byte| !is_name(byte)).unwrap_or(inside.len());
+    let (name, inside) = inside.split_at_checked(name_length)?;
     let is_known = [BLOCKS, INLINE, HIDDEN]
         .iter()
         .any(|list| list.iter().any(|known| known.eq_ignore_ascii_case(name)));
@@ -137,15 +140,15 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
         return None;
     }
 
-    let reach = inside.find('<').unwrap_or(inside.len());
-    let (reached, _) = inside.split_at_checked(reach)?;
-    match end_of_tag(reached) {
+    let next_tag_start = inside.find('<').unwrap_or(inside.len());
+    let (before_next_tag, _) = inside.split_at_checked(next_tag_start)?;
+    match end_of_tag(before_next_tag) {
         Some(end) => {
             let (attributes, after) = inside.split_at_checked(end)?;
             Some((Tag { name, closes, attributes }, after.get(1..)?))
         }
         // A text that was cut in the middle of a tag.
-        None if reach == inside.len() && reached.contains('=') => {
+        None if next_tag_start == inside.len() && before_next_tag.contains('=') => {
             Some((Tag { name, closes, attributes: "" }, ""))
         }
         None => None,
@@ -154,13 +157,13 @@ fn tag(text: &str) -> Option<(Tag<'_>, &str)> {
 
 /// Returns the offset of the `>` that ends a tag: the first outside quotes, or else the first.
 fn end_of_tag(text: &str) -> Option<usize> {
-    let mut quote = None;
+    let mut open_quote = None;
     let mut previous = ' ';
-    for (place, c) in text.char_indices() {
-        match quote {
-            Some(begun) if begun == c => quote = None,
-            None if c == '>' => return Some(place),
-            None if matches!(c, '"' | '\'') && previous == '=' => quote = Some(c),
+    for (offset, c) in text.char_indices() {
+        match open_quote {
+            Some(quote) if quote == c => open_quote = None,
+            None if c == '>' => return Some(offset),
+            None if matches!(c, '"' | '\'') && previous == '=' => open_quote = Some(c),
             _ => {}
         }
         if !c.is_whitespace() {
@@ -174,8 +177,9 @@ fn end_of_tag(text: &str) -> Option<usize> {
 fn after_end_of<'a>(name: &str, text: &'a str) -> Option<&'a str> {
     let mut rest = text;
     while let Some((_, after)) = rest.split_once("</") {
-        let named = after.get(..name.len()).is_some_and(|found| found.eq_ignore_ascii_case(name));
-        if named {
+        let is_its_end_tag =
+            after.get(..name.len()).is_some_and(|found| found.eq_ignore_ascii_case(name));
+        if is_its_end_tag {
             return Some(after.split_once('>').map_or("", |(_, after)| after));
         }
         rest = after;

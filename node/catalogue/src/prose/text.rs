@@ -18,14 +18,14 @@ pub fn without_markup(text: &str) -> Cow<'_, str> {
     let mut lines = Vec::new();
     for block in Prose::read(text).blocks {
         match block {
-            Block::Paragraph(parts) => lines.push(line("", &parts)),
-            Block::List(items) => lines.extend(items.iter().map(|parts| line("• ", parts))),
+            Block::Paragraph(parts) => lines.push(plain_line("", &parts)),
+            Block::List(items) => lines.extend(items.iter().map(|parts| plain_line("• ", parts))),
         }
     }
     Cow::Owned(lines.join("\n"))
 }
 
-fn line(start: &str, parts: &[Part]) -> String {
+fn plain_line(start: &str, parts: &[Part]) -> String {
     let mut line = start.to_owned();
     for part in parts {
         match part {

@@ -10,39 +10,39 @@ use crate::vocabulary;
 pub(super) fn link_target(raw: &str) -> Option<String> {
     let raw: String = raw.chars().filter(|c| !c.is_control()).collect();
     let raw = raw.trim();
-    let (begin, rest) = raw.split_at_checked("mailto:".len()).unwrap_or(("", ""));
-    if begin.eq_ignore_ascii_case("mailto:") {
+    let (scheme, rest) = raw.split_at_checked("mailto:".len()).unwrap_or(("", ""));
+    if scheme.eq_ignore_ascii_case("mailto:") {
         let address = rest.split('?').next().unwrap_or_default().trim();
         let is_address = address.contains('@') && !address.contains([' ', ',', '<', '>', '"', '%']);
         return is_address.then(|| format!("mailto:{address}"));
     }
     let address = vocabulary::web_address(raw)?;
-    let is_http = address.get(..4).is_some_and(|begin| begin.eq_ignore_ascii_case("http"));
+    let is_http = address.get(..4).is_some_and(|scheme| scheme.eq_ignore_ascii_case("http"));
     is_http.then(|| address.replace(' ', "%20"))
 }
 
 /// Returns the text of an item, if the line is one.
-pub(super) fn item(line: &str) -> Option<&str> {
+pub(super) fn list_item_text(line: &str) -> Option<&str> {
     ["- ", "* ", "• ", "· ", "•\t", "-\t", "o\t", "\u{f0b7}"]
         .iter()
         .find_map(|mark| line.strip_prefix(mark))
 }
 
 /// Returns the text of a heading, if the line is one.
-pub(super) fn heading(line: &str) -> Option<&str> {
+pub(super) fn heading_text(line: &str) -> Option<&str> {
     let text = line.trim_start_matches('#');
     (1..=6).contains(&(line.len() - text.len())).then(|| text.strip_prefix(' ')).flatten()
 }
 
 /// Adds text, converting Markdown links and bare URLs to links.
-pub(super) fn add_linked(text: &str, parts: &mut Vec<Part>) {
-    let text = unmarked(text);
+pub(super) fn add_with_links(text: &str, parts: &mut Vec<Part>) {
+    let text = without_bold_markers(text);
     let mut rest = &*text;
-    while let Some((before, name, to, after)) = link(rest) {
+    while let Some((before, label, target, after)) = find_markdown_link(rest) {
         add_words(before, parts);
-        match link_target(to) {
-            Some(address) => parts.push(Part::Link { text: name.to_owned(), address }),
-            None => add_text(name, parts),
+        match link_target(target) {
+            Some(address) => parts.push(Part::Link { text: label.to_owned(), address }),
+            None => add_text(label, parts),
         }
         rest = after;
     }
@@ -50,7 +50,7 @@ pub(super) fn add_linked(text: &str, parts: &mut Vec<Part>) {
 }
 
 /// Removes Markdown's bold markers.
-fn unmarked(text: &str) -> Cow<'_, str> {
+fn without_bold_markers(text: &str) -> Cow<'_, str> {
     let marks = text.matches("**").count();
     let is_bold = marks > 0 && marks.is_multiple_of(2) && !text.contains(" ** ");
     if is_bold { Cow::Owned(text.replace("**", "")) } else { Cow::Borrowed(text) }
@@ -58,23 +58,25 @@ fn unmarked(text: &str) -> Cow<'_, str> {
 
 /// Finds the first Markdown link. Returns the text before it, its label, its target and the text
 /// after it.
-fn link(text: &str) -> Option<(&str, &str, &str, &str)> {
+fn find_markdown_link(text: &str) -> Option<(&str, &str, &str, &str)> {
     let (head, tail) = text.split_once("](")?;
-    let (before, name) = head.rsplit_once('[')?;
-    let (to, after) = tail.split_once(')')?;
+    let (before, label) = head.rsplit_once('[')?;
+    let (target, after) = tail.split_once(')')?;
     // `[text](address "title")`
-    let to = to.trim().split(' ').next().unwrap_or_default();
-    let is_link = !name.trim().is_empty() && !to.is_empty();
-    is_link.then(|| (before.strip_suffix('!').unwrap_or(before), name, to, after))
+    let target = target.trim().split(' ').next().unwrap_or_default();
+    let is_link = !label.trim().is_empty() && !target.is_empty();
+    is_link.then(|| (before.strip_suffix('!').unwrap_or(before), label, target, after))
 }
 
 fn add_words(text: &str, parts: &mut Vec<Part>) {
     for word in text.split_inclusive(' ') {
-        match address_in(word) {
+        match find_url(word) {
             Some((before, address, after)) => {
                 add_text(before, parts);
                 match link_target(address) {
-                    Some(to) => parts.push(Part::Link { text: address.to_owned(), address: to }),
+                    Some(target) => {
+                        parts.push(Part::Link { text: address.to_owned(), address: target });
+                    }
                     None => add_text(address, parts),
                 }
                 add_text(after, parts);
@@ -86,20 +88,20 @@ fn add_words(text: &str, parts: &mut Vec<Part>) {
 
 /// Finds the URL in a word. Returns the text before it, the URL without surrounding punctuation,
 /// and the text after it.
-fn address_in(word: &str) -> Option<(&str, &str, &str)> {
-    let begins = ["https://", "http://", "www."].iter().filter_map(|begin| word.find(begin));
-    let begin = begins.min()?;
+fn find_url(word: &str) -> Option<(&str, &str, &str)> {
+    let starts = ["https://", "http://", "www."].iter().filter_map(|begin| word.find(begin));
+    let begin = starts.min()?;
     let (before, rest) = word.split_at_checked(begin)?;
     if before.ends_with(char::is_alphanumeric) {
         return None;
     }
 
-    let ends = |c: char| c.is_whitespace() || ".,;:!?>\"'*”’".contains(c);
-    let mut address = rest.split(['<', '>', '"']).next()?.trim_end_matches(ends);
+    let is_trailing_punctuation = |c: char| c.is_whitespace() || ".,;:!?>\"'*”’".contains(c);
+    let mut address = rest.split(['<', '>', '"']).next()?.trim_end_matches(is_trailing_punctuation);
     // A closing bracket belongs to the URL if the URL also has the opening one.
     for (open, close) in [('(', ')'), ('[', ']')] {
         while address.ends_with(close) && !address.contains(open) {
-            address = address.strip_suffix(close)?.trim_end_matches(ends);
+            address = address.strip_suffix(close)?.trim_end_matches(is_trailing_punctuation);
         }
     }
 

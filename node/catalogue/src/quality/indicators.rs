@@ -339,16 +339,16 @@ pub const INDICATORS: [Indicator; 23] = [
 ];
 
 /// Returns the bit set of the named indicators that are true.
-fn bits<const N: usize>(holds: [(&str, bool); N]) -> u64 {
+fn indicator_bits<const N: usize>(holds: [(&str, bool); N]) -> u64 {
     let met = holds.into_iter().filter(|(_, holds)| *holds);
     met.filter_map(|(name, _)| Indicator::bit(name)).fold(0, |bits, bit| bits | 1 << bit)
 }
 
-fn any(values: &[String]) -> bool {
+fn has_value(values: &[String]) -> bool {
     values.iter().any(|value| !value.trim().is_empty())
 }
 
-fn any_text(texts: &[Text]) -> bool {
+fn has_text(texts: &[Text]) -> bool {
     texts.iter().any(|text| !text.text.trim().is_empty())
 }
 
@@ -356,8 +356,8 @@ fn any_text(texts: &[Text]) -> bool {
 pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> u64 {
     let is_stated = |predicate: &str| !description.entity_objects(predicate).is_empty();
     let distributions = &resource.distribution;
-    bits([
-        ("keyword_usage", any_text(&resource.keyword)),
+    indicator_bits([
+        ("keyword_usage", has_text(&resource.keyword)),
         ("categories", is_stated(term::DCAT_THEME)),
         ("geo_search", is_stated(term::DCTERMS_SPATIAL)),
         ("time_based_search", is_stated(term::DCTERMS_TEMPORAL)),
@@ -374,45 +374,52 @@ pub(super) fn met_by_dataset(description: &Description, resource: &Resource) -> 
         ("publisher", is_stated(term::DCTERMS_PUBLISHER)),
         (
             "issued",
-            resource.issued.is_some() || distributions.iter().any(|form| form.issued.is_some()),
+            resource.issued.is_some()
+                || distributions.iter().any(|distribution| distribution.issued.is_some()),
         ),
         (
             "modified",
-            resource.modified.is_some() || distributions.iter().any(|form| form.modified.is_some()),
+            resource.modified.is_some()
+                || distributions.iter().any(|distribution| distribution.modified.is_some()),
         ),
     ])
 }
 
 /// Returns the distribution indicators that a distribution meets. The unchecked ones are set if
 /// there is a URL to check.
-pub(super) fn met_by_distribution(form: &Distribution) -> u64 {
-    let keys: Vec<String> =
-        form.format.iter().chain(&form.media_type).map(|raw| vocabulary::format(raw).key).collect();
-    let is_one_of = |list: &[&str]| keys.iter().any(|key| list.contains(&key.as_str()));
-    bits([
-        ("access_url_status", any(&form.access_url)),
-        ("download_url", any(&form.download_url)),
-        ("download_url_status", any(&form.download_url)),
-        ("format", any(&form.format)),
-        ("media_type", any(&form.media_type)),
+pub(super) fn met_by_distribution(distribution: &Distribution) -> u64 {
+    let format_keys: Vec<String> = distribution
+        .format
+        .iter()
+        .chain(&distribution.media_type)
+        .map(|raw| vocabulary::format(raw).key)
+        .collect();
+    let has_format_among =
+        |list: &[&str]| format_keys.iter().any(|key| list.contains(&key.as_str()));
+    indicator_bits([
+        ("access_url_status", has_value(&distribution.access_url)),
+        ("download_url", has_value(&distribution.download_url)),
+        ("download_url_status", has_value(&distribution.download_url)),
+        ("format", has_value(&distribution.format)),
+        ("media_type", has_value(&distribution.media_type)),
         (
             "format_vocabulary",
-            form.format.iter().any(|raw| is_file_type(raw))
-                && form.media_type.iter().any(|raw| is_media_type(raw)),
+            distribution.format.iter().any(|raw| is_file_type(raw))
+                && distribution.media_type.iter().any(|raw| is_media_type(raw)),
         ),
-        ("non_proprietary", is_one_of(NON_PROPRIETARY)),
-        ("machine_readable", is_one_of(MACHINE_READABLE)),
-        ("licence", any(&form.license)),
-        ("licence_vocabulary", form.license.iter().any(|raw| is_known_licence(raw))),
-        ("rights", any(&form.rights)),
-        ("byte_size", form.byte_size.is_some()),
+        ("non_proprietary", has_format_among(NON_PROPRIETARY)),
+        ("machine_readable", has_format_among(MACHINE_READABLE)),
+        ("licence", has_value(&distribution.license)),
+        ("licence_vocabulary", distribution.license.iter().any(|raw| is_known_licence(raw))),
+        ("rights", has_value(&distribution.rights)),
+        ("byte_size", distribution.byte_size.is_some()),
     ])
 }
 
 /// Returns the indicators that a shared table meets in any format, because nodes also serve it as
 /// CSV and JSON.
 pub(super) fn met_by_table() -> u64 {
-    bits([("non_proprietary", true), ("machine_readable", true)])
+    indicator_bits([("non_proprietary", true), ("machine_readable", true)])
 }
 
 fn is_file_type(raw: &str) -> bool {

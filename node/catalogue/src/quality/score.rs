@@ -84,8 +84,8 @@ impl Score {
     /// Sums the points of a bit set of indicators.
     pub(super) fn of(met: u64) -> Self {
         let sum = |checked: bool| {
-            let counted =
-                zip(met).filter(|(indicator, is_met)| *is_met && indicator.checked == checked);
+            let counted = with_each_indicator(met)
+                .filter(|(indicator, is_met)| *is_met && indicator.checked == checked);
             counted.map(|(indicator, _)| indicator.points).sum()
         };
         Self { met, points: sum(true), unchecked: sum(false) }
@@ -98,7 +98,7 @@ impl Score {
 
     /// Returns each indicator with its outcome, in the order of the method.
     pub fn outcomes(&self) -> impl Iterator<Item = (&'static Indicator, Outcome)> {
-        zip(self.met).map(|(indicator, is_met)| {
+        with_each_indicator(self.met).map(|(indicator, is_met)| {
             let outcome = match (is_met, indicator.checked) {
                 (false, _) => Outcome::Missed,
                 (true, true) => Outcome::Met,
@@ -114,7 +114,7 @@ pub fn points_of(met: u64) -> u32 {
     Score::of(met).points
 }
 
-fn zip(met: u64) -> impl Iterator<Item = (&'static Indicator, bool)> {
+fn with_each_indicator(met: u64) -> impl Iterator<Item = (&'static Indicator, bool)> {
     INDICATORS
         .iter()
         .zip(0..)

@@ -138,7 +138,7 @@ impl Builder {
     pub(super) fn take(&mut self, quad: Quad) -> Result<(), ParseError> {
         // Most triples have the same subject as the previous one.
         let subject = match &self.subject {
-            Some((before, id)) if *before == quad.subject => *id,
+            Some((previous, id)) if *previous == quad.subject => *id,
             Some(_) | None => {
                 let id = self.node(quad.subject.clone());
                 self.subject = Some((quad.subject, id));
@@ -154,13 +154,13 @@ impl Builder {
         };
         let triple = [subject, predicate, object];
 
-        let name = match quad.graph_name {
+        let graph_name = match quad.graph_name {
             GraphName::DefaultGraph => return self.add(triple),
             GraphName::NamedNode(node) => NamedOrBlankNode::NamedNode(node),
             GraphName::BlankNode(node) => NamedOrBlankNode::BlankNode(node),
         };
-        let name = self.node(name);
-        self.named.entry(name).or_default().push(triple);
+        let graph_name = self.node(graph_name);
+        self.named.entry(graph_name).or_default().push(triple);
         self.named_triples += 1;
         self.check_limits()
     }
@@ -187,7 +187,7 @@ impl Builder {
             let triple = triple.map(|term| {
                 *ids.entry(term).or_insert_with(|| match graph.term(term) {
                     Object::Blank(_) => self.fresh_blank(),
-                    other @ (Object::Iri(_) | Object::Literal(_)) => self.id(other.clone()),
+                    other @ (Object::Iri(_) | Object::Literal(_)) => self.intern(other.clone()),
                 })
             });
             self.add(triple)?;
@@ -206,36 +206,36 @@ impl Builder {
         let triples = self.triples.len() + self.named_triples;
         // The text size is checked on every triple, because a prefix, and so each name that uses
         // it, can be as long as the file.
-        let is_long = self.text_bytes > self.text_bytes_max();
-        if is_long || triples.is_multiple_of(TRIPLES_PER_CHECK) {
-            self.within_bounds(triples)
+        let has_too_much_text = self.text_bytes > self.text_bytes_max();
+        if has_too_much_text || triples.is_multiple_of(TRIPLES_PER_CHECK) {
+            self.require_within_limits(triples)
         } else {
             Ok(())
         }
     }
 
-    fn within_bounds(&self, triples: usize) -> Result<(), ParseError> {
-        let split = "split the catalogue into several files";
+    fn require_within_limits(&self, triples: usize) -> Result<(), ParseError> {
+        let hint = "split the catalogue into several files";
         if triples > FILE_TRIPLES_MAX {
             let message = format!("the file has {MORE_THAN_LIMIT} of {FILE_TRIPLES_MAX} triples");
-            return Err(ParseError::new(None, message, split));
+            return Err(ParseError::new(None, message, hint));
         }
         if self.text_bytes > self.text_bytes_max() {
             let message = format!(
                 "the IRIs and literals expand to {MORE_THAN_LIMIT} of {} bytes",
                 self.text_bytes_max()
             );
-            return Err(ParseError::new(None, message, split));
+            return Err(ParseError::new(None, message, hint));
         }
         if self.deadline.is_some_and(|deadline| Instant::now() > deadline) {
             let seconds = self.time_max.as_secs();
             let message = format!("reading took longer than {seconds} seconds");
-            return Err(ParseError::new(None, message, split));
+            return Err(ParseError::new(None, message, hint));
         }
         Ok(())
     }
 
-    fn id(&mut self, object: Object) -> TermId {
+    fn intern(&mut self, object: Object) -> TermId {
         match self.ids.get(&object) {
             Some(id) => *id,
             None => self.new_term(object),
@@ -271,7 +271,7 @@ impl Builder {
     pub(crate) fn fresh_blank(&mut self) -> TermId {
         let number = self.blanks;
         self.blanks = self.blanks.saturating_add(1);
-        self.id(Object::Blank(number))
+        self.intern(Object::Blank(number))
     }
 
     /// Interns an IRI, repairing it if it is invalid.
@@ -280,30 +280,27 @@ impl Builder {
         if let Some(id) = self.ids.get(&object) {
             return *id;
         }
-        let Object::Iri(text) = object else { return self.id(object) };
+        let Object::Iri(text) = object else { return self.intern(object) };
 
         if let Some((_, meant)) = MISSPELT.iter().find(|(wrong, _)| *wrong == text) {
-            let notice = Notice::new(&PROPERTY_SPELLING, shortened(&text)).with(shortened(meant));
-            self.annotations.notice(notice);
-            let id = self.id(Object::Iri((*meant).to_owned()));
-            self.ids.insert(Arc::new(Object::Iri(text)), id);
-            return id;
+            return self.correct_spelling(text, meant);
         }
 
-        let relative = iri::reference(&text).map(Cow::into_owned);
-        if relative.is_none() && Iri::parse(text.as_str()).is_ok() {
+        let relative_reference = iri::reference(&text).map(Cow::into_owned);
+        if relative_reference.is_none() && Iri::parse(text.as_str()).is_ok() {
             self.warn_if_executable(&text);
             return self.new_term(Object::Iri(text));
         }
 
-        let reference = relative.as_deref().unwrap_or(&text);
+        let reference = relative_reference.as_deref().unwrap_or(&text);
         let id = if iri::is_media_type(reference) {
-            let id = self.id(Object::Iri(iri::resolve(reference, self.base())));
+            // Its use decides later whether it is a media type or a file in a folder.
+            let id = self.intern(Object::Iri(iri::resolve(reference, self.base())));
             self.media_types.insert(id, reference.to_owned());
             id
         } else {
-            let repaired = self.read(reference);
-            self.id(Object::Iri(repaired))
+            let repaired = self.repair_iri(reference);
+            self.intern(Object::Iri(repaired))
         };
 
         // Cache the repair under the original text, which cannot collide with a final IRI.
@@ -312,44 +309,54 @@ impl Builder {
         id
     }
 
+    /// Makes a misspelt property another name for the right one, and reports it.
+    fn correct_spelling(&mut self, misspelt: String, meant: &str) -> TermId {
+        let notice = Notice::new(&PROPERTY_SPELLING, shortened(&misspelt)).with(shortened(meant));
+        self.annotations.notice(notice);
+        let id = self.intern(Object::Iri(meant.to_owned()));
+        self.ids.insert(Arc::new(Object::Iri(misspelt)), id);
+        id
+    }
+
     /// Repairs or resolves an invalid or relative IRI, and reports the repair.
-    fn read(&mut self, text: &str) -> String {
-        let (read, warning) = if let Some(read) = iri::with_escapes(text) {
-            (read.clone(), Some(Noticed::IriCharacters { repaired: read }))
-        } else if let Some(read) = iri::with_scheme(text) {
-            (read.clone(), Some(Noticed::IriWithoutScheme { repaired: read }))
+    fn repair_iri(&mut self, text: &str) -> String {
+        let (repaired, warning) = if let Some(repaired) = iri::with_escapes(text) {
+            (repaired.clone(), Some(Noticed::IriCharacters { repaired }))
+        } else if let Some(repaired) = iri::with_scheme(text) {
+            (repaired.clone(), Some(Noticed::IriWithoutScheme { repaired }))
         } else {
-            let read = iri::resolve(text, self.base());
-            let is_as_written = self.base().resolve_unchecked(text).as_str() == read;
-            let warning = match (self.base.is_some(), is_as_written) {
-                (false, _) => Some(Noticed::IriRelative),
-                (true, false) => Some(Noticed::IriCharacters { repaired: read.clone() }),
-                (true, true) => None,
+            let resolved = iri::resolve(text, self.base());
+            let needed_escapes = self.base().resolve_unchecked(text).as_str() != resolved;
+            let warning = if self.base.is_none() {
+                Some(Noticed::IriRelative)
+            } else {
+                needed_escapes.then(|| Noticed::IriCharacters { repaired: resolved.clone() })
             };
-            (read, warning)
+            (resolved, warning)
         };
+
         if let Some(warning) = warning {
             self.report(Remark::new(warning, text));
         }
-        self.warn_if_executable(&read);
-        read
+        self.warn_if_executable(&repaired);
+        repaired
     }
 
     /// Interns a plain literal.
     pub(crate) fn plain(&mut self, text: impl Into<String>) -> TermId {
-        self.id(Object::plain(text.into()))
+        self.intern(Object::plain(text.into()))
     }
 
     /// Interns a literal, with a language tag if the tag is well formed.
     pub(crate) fn in_language(&mut self, text: &str, language: Option<&str>) -> TermId {
         let kind =
             language.and_then(language_tag).map_or(LiteralKind::Plain, LiteralKind::Language);
-        self.id(Object::Literal(Literal { text: text.to_owned(), kind }))
+        self.intern(Object::Literal(Literal { text: text.to_owned(), kind }))
     }
 
     /// Interns a typed literal.
     pub(crate) fn typed(&mut self, text: impl Into<String>, datatype: &str) -> TermId {
-        self.id(Object::typed(text, datatype))
+        self.intern(Object::typed(text, datatype))
     }
 
     /// Warns about an IRI whose scheme can run code.
@@ -382,35 +389,35 @@ impl Builder {
             }
             (None, _) => LiteralKind::Plain,
         };
-        self.id(Object::Literal(Literal { text, kind }))
+        self.intern(Object::Literal(Literal { text, kind }))
     }
 
     /// Converts relative IRIs such as `text/csv` to IANA IRIs, if they are the value of a format or
     /// a media type. Others may be files in a folder.
     fn name_media_types(&mut self) {
-        let used = [term::DCTERMS_FORMAT, term::DCAT_MEDIA_TYPE]
+        let format_properties = [term::DCTERMS_FORMAT, term::DCAT_MEDIA_TYPE]
             .map(|property| self.ids.get(&Object::Iri(property.to_owned())).copied());
         let triples = || self.triples.iter().chain(self.named.values().flatten());
-        let formats: BTreeSet<TermId> = triples()
-            .filter(|[_, predicate, _]| used.contains(&Some(*predicate)))
+        let format_values: BTreeSet<TermId> = triples()
+            .filter(|[_, predicate, _]| format_properties.contains(&Some(*predicate)))
             .map(|[_, _, object]| *object)
             .collect();
 
-        let mut named = HashMap::new();
+        let mut iana_ids = HashMap::new();
         for (id, reference) in core::mem::take(&mut self.media_types) {
-            if formats.contains(&id) {
+            if format_values.contains(&id) {
                 let repaired = format!("{MEDIA_TYPES}{reference}");
-                named.insert(id, self.id(Object::Iri(repaired.clone())));
+                iana_ids.insert(id, self.intern(Object::Iri(repaired.clone())));
                 self.report(Remark::new(Noticed::IriWithoutScheme { repaired }, reference));
             } else if self.base.is_none() {
                 self.report(Remark::new(Noticed::IriRelative, reference));
             }
         }
 
-        if !named.is_empty() {
+        if !iana_ids.is_empty() {
             let triples = self.triples.iter_mut().chain(self.named.values_mut().flatten());
             for term in triples.flatten() {
-                *term = named.get(term).copied().unwrap_or(*term);
+                *term = iana_ids.get(term).copied().unwrap_or(*term);
             }
         }
     }
@@ -448,11 +455,11 @@ pub(super) fn bad_base(error: impl core::fmt::Display) -> ParseError {
 /// well formed.
 pub(crate) fn language_tag(text: &str) -> Option<String> {
     let tag = text.trim().replace('_', "-").to_ascii_lowercase();
-    let well_formed = tag.split('-').enumerate().all(|(position, part)| {
-        (1..=8).contains(&part.len())
-            && part
-                .bytes()
-                .all(|byte| byte.is_ascii_alphabetic() || (position > 0 && byte.is_ascii_digit()))
+    let is_well_formed = tag.split('-').enumerate().all(|(position, subtag)| {
+        // The first subtag is the language, which has no digits.
+        let is_allowed =
+            |byte: u8| byte.is_ascii_alphabetic() || (position > 0 && byte.is_ascii_digit());
+        (1..=8).contains(&subtag.len()) && subtag.bytes().all(is_allowed)
     });
-    well_formed.then_some(tag)
+    is_well_formed.then_some(tag)
 }

@@ -87,7 +87,7 @@ pub(crate) fn decode<'a>(
     }
 
     let without_notice = |text| Decoded { text, notice: None };
-    if let Some(text) = wide(bytes) {
+    if let Some(text) = decode_utf_16_or_32(bytes) {
         return Ok(without_notice(Cow::Owned(text?)));
     }
 
@@ -106,7 +106,7 @@ pub(crate) fn decode<'a>(
         let hint = "use a catalogue file, such as RDF/XML, Turtle or data.json";
         return Err(ParseError::new(None, "the file is binary data, but text is expected", hint));
     }
-    if let Some(encoding) = labelled(bytes, media_type, line)? {
+    if let Some(encoding) = labelled_legacy_encoding(bytes, media_type, line)? {
         let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
         return text.map(without_notice).ok_or_else(|| {
             let message = format!("the text is not valid {}, which it declares", encoding.name());
@@ -115,9 +115,9 @@ pub(crate) fn decode<'a>(
     }
     // An error without a length means that the file ends in the middle of a character.
     if error.error_len().is_none() {
-        return Err(truncated(line));
+        return Err(truncation_error(line));
     }
-    guess(bytes, error.valid_up_to(), line)
+    guess_windows_1252(bytes, error.valid_up_to(), line)
 }
 
 /// Converts the body of a response to UTF-8, and returns the warning about a guessed encoding. A
@@ -130,14 +130,15 @@ pub(crate) fn to_utf_8(body: &mut Vec<u8>, media_type: Option<&str>) -> Option<N
     notice
 }
 
-fn truncated(line: u64) -> ParseError {
+fn truncation_error(line: u64) -> ParseError {
     let hint = "the file is truncated: fetch it again";
     ParseError::new(Some(line), "the file ends in the middle of a character", hint)
 }
 
 /// Decodes UTF-16 and UTF-32. Every catalogue format begins with an ASCII character, so its zero
 /// bytes show the encoding if there is no byte order mark.
-fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
+fn decode_utf_16_or_32(bytes: &[u8]) -> Option<Result<String, ParseError>> {
+    // A file begins with a byte order mark, or with an ASCII character padded with zero bytes.
     let (width, is_little_endian) = match bytes {
         [0xFF, 0xFE, 0, 0, ..] | [1..=0x7F, 0, 0, 0, ..] => (4, true),
         [0, 0, 0xFE, 0xFF, ..] | [0, 0, 0, 1..=0x7F, ..] => (4, false),
@@ -146,22 +147,21 @@ fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
         _ => return None,
     };
 
-    let push = |unit: u32, byte: &u8| (unit << 8) | u32::from(*byte);
+    let add_byte = |unit: u32, byte: &u8| (unit << 8) | u32::from(*byte);
     let units = bytes.chunks_exact(width).map(|unit| {
-        if is_little_endian { unit.iter().rfold(0, push) } else { unit.iter().fold(0, push) }
+        if is_little_endian {
+            unit.iter().rfold(0, add_byte)
+        } else {
+            unit.iter().fold(0, add_byte)
+        }
     });
 
     let mut text = String::with_capacity(bytes.len() / width);
-    let mut add = |character: Option<char>| {
-        let character = character.filter(|character| *character != '\0');
-        text.extend(character.filter(|character| *character != '\u{FEFF}' || !text.is_empty()));
-        character.is_some()
-    };
     let is_valid = if width == 2 {
         let units = units.filter_map(|unit| u16::try_from(unit).ok());
-        char::decode_utf16(units).map(Result::ok).all(&mut add)
+        char::decode_utf16(units).all(|character| push_if_valid(&mut text, character.ok()))
     } else {
-        units.map(char::from_u32).all(&mut add)
+        units.map(char::from_u32).all(|character| push_if_valid(&mut text, character))
     };
 
     let line = line_at(text.as_bytes(), text.len());
@@ -171,23 +171,32 @@ fn wide(bytes: &[u8]) -> Option<Result<String, ParseError>> {
     } else if bytes.len().is_multiple_of(width) {
         Ok(text)
     } else {
-        Err(truncated(line))
+        Err(truncation_error(line))
     })
+}
+
+/// Appends a decoded character, except a byte order mark. Returns whether it is valid in a text.
+fn push_if_valid(text: &mut String, character: Option<char>) -> bool {
+    match character {
+        None | Some('\0') => return false,
+        Some('\u{FEFF}') if text.is_empty() => {}
+        Some(character) => text.push(character),
+    }
+    true
 }
 
 /// Returns the encoding that the response or the XML declaration names, for bytes that are not
 /// Unicode. A label that names Unicode is false, and counts as none.
-fn labelled(
+fn labelled_legacy_encoding(
     bytes: &[u8],
     media_type: Option<&str>,
     line: u64,
 ) -> Result<Option<&'static Encoding>, ParseError> {
     let declared = declared_encoding(bytes).and_then(|place| bytes.get(place));
-    let mut labels = [media_type.and_then(charset).map(str::as_bytes), declared];
+    let sent = media_type.and_then(charset).map(str::as_bytes);
     // Servers add ISO-8859-1 by default, so a declaration in the file is more reliable.
-    if matches!(labels, [Some(sent), _] if Encoding::for_label(sent) == Some(WINDOWS_1252)) {
-        labels.reverse();
-    }
+    let is_server_default = sent.and_then(Encoding::for_label) == Some(WINDOWS_1252);
+    let labels = if is_server_default { [declared, sent] } else { [sent, declared] };
 
     let mut known = labels.iter().flatten().filter_map(|label| Encoding::for_label(label));
     let legacy = known.find(|encoding| encoding.output_encoding() != UTF_8);
@@ -210,58 +219,41 @@ fn charset(media_type: &str) -> Option<&str> {
 
 /// Finds the name of the encoding in an XML declaration.
 pub(super) fn declared_encoding(bytes: &[u8]) -> Option<Range<usize>> {
-    let head = bytes.trim_ascii_start();
-    let offset = bytes.len() - head.len();
-    if !head.starts_with(b"<?xml") {
+    let declaration = bytes.trim_ascii_start();
+    let offset = bytes.len() - declaration.len();
+    if !declaration.starts_with(b"<?xml") {
         return None;
     }
 
-    let end = head.iter().take(DECLARATION_BYTES_MAX).position(|byte| *byte == b'>')?;
-    let head = head.get(..end)?;
+    let end = declaration.iter().take(DECLARATION_BYTES_MAX).position(|byte| *byte == b'>')?;
+    let declaration = declaration.get(..end)?;
     let quote_after = |from: usize| {
-        Some(from + head.get(from..)?.iter().position(|byte| matches!(byte, b'"' | b'\''))?)
+        Some(from + declaration.get(from..)?.iter().position(|byte| matches!(byte, b'"' | b'\''))?)
     };
-    let attribute = head.windows("encoding".len()).position(|window| window == b"encoding")?;
-    let start = quote_after(attribute)? + 1;
-    Some(offset + start..offset + quote_after(start)?)
+    let attribute =
+        declaration.windows("encoding".len()).position(|window| window == b"encoding")?;
+    let name_start = quote_after(attribute)? + 1;
+    let name_end = quote_after(name_start)?;
+    Some(offset + name_start..offset + name_end)
 }
 
 /// Reads text without a true label as Windows-1252, the default of Windows in western Europe.
-/// `first` is the offset of the first byte that is not UTF-8.
-fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseError> {
-    /// Enough of a word to recognise it.
-    const AROUND_BYTES_MAX: usize = 24;
-
-    let is_word = |byte: &&u8| byte.is_ascii_alphabetic() || !byte.is_ascii();
-    let (before, after) = bytes.split_at_checked(first).unwrap_or_default();
-    let start = first - before.iter().rev().take(AROUND_BYTES_MAX).take_while(is_word).count();
-    let end = first + after.iter().take(AROUND_BYTES_MAX).take_while(is_word).count();
-    let word = bytes.get(start..end).unwrap_or_default();
+/// `first_invalid` is the offset of the first byte that is not UTF-8.
+fn guess_windows_1252(
+    bytes: &[u8],
+    first_invalid: usize,
+    line: u64,
+) -> Result<Decoded<'_>, ParseError> {
+    let word = word_around(bytes, first_invalid);
     let refuse = |problem: &str, hint: &str| {
         let message = format!("{problem}: {}", String::from_utf8_lossy(word));
         Err(ParseError::new(Some(line), message, hint))
     };
-
-    let mut valid = 0;
-    let mut invalid = 0;
-    for chunk in bytes.utf8_chunks() {
-        valid += chunk.valid().chars().filter(|character| !character.is_ascii()).count();
-        invalid += chunk.invalid().len();
-    }
-    // A few pairs in Windows-1252, such as `Å”`, are valid UTF-8 by accident.
-    if valid > invalid / 20 {
+    if is_partly_utf_8(bytes) {
         let hint = "retype the characters on this line, and save the file as UTF-8";
         return refuse("the file mixes UTF-8 with another encoding", hint);
     }
-
-    // DOS and old Mac encodings have their letters where Windows-1252 has symbols. Its
-    // apostrophe, ellipsis and dashes do occur between letters.
-    let is_misplaced = |window: &&[u8]| {
-        matches!(window, [left, 0x80..=0x84 | 0x86..=0x91 | 0x93..=0x95 | 0x98..=0x9F, right]
-            if left.is_ascii_alphabetic() && right.is_ascii_alphabetic())
-    };
-    let letters = bytes.iter().filter(|byte| **byte >= 0xC0).count();
-    if bytes.windows(3).filter(is_misplaced).count() > letters {
+    if looks_like_dos_or_mac(bytes) {
         return refuse("the file is neither UTF-8 nor Windows-1252", HINT_UTF_8);
     }
 
@@ -270,6 +262,40 @@ fn guess(bytes: &[u8], first: usize, line: u64) -> Result<Decoded<'_>, ParseErro
         text: WINDOWS_1252.decode_without_bom_handling(bytes).0,
         notice: Some(Notice::new(&GUESSED, "").with(word).at_line(line)),
     })
+}
+
+fn word_around(bytes: &[u8], offset: usize) -> &[u8] {
+    /// Enough of a word to recognise it.
+    const AROUND_BYTES_MAX: usize = 24;
+
+    let is_letter = |byte: &&u8| byte.is_ascii_alphabetic() || !byte.is_ascii();
+    let (before, after) = bytes.split_at_checked(offset).unwrap_or_default();
+    let start = offset - before.iter().rev().take(AROUND_BYTES_MAX).take_while(is_letter).count();
+    let end = offset + after.iter().take(AROUND_BYTES_MAX).take_while(is_letter).count();
+    bytes.get(start..end).unwrap_or_default()
+}
+
+fn is_partly_utf_8(bytes: &[u8]) -> bool {
+    let mut multibyte_characters = 0;
+    let mut invalid_bytes = 0;
+    for chunk in bytes.utf8_chunks() {
+        multibyte_characters +=
+            chunk.valid().chars().filter(|character| !character.is_ascii()).count();
+        invalid_bytes += chunk.invalid().len();
+    }
+    // A few pairs in Windows-1252, such as `Å”`, are valid UTF-8 by accident.
+    multibyte_characters > invalid_bytes / 20
+}
+
+fn looks_like_dos_or_mac(bytes: &[u8]) -> bool {
+    // DOS and old Mac encodings have their letters where Windows-1252 has symbols. Its
+    // apostrophe, ellipsis and dashes do occur between letters.
+    let is_symbol_inside_word = |window: &&[u8]| {
+        matches!(window, [left, 0x80..=0x84 | 0x86..=0x91 | 0x93..=0x95 | 0x98..=0x9F, right]
+            if left.is_ascii_alphabetic() && right.is_ascii_alphabetic())
+    };
+    let accented_letters = bytes.iter().filter(|byte| **byte >= 0xC0).count();
+    bytes.windows(3).filter(is_symbol_inside_word).count() > accented_letters
 }
 
 #[cfg(test)]

@@ -175,30 +175,31 @@ impl Graph {
 
     /// Gives blank nodes IRIs. Two that get the same IRI become one.
     pub(crate) fn name_blank_nodes(&mut self, names: &HashMap<TermId, String>) {
-        let mut ids: HashMap<&str, TermId> = HashMap::new();
+        let mut ids_by_iri: HashMap<&str, TermId> = HashMap::new();
         for (id, term) in (0_u32..).zip(&self.terms) {
             if let Object::Iri(iri) = &**term {
-                ids.insert(iri, id);
+                ids_by_iri.insert(iri, id);
             }
         }
 
-        let mut renamed: HashMap<TermId, TermId> = HashMap::new();
-        let mut next = u32::try_from(self.terms.len()).unwrap_or(u32::MAX);
-        let mut added = Vec::new();
+        let mut new_ids: HashMap<TermId, TermId> = HashMap::new();
+        let mut next_id = u32::try_from(self.terms.len()).unwrap_or(u32::MAX);
+        let mut new_terms = Vec::new();
         for (blank, iri) in names {
-            let id = *ids.entry(iri).or_insert_with(|| {
-                added.push(Arc::new(Object::Iri(iri.clone())));
-                next = next.saturating_add(1);
-                next.saturating_sub(1)
+            let id = *ids_by_iri.entry(iri).or_insert_with(|| {
+                new_terms.push(Arc::new(Object::Iri(iri.clone())));
+                let id = next_id;
+                next_id = next_id.saturating_add(1);
+                id
             });
-            renamed.insert(*blank, id);
+            new_ids.insert(*blank, id);
         }
-        drop(ids);
+        drop(ids_by_iri);
 
-        self.terms.extend(added);
+        self.terms.extend(new_terms);
         for triple in &mut self.triples {
             for term in triple {
-                *term = renamed.get(term).copied().unwrap_or(*term);
+                *term = new_ids.get(term).copied().unwrap_or(*term);
             }
         }
         self.triples.sort_unstable();

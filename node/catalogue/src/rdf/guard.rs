@@ -67,25 +67,30 @@ pub(super) fn check<'a>(
     format: Format,
     base: Option<&str>,
 ) -> Result<Checked<'a>, ParseError> {
-    let text = readable(bytes)?;
+    let text = catalogue_text(bytes)?;
     let unchanged = Checked::new(Cow::Borrowed(text), Vec::new());
     match (format, looks_like(text)) {
-        (Format::RdfXml, Some(Format::RdfXml)) => rdf_xml(declaring_utf_8(xml_lines(text)), base),
+        (Format::RdfXml, Some(Format::RdfXml)) => {
+            check_rdf_xml(declaring_utf_8(with_unix_line_endings(text)), base)
+        }
         (Format::JsonLd, Some(Format::JsonLd)) => {
             let checked = json_text(bytes)?;
-            json_ld(&checked.text)?;
+            check_json_ld(&checked.text)?;
             Ok(checked)
         }
         (Format::Turtle | Format::TriG | Format::NTriples | Format::NQuads, None) => Ok(unchanged),
         // TriG may begin with the default graph in braces.
         (Format::TriG, Some(Format::JsonLd)) if !text.contains("\":") => Ok(unchanged),
-        (_, looks) => Err(other_format(format, looks)),
+        (_, looks) => Err(wrong_format_error(format, looks)),
     }
 }
 
 /// Checks and repairs RDF/XML, and blanks out text that is not the value of a property. Readers
 /// that parse the XML first and the RDF second ignore such text too.
-fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>, ParseError> {
+fn check_rdf_xml<'a>(
+    mut text: Cow<'a, str>,
+    base: Option<&str>,
+) -> Result<Checked<'a>, ParseError> {
     let xml::ScanResult { mut open_elements, mut stray_text, repairs } = xml::check(&text)?;
     let (repaired, notices) = repairs.finish();
     if let Some(repaired) = repaired {
@@ -93,7 +98,8 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
         let scan = xml::check(&repaired)?;
         open_elements = scan.open_elements;
         stray_text = scan.stray_text;
-        if scan.repairs.finish().0.is_some() {
+        let (repaired_again, _) = scan.repairs.finish();
+        if repaired_again.is_some() {
             let hint = "check the file with an XML validator";
             return Err(ParseError::new(None, "the file is not valid RDF/XML", hint));
         }
@@ -105,33 +111,39 @@ fn rdf_xml<'a>(mut text: Cow<'a, str>, base: Option<&str>) -> Result<Checked<'a>
         return Ok(Checked { text, remarks: Vec::new(), notices, open_elements });
     }
 
-    let remarks = remarks(&text, &stray_text, |place| {
+    let remarks = located_remarks(&text, &stray_text, |place| {
         Remark::new(Noticed::StrayText, one_line(text.get(place.clone()).unwrap_or_default()))
     });
-    let mut text = text.into_owned();
-    for place in stray_text {
+    let text = Cow::Owned(blank_out(text.into_owned(), stray_text));
+    Ok(Checked { text, remarks, notices, open_elements })
+}
+
+/// Replaces ranges of a text with spaces, keeping its offsets and its lines.
+fn blank_out(mut text: String, places: Vec<Range<usize>>) -> String {
+    for place in places {
         let Some(stray) = text.get(place.clone()) else { continue };
         let blank = |byte| if byte == b'\n' { '\n' } else { ' ' };
-        let blank: String = stray.bytes().map(blank).collect();
-        text.replace_range(place, &blank);
+        let blanks: String = stray.bytes().map(blank).collect();
+        text.replace_range(place, &blanks);
     }
-    Ok(Checked { text: Cow::Owned(text), remarks, notices, open_elements })
+    text
 }
 
 /// Builds a warning with its line number for each of the sorted ranges `places`.
-fn remarks(
+fn located_remarks(
     text: &str,
     places: &[Range<usize>],
     remark_at: impl Fn(&Range<usize>) -> Remark,
 ) -> Vec<Remark> {
     let mut line = 1;
-    let mut at = 0;
+    let mut counted_to = 0;
     let located = places.iter().take(FINDINGS_MAX).map(|place| {
         let stray = text.get(place.clone()).unwrap_or_default();
         // The text may begin with a line break.
         let start = place.start + (stray.len() - stray.trim_start().len());
-        line += line_at(text.as_bytes().get(at..).unwrap_or_default(), start - at) - 1;
-        at = start;
+        line +=
+            line_at(text.as_bytes().get(counted_to..).unwrap_or_default(), start - counted_to) - 1;
+        counted_to = start;
         remark_at(place).at_line(line)
     });
     located.collect()
@@ -139,7 +151,7 @@ fn remarks(
 
 /// Normalises line endings as XML 1.0, section 2.11, requires. The parser does not, so a multi-line
 /// literal would otherwise depend on the system that wrote the file.
-fn xml_lines(text: &str) -> Cow<'_, str> {
+fn with_unix_line_endings(text: &str) -> Cow<'_, str> {
     if text.contains('\r') {
         text.replace("\r\n", "\n").replace('\r', "\n").into()
     } else {
@@ -178,8 +190,8 @@ impl<'a> Checked<'a> {
 }
 
 /// Returns a file's text, unless it is a web page, an XML exception or a wrapped catalogue.
-fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
-    let text = text(bytes)?;
+fn catalogue_text(bytes: &[u8]) -> Result<&str, ParseError> {
+    let text = utf_8_text(bytes)?;
     error_page::refuse_markup(text)?;
     if let Some((_, what, hint)) = WRAPPED.iter().find(|(start, ..)| text.starts_with(start)) {
         return Err(ParseError::new(Some(1), format!("this is {what}"), *hint));
@@ -189,7 +201,7 @@ fn readable(bytes: &[u8]) -> Result<&str, ParseError> {
 
 /// Returns whether this is a web page, which servers often send in place of a missing file.
 pub(crate) fn is_web_page(bytes: &[u8]) -> bool {
-    text(bytes).is_ok_and(error_page::is_html)
+    utf_8_text(bytes).is_ok_and(error_page::is_html)
 }
 
 /// Guesses the format from how the file begins.
@@ -199,26 +211,28 @@ pub(super) fn sniff(bytes: &[u8]) -> Format {
         return format;
     }
 
-    // N-Triples and N-Quads begin each line with a term and have no prefixes.
-    let mut statements = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    let Some(first) = statements.find(|line| !line.starts_with('#')) else {
-        return Format::Turtle;
-    };
-    let terms = first.trim_end_matches(['.', ' ', '\t']);
-    let is_line_format = first.ends_with('.') && first.matches('<').count() >= 2;
-    let predicate = first.split_whitespace().nth(1).unwrap_or_default();
-    let has_subject = first.starts_with('<') || first.starts_with("_:");
-    let is_statement = is_line_format && has_subject && predicate.starts_with('<');
-    if !is_statement {
-        return if opens_graph(text) { Format::TriG } else { Format::Turtle };
+    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    match lines.find(|line| !line.starts_with('#')) {
+        Some(first) if is_whole_statement(first) && has_graph_name(first) => Format::NQuads,
+        Some(first) if is_whole_statement(first) => Format::NTriples,
+        Some(_) if opens_graph(text) => Format::TriG,
+        _ => Format::Turtle,
     }
+}
 
-    // A graph name follows a literal, or is the fourth term in brackets.
-    let after_literal = terms
-        .rsplit_once('"')
-        .is_some_and(|(_, rest)| rest.trim_start_matches("^^<").contains('<'));
-    let has_four_terms = !terms.contains('"') && terms.split_whitespace().count() == 4;
-    if after_literal || has_four_terms { Format::NQuads } else { Format::NTriples }
+/// Returns whether a line is a statement without prefixes, as in N-Triples and N-Quads.
+fn is_whole_statement(line: &str) -> bool {
+    let has_subject = line.starts_with('<') || line.starts_with("_:");
+    let has_predicate = line.split_whitespace().nth(1).is_some_and(|term| term.starts_with('<'));
+    has_subject && has_predicate && line.ends_with('.') && line.matches('<').count() >= 2
+}
+
+fn has_graph_name(statement: &str) -> bool {
+    let terms = statement.trim_end_matches(['.', ' ', '\t']);
+    match terms.rsplit_once('"') {
+        Some((_, after_literal)) => after_literal.trim_start_matches("^^<").contains('<'),
+        None => terms.split_whitespace().count() == 4,
+    }
 }
 
 /// Returns whether a line has a brace before any string, which only `TriG` allows.
@@ -230,7 +244,7 @@ fn opens_graph(text: &str) -> bool {
 }
 
 /// Returns the text of a file that [`decode`] has converted to UTF-8.
-fn text(bytes: &[u8]) -> Result<&str, ParseError> {
+fn utf_8_text(bytes: &[u8]) -> Result<&str, ParseError> {
     let Cow::Borrowed(text) = decode::text(bytes, None)? else {
         return Err(ParseError::new(None, "the file is not UTF-8", "save it as UTF-8"));
     };
@@ -254,8 +268,8 @@ pub(crate) fn line_at(bytes: &[u8], offset: usize) -> u64 {
 /// Detects XML and JSON by their first characters. Other formats give `None`.
 fn looks_like(text: &str) -> Option<Format> {
     let start = text.trim_start();
-    let second = start.get(1..).unwrap_or_default().trim_start();
-    if start.starts_with('{') || (start.starts_with('[') && second.starts_with('{')) {
+    let after_first_byte = start.get(1..).unwrap_or_default().trim_start();
+    if start.starts_with('{') || (start.starts_with('[') && after_first_byte.starts_with('{')) {
         return Some(Format::JsonLd);
     }
     // `<urn:x>` begins Turtle, and FOAF lives at xmlns.com: only an attribute makes
@@ -263,13 +277,13 @@ fn looks_like(text: &str) -> Option<Format> {
     let tag = start.strip_prefix('<')?;
     let inside = tag.split('>').next().unwrap_or_default();
     let mut words = inside.split_whitespace();
-    let xml = tag.starts_with(['?', '!'])
+    let is_xml = tag.starts_with(['?', '!'])
         || words.next() == Some("rdf:RDF")
         || words.any(|attribute| attribute.starts_with("xmlns"));
-    xml.then_some(Format::RdfXml)
+    is_xml.then_some(Format::RdfXml)
 }
 
-fn other_format(format: Format, looks: Option<Format>) -> ParseError {
+fn wrong_format_error(format: Format, looks: Option<Format>) -> ParseError {
     match looks {
         Some(Format::JsonLd) => ParseError::new(
             Some(1),
@@ -291,25 +305,25 @@ fn other_format(format: Format, looks: Option<Format>) -> ParseError {
 
 /// Checks a file in JSON, whether it is RDF or not.
 pub(crate) fn json_text(bytes: &[u8]) -> Result<Checked<'_>, ParseError> {
-    let text = readable(bytes)?;
+    let text = catalogue_text(bytes)?;
     if looks_like(text) != Some(Format::JsonLd) && !text.trim_start().starts_with('[') {
-        return Err(other_format(Format::JsonLd, looks_like(text)));
+        return Err(wrong_format_error(Format::JsonLd, looks_like(text)));
     }
-    json_depth(text)?;
-    let halves = escapes::halves(text);
-    let remarks = remarks(text, &halves, |half| {
-        Remark::new(Noticed::HalfCharacter, escapes::around(text, half))
+    check_json_depth(text)?;
+    let surrogates = escapes::unpaired_surrogates(text);
+    let remarks = located_remarks(text, &surrogates, |surrogate| {
+        Remark::new(Noticed::HalfCharacter, escapes::excerpt_around(text, surrogate))
     });
-    let text = escapes::without(text, &halves);
+    let text = escapes::replace_surrogates(text, &surrogates);
     Ok(Checked::new(text, remarks))
 }
 
 /// Rejects JSON that is nested deeper than [`JSON_DEPTH_MAX`].
-fn json_depth(text: &str) -> Result<(), ParseError> {
+fn check_json_depth(text: &str) -> Result<(), ParseError> {
     let mut depth = 0_usize;
     let mut in_string = false;
     let mut escaped = false;
-    for (at, byte) in text.bytes().enumerate() {
+    for (offset, byte) in text.bytes().enumerate() {
         match byte {
             _ if escaped => escaped = false,
             b'\\' if in_string => escaped = true,
@@ -320,7 +334,7 @@ fn json_depth(text: &str) -> Result<(), ParseError> {
         }
         if depth > JSON_DEPTH_MAX {
             return Err(ParseError::new(
-                Some(line_at(text.as_bytes(), at)),
+                Some(line_at(text.as_bytes(), offset)),
                 format!("the JSON is nested more than {JSON_DEPTH_MAX} levels deep"),
                 "list the resources under @graph instead of nesting them",
             ));
@@ -330,7 +344,7 @@ fn json_depth(text: &str) -> Result<(), ParseError> {
 }
 
 /// Rejects JSON that is not JSON-LD, or whose contexts exceed the limits.
-fn json_ld(text: &str) -> Result<(), ParseError> {
+fn check_json_ld(text: &str) -> Result<(), ParseError> {
     if !["\"@context\"", "\"@id\"", "\"@type\"", "\"@graph\""].iter().any(|key| text.contains(key))
     {
         return Err(ParseError::new(

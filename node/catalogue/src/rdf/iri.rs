@@ -44,37 +44,47 @@ pub(crate) fn shown(text: &str) -> Cow<'_, str> {
 
 /// Returns the relative IRI that a parser resolved against [`UNRESOLVED`].
 pub(super) fn reference(iri: &str) -> Option<Cow<'_, str>> {
-    let (scheme, _) = UNRESOLVED.split_once('/')?;
-    let rest = iri.strip_prefix(scheme).filter(|rest| rest.starts_with("//"))?;
-    let Some(path) = rest.strip_prefix("//file") else { return Some(rest.into()) };
-    let (_, file) = UNRESOLVED.split_once("//file")?;
-    if let Some(after) = path.strip_prefix(file)
-        && (after.is_empty() || after.starts_with(['?', '#']))
-    {
-        return Some(after.into());
-    }
+    let (base_scheme, _) = UNRESOLVED.split_once('/')?;
+    let after_scheme = iri.strip_prefix(base_scheme).filter(|rest| rest.starts_with("//"))?;
+    let Some(path) = after_scheme.strip_prefix("//file") else {
+        // The reference has a host of its own.
+        return Some(after_scheme.into());
+    };
 
-    let depth = file.matches(FOLDER).count() - 1;
-    let mut name = path;
-    let mut folders = 0;
-    while folders < depth
+    let (_, base_path) = UNRESOLVED.split_once("//file")?;
+    if let Some(query_or_fragment) = path.strip_prefix(base_path)
+        && (query_or_fragment.is_empty() || query_or_fragment.starts_with(['?', '#']))
+    {
+        return Some(query_or_fragment.into());
+    }
+    let base_folders = base_path.matches(FOLDER).count() - 1;
+    Some(relative_path(path, base_folders))
+}
+
+/// Returns the path that was resolved in a base with `base_folders` folders. Each `..` in it has
+/// removed one of them.
+fn relative_path(resolved: &str, base_folders: usize) -> Cow<'_, str> {
+    let mut name = resolved;
+    let mut kept_folders = 0;
+    while kept_folders < base_folders
         && let Some(inside) = name.strip_prefix(FOLDER).filter(|rest| rest.starts_with('/'))
     {
         name = inside;
-        folders += 1;
+        kept_folders += 1;
     }
 
     let name = name.strip_prefix('/').unwrap_or(name);
-    Some(match depth - folders {
+    match base_folders - kept_folders {
         // A first segment with a colon would be mistaken for a scheme.
         0 if name.split('/').next().unwrap_or_default().contains(':') && !is_web(name) => {
             format!("./{name}").into()
         }
         0 if name.is_empty() => ".".into(),
         0 => name.into(),
-        _ if folders == 0 => path.into(),
-        up => format!("{}{name}", "../".repeat(up)).into(),
-    })
+        // A path that keeps no folder begins at the root.
+        _ if kept_folders == 0 => resolved.into(),
+        steps_up => format!("{}{name}", "../".repeat(steps_up)).into(),
+    }
 }
 
 /// Returns whether text begins with `http://` or `https://`, ignoring leading whitespace.
@@ -85,15 +95,15 @@ fn is_web(text: &str) -> bool {
 /// Adds `https://` to a reference that clearly begins with a `www.` host name.
 pub(super) fn with_scheme(reference: &str) -> Option<String> {
     let host = reference.trim().split(['/', '?', '#']).next()?;
-    let mut labels = host.split('.');
+    let (first_label, domain) = host.split_once('.')?;
+    let (_, top_level) = domain.rsplit_once('.')?;
     let is_label = |label: &str| {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         !label.is_empty() && label.bytes().all(is_plain)
     };
-    let is_host = labels.next().is_some_and(|first| first.eq_ignore_ascii_case("www"))
-        && labels.clone().count() >= 2
-        && labels.clone().all(is_label)
-        && labels.next_back().is_some_and(|last| last.bytes().all(|b| b.is_ascii_alphabetic()));
+    let is_host = first_label.eq_ignore_ascii_case("www")
+        && domain.split('.').all(is_label)
+        && top_level.bytes().all(|byte| byte.is_ascii_alphabetic());
     is_host.then(|| format!("https://{}", escape(reference.trim())))
 }
 
@@ -127,18 +137,19 @@ pub(super) fn resolve(reference: &str, base: &Iri<String>) -> String {
 
 /// Escapes the characters that no IRI may contain.
 pub(crate) fn escape(text: &str) -> String {
-    let literal_host = text.contains("//[");
-    let mut fragment = false;
+    let has_ipv6_host = text.contains("//[");
+    let mut is_in_fragment = false;
     let mut escaped = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(character) = rest.chars().next() {
         let allowed = match character {
             '%' => starts_with_escape(rest),
-            '#' => !core::mem::replace(&mut fragment, true),
-            '[' | ']' => literal_host,
+            // Only the first `#` begins the fragment.
+            '#' => !core::mem::replace(&mut is_in_fragment, true),
+            '[' | ']' => has_ipv6_host,
             _ => is_allowed(character),
         };
-        push(&mut escaped, character, allowed);
+        push_character(&mut escaped, character, allowed);
         rest = rest.get(character.len_utf8()..).unwrap_or_default();
     }
     escaped
@@ -151,7 +162,7 @@ fn escape_all(text: &str) -> String {
     utf8_percent_encode(text, ESCAPED).to_string()
 }
 
-fn push(escaped: &mut String, character: char, allowed: bool) {
+fn push_character(escaped: &mut String, character: char, allowed: bool) {
     if allowed {
         escaped.push(character);
         return;

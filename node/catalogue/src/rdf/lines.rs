@@ -28,57 +28,69 @@ pub(crate) fn find<'a>(
     source: &[u8],
     names: impl IntoIterator<Item = &'a str>,
 ) -> HashMap<&'a str, u64> {
-    // The rank of the best occurrence so far: 0 none, 1 mentioned, 2 described.
-    let mut places: HashMap<&[u8], (&'a str, u8, u64)> =
-        names.into_iter().map(|name| (name.as_bytes(), (name, 0, 0))).collect();
-    if places.is_empty() {
+    let unseen = |name| Occurrence { name, role: Role::Absent, line: 0 };
+    let mut best: HashMap<&[u8], Occurrence<'a>> =
+        names.into_iter().map(|name| (name.as_bytes(), unseen(name))).collect();
+    if best.is_empty() {
         return HashMap::new();
     }
-    let mut line = 1;
-    for (row, bytes) in source.split(|byte| *byte == b'\n').enumerate() {
-        line = u64::try_from(row).unwrap_or(u64::MAX).saturating_add(1).max(line);
-        for (name, before) in delimited(bytes) {
-            if let Some((_, best_rank, best_line)) = places.get_mut(name) {
-                let rank = if describes(before) { 2 } else { 1 };
-                if rank > *best_rank {
-                    *best_rank = rank;
-                    *best_line = line;
-                }
+
+    for (line, bytes) in (1..).zip(source.split(|byte| *byte == b'\n')) {
+        for (name, before) in delimited_names(bytes) {
+            let Some(occurrence) = best.get_mut(name) else { continue };
+            let role = if marks_subject(before) { Role::Described } else { Role::Mentioned };
+            if role > occurrence.role {
+                occurrence.role = role;
+                occurrence.line = line;
             }
         }
     }
 
-    let occurring = places.into_values().filter(|(_, rank, _)| *rank > 0);
-    occurring.map(|(name, _, line)| (name, line)).collect()
+    let found = best.into_values().filter(|occurrence| occurrence.role != Role::Absent);
+    found.map(|occurrence| (occurrence.name, occurrence.line)).collect()
+}
+
+/// The first place where a name has its most telling role so far.
+struct Occurrence<'a> {
+    name: &'a str,
+    role: Role,
+    line: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Role {
+    Absent,
+    Mentioned,
+    Described,
 }
 
 /// Returns whether the text before a name marks it as a subject: nothing (Turtle), `rdf:about=`
 /// (RDF/XML) or `"@id":` (JSON-LD).
-fn describes(before: &[u8]) -> bool {
+fn marks_subject(before: &[u8]) -> bool {
     let before = before.trim_ascii_end();
     before.is_empty() || before.ends_with(b"about=") || before.ends_with(b"\"@id\":")
 }
 
 /// Returns each name between `<>` or quotes on a line, with the text before it.
-fn delimited(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
-    let mut at = 0;
+fn delimited_names(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
+    let mut offset = 0;
     core::iter::from_fn(move || {
         loop {
-            let rest = line.get(at..)?;
-            let open = rest.iter().position(|byte| matches!(byte, b'<' | b'"' | b'\''))?;
-            let close = if rest.get(open) == Some(&b'<') { b'>' } else { *rest.get(open)? };
-            let start = open + 1;
-            let inner = rest.get(start..)?;
-            let window = inner.get(..inner.len().min(NAME_BYTES_MAX))?;
-            let before = line.get(..at + open)?;
-            // An XML tag has its IRIs in quotes inside the brackets.
-            let length = window.iter().position(|byte| *byte == close || *byte == b'"');
-            match length {
-                Some(length) if inner.get(length) == Some(&close) => {
-                    at += start + length + usize::from(close == b'>');
-                    return Some((inner.get(..length)?, before));
-                }
-                Some(_) | None => at += start,
+            let is_opening = |byte: &u8| matches!(byte, b'<' | b'"' | b'\'');
+            let opening_at = offset + line.get(offset..)?.iter().position(is_opening)?;
+            let (before, from_opening) = line.split_at_checked(opening_at)?;
+            let (&opening, inside) = from_opening.split_first()?;
+            let closing = if opening == b'<' { b'>' } else { opening };
+            offset = opening_at + 1;
+
+            // An XML tag has its IRIs in quotes inside the brackets, so a quote ends the search.
+            let searched = inside.get(..inside.len().min(NAME_BYTES_MAX))?;
+            if let Some(length) = searched.iter().position(|byte| *byte == closing || *byte == b'"')
+                && inside.get(length) == Some(&closing)
+            {
+                // A closing quote is read again, because it may really be an opening one.
+                offset += length + usize::from(closing == b'>');
+                return Some((inside.get(..length)?, before));
             }
         }
     })

@@ -83,12 +83,12 @@ impl Notice {
     }
 
     pub(crate) fn finding(&self, language: Language) -> Finding {
-        let whole = words("hela filen", "the whole file").text(language);
+        let whole_file = words("hela filen", "the whole file").text(language);
         let message = self.kind.message.text(language);
         Finding {
             severity: Severity::Warning,
             rule: self.kind.rule.to_owned(),
-            subject: if self.subject.is_empty() { whole } else { &self.subject }.to_owned(),
+            subject: if self.subject.is_empty() { whole_file } else { &self.subject }.to_owned(),
             path: None,
             line: self.line,
             message: match &*self.detail {

@@ -30,7 +30,7 @@ pub(crate) fn parse_named(
     let mut builder = Builder::of_file(base, bytes.len())?;
     builder.annotations.extend(notice.into_iter().chain(checked.notices.drain(..)));
     checked.remarks.drain(..).for_each(|remark| builder.report(remark));
-    fill(&mut builder, &checked.text, format)
+    parse_into(&mut builder, &checked.text, format)
         .map_err(|error| guard::other_xml(&checked.text).unwrap_or(error))?;
     checked.refuse_truncated()?;
     Ok(builder.finish_named(checked.text.as_bytes()))
@@ -38,7 +38,7 @@ pub(crate) fn parse_named(
 
 /// Parses text into the builder. Relative IRIs get the sentinel base, from which the builder
 /// recovers and resolves them.
-fn fill(builder: &mut Builder, text: &str, format: Format) -> Result<(), ParseError> {
+fn parse_into(builder: &mut Builder, text: &str, format: Format) -> Result<(), ParseError> {
     let base = iri::UNRESOLVED;
     let source = text.as_bytes();
     match format {

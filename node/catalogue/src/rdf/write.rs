@@ -71,7 +71,7 @@ pub type InGraph<'a> = (&'a Node, &'a str, &'a Object, Option<&'a str>);
 /// Serialises quads as `TriG`, JSON-LD or N-Quads. Other formats merge the graphs. The quads should
 /// be grouped by graph, and then by subject.
 pub fn write_graphs<'a>(quads: impl IntoIterator<Item = InGraph<'a>>, format: Format) -> Vec<u8> {
-    serialise(quads.into_iter().map(quad), format, &FEED_PREFIXES)
+    serialise(quads.into_iter().map(to_valid_quad), format, &FEED_PREFIXES)
 }
 
 /// Serialises triples, which should be grouped by subject.
@@ -82,18 +82,18 @@ pub fn write<'a>(
     triples: impl IntoIterator<Item = (&'a Node, &'a str, &'a Object)>,
     format: Format,
 ) -> Vec<u8> {
-    serialise(triples.into_iter().map(|(s, p, o)| quad((s, p, o, None))), format, &[])
+    serialise(triples.into_iter().map(|(s, p, o)| to_valid_quad((s, p, o, None))), format, &[])
 }
 
-/// Serialises quads. `more` has further prefixes, for the formats with named graphs.
+/// Serialises quads. `extra_prefixes` has further prefixes, for the formats with named graphs.
 fn serialise(
     mut quads: impl Iterator<Item = Quad>,
     format: Format,
-    more: &[(&str, &str)],
+    extra_prefixes: &[(&str, &str)],
 ) -> Vec<u8> {
     let written = match format {
-        Format::TriG => trig(quads, more),
-        Format::JsonLd => json_ld(quads, more),
+        Format::TriG => trig(quads, extra_prefixes),
+        Format::JsonLd => json_ld(quads, extra_prefixes),
         Format::NQuads => {
             let mut writer = NQuadsSerializer::new().for_writer(Vec::new());
             quads.try_for_each(|quad| writer.serialize_quad(&quad)).map(|()| writer.finish())
@@ -122,9 +122,9 @@ fn turtle(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
     writer.finish()
 }
 
-fn trig(quads: impl Iterator<Item = Quad>, more: &[(&str, &str)]) -> io::Result<Vec<u8>> {
+fn trig(quads: impl Iterator<Item = Quad>, extra_prefixes: &[(&str, &str)]) -> io::Result<Vec<u8>> {
     let mut serializer = TriGSerializer::new();
-    for (prefix, namespace) in PREFIXES.iter().chain(more) {
+    for (prefix, namespace) in PREFIXES.iter().chain(extra_prefixes) {
         serializer = serializer.with_prefix(*prefix, *namespace).map_err(io::Error::other)?;
     }
     let mut writer = serializer.for_writer(Vec::new());
@@ -134,12 +134,15 @@ fn trig(quads: impl Iterator<Item = Quad>, more: &[(&str, &str)]) -> io::Result<
     writer.finish()
 }
 
-fn json_ld(quads: impl Iterator<Item = Quad>, more: &[(&str, &str)]) -> io::Result<Vec<u8>> {
+fn json_ld(
+    quads: impl Iterator<Item = Quad>,
+    extra_prefixes: &[(&str, &str)],
+) -> io::Result<Vec<u8>> {
     // `vcard:Kind` may be a name in a context or an IRI of the scheme `vcard`: real
     // catalogues have such IRIs, and then the prefix must not be declared.
     let quads: Vec<Quad> = quads.collect();
     let schemes: BTreeSet<&str> = quads.iter().flat_map(schemes).collect();
-    let known = PREFIXES.iter().chain(more).copied();
+    let known = PREFIXES.iter().chain(extra_prefixes).copied();
     let usable: Vec<(&str, &str)> = known.filter(|(prefix, _)| !schemes.contains(prefix)).collect();
     let mut serializer = JsonLdSerializer::new();
     for (prefix, namespace) in usable {
@@ -179,8 +182,8 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
 
     // The serialiser uses a subject's first type as the element name. A type that is not an XML
     // name is therefore deferred until another triple has opened the element.
-    let mut waiting: Vec<Triple> = Vec::new();
-    let mut subject: Option<NamedOrBlankNode> = None;
+    let mut deferred_types: Vec<Triple> = Vec::new();
+    let mut open_subject: Option<NamedOrBlankNode> = None;
     let mut left_out = BTreeSet::new();
     for triple in triples {
         if !is_xml_name(triple.predicate.as_str()) {
@@ -188,30 +191,30 @@ fn rdf_xml(triples: impl Iterator<Item = Triple>) -> io::Result<Vec<u8>> {
             continue;
         }
 
-        let is_first = subject.as_ref() != Some(&triple.subject);
-        if waiting.first().is_some_and(|early| early.subject != triple.subject) {
-            left_out.extend(waiting.drain(..).map(|early| early.object.to_string()));
+        let opens_element = open_subject.as_ref() != Some(&triple.subject);
+        if deferred_types.first().is_some_and(|deferred| deferred.subject != triple.subject) {
+            left_out.extend(deferred_types.drain(..).map(|deferred| deferred.object.to_string()));
         }
         let is_nameless_type = triple.predicate.as_str() == RDF_TYPE
             && !matches!(&triple.object, Term::NamedNode(class) if is_xml_name(class.as_str()));
-        if is_first && is_nameless_type {
-            waiting.push(triple);
+        if opens_element && is_nameless_type {
+            deferred_types.push(triple);
             continue;
         }
 
-        subject = Some(triple.subject.clone());
-        writer.serialize_triple(&for_xml(triple))?;
-        for late in waiting.drain(..) {
-            writer.serialize_triple(&for_xml(late))?;
+        open_subject = Some(triple.subject.clone());
+        writer.serialize_triple(&without_forbidden_characters(triple))?;
+        for deferred in deferred_types.drain(..) {
+            writer.serialize_triple(&without_forbidden_characters(deferred))?;
         }
     }
 
-    left_out.extend(waiting.into_iter().map(|early| early.object.to_string()));
-    Ok(with_comment(with_returns(writer.finish()?), &left_out))
+    left_out.extend(deferred_types.into_iter().map(|deferred| deferred.object.to_string()));
+    Ok(with_left_out_comment(escape_carriage_returns(writer.finish()?), &left_out))
 }
 
 /// Lists the properties and classes that were left out, in a comment after the XML declaration.
-fn with_comment(mut xml: Vec<u8>, left_out: &BTreeSet<String>) -> Vec<u8> {
+fn with_left_out_comment(mut xml: Vec<u8>, left_out: &BTreeSet<String>) -> Vec<u8> {
     if left_out.is_empty() {
         return xml;
     }
@@ -224,20 +227,20 @@ fn with_comment(mut xml: Vec<u8>, left_out: &BTreeSet<String>) -> Vec<u8> {
         comment.extend(["  ", &name.replace("--", "-%2D"), "\n"]);
     }
     comment.push_str("-->");
-    let at = xml.windows(2).position(|end| end == b"?>").map_or(0, |at| at + 2);
-    xml.splice(at..at, comment.into_bytes());
+    let after_declaration = xml.windows(2).position(|end| end == b"?>").map_or(0, |end| end + 2);
+    xml.splice(after_declaration..after_declaration, comment.into_bytes());
     xml
 }
 
 /// Writes carriage returns as character references, because XML parsers normalise a bare one to a
 /// newline. They occur only in literals.
-fn with_returns(xml: Vec<u8>) -> Vec<u8> {
+fn escape_carriage_returns(xml: Vec<u8>) -> Vec<u8> {
     if !xml.contains(&b'\r') {
         return xml;
     }
     let mut written = Vec::with_capacity(xml.len());
-    for (at, part) in xml.split(|byte| *byte == b'\r').enumerate() {
-        written.extend_from_slice(if at == 0 { b"" } else { b"&#13;" });
+    for (index, part) in xml.split(|byte| *byte == b'\r').enumerate() {
+        written.extend_from_slice(if index == 0 { b"" } else { b"&#13;" });
         written.extend_from_slice(part);
     }
     written
@@ -245,21 +248,21 @@ fn with_returns(xml: Vec<u8>) -> Vec<u8> {
 
 /// Returns whether an IRI ends in a valid XML local name.
 pub(crate) fn is_xml_name(iri: &str) -> bool {
-    let name = |character: char| {
+    let is_name_character = |character: char| {
         character.is_ascii_alphanumeric() || "-._".contains(character) || !character.is_ascii()
     };
-    let local = iri.rsplit(|character| !name(character)).next().unwrap_or_default();
+    let local = iri.rsplit(|character| !is_name_character(character)).next().unwrap_or_default();
     local.contains(|character: char| character.is_ascii_alphabetic() || character == '_')
 }
 
 /// Replaces the characters in a literal that XML 1.0 forbids.
-fn for_xml(mut triple: Triple) -> Triple {
-    let forbidden = |character: char| matches!(character, '\0'..='\x08' | '\x0B' | '\x0C' | '\x0E'..='\x1F' | '\u{FFFE}' | '\u{FFFF}');
+fn without_forbidden_characters(mut triple: Triple) -> Triple {
+    let is_forbidden = |character: char| matches!(character, '\0'..='\x08' | '\x0B' | '\x0C' | '\x0E'..='\x1F' | '\u{FFFE}' | '\u{FFFF}');
     if let Term::Literal(literal) = &triple.object
-        && literal.value().contains(forbidden)
+        && literal.value().contains(is_forbidden)
     {
         let (text, datatype, language) = literal.clone().destruct();
-        let text = text.replace(forbidden, "\u{FFFD}");
+        let text = text.replace(is_forbidden, "\u{FFFD}");
         let literal = match (language, datatype) {
             (Some(language), _) => Literal::new_language_tagged_literal_unchecked(text, language),
             (None, Some(datatype)) => Literal::new_typed_literal(text, datatype),
@@ -271,7 +274,7 @@ fn for_xml(mut triple: Triple) -> Triple {
 }
 
 /// Converts a quad to valid terms for the serialisers.
-fn quad((subject, predicate, object, graph): InGraph<'_>) -> Quad {
+fn to_valid_quad((subject, predicate, object, graph): InGraph<'_>) -> Quad {
     let named = |iri: &str| {
         NamedNode::new_unchecked(repair(iri, &FALLBACK).unwrap_or_else(|| iri.to_owned()))
     };

@@ -49,15 +49,15 @@ const INSPIRE_LIMITATION: &str = "inspire directive article13";
 pub fn is_restricted(description: &Description) -> bool {
     let rights = description.entity_objects(term::DCTERMS_ACCESS_RIGHTS);
     let levels = description.entity_objects(&format!("{POD}accessLevel"));
-    rights.iter().chain(levels).any(|value| {
-        let statement = value.as_node();
-        let labels = statement.iter().flat_map(|statement| {
-            [term::RDFS_LABEL, term::SKOS_PREF_LABEL, term::DCTERMS_TITLE]
-                .into_iter()
-                .flat_map(|label| description.objects(statement, label))
-        });
-        labels.chain([value]).any(restricts)
-    })
+    let mut values = rights.iter().chain(levels);
+    values.any(|value| has_restricting_label(description, value) || restricts(value))
+}
+
+fn has_restricting_label(description: &Description, value: &Object) -> bool {
+    let Some(statement) = value.as_node() else { return false };
+    [term::RDFS_LABEL, term::SKOS_PREF_LABEL, term::DCTERMS_TITLE]
+        .into_iter()
+        .any(|label| description.objects(&statement, label).iter().any(restricts))
 }
 
 /// Returns whether an entry states that it is public, instead of omitting its access rights.

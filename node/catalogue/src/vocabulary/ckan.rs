@@ -153,10 +153,11 @@ fn licence_id(key: &str) -> String {
 /// Returns an entry's own licence, or else the first of its distributions, because a CKAN package
 /// has only one.
 pub fn licence_of(resource: &Resource) -> PackageLicence {
-    let of_distributions = resource.distribution.iter().flat_map(|form| &form.license);
+    let of_distributions =
+        resource.distribution.iter().flat_map(|distribution| &distribution.license);
     let raw = resource.license.iter().chain(of_distributions).find(|raw| !raw.trim().is_empty());
-    let known = raw.map(|raw| licence(raw));
-    let id = licence_id(known.as_ref().map_or("", |known| &known.key));
+    let normalised = raw.map(|raw| licence(raw));
+    let id = licence_id(normalised.as_ref().map_or("", |normalised| &normalised.key));
     let listed = listed_licence(&id);
     let url = raw.and_then(|raw| {
         let is_address = raw.starts_with("http://") || raw.starts_with("https://");
@@ -164,8 +165,8 @@ pub fn licence_of(resource: &Resource) -> PackageLicence {
     });
 
     PackageLicence {
-        title: match (known, listed) {
-            (Some(known), _) if id != "notspecified" => known.label,
+        title: match (normalised, listed) {
+            (Some(normalised), _) if id != "notspecified" => normalised.label,
             (_, Some(listed)) => listed.title.to_owned(),
             (_, None) => id.clone(),
         },
@@ -178,15 +179,15 @@ pub fn licence_of(resource: &Resource) -> PackageLicence {
 /// Returns the name of an entry.
 pub fn package_name(id: &EntityId, resource: &Resource) -> String {
     let title = resource.title_in(LANGUAGES).unwrap_or_default();
-    named(title, &id.to_string())
+    slug_with_id(title, &id.to_string())
 }
 
 /// Returns the name of an agency.
 pub fn organization_name(id: &AgencyId, title: &str) -> String {
-    named(title, &id.to_string())
+    slug_with_id(title, &id.to_string())
 }
 
-fn named(title: &str, digits: &str) -> String {
+fn slug_with_id(title: &str, digits: &str) -> String {
     let digits = digits.get(..NAME_DIGITS).unwrap_or(digits);
     let slug = slug(title);
     if slug.is_empty() { digits.to_owned() } else { format!("{slug}-{digits}") }
@@ -195,16 +196,16 @@ fn named(title: &str, digits: &str) -> String {
 /// Extracts the id's hexadecimal digits from a name. An id, with or without dashes, is also
 /// accepted as a name.
 pub fn digits_of(name: &str) -> Option<String> {
-    let bare = name.to_ascii_lowercase();
+    let lower = name.to_ascii_lowercase();
     let is_hex = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    if [EntityId::BYTES * 2, AgencyId::BYTES * 2].contains(&bare.len()) && is_hex(&bare) {
-        return Some(bare);
+    if [EntityId::BYTES * 2, AgencyId::BYTES * 2].contains(&lower.len()) && is_hex(&lower) {
+        return Some(lower);
     }
-    if is_uuid(&bare) {
-        return Some(bare.replace('-', ""));
+    if is_uuid(&lower) {
+        return Some(lower.replace('-', ""));
     }
-    let last = bare.rsplit('-').next().unwrap_or_default();
-    (last.len() == NAME_DIGITS && is_hex(last)).then(|| last.to_owned())
+    let last_part = lower.rsplit('-').next().unwrap_or_default();
+    (last_part.len() == NAME_DIGITS && is_hex(last_part)).then(|| last_part.to_owned())
 }
 
 /// Formats the first 128 bits of an id as a UUID, as CKAN writes ids.
@@ -229,7 +230,8 @@ fn slug(title: &str) -> String {
             '\u{300}'..='\u{36f}' => continue,
             _ => '-',
         };
-        if plain != '-' || !(slug.is_empty() || slug.ends_with('-')) {
+        let is_needless_hyphen = plain == '-' && (slug.is_empty() || slug.ends_with('-'));
+        if !is_needless_hyphen {
             slug.push(plain);
         }
         if slug.len() >= SLUG_CHARS_MAX {

@@ -79,13 +79,13 @@ pub static HIGH_VALUE_PARTS: Concepts = LazyLock::new(|| read("bna-part"));
 pub fn language(raw: &str) -> Option<&'static Concept> {
     let raw = written(raw);
     let raw = raw.trim_end_matches('/');
-    let last = match raw.rsplit_once('/') {
+    let code_or_tag = match raw.rsplit_once('/') {
         Some((path, code)) if path.ends_with("language") || path.contains("/iso639-") => code,
         Some(_) => return None,
         None => raw,
     };
-    let tag = last.split('-').next().unwrap_or(last);
-    let is_tag = |short: &str| short.eq_ignore_ascii_case(tag);
+    let primary_subtag = code_or_tag.split('-').next().unwrap_or(code_or_tag);
+    let is_tag = |short: &str| short.eq_ignore_ascii_case(primary_subtag);
     let mut known = LANGUAGES.iter();
     known.find(|concept| is_tag(concept.code) || concept.other_code.is_some_and(is_tag))
 }

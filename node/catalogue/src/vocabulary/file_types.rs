@@ -4,7 +4,7 @@
 //! Invariant: every returned term exists in its vocabulary. A format without a term gets none,
 //! rather than an approximate one.
 
-use super::{bare, format};
+use super::{comparable_iri, format};
 use crate::rdf::MEDIA_TYPES;
 
 const FILE_TYPE: &str = "http://publications.europa.eu/resource/authority/file-type/";
@@ -96,14 +96,16 @@ pub fn file_type(raw: &str) -> Option<String> {
     if is_file_type(raw) {
         return Some(raw.to_owned());
     }
-    known(raw).map(|Known(_, code, _)| format!("{FILE_TYPE}{code}"))
+    known_format(raw).map(|Known(_, code, _)| format!("{FILE_TYPE}{code}"))
 }
 
 /// Returns the IANA IRI for a format that was published as `raw`: the media type that it names, or
 /// else that of its format.
 pub fn media_type(raw: &str) -> Option<String> {
-    named(raw)
-        .or_else(|| known(raw).and_then(|Known(.., media_type)| media_type.map(str::to_owned)))
+    registered_media_type(raw)
+        .or_else(|| {
+            known_format(raw).and_then(|Known(.., media_type)| media_type.map(str::to_owned))
+        })
         .map(|name| format!("{MEDIA_TYPES}{name}"))
 }
 
@@ -111,22 +113,22 @@ fn is_file_type(raw: &str) -> bool {
     raw.strip_prefix(FILE_TYPE).is_some_and(|code| !code.is_empty())
 }
 
-fn known(raw: &str) -> Option<&'static Known> {
+fn known_format(raw: &str) -> Option<&'static Known> {
     let key = format(raw).key;
     KNOWN.iter().find(|Known(known, ..)| *known == key)
 }
 
 /// Parses a media type, given by name or as an IANA IRI. Unregistered types, which begin with `x-`
 /// or `x.`, give `None`.
-fn named(raw: &str) -> Option<String> {
-    let bare = bare(raw);
+fn registered_media_type(raw: &str) -> Option<String> {
+    let bare = comparable_iri(raw);
     let name = bare.strip_prefix("iana.org/assignments/media-types/").unwrap_or(&bare);
     let name = name.split(';').next().unwrap_or_default().trim();
     let (kind, subtype) = name.split_once('/')?;
-    let is_word = |c: char| c.is_ascii_alphanumeric() || "!#$&-^_.+".contains(c);
+    let is_name_character = |c: char| c.is_ascii_alphanumeric() || "!#$&-^_.+".contains(c);
     let is_registered = KINDS.contains(&kind)
         && subtype.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && subtype.chars().all(is_word)
+        && subtype.chars().all(is_name_character)
         && !subtype.starts_with("x-")
         && !subtype.starts_with("x.");
     is_registered.then(|| name.to_owned())
@@ -175,7 +177,10 @@ mod tests {
     fn the_keys_are_those_of_formats() {
         for Known(key, _, media_type) in KNOWN {
             assert_eq!(format(key).key, *key);
-            assert!(media_type.is_none_or(|name| named(name).as_deref() == Some(name)), "{key}");
+            assert!(
+                media_type.is_none_or(|name| registered_media_type(name).as_deref() == Some(name)),
+                "{key}"
+            );
         }
     }
 }

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 
 use super::names::fold;
 use super::spellings::FORMAT_VOCABULARIES;
-use super::{Format, OTHER, ValueCache, bare, squeezed, unknown, written};
+use super::{Format, OTHER, ValueCache, comparable_iri, squeezed, unknown_label, written};
 use crate::language::{Language, words};
 use crate::rdf::iri::is_media_type;
 
@@ -125,7 +125,7 @@ const SERVICES: &[&str] = &[
 ];
 
 /// Placeholders that programs write for a missing format.
-const NONE: &[&str] = &[
+const PLACEHOLDERS: &[&str] = &[
     "undefined",
     "null",
     "none",
@@ -155,67 +155,78 @@ pub fn format(raw: &str) -> Format {
     thread_local! {
         static KNOWN: RefCell<ValueCache<Format>> = ValueCache::new();
     }
-    KNOWN.with(|known| ValueCache::get_or_read(known, raw, read))
+    KNOWN.with(|known| ValueCache::get_or_read(known, raw, parse_format))
 }
 
-fn read(raw: &str) -> Format {
-    let name = bare(raw);
+fn parse_format(raw: &str) -> Format {
+    let name = comparable_iri(raw);
     // A media type may have parameters, and is the end of an IANA IRI.
     let name = name.split(';').next().unwrap_or_default().trim();
-    let last = name.rsplit(['/', '#']).next().unwrap_or_default();
+    let last_segment = name.rsplit(['/', '#']).next().unwrap_or_default();
     // `x.` and `x-` mark unregistered types, and `vnd.` vendor types.
-    let plain = ["x.", "x-", "vnd."].iter().find_map(|begin| last.strip_prefix(begin));
-    let plain = plain.unwrap_or(last);
+    let unprefixed =
+        ["x.", "x-", "vnd."].iter().find_map(|prefix| last_segment.strip_prefix(prefix));
+    let unprefixed = unprefixed.unwrap_or(last_segment);
     // `application/hal+json` is JSON.
-    let suffix = last.rsplit_once('+').map_or("", |(_, suffix)| suffix);
+    let suffix = last_segment.rsplit_once('+').map_or("", |(_, suffix)| suffix);
 
     // Try the whole name first, because `RDF/XML` is not XML.
-    let spellings = [name, last, plain, suffix];
-    let key =
-        spellings.iter().find_map(|spelling| known(&squeezed(spelling))).or_else(|| among(last));
-    let from_key = |key: &str| Format { label: key.to_owned(), key: key.to_owned() };
-    if let Some(key) = key {
-        return from_key(key);
+    let spellings = [name, last_segment, unprefixed, suffix];
+    let key = spellings.iter().find_map(|spelling| key_of_spelling(&squeezed(spelling)));
+    match key.or_else(|| first_format_named_in(last_segment)) {
+        Some(key) => format_with_key(key),
+        None => unlisted_format(raw, name, unprefixed),
     }
+}
 
+fn format_with_key(key: &str) -> Format {
+    Format { label: key.to_owned(), key: key.to_owned() }
+}
+
+/// Normalises a value that names none of the [`KNOWN`] formats. `name` is its comparable form, and
+/// `short_name` the last part of that.
+fn unlisted_format(raw: &str, name: &str, short_name: &str) -> Format {
     let written = written(raw);
     let code = written.split_once("/authority/file-type/").map(|(_, code)| code);
     if let Some(code) = code.filter(|code| is_code(code)) {
-        return from_key(code);
+        return format_with_key(code);
     }
-    if plain.is_empty() || NONE.contains(&squeezed(plain).as_str()) {
-        return from_key("");
+    if short_name.is_empty() || PLACEHOLDERS.contains(&squeezed(short_name).as_str()) {
+        return format_with_key("");
     }
 
     if name == OTHER {
         return Format { label: format_label(OTHER, Language::Swedish), key: OTHER.to_owned() };
     }
     let is_address = written.contains("://") || name.contains('/');
-    Format { key: OTHER.to_owned(), label: unknown(if is_address { plain } else { &written }) }
+    Format {
+        key: OTHER.to_owned(),
+        label: unknown_label(if is_address { short_name } else { &written }),
+    }
 }
 
 /// Returns the key of the format that the whole text names: by name, extension, media type or IRI.
 /// Unlike [`format()`], it does not look for a format inside a longer text.
 pub fn format_key(typed: &str) -> Option<&'static str> {
-    let name = bare(typed);
+    let name = comparable_iri(typed);
     let name = name.split(';').next().unwrap_or_default().trim();
-    let term = FORMAT_VOCABULARIES.iter().find_map(|path| Some(name.split_once(path)?.1));
-    let name = term.unwrap_or(name);
+    let name_in_iri = FORMAT_VOCABULARIES.iter().find_map(|path| Some(name.split_once(path)?.1));
+    let name = name_in_iri.unwrap_or(name);
 
     let subtype = match name.split_once('/') {
         Some((_, subtype)) if is_media_type(name) => Some(subtype),
         _ => None,
     };
-    let unregistered = subtype
+    let unregistered_subtype = subtype
         .and_then(|subtype| subtype.strip_prefix("x-").or_else(|| subtype.strip_prefix("x.")));
-    let bare_name = ["-fil", " fil", "-filer", " file", " files", "-format", " format"]
+    let without_word_for_file = ["-fil", " fil", "-filer", " file", " files", "-format", " format"]
         .iter()
         .find_map(|word| name.strip_suffix(word));
 
-    [Some(name), subtype, unregistered, bare_name]
+    [Some(name), subtype, unregistered_subtype, without_word_for_file]
         .into_iter()
         .flatten()
-        .find_map(|spelling| known(&fold(spelling)))
+        .find_map(|spelling| key_of_spelling(&fold(spelling)))
 }
 
 /// Returns the display name of the format with this key.
@@ -232,7 +243,7 @@ fn is_code(text: &str) -> bool {
 }
 
 /// Returns the key of the format with this spelling.
-fn known(spelling: &str) -> Option<&'static str> {
+fn key_of_spelling(spelling: &str) -> Option<&'static str> {
     static KEYS: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {
         let mut keys = HashMap::new();
         for Known(key, spellings) in KNOWN {
@@ -246,17 +257,25 @@ fn known(spelling: &str) -> Option<&'static str> {
 
 /// Returns the first format that a text names: `.shp, .dbf, .prj`, `Excel-fil`, and
 /// `tsvtxt`, where a program has joined a list.
-fn among(text: &str) -> Option<&'static str> {
-    let unambiguous_key = |word: &str| if AMBIGUOUS.contains(&word) { None } else { known(word) };
+fn first_format_named_in(text: &str) -> Option<&'static str> {
     let mut words = text.split(|c: char| !c.is_alphanumeric()).map(squeezed);
-    let joined = || {
-        let letters = squeezed(text);
-        let list =
-            NONE.iter().find_map(|none| letters.strip_prefix(none)).unwrap_or(&letters).to_owned();
-        let mut splits = list.char_indices().map(|(end, _)| list.split_at(end));
-        splits.find_map(|(first, rest)| known(rest).and_then(|_| unambiguous_key(first)))
-    };
-    words.find_map(|word| unambiguous_key(&word)).or_else(joined)
+    words.find_map(|word| unambiguous_key(&word)).or_else(|| first_of_joined_formats(text))
+}
+
+/// Splits the names of two formats that have nothing between them, after any placeholder.
+fn first_of_joined_formats(text: &str) -> Option<&'static str> {
+    let letters = squeezed(text);
+    let after_placeholder =
+        PLACEHOLDERS.iter().find_map(|placeholder| letters.strip_prefix(placeholder));
+    let names = after_placeholder.unwrap_or(&letters);
+    let splits = names.char_indices().map(|(offset, _)| names.split_at(offset));
+    splits
+        .filter(|(_, second)| key_of_spelling(second).is_some())
+        .find_map(|(first, _)| unambiguous_key(first))
+}
+
+fn unambiguous_key(word: &str) -> Option<&'static str> {
+    if AMBIGUOUS.contains(&word) { None } else { key_of_spelling(word) }
 }
 
 #[cfg(test)]

@@ -50,8 +50,8 @@ impl Names {
                     names.add(name, concept);
                 }
             }
-            let start = format!("{vocabulary}\t{code}\t");
-            let aliases = ALIASES.lines().filter_map(|line| line.strip_prefix(&start));
+            let line_prefix = format!("{vocabulary}\t{code}\t");
+            let aliases = ALIASES.lines().filter_map(|line| line.strip_prefix(&line_prefix));
             for name in aliases.flat_map(|list| list.split(',')) {
                 names.add(name, concept);
             }
@@ -60,7 +60,7 @@ impl Names {
     }
 
     fn add(&mut self, name: &str, concept: &'static Concept) {
-        let known = self.0.entry(key(name)).or_insert(Some(concept));
+        let known = self.0.entry(comparable_name(name)).or_insert(Some(concept));
         *known = known.filter(|known| *known == concept);
     }
 
@@ -72,12 +72,12 @@ impl Names {
     ) -> Option<&'static Concept> {
         exact(typed)
             .or_else(|| exact(&typed.to_lowercase().replacen("https://", "http://", 1)))
-            .or_else(|| self.0.get(&key(typed)).copied().flatten())
+            .or_else(|| self.0.get(&comparable_name(typed)).copied().flatten())
     }
 }
 
 /// Returns the form in which names are compared. "Och", "and" and "&" do not count.
-fn key(name: &str) -> String {
+fn comparable_name(name: &str) -> String {
     let words = name.split_whitespace().map(unaccented);
     words.filter(|word| word != "och" && word != "and").collect()
 }
@@ -115,7 +115,7 @@ pub fn frequency_iri(typed: &str) -> Option<String> {
 /// Returns the language with this code, tag, IRI or name. `SE` finds none: it is the tag of
 /// Northern Sami, but is more often typed for Swedish.
 pub fn language(typed: &str) -> Option<&'static Concept> {
-    if key(typed) == "se" {
+    if comparable_name(typed) == "se" {
         return None;
     }
     LANGUAGE_NAMES.find(&typed.replace('_', "-"), concepts::language)

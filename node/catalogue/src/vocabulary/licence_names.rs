@@ -5,7 +5,7 @@
 //! licence, because that word may be a further condition.
 
 use super::names::unaccented;
-use super::{OTHER, bare, licence};
+use super::{OTHER, comparable_iri, licence};
 
 /// The result of reading a licence's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,23 +84,22 @@ const FIRST_VERSIONS: [&str; 5] = ["cc0", "pdm", "odbl", "pddl", "odcby"];
 
 /// Reads the name of a licence.
 pub fn licence_name(typed: &str) -> LicenceName {
-    let address = bare(typed);
-    if SITES.iter().any(|site| address.starts_with(site)) {
-        return match address.strip_prefix("creativecommons.org/licenses/") {
+    let name = comparable_iri(typed);
+    if SITES.iter().any(|site| name.starts_with(site)) {
+        return match name.strip_prefix("creativecommons.org/licenses/") {
             Some(conditions) if !conditions.contains('/') => {
                 from_words(&format!("cc {conditions}"))
             }
-            _ => from_key(licence(address.trim_end_matches(".html")).key, &address),
+            _ => require_stated_version(licence(name.trim_end_matches(".html")).key, &name),
         };
     }
-    if address.contains('/') {
+    if name.contains('/') {
         return LicenceName::Unknown;
     }
 
     // "Attribution 4.0 (CC BY 4.0)" and "CC BY 4.0 (Attribution)" name one licence twice.
-    let Some((first, second)) = address.strip_suffix(')').and_then(|rest| rest.split_once('('))
-    else {
-        return from_words(&address);
+    let Some((first, second)) = name.strip_suffix(')').and_then(|rest| rest.split_once('(')) else {
+        return from_words(&name);
     };
     match (from_words(first), from_words(second)) {
         (one, other) if one == other => one,
@@ -110,7 +109,7 @@ pub fn licence_name(typed: &str) -> LicenceName {
         {
             LicenceName::Key(key)
         }
-        _ => from_words(&address),
+        _ => from_words(&name),
     }
 }
 
@@ -120,21 +119,8 @@ pub fn is_version_of(key: &str, start: &str) -> bool {
 }
 
 fn from_words(text: &str) -> LicenceName {
-    let words = text.split([' ', '\u{a0}', '-', '_', '(', ')', ',']).map(unaccented);
-    let words = words.filter(|word| !FILLERS.contains(&word.as_str())).map(|word| {
-        let number = word.strip_prefix('v').filter(|rest| rest.parse::<u8>().is_ok());
-        number.unwrap_or(&word).to_owned()
-    });
-    let name: String = words.collect();
-    let mut name = PHRASES.iter().fold(name, |name, (long, short)| name.replace(long, short));
-    if name.starts_with("by") {
-        name.insert_str(0, "cc");
-    }
-
-    let is_first = |short: &&str| {
-        name.strip_prefix(*short).is_some_and(|version| ["1", "10"].contains(&version))
-    };
-    let name = FIRST_VERSIONS.into_iter().find(is_first).unwrap_or(&name);
+    let name = abbreviate(text);
+    let name = without_only_version(&name);
 
     // Public domain may mean CC0 or the Public Domain Mark, and the IGO licences have no keys.
     // `licence` would also drop a condition after the version, taking it for a country.
@@ -145,11 +131,37 @@ fn from_words(text: &str) -> LicenceName {
     if name == "publicdomain" || name.ends_with("igo") || has_late_condition {
         return LicenceName::Unknown;
     }
-    from_key(licence(name).key, name)
+    require_stated_version(licence(name).key, name)
+}
+
+/// Reduces a name to its short form in letters and digits, such as `ccby40`.
+fn abbreviate(text: &str) -> String {
+    let mut name = String::new();
+    let words = text.split([' ', '\u{a0}', '-', '_', '(', ')', ',']).map(unaccented);
+    for word in words.filter(|word| !FILLERS.contains(&word.as_str())) {
+        let version = word.strip_prefix('v').filter(|digits| digits.parse::<u8>().is_ok());
+        name.push_str(version.unwrap_or(&word));
+    }
+
+    for (phrase, abbreviation) in PHRASES {
+        name = name.replace(phrase, abbreviation);
+    }
+    if name.starts_with("by") {
+        name.insert_str(0, "cc");
+    }
+    name
+}
+
+/// Removes the version from the short name of one of the [`FIRST_VERSIONS`].
+fn without_only_version(name: &str) -> &str {
+    let is_version_1 = |licence: &&str| {
+        name.strip_prefix(*licence).is_some_and(|version| ["1", "10"].contains(&version))
+    };
+    FIRST_VERSIONS.into_iter().find(is_version_1).unwrap_or(name)
 }
 
 /// Checks that `name` states the version in `key`, which [`licence`] assumes if it is missing.
-fn from_key(key: String, name: &str) -> LicenceName {
+fn require_stated_version(key: String, name: &str) -> LicenceName {
     if ["", "none", OTHER].contains(&key.as_str()) {
         return LicenceName::Unknown;
     }

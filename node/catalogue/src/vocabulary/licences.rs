@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use super::{Licence, OTHER, ValueCache, bare, squeezed, unknown, written};
+use super::{Licence, OTHER, ValueCache, comparable_iri, squeezed, unknown_label, written};
 use crate::language::{Language, words};
 
 /// A known licence: its key, label, IRI and other spellings, each without a scheme or reduced to
@@ -161,7 +161,7 @@ const CONDITIONS: &[&str] = &["by-nc-nd", "by-nc-sa", "by-nc", "by-nd", "by-sa",
 /// Normalises a published licence. An agency's own terms keep their text as the label, unless they
 /// are a URL.
 pub fn licence(raw: &str) -> Licence {
-    if let Some((key, label)) = known(raw) {
+    if let Some((key, label)) = known_key_and_label(raw) {
         return Licence { key, label };
     }
     let written = written(raw);
@@ -170,14 +170,14 @@ pub fn licence(raw: &str) -> Licence {
         address if address.contains("://") || address.starts_with("www.") => {
             (OTHER, licence_label(OTHER, Language::Swedish))
         }
-        text => (OTHER, unknown(text)),
+        text => (OTHER, unknown_label(text)),
     };
     Licence { key: key.to_owned(), label }
 }
 
 /// Returns the display name of the licence with this key.
 pub fn licence_label(key: &str, language: Language) -> String {
-    let both = match key {
+    let label = match key {
         OTHER => words("Egna villkor", "Own terms"),
         "none" => words("Ingen licens angiven", "No licence stated"),
         "COM-REUSE" => {
@@ -185,29 +185,29 @@ pub fn licence_label(key: &str, language: Language) -> String {
         }
         _ => return licence(key).label,
     };
-    both.text(language).to_owned()
+    label.text(language).to_owned()
 }
 
 /// Returns the key and label of a licence by any of its names.
-fn known(raw: &str) -> Option<(String, String)> {
+fn known_key_and_label(raw: &str) -> Option<(String, String)> {
     thread_local! {
         static KNOWN: RefCell<ValueCache<Option<(String, String)>>> = ValueCache::new();
     }
-    KNOWN.with(|known| ValueCache::get_or_read(known, raw, read))
+    KNOWN.with(|known| ValueCache::get_or_read(known, raw, parse_key_and_label))
 }
 
-fn read(raw: &str) -> Option<(String, String)> {
-    let name = bare(raw);
-    if let Some(found) = creative_commons(&name) {
+fn parse_key_and_label(raw: &str) -> Option<(String, String)> {
+    let name = comparable_iri(raw);
+    if let Some(found) = parse_creative_commons_url(&name) {
         return Some(found);
     }
     // The EU's vocabulary and others have the licence's name in the last segment.
-    let last = name.rsplit(['/', '#']).next().unwrap_or_default();
-    let squeezed_last = squeezed(last);
-    if let Some(found) = short_name(&squeezed_last) {
+    let last_segment = name.rsplit(['/', '#']).next().unwrap_or_default();
+    let short_name = squeezed(last_segment);
+    if let Some(found) = parse_creative_commons_name(&short_name) {
         return Some(found);
     }
-    let Known(key, label, ..) = NAMES.get(&name).or_else(|| NAMES.get(&squeezed_last))?;
+    let Known(key, label, ..) = NAMES.get(&name).or_else(|| NAMES.get(&short_name))?;
     Some(((*key).to_owned(), (*label).to_owned()))
 }
 
@@ -216,7 +216,7 @@ static NAMES: LazyLock<HashMap<String, &Known>> = LazyLock::new(|| {
     let each = |known: &'static Known| {
         let Known(key, _, iri, others) = known;
         let others = others.iter().map(|other| (*other).to_owned());
-        others.chain([squeezed(key), bare(iri)]).map(move |name| (name, known))
+        others.chain([squeezed(key), comparable_iri(iri)]).map(move |name| (name, known))
     };
     KNOWN.iter().flat_map(each).collect()
 });
@@ -224,10 +224,11 @@ static NAMES: LazyLock<HashMap<String, &Known>> = LazyLock::new(|| {
 /// Returns the IRI that Swedish catalogues use for a licence, given any of its names. Returns
 /// `None` if it is unknown.
 pub fn licence_iri(raw: &str) -> Option<String> {
-    let (key, _) = known(raw)?;
+    let (key, _) = known_key_and_label(raw)?;
     if let Some(Known(_, _, iri, _)) = KNOWN.iter().find(|Known(known, ..)| *known == key) {
         return Some((*iri).to_owned());
     }
+    // The other keys are those of Creative Commons, such as `CC-BY-2.5-SE` for `by/2.5/se`.
     let lower = key.to_lowercase();
     let name = lower.strip_prefix("cc-")?;
     let condition = CONDITIONS.iter().find(|condition| name.starts_with(**condition))?;
@@ -237,7 +238,7 @@ pub fn licence_iri(raw: &str) -> Option<String> {
 }
 
 /// Parses a creativecommons.org URL, for any page of the licence.
-fn creative_commons(name: &str) -> Option<(String, String)> {
+fn parse_creative_commons_url(name: &str) -> Option<(String, String)> {
     let path = name.strip_prefix("creativecommons.org/")?;
     let mut parts = path.split('/');
     match (parts.next()?, parts.next()?) {
@@ -247,34 +248,33 @@ fn creative_commons(name: &str) -> Option<(String, String)> {
         }
         ("licenses" | "licences", condition) if CONDITIONS.contains(&condition) => {
             // In a URL from a badly filled template, the version comes later.
-            let rest: Vec<&str> = parts.collect();
-            let is_version = |part: &&&str| {
-                part.len() == 3
-                    && part.as_bytes().iter().step_by(2).all(u8::is_ascii_digit)
-                    && part.get(1..2) == Some(".")
-            };
-            let version = rest.iter().find(is_version)?;
-            let after = rest.iter().skip_while(|part| *part != version).nth(1);
+            let version = parts.find(|part| is_version(part))?;
+            let after_version = parts.next();
             // Before 4.0, this is the jurisdiction of a ported licence. From 4.0, it is only the
             // language of the page.
-            let country = after
+            let country = after_version
                 .filter(|part| part.len() == 2 && !version.starts_with('4'))
-                .map(|country| country.to_uppercase());
-            Some(named(condition, version, country.as_deref()))
+                .map(str::to_uppercase);
+            Some(creative_commons_key_and_label(condition, version, country.as_deref()))
         }
         _ => None,
     }
 }
 
+/// Returns whether a text is a version such as `4.0`.
+fn is_version(text: &str) -> bool {
+    matches!(text.as_bytes(), [b'0'..=b'9', b'.', b'0'..=b'9'])
+}
+
 /// Parses a short name that is reduced to letters and digits: `ccby40`, `ccbysa40`, `ccby`.
-fn short_name(squeezed_name: &str) -> Option<(String, String)> {
+fn parse_creative_commons_name(squeezed_name: &str) -> Option<(String, String)> {
     let name = squeezed_name
         .strip_prefix("cc")
         .or_else(|| squeezed_name.strip_prefix("creativecommons"))?;
     let condition = CONDITIONS.iter().find(|condition| name.starts_with(&squeezed(condition)))?;
     let rest = name.strip_prefix(&squeezed(condition))?;
-    let digits = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
-    let (digits, country) = rest.split_at_checked(digits)?;
+    let version_length = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
+    let (digits, country) = rest.split_at_checked(version_length)?;
 
     let version = match digits {
         // Without a version the newest is meant, as in CKAN's list.
@@ -293,10 +293,14 @@ fn short_name(squeezed_name: &str) -> Option<(String, String)> {
         2 if !digits.is_empty() => (version != "4.0").then(|| country.to_uppercase()),
         _ => return None,
     };
-    Some(named(condition, version, country.as_deref()))
+    Some(creative_commons_key_and_label(condition, version, country.as_deref()))
 }
 
-fn named(condition: &str, version: &str, country: Option<&str>) -> (String, String) {
+fn creative_commons_key_and_label(
+    condition: &str,
+    version: &str,
+    country: Option<&str>,
+) -> (String, String) {
     let condition = condition.to_uppercase();
     let (dash, space) = match country {
         Some(country) => (format!("-{country}"), format!(" {country}")),

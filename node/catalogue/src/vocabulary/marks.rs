@@ -70,15 +70,16 @@ pub(crate) fn words(text: &str) -> Vec<String> {
 }
 
 /// Returns the words of a value, or of the last segment of an IRI. `Public/Internal` is not one.
-fn name(text: &str) -> Vec<String> {
+fn name_words(text: &str) -> Vec<String> {
     words(if text.contains(':') { last_segment(text) } else { text })
 }
 
 impl Phrase {
-    fn starts(&self, text: &[String]) -> bool {
-        let Some((last, first)) = self.words.split_last() else { return false };
-        let is_last = |word: &String| word == last || (self.is_stem && word.starts_with(last));
-        text.get(first.len()).is_some_and(is_last) && text.starts_with(first)
+    fn is_at_start_of(&self, text: &[String]) -> bool {
+        let Some((last_word, leading_words)) = self.words.split_last() else { return false };
+        let matches_last =
+            |word: &String| word == last_word || (self.is_stem && word.starts_with(last_word));
+        text.get(leading_words.len()).is_some_and(matches_last) && text.starts_with(leading_words)
     }
 }
 
@@ -92,24 +93,25 @@ impl List {
     }
 
     /// Returns the words after the longest phrase that starts a text.
-    fn strip<'a>(&self, text: &'a [String]) -> Option<&'a [String]> {
-        let found = self.0.iter().filter(|phrase| phrase.starts(text));
+    fn strip_leading<'a>(&self, text: &'a [String]) -> Option<&'a [String]> {
+        let found = self.0.iter().filter(|phrase| phrase.is_at_start_of(text));
         text.get(found.map(|phrase| phrase.words.len()).max()?..)
     }
 
-    fn is_in(&self, text: &[String]) -> bool {
-        (0..text.len()).any(|at| text.get(at..).is_some_and(|rest| self.strip(rest).is_some()))
+    fn occurs_in(&self, text: &[String]) -> bool {
+        (0..text.len())
+            .any(|at| text.get(at..).is_some_and(|rest| self.strip_leading(rest).is_some()))
     }
 
     /// Returns whether a whole text is one of the phrases, with or without spaces.
-    fn has(&self, text: &[String]) -> bool {
+    fn has_exactly(&self, text: &[String]) -> bool {
         let letters = || text.iter().flat_map(|word| word.bytes());
         self.0.iter().any(|phrase| phrase.words.iter().flat_map(|word| word.bytes()).eq(letters()))
     }
 }
 
 pub(crate) fn has_negation(words: &[String]) -> bool {
-    NEGATION.is_in(words)
+    NEGATION.occurs_in(words)
 }
 
 /// Returns whether some clause has one of the phrases, other than to deny it or to say that those
@@ -117,30 +119,35 @@ pub(crate) fn has_negation(words: &[String]) -> bool {
 fn mentions(phrases: &List, text: &str) -> bool {
     text.split(['.', ',', ';', '!', '#', '\n']).any(|clause| {
         let words = words(clause);
-        let is_mention = |at: usize| {
-            let (before, rest) = words.split_at(at);
-            let before = before.get(at.saturating_sub(NEGATION_WORDS_MAX)..).unwrap_or_default();
-            phrases.strip(rest).is_some() && HARMLESS.strip(rest).is_none() && !has_negation(before)
-        };
-        (0..words.len()).any(is_mention) && !OMISSION.is_in(&words)
+        (0..words.len()).any(|index| is_affirmed_at(phrases, &words, index))
+            && !OMISSION.occurs_in(&words)
     })
 }
 
+/// Returns whether one of the phrases begins at a word, and is neither harmless nor negated.
+fn is_affirmed_at(phrases: &List, words: &[String], index: usize) -> bool {
+    let (before, from_word) = words.split_at(index);
+    let just_before = before.get(index.saturating_sub(NEGATION_WORDS_MAX)..).unwrap_or_default();
+    phrases.strip_leading(from_word).is_some()
+        && HARMLESS.strip_leading(from_word).is_none()
+        && !has_negation(just_before)
+}
+
 fn is_open(words: &[String]) -> bool {
-    OPEN.strip(words)
-        .is_some_and(|rest| rest.chunks(1).all(|word| AFTER_OPEN.strip(word).is_some()))
+    OPEN.strip_leading(words)
+        .is_some_and(|rest| rest.chunks(1).all(|word| AFTER_OPEN.strip_leading(word).is_some()))
 }
 
 /// Returns whether a value only names a licence, or links to terms of use.
 fn is_terms_of_use(text: &str) -> bool {
     let words = words(text);
     let is_address = text.contains("://") && !text.contains(' ');
-    let has =
+    let contains_any =
         |parts: &[&str]| words.iter().any(|word| parts.iter().any(|part| word.contains(part)));
-    let is_about_terms = has(&["licen", "lizenz", "creativecommons"])
-        || (is_address && has(&["villkor", "terms"]))
+    let is_about_terms = contains_any(&["licen", "lizenz", "creativecommons"])
+        || (is_address && contains_any(&["villkor", "terms"]))
         || !matches!(licence_name(text), LicenceName::Unknown);
-    is_about_terms && !DEMAND.is_in(&words)
+    is_about_terms && !DEMAND.occurs_in(&words)
 }
 
 impl Mark {
@@ -151,14 +158,14 @@ impl Mark {
 
     /// Reads a value that states who has access.
     pub(crate) fn of_access(text: &str) -> Self {
-        let name = name(text);
-        if restricts_text(text) || CLOSED.has(&name) {
+        let name = name_words(text);
+        if restricts_text(text) || CLOSED.has_exactly(&name) {
             Self::Closed
         } else if is_open(&name) {
             Self::Open
         } else if mentions(&SECRECY, text) {
             Self::Suspect
-        } else if name.is_empty() || SILENT.has(&name) || is_terms_of_use(text.trim()) {
+        } else if name.is_empty() || SILENT.has_exactly(&name) || is_terms_of_use(text.trim()) {
             Self::Silent
         } else {
             Self::Unknown
@@ -167,9 +174,11 @@ impl Mark {
 
     /// Reads a value that states whether something is published.
     pub(crate) fn of_status(text: &str) -> Self {
-        let name = name(text);
+        let name = name_words(text);
         match Self::of_prose(text) {
-            Self::Silent if PUBLISHED.has(&name) || PUBLISHED_PLAIN.has(&name) => Self::Open,
+            Self::Silent if PUBLISHED.has_exactly(&name) || PUBLISHED_PLAIN.has_exactly(&name) => {
+                Self::Open
+            }
             Self::Silent if is_open(&name) => Self::Open,
             Self::Silent if !name.is_empty() => Self::Unknown,
             mark => mark,
@@ -178,17 +187,22 @@ impl Mark {
 
     /// Reads a status from a standard's list, most of which are not about access.
     pub(crate) fn of_lifecycle(text: &str) -> Self {
-        let name = name(text);
-        if LIFECYCLE.has(&name) || SILENT.has(&name) { Self::Silent } else { Self::of_status(text) }
+        let name = name_words(text);
+        if LIFECYCLE.has_exactly(&name) || SILENT.has_exactly(&name) {
+            Self::Silent
+        } else {
+            Self::of_status(text)
+        }
     }
 
     /// Reads a text that may be about anything, such as terms of use or a comment.
     pub(crate) fn of_prose(text: &str) -> Self {
-        let name = name(text);
+        let name = name_words(text);
+        // A restricting word counts only alone or in a pair such as "restricted access".
         let is_restriction = name.len() <= 2
             && restricts_text(text)
             && name.iter().skip(1).all(|word| is_about_access(word));
-        if is_restriction || CLOSED.has(&name) || UNPUBLISHED.has(&name) {
+        if is_restriction || CLOSED.has_exactly(&name) || UNPUBLISHED.has_exactly(&name) {
             Self::Closed
         } else if mentions(&SECRECY, text) {
             Self::Suspect
@@ -215,7 +229,7 @@ pub(crate) fn has_reservation(text: &str) -> bool {
 
 /// Returns whether a value can only mean that something is published.
 pub(crate) fn means_published(text: &str) -> bool {
-    PUBLISHED.has(&words(text))
+    PUBLISHED.has_exactly(&words(text))
 }
 
 #[cfg(test)]

@@ -48,9 +48,9 @@ pub fn similar<T: PartialEq>(typed: &str, names: impl IntoIterator<Item = (Strin
 /// Returns how much two folded names differ, or `None` if they are unrelated. Typing errors rank
 /// before a name that contains the other.
 fn difference(typed: &str, name: &str) -> Option<usize> {
-    let lengths = [typed, name].map(|text| text.chars().count());
-    let shorter = lengths[0].min(lengths[1]);
-    let longer = lengths[0].max(lengths[1]);
+    let [typed_length, name_length] = [typed, name].map(|text| text.chars().count());
+    let shorter = typed_length.min(name_length);
+    let longer = typed_length.max(name_length);
     if shorter == 0 || longer > COMPARED_CHARS_MAX {
         return None;
     }
@@ -68,31 +68,40 @@ fn difference(typed: &str, name: &str) -> Option<usize> {
     }
 
     let is_part = shorter >= PART_CHARS_MIN && (name.contains(typed) || typed.contains(name));
+    // A name that contains the other ranks after any number of typing errors that is accepted.
     is_part.then_some(3 + longer - shorter)
 }
 
 /// Counts the insertions, deletions, replacements and swaps of neighbours between two texts.
 fn edit_distance(one: &str, other: &str) -> usize {
+    // This is the optimal string alignment table, with a row for each prefix of `one` and a column
+    // for each prefix of `other`.
     let other: Vec<char> = other.chars().collect();
-    let cell = |row: &[usize], at: usize| row.get(at).copied().unwrap_or_default();
-    let mut before: Vec<usize> = Vec::new();
-    let mut above: Vec<usize> = (0..=other.len()).collect();
-    let mut previous = None;
+    let cell = |row: &[usize], column: usize| row.get(column).copied().unwrap_or_default();
+    let mut two_rows_above: Vec<usize> = Vec::new();
+    let mut row_above: Vec<usize> = (0..=other.len()).collect();
+    let mut previous_letter = None;
 
-    for (line, letter) in one.chars().enumerate() {
-        let mut row = vec![line + 1];
-        for (at, theirs) in other.iter().enumerate() {
-            let replaced = cell(&above, at) + usize::from(letter != *theirs);
-            let mut least = replaced.min(cell(&above, at + 1) + 1).min(cell(&row, at) + 1);
-            if at > 0 && previous == Some(*theirs) && other.get(at - 1) == Some(&letter) {
-                least = least.min(cell(&before, at - 1) + 1);
+    for (index, letter) in one.chars().enumerate() {
+        let mut row = vec![index + 1];
+        for (column, other_letter) in other.iter().enumerate() {
+            let by_replacement = cell(&row_above, column) + usize::from(letter != *other_letter);
+            let by_deletion = cell(&row_above, column + 1) + 1;
+            let by_insertion = cell(&row, column) + 1;
+            let mut distance = by_replacement.min(by_deletion).min(by_insertion);
+
+            let is_swapped = column > 0
+                && previous_letter == Some(*other_letter)
+                && other.get(column - 1) == Some(&letter);
+            if is_swapped {
+                distance = distance.min(cell(&two_rows_above, column - 1) + 1);
             }
-            row.push(least);
+            row.push(distance);
         }
-        before = core::mem::replace(&mut above, row);
-        previous = Some(letter);
+        two_rows_above = core::mem::replace(&mut row_above, row);
+        previous_letter = Some(letter);
     }
-    cell(&above, other.len())
+    cell(&row_above, other.len())
 }
 
 /// Splits off the suffix by which DCAT-AP-SE tells apart the bodies that share an organisation number, as
@@ -117,6 +126,7 @@ pub fn organisation_number(text: &str) -> Option<String> {
     let number = folded.strip_prefix("se").unwrap_or(&folded);
 
     let has_country_prefix = number.len() < folded.len();
+    // A VAT number adds `01` at the end, and the form with twelve digits adds `16` at the start.
     let digits = match number.len() {
         12 if has_country_prefix => number.strip_suffix("01")?,
         12 => number.strip_prefix("16")?,

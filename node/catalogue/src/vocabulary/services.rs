@@ -46,12 +46,12 @@ impl TableAddresses {
         };
         let query = address.split_once('?').map_or("", |(_, query)| query);
         let language = query.split('&').find(|pair| pair.starts_with("lang="));
-        let with = |place: &str, parameters: &[&str]| {
+        let url_of = |endpoint: &str, parameters: &[&str]| {
             let pairs: Vec<&str> = language.into_iter().chain(parameters.iter().copied()).collect();
-            let mark = if pairs.is_empty() { "" } else { "?" };
-            format!("{table}/{place}{mark}{}", pairs.join("&"))
+            let question_mark = if pairs.is_empty() { "" } else { "?" };
+            format!("{table}/{endpoint}{question_mark}{}", pairs.join("&"))
         };
-        Self { metadata: with("metadata", &[]), numbers: with("data", &["outputFormat=px"]) }
+        Self { metadata: url_of("metadata", &[]), numbers: url_of("data", &["outputFormat=px"]) }
     }
 }
 
@@ -59,8 +59,8 @@ impl TableAddresses {
 /// that URL or its metadata or data URL. A data URL that selects values is a file, and gives
 /// `None`.
 pub fn table_of_version_2(address: &str) -> Option<&str> {
-    let (place, query) = address.split_once('?').unwrap_or((address, ""));
-    let (server, rest) = place.split_once("/v2/tables/")?;
+    let (without_query, query) = address.split_once('?').unwrap_or((address, ""));
+    let (server, rest) = without_query.split_once("/v2/tables/")?;
     let mut parts = rest.trim_end_matches('/').split('/');
     let id = parts.next().filter(|id| !id.is_empty())?;
     let is_table = match (parts.next(), parts.next()) {
@@ -79,42 +79,55 @@ pub fn table_of_version_2(address: &str) -> Option<&str> {
 /// Returns the type of API at a URL, if it looks like one.
 pub fn service(address: &str) -> Option<Service> {
     let address = web_address(address)?;
-    let has_tables = address.contains("/v2/tables/");
-    let is_pxweb_2 = has_tables && table_of_version_2(&address).is_some();
-    if !is_pxweb_2 && has_tables && address.contains("/data?") {
-        return None;
+    if address.contains("/v2/tables/") {
+        if table_of_version_2(&address).is_some() {
+            return Some(Service::PxWeb);
+        }
+        // A data URL that selects values is a file.
+        if address.contains("/data?") {
+            return None;
+        }
     }
-    let has_route = PxWebRoute::of(&address).is_some_and(|route| route.is_likely_table());
+    if PxWebRoute::of(&address).is_some_and(|route| route.is_likely_table()) {
+        return Some(Service::PxWeb);
+    }
 
     let address = address.to_lowercase();
-    let (_, rest) = address.split_once(':')?;
-    let rest = rest.strip_prefix("//")?;
-    let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let place = place.split('#').next().unwrap_or_default().trim_end_matches('/');
-    let (host, path) = place.split_once('/').unwrap_or((place, ""));
-    let parts: Vec<&str> = path.split('/').collect();
+    let (_, after_scheme) = address.split_once("://")?;
+    let (location, query) = after_scheme.split_once('?').unwrap_or((after_scheme, ""));
+    let location = location.split('#').next().unwrap_or_default().trim_end_matches('/');
+    let (host, path) = location.split_once('/').unwrap_or((location, ""));
+    service_by_keywords(host, path, query)
+}
 
-    let last = parts.last().copied().unwrap_or_default();
-    let has = |part: &str| parts.contains(&part);
+/// Recognises an API by the words in its URL, whose parts must be in lower case.
+fn service_by_keywords(host: &str, path: &str, query: &str) -> Option<Service> {
+    let segments: Vec<&str> = path.split('/').collect();
+    let last = segments.last().copied().unwrap_or_default();
+    let has_segment = |segment: &str| segments.contains(&segment);
     let has_parameter = |wanted: &str| query.split('&').any(|pair| pair == wanted);
     let is_file = last.contains('.');
 
-    let is_pxweb =
-        // `doris` is part of the path of Statistics Sweden's API.
-        has("doris") || (has("pxweb") && has("api")) || (host == "data.ssb.no" && has("table"));
-    let is_pxweb = is_pxweb || is_pxweb_2 || has_route;
-    Some(match () {
-        () if is_pxweb => Service::PxWeb,
-        () if has_parameter("service=wms") || ["wms", "wmsserver"].contains(&last) => Service::Wms,
-        () if has_parameter("service=wmts") || last == "wmts" => Service::Wmts,
-        () if has_parameter("service=wfs") || ["wfs", "wfsserver"].contains(&last) => Service::Wfs,
-        () if has("rest") && ["mapserver", "featureserver"].iter().any(|server| has(server)) => {
-            Service::ArcGis
-        }
-        () if last == "sparql" => Service::Sparql,
-        () if !is_file && (host.starts_with("api.") || has("api")) => Service::Api,
-        () => return None,
-    })
+    // `doris` is part of the path of Statistics Sweden's API.
+    let is_statistics_office =
+        has_segment("doris") || (host == "data.ssb.no" && has_segment("table"));
+    if is_statistics_office || (has_segment("pxweb") && has_segment("api")) {
+        Some(Service::PxWeb)
+    } else if has_parameter("service=wms") || ["wms", "wmsserver"].contains(&last) {
+        Some(Service::Wms)
+    } else if has_parameter("service=wmts") || last == "wmts" {
+        Some(Service::Wmts)
+    } else if has_parameter("service=wfs") || ["wfs", "wfsserver"].contains(&last) {
+        Some(Service::Wfs)
+    } else if has_segment("rest") && (has_segment("mapserver") || has_segment("featureserver")) {
+        Some(Service::ArcGis)
+    } else if last == "sparql" {
+        Some(Service::Sparql)
+    } else if !is_file && (host.starts_with("api.") || has_segment("api")) {
+        Some(Service::Api)
+    } else {
+        None
+    }
 }
 
 #[cfg(test)]

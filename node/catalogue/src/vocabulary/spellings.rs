@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{OTHER, format, licence, licence_iri, unknown};
+use super::{OTHER, format, licence, licence_iri, unknown_label};
 
 /// The vocabularies whose IRIs end in a format's name.
 pub(super) const FORMAT_VOCABULARIES: [&str; 2] =
@@ -14,7 +14,7 @@ pub(super) const FORMAT_VOCABULARIES: [&str; 2] =
 /// Returns the filter values, other than its key, that select the licence published as `raw`:
 /// the text itself, and the text on one line and shortened.
 pub fn licence_spellings(raw: &str) -> BTreeSet<String> {
-    without_key([raw.trim().to_owned(), unknown(raw)], &licence(raw).key)
+    without_key([raw.trim().to_owned(), unknown_label(raw)], &licence(raw).key)
 }
 
 /// Returns the filter values, other than its key, that select the format published as `raw`:
@@ -26,7 +26,7 @@ pub fn format_spellings(raw: &str) -> BTreeSet<String> {
 
 /// Returns the filter value for a licence that has no key of its own.
 pub fn unknown_licence(raw: &str) -> Option<String> {
-    (licence(raw).key == OTHER && licence_iri(raw).is_none()).then(|| unknown(raw))
+    (licence(raw).key == OTHER && licence_iri(raw).is_none()).then(|| unknown_label(raw))
 }
 
 /// Returns the filter value for a format that has no key of its own.
@@ -37,7 +37,7 @@ pub fn unknown_format(raw: &str) -> Option<String> {
 
 fn format_name(raw: &str) -> String {
     let name = FORMAT_VOCABULARIES.iter().find_map(|path| raw.split_once(path));
-    unknown(name.map_or(raw, |(_, name)| name))
+    unknown_label(name.map_or(raw, |(_, name)| name))
 }
 
 fn without_key(spellings: impl IntoIterator<Item = String>, key: &str) -> BTreeSet<String> {

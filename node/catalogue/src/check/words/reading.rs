@@ -9,11 +9,14 @@ use crate::rdf::{Notice, NoticeKind, Noticed, Remark, shorten};
 /// Converts a parser or import warning to a finding in `language`.
 pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding {
     if let Some(counts) = remark.not_public_counts() {
-        return Notice::new(&NOT_PUBLIC, "").with(not_public(counts, language)).finding(language);
+        return Notice::new(&NOT_PUBLIC, "")
+            .with(describe_not_public(counts, language))
+            .finding(language);
     }
-    let whole = words("hela filen", "the whole file");
+    let whole_file = words("hela filen", "the whole file");
     let FindingText { message, why, remedy } = sentences(remark, language);
-    let subject = if remark.subject.is_empty() { whole.text(language) } else { &remark.subject };
+    let subject =
+        if remark.subject.is_empty() { whole_file.text(language) } else { &remark.subject };
     Finding {
         severity: Severity::Warning,
         rule: remark.rule().to_owned(),
@@ -27,8 +30,13 @@ pub(in crate::check) fn finding(remark: &Remark, language: Language) -> Finding 
 }
 
 fn sentences(remark: &Remark, language: Language) -> FindingText {
-    let subject = &remark.subject;
-    let mut text = match &remark.what {
+    let mut text = fixed_finding(&remark.what).sentences(language);
+    text.message = with_details(text.message, remark, language);
+    text
+}
+
+fn fixed_finding(noticed: &Noticed) -> FixedFinding {
+    match noticed {
         Noticed::NamedGraphs { .. } => NAMED_GRAPHS,
         Noticed::IriCharacters { .. } => IRI_CHARACTERS,
         Noticed::IriScheme { .. } => IRI_SCHEME,
@@ -53,37 +61,37 @@ fn sentences(remark: &Remark, language: Language) -> FindingText {
         Noticed::Unnamed { from: "content", .. } => BY_CONTENT,
         Noticed::Unnamed { .. } => BY_KEY,
     }
-    .sentences(language);
+}
 
-    // The position of the quoted value is the same in both languages.
-    let message = text.message;
-    text.message = match &remark.what {
+/// Adds a remark's subject and values to its fixed message. Their position is the same in both
+/// languages.
+fn with_details(message: String, remark: &Remark, language: Language) -> String {
+    let subject = &remark.subject;
+    match &remark.what {
         Noticed::NamedGraphs { triples } => format!("{triples} {message}"),
-        Noticed::IriCharacters { repaired: read }
-        | Noticed::IriWithoutScheme { repaired: read } => {
-            format!("<{subject}> {message} <{read}>")
+        Noticed::IriCharacters { repaired } | Noticed::IriWithoutScheme { repaired } => {
+            format!("<{subject}> {message} <{repaired}>")
         }
         Noticed::IriRelative => format!("<{subject}> {message}"),
         Noticed::StrayText | Noticed::HalfCharacter => format!("`{subject}` {message}"),
         Noticed::OnePage { next } if next.is_empty() && subject.is_empty() => message,
         Noticed::OnePage { next } if next.is_empty() => format!("{message}: {subject}"),
-        Noticed::FeedInPart { sign: place } | Noticed::OnePage { next: place } => {
-            format!("{message}: {place}")
+        Noticed::FeedInPart { sign: detail } | Noticed::OnePage { next: detail } => {
+            format!("{message}: {detail}")
         }
         Noticed::IriScheme { scheme } => format!("{scheme}: {message}"),
         Noticed::LanguageTag { tag } => format!("`{tag}` {message}"),
         Noticed::Unnamed { from, title } => {
-            let key = key(from).map(|key| format!(" {}", key.text(language)));
+            let key = key_display_name(from).map(|key| format!(" {}", key.text(language)));
             let title = title.as_ref().map_or_default(|title| format!(": {title}"));
             format!("{message}{}{title}", key.unwrap_or_default())
         }
         _ => format!("{subject} {message}"),
-    };
-    text
+    }
 }
 
 /// Lists the counts of [`Remark::not_public`] that are not zero.
-fn not_public(counts: [u64; 4], language: Language) -> String {
+fn describe_not_public(counts: [u64; 4], language: Language) -> String {
     let names = [
         [
             words("privat datamängd", "private dataset"),
@@ -111,7 +119,7 @@ fn not_public(counts: [u64; 4], language: Language) -> String {
 }
 
 /// Returns the display name of the property from which an entity's IRI was derived.
-fn key(from: &str) -> Option<Words> {
+fn key_display_name(from: &str) -> Option<Words> {
     Some(match from {
         "identifier" => words("sin identifierare", "its identifier"),
         "landing page" => words("sin landningssida", "its landing page"),

@@ -13,12 +13,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::{Text, term};
-use dela_protocol::description::{Description, DescriptionError, Node, Object, Triple};
+use dela_protocol::description::{Description, DescriptionError, Node, Object, Property, Triple};
 use dela_protocol::id::AgencyId;
 
 use super::read::{LoadedForm, read};
-use super::values::given;
-use super::write::{WriteTarget, name_of, written};
+use super::values::non_empty;
+use super::write::{WriteTarget, form_id_of, write_draft};
 use super::{Draft, FieldFault, Issuer};
 use crate::import::{self, ImportError};
 use crate::text::truncated;
@@ -31,7 +31,7 @@ const KEPT_CHARS_MAX: usize = 300;
 #[derive(Debug, Clone)]
 pub struct Existing {
     description: Description,
-    read: LoadedForm,
+    form: LoadedForm,
     /// The triples that the unedited form would produce.
     written: BTreeSet<Triple>,
     /// The validation errors of the unedited form.
@@ -68,15 +68,15 @@ pub enum EditError {
 impl Existing {
     /// Loads a dataset into the form. Any description is accepted.
     pub fn read(description: Description) -> Self {
-        let read = read(&description);
-        let mut existing = Self { description, read, written: BTreeSet::new(), faults: Vec::new() };
-        (existing.written, existing.faults) = existing.write(&existing.read.draft, None);
+        let form = read(&description);
+        let mut existing = Self { description, form, written: BTreeSet::new(), faults: Vec::new() };
+        (existing.written, existing.faults) = existing.write(&existing.form.draft, None);
         existing
     }
 
     /// Returns the initial contents of the form.
     pub fn draft(&self) -> &Draft {
-        &self.read.draft
+        &self.form.draft
     }
 
     /// Returns the properties that prevent editing in the form. There are none any more.
@@ -101,55 +101,66 @@ impl Existing {
 
     /// Lists the values that the form with this draft does not show and will preserve.
     pub fn kept(&self, draft: &Draft) -> Vec<Kept> {
-        let parts = &self.read.parts;
+        let parts = &self.form.parts;
         let mut kept = Vec::new();
         for subject in self.description.subjects() {
             let node = &subject.name;
-            let name = name_of(node);
-            let number =
-                draft.distributions.iter().position(|distribution| distribution.node == name);
+            let form_id = form_id_of(node);
+            let distribution = draft.distributions.iter().position(|edited| edited.node == form_id);
+            let is_dataset = node.iri() == Some(self.description.iri());
             let is_part = [&parts.contact, &parts.period, &parts.place]
                 .iter()
                 .any(|part| part.as_ref() == Some(node));
-            if node.iri() != Some(self.description.iri()) && !is_part && number.is_none() {
+            if !is_dataset && !is_part && distribution.is_none() {
                 continue;
             }
 
-            for property in
-                subject.properties.iter().filter(|property| property.predicate != term::RDF_TYPE)
-            {
-                let is_hidden = |object: &&Object| {
-                    let triple =
-                        ((*node).clone(), property.predicate.to_string(), (*object).clone());
-                    !self.written.contains(self.respelled(&triple))
-                };
-                let overflow = |object: &Object| {
-                    let mut overflows = self.read.overflow.iter();
-                    let extra =
-                        overflows.find(|extra| extra.has(node, &property.predicate, object))?;
-                    Some(match number {
-                        Some(number) => format!("d{number}.{}", extra.field),
-                        None => extra.field.to_owned(),
-                    })
-                };
-
-                let mut by_field: BTreeMap<Option<String>, Vec<Text>> = BTreeMap::new();
-                for object in property.objects.iter().filter(is_hidden) {
-                    by_field.entry(overflow(object)).or_default().push(self.words(object));
+            for property in &subject.properties {
+                if property.predicate != term::RDF_TYPE {
+                    kept.extend(self.hidden_values(node, property, distribution));
                 }
-                kept.extend(by_field.into_iter().map(|(field, values)| Kept {
-                    field,
-                    property: property.predicate.to_string(),
-                    distribution: number,
-                    values,
-                }));
             }
         }
         kept
     }
 
+    /// Returns the values of a property that the form does not show, grouped by the field that has
+    /// no room for them. `distribution` is the index of `node` in the form, if it is a
+    /// distribution.
+    fn hidden_values(
+        &self,
+        node: &Node,
+        property: &Property,
+        distribution: Option<usize>,
+    ) -> impl Iterator<Item = Kept> {
+        let mut by_field: BTreeMap<Option<String>, Vec<Text>> = BTreeMap::new();
+        for object in &property.objects {
+            let triple = (node.clone(), property.predicate.to_string(), object.clone());
+            let is_shown = self.written.contains(self.respelled(&triple));
+            if is_shown {
+                continue;
+            }
+
+            let mut overflows = self.form.overflow.iter();
+            let overflow =
+                overflows.find(|overflow| overflow.has(node, &property.predicate, object));
+            let field = overflow.map(|overflow| match distribution {
+                Some(index) => format!("d{index}.{}", overflow.field),
+                None => overflow.field.to_owned(),
+            });
+            by_field.entry(field).or_default().push(self.display_text(object));
+        }
+
+        by_field.into_iter().map(move |(field, values)| Kept {
+            field,
+            property: property.predicate.to_string(),
+            distribution,
+            values,
+        })
+    }
+
     /// Returns a value as shortened display text. A node is shown as a list of its own values.
-    fn words(&self, object: &Object) -> Text {
+    fn display_text(&self, object: &Object) -> Text {
         let node_values = object.as_node().into_iter().flat_map(|node| {
             let triples = self.description.triples().filter(move |(subject, ..)| **subject == node);
             triples.filter_map(|(.., value)| match value {
@@ -171,49 +182,63 @@ impl Existing {
     /// Applies an edited draft and returns the new description. `issuer` becomes the publisher if
     /// the dataset has none and the draft names one.
     pub fn edited(&self, draft: &Draft, issuer: Option<&Issuer>) -> Result<Description, EditError> {
-        let named = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
-        let is_named = !self.has_publisher() && named.iter().any(|text| given(text).is_some());
-        let new_publisher = if is_named { issuer } else { None };
-        let (written, faults) = self.write(draft, new_publisher);
+        let publisher_fields =
+            [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
+        let adds_publisher =
+            !self.has_publisher() && publisher_fields.iter().any(|text| non_empty(text).is_some());
+        let (written, mut faults) = self.write(draft, if adds_publisher { issuer } else { None });
 
         // A fault that the published value already had does not block an edit of other fields.
-        let is_preexisting = |fault: &FieldFault| {
-            let text_and_fault =
-                |draft, fault: &FieldFault| (typed(draft, &fault.field), fault.fault);
-            self.faults
-                .iter()
-                .any(|old| text_and_fault(&self.read.draft, old) == text_and_fault(draft, fault))
-        };
-        let faults: Vec<_> = faults.into_iter().filter(|fault| !is_preexisting(fault)).collect();
+        faults.retain(|fault| !self.had_fault(draft, fault));
         if !faults.is_empty() {
             return Err(EditError::Fields(faults));
         }
 
         // Values that a field had no room to show are never changed.
-        let fits = |(subject, predicate, object): &&Triple| {
-            !self.read.overflow.iter().any(|extra| extra.has(subject, predicate, object))
+        let is_editable = |(subject, predicate, object): &&Triple| {
+            !self.form.overflow.iter().any(|overflow| overflow.has(subject, predicate, object))
         };
-        let removed: BTreeSet<&Triple> = self.written.difference(&written).filter(fits).collect();
-        let added: BTreeSet<&Triple> = written.difference(&self.written).filter(fits).collect();
+        let removed: BTreeSet<&Triple> =
+            self.written.difference(&written).filter(is_editable).collect();
+        let added: BTreeSet<&Triple> =
+            written.difference(&self.written).filter(is_editable).collect();
         if removed.is_empty() && added.is_empty() {
             return Ok(self.description.clone());
         }
 
+        let triples = self.apply_difference(&removed, &added, draft);
+        canonical_description(self.description.iri(), prune_unreachable(&self.description, triples))
+    }
+
+    /// Returns whether the unedited form had the same fault for the same input.
+    fn had_fault(&self, draft: &Draft, fault: &FieldFault) -> bool {
+        self.faults.iter().any(|old| {
+            old.fault == fault.fault
+                && field_input(&self.form.draft, &old.field) == field_input(draft, &fault.field)
+        })
+    }
+
+    /// Returns the published triples with an edit applied, and without those that it makes stale.
+    fn apply_difference(
+        &self,
+        removed: &BTreeSet<&Triple>,
+        added: &BTreeSet<&Triple>,
+        draft: &Draft,
+    ) -> BTreeSet<Triple> {
         let stale_properties = self.stale_properties(draft);
         let is_kept = |triple: &Triple| {
             let (subject, predicate, object) = triple;
-            let is_empty = object.text().is_some_and(|text| text.trim().is_empty());
+            let is_removed = removed.contains(self.respelled(triple));
+            let is_stale = stale_properties.contains(&(subject.clone(), predicate.as_str()));
             // A published empty text gives way to a value that is added for the same property.
+            let is_empty = object.text().is_some_and(|text| text.trim().is_empty());
             let is_filled =
                 is_empty && added.iter().any(|(s, p, _)| (s, p) == (subject, predicate));
-            !removed.contains(self.respelled(triple))
-                && !is_filled
-                && !stale_properties.contains(&(subject.clone(), predicate.as_str()))
+            !is_removed && !is_stale && !is_filled
         };
 
         let kept = self.description.owned_triples().filter(is_kept);
-        let triples = kept.chain(added.iter().map(|triple| (*triple).clone())).collect();
-        canonical_description(self.description.iri(), prune_unreachable(&self.description, triples))
+        kept.chain(added.iter().map(|triple| (*triple).clone())).collect()
     }
 
     /// Converts a draft of this dataset to triples and validation errors.
@@ -221,37 +246,39 @@ impl Existing {
         let target = WriteTarget {
             iri: self.description.iri().to_owned(),
             issuer,
-            parts: self.read.parts.clone(),
+            parts: self.form.parts.clone(),
             fresh_blank: fresh_blank(&self.description),
         };
-        written(draft, &target)
+        write_draft(draft, &target)
     }
 
     /// Returns a published triple in the spelling that the form would produce.
     fn respelled<'a>(&'a self, published: &'a Triple) -> &'a Triple {
-        self.read.respelled.get(published).unwrap_or(published)
+        self.form.respelled.get(published).unwrap_or(published)
     }
 
     /// Returns the properties of distributions and places that the edit makes stale.
     fn stale_properties(&self, draft: &Draft) -> BTreeSet<(Node, &'static str)> {
         let mut stale_properties = BTreeSet::new();
-        let before = &self.read.draft;
-        let pairs = self.read.parts.distributions.iter().zip(&before.distributions);
+        let before = &self.form.draft;
+        let pairs = self.form.parts.distributions.iter().zip(&before.distributions);
         for (node, before) in pairs {
-            let Some(now) = draft.distributions.iter().find(|edited| edited.node == before.node)
+            let Some(after) = draft.distributions.iter().find(|edited| edited.node == before.node)
             else {
                 continue;
             };
-            if now.format != before.format {
+            if after.format != before.format {
                 stale_properties.insert((node.clone(), term::DCAT_MEDIA_TYPE));
             }
-            if (&now.access_url, &now.download_url) != (&before.access_url, &before.download_url) {
+            if (&after.access_url, &after.download_url)
+                != (&before.access_url, &before.download_url)
+            {
                 stale_properties.insert((node.clone(), term::DCAT_BYTE_SIZE));
                 stale_properties.insert((node.clone(), term::SPDX_CHECKSUM));
             }
         }
 
-        if let Some(place) = &self.read.parts.place
+        if let Some(place) = &self.form.parts.place
             && draft.place_other != before.place_other
         {
             let outline = [term::DCAT_BBOX, term::DCAT_CENTROID, term::LOCN_GEOMETRY];
@@ -274,19 +301,20 @@ pub(crate) fn prune_unreachable(
         description.subjects().iter().map(|subject| &subject.name).collect();
 
     let is_kept = |(subject, ..): &Triple| {
-        reachable_now.contains(subject)
-            || (earlier_subjects.contains(subject) && !reachable_before.contains(subject))
+        let was_already_unreachable =
+            earlier_subjects.contains(subject) && !reachable_before.contains(subject);
+        reachable_now.contains(subject) || was_already_unreachable
     };
     triples.into_iter().filter(is_kept).collect()
 }
 
 /// Returns the distribution's node, the field's name and its input. Unlike the index, the node is
 /// stable when another distribution is removed.
-fn typed(draft: &Draft, field: &str) -> (String, String, String) {
+fn field_input(draft: &Draft, field: &str) -> (String, String, String) {
     if let Some((number, part)) = Draft::in_distribution(field) {
-        let mut one = draft.distributions.get(number).cloned().unwrap_or_default();
-        let typed = one.field(part).cloned().unwrap_or_default();
-        return (one.node, part.to_owned(), typed);
+        let mut distribution = draft.distributions.get(number).cloned().unwrap_or_default();
+        let typed = distribution.field(part).cloned().unwrap_or_default();
+        return (distribution.node, part.to_owned(), typed);
     }
     let typed = draft.clone().field(field).cloned().unwrap_or_default();
     (String::new(), field.to_owned(), typed)
@@ -300,7 +328,7 @@ pub fn composed(
 ) -> Result<Description, EditError> {
     let iri = super::iri_for(draft, agency);
     let target = WriteTarget { iri, issuer: Some(issuer), ..WriteTarget::default() };
-    let (triples, faults) = written(draft, &target);
+    let (triples, faults) = write_draft(draft, &target);
     if faults.is_empty() {
         canonical_description(&target.iri, triples)
     } else {
@@ -328,17 +356,17 @@ pub(super) fn reachable<'a>(
     from: &Node,
     edges: impl Iterator<Item = (&'a Node, &'a Object)>,
 ) -> BTreeSet<Node> {
-    let mut next: BTreeMap<&Node, Vec<Node>> = BTreeMap::new();
+    let mut children: BTreeMap<&Node, Vec<Node>> = BTreeMap::new();
     for (subject, object) in edges {
-        next.entry(subject).or_default().extend(object.as_node());
+        children.entry(subject).or_default().extend(object.as_node());
     }
 
     let mut reachable = BTreeSet::from([from.clone()]);
     let mut stack = vec![from.clone()];
     while let Some(node) = stack.pop() {
-        for other in next.get(&node).into_iter().flatten() {
-            if reachable.insert(other.clone()) {
-                stack.push(other.clone());
+        for child in children.get(&node).into_iter().flatten() {
+            if reachable.insert(child.clone()) {
+                stack.push(child.clone());
             }
         }
     }

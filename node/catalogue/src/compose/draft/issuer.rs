@@ -34,10 +34,10 @@ impl Issuer {
         };
         let node = Node::Iri(iri.clone());
         let types = description.objects(&node, term::DCTERMS_TYPE);
-        let known = |code: &str| vocabulary::publisher_type_iri(code).map(Object::Iri);
+        let type_object = |code: &str| vocabulary::publisher_type_iri(code).map(Object::Iri);
         let has_known_type = vocabulary::PUBLISHER_TYPES
             .iter()
-            .filter_map(|concept| known(concept.code))
+            .filter_map(|concept| type_object(concept.code))
             .any(|object| types.contains(&object));
 
         let triples: Vec<Triple> = description

@@ -9,7 +9,7 @@ use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object, Triple};
 
 use super::existing::{canonical_description, reachable};
-use super::values::{self, given};
+use super::values::{self, non_empty};
 use super::{Draft, EditError, Fault, FieldFault};
 use crate::export::national::ORGANISATION;
 use crate::triples::{DescriptionExt as _, object_of, tag_of};
@@ -43,19 +43,16 @@ impl PublisherFields {
             _ => return None,
         };
 
-        let objects = |predicate| description.objects(&node, predicate);
-        let names = objects(term::FOAF_NAME).iter().filter(|name| name.as_node().is_none());
+        let names = description
+            .objects(&node, term::FOAF_NAME)
+            .iter()
+            .filter(|name| name.as_node().is_none());
         // A Swedish name is preferred, because `false` sorts first.
         let shown_name = names.min_by_key(|name| !is_swedish(name)).cloned();
         let name = values::cleaned(shown_name.as_ref().and_then(Object::text).unwrap_or_default());
 
-        let identifiers = objects(term::DCTERMS_IDENTIFIER).iter().filter_map(Object::text);
-        let mut numbers = identifiers.filter_map(|text| values::organisation_number(text).ok());
-        let number = numbers.find(|number| is_named_by(&node, number)).unwrap_or_default();
-        let kind = vocabulary::PUBLISHER_TYPES.iter().map(|kind| kind.code).find(|code| {
-            let iri = vocabulary::publisher_type_iri(code).map(Object::Iri);
-            iri.is_some_and(|iri| objects(term::DCTERMS_TYPE).contains(&iri))
-        });
+        let number = confirmed_number(description, &node).unwrap_or_default();
+        let kind = known_type_code(description, &node);
 
         let triples = description
             .owned_triples()
@@ -84,11 +81,12 @@ impl PublisherFields {
     }
 
     /// Returns the fields of a draft with the number normalised, or the faults of the edited ones.
-    fn typed(&self, draft: &Draft) -> Result<Self, Vec<FieldFault>> {
+    fn read_draft(&self, draft: &Draft) -> Result<Self, Vec<FieldFault>> {
         let trimmed = |text: &str| text.trim().to_owned();
         let name = trimmed(&draft.publisher_name);
         let kind = trimmed(&draft.publisher_type);
-        let number = given(&draft.publisher_number).map(values::organisation_number).transpose();
+        let number =
+            non_empty(&draft.publisher_number).map(values::organisation_number).transpose();
 
         let mut faults = Vec::new();
         if name != self.name
@@ -112,7 +110,11 @@ impl PublisherFields {
     }
 
     /// Returns the triples about the publisher after an edit, each without its subject.
-    fn edited(&self, typed: &Self, description: &Description) -> Vec<(String, Object)> {
+    fn properties_after_edit(
+        &self,
+        typed: &Self,
+        description: &Description,
+    ) -> Vec<(String, Object)> {
         let is_other_organisation = !self.number.is_empty() && self.number != typed.number;
         let is_renamed = self.name != typed.name;
         let is_stale = |predicate: &str, object: &Object| match predicate {
@@ -129,14 +131,14 @@ impl PublisherFields {
             _ => is_other_organisation && is_renamed,
         };
 
-        let mut facts: Vec<_> = description
+        let mut properties: Vec<_> = description
             .owned_triples()
             .filter(|(subject, ..)| Some(subject) == self.node.as_ref())
             .filter(|(_, predicate, object)| !is_stale(predicate, object))
             .map(|(_, predicate, object)| (predicate, object))
             .collect();
-        if facts.iter().all(|(predicate, _)| predicate != term::RDF_TYPE) {
-            facts.push((term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())));
+        if properties.iter().all(|(predicate, _)| predicate != term::RDF_TYPE) {
+            properties.push((term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())));
         }
 
         if is_renamed {
@@ -144,15 +146,15 @@ impl PublisherFields {
             if let Object::Literal(literal) = &mut name {
                 literal.text.clone_from(&typed.name);
             }
-            facts.push((term::FOAF_NAME.to_owned(), name));
+            properties.push((term::FOAF_NAME.to_owned(), name));
         }
         if self.number != typed.number && !typed.number.is_empty() {
-            facts.push((term::DCTERMS_IDENTIFIER.to_owned(), Object::plain(&typed.number)));
+            properties.push((term::DCTERMS_IDENTIFIER.to_owned(), Object::plain(&typed.number)));
         }
         if let Some(iri) = vocabulary::publisher_type_iri(&typed.kind) {
-            facts.push((term::DCTERMS_TYPE.to_owned(), Object::Iri(iri)));
+            properties.push((term::DCTERMS_TYPE.to_owned(), Object::Iri(iri)));
         }
-        facts
+        properties
     }
 }
 
@@ -164,18 +166,19 @@ pub fn with_publisher(
     agency_iri: &str,
 ) -> Result<Description, EditError> {
     let fields = [&draft.publisher_name, &draft.publisher_number, &draft.publisher_type];
-    if fields.iter().all(|text| given(text).is_none()) {
+    if fields.iter().all(|text| non_empty(text).is_none()) {
         return Ok(description);
     }
     let Some(old) = PublisherFields::of(&description) else {
         return Ok(description);
     };
 
-    let typed = old.typed(draft).map_err(EditError::Fields)?;
+    let typed = old.read_draft(draft).map_err(EditError::Fields)?;
     if typed == old {
         return Ok(description);
     }
 
+    // The publisher keeps its IRI unless the organisation number changes.
     let node = match &old.node {
         Some(node) if typed.number == old.number || is_named_by(node, &typed.number) => {
             node.clone()
@@ -186,13 +189,14 @@ pub fn with_publisher(
 
     let entity = description.entity();
     let is_replaced = |(subject, predicate, _): &Triple| {
-        (*subject == entity && predicate == term::DCTERMS_PUBLISHER)
-            || (*subject == node && old.node.as_ref() == Some(&node))
+        let is_link_to_publisher = *subject == entity && predicate == term::DCTERMS_PUBLISHER;
+        let is_about_kept_node = *subject == node && old.node.as_ref() == Some(&node);
+        is_link_to_publisher || is_about_kept_node
     };
     let mut triples: BTreeSet<Triple> =
         description.owned_triples().filter(|triple| !is_replaced(triple)).collect();
-    let facts = old.edited(&typed, &description).into_iter();
-    triples.extend(facts.map(|(predicate, object)| (node.clone(), predicate, object)));
+    let properties = old.properties_after_edit(&typed, &description).into_iter();
+    triples.extend(properties.map(|(predicate, object)| (node.clone(), predicate, object)));
     triples.insert((entity.clone(), term::DCTERMS_PUBLISHER.to_owned(), object_of(&node)));
 
     // The former publisher stays if another property, such as the creator, refers to it.
@@ -200,6 +204,23 @@ pub fn with_publisher(
     let after = reachable(&entity, triples.iter().map(|(s, _, o)| (s, o)));
     triples.retain(|(subject, ..)| after.contains(subject) || !before.contains(subject));
     canonical_description(description.iri(), triples)
+}
+
+/// Returns the organisation number that both a publisher's IRI and its identifier state.
+fn confirmed_number(description: &Description, publisher: &Node) -> Option<String> {
+    let identifiers =
+        description.objects(publisher, term::DCTERMS_IDENTIFIER).iter().filter_map(Object::text);
+    let mut numbers = identifiers.filter_map(|text| values::organisation_number(text).ok());
+    numbers.find(|number| is_named_by(publisher, number))
+}
+
+/// Returns the code of the first type in the vocabulary that a publisher has.
+fn known_type_code(description: &Description, publisher: &Node) -> Option<&'static str> {
+    let types = description.objects(publisher, term::DCTERMS_TYPE);
+    let mut codes = vocabulary::PUBLISHER_TYPES.iter().map(|kind| kind.code);
+    codes.find(|code| {
+        vocabulary::publisher_type_iri(code).is_some_and(|iri| types.contains(&Object::Iri(iri)))
+    })
 }
 
 fn is_named_by(node: &Node, number: &str) -> bool {

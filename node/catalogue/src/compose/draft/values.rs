@@ -9,12 +9,12 @@ use dela_protocol::federation::card;
 
 use super::{ADDRESS_CHARS_MAX, Fault, LINE_CHARS_MAX};
 use crate::calendar::Day;
-use crate::compose::{LICENCES, address_meant, mailto, web};
+use crate::compose::{LICENCES, address_meant, mailto, require_web_url};
 use crate::text::is_digits;
 use crate::vocabulary;
 
 /// Converts input with `read`. Invalid input becomes a plain literal, returned with its fault.
-pub(super) fn value(
+pub(super) fn parse_or_plain(
     text: &str,
     read: impl Fn(&str) -> Result<Object, Fault>,
 ) -> (Object, Option<Fault>) {
@@ -29,27 +29,27 @@ pub(super) fn text_in(
     language: &str,
     chars_max: usize,
 ) -> impl Fn(&str) -> Result<Object, Fault> + Copy + '_ {
-    move |text| bounded(text, chars_max).map(|text| Object::in_language(text, language))
+    move |text| require_length(text, chars_max).map(|text| Object::in_language(text, language))
 }
 
 /// Parses a name, which has no language tag.
 pub(super) fn name(text: &str) -> Result<Object, Fault> {
-    bounded(text, LINE_CHARS_MAX).map(Object::plain)
+    require_length(text, LINE_CHARS_MAX).map(Object::plain)
 }
 
-fn bounded(text: &str, chars_max: usize) -> Result<&str, Fault> {
+fn require_length(text: &str, chars_max: usize) -> Result<&str, Fault> {
     if text.chars().count() > chars_max { Err(Fault::TooLong(chars_max)) } else { Ok(text) }
 }
 
 /// Parses an HTTP or HTTPS URL. The scheme may be omitted.
 pub(crate) fn address(text: &str) -> Result<Object, Fault> {
-    let text = bounded(text, ADDRESS_CHARS_MAX)?;
-    web("address", &address_meant(text)).map(Object::Iri).map_err(|_| Fault::WebAddress)
+    let text = require_length(text, ADDRESS_CHARS_MAX)?;
+    require_web_url("address", &address_meant(text)).map(Object::Iri).map_err(|_| Fault::WebAddress)
 }
 
 /// Parses an e-mail address.
 pub(crate) fn email(text: &str) -> Result<Object, Fault> {
-    mailto(bounded(text, ADDRESS_CHARS_MAX)?).map(Object::Iri).map_err(|_| Fault::Email)
+    mailto(require_length(text, ADDRESS_CHARS_MAX)?).map(Object::Iri).map_err(|_| Fault::Email)
 }
 
 /// Parses a licence: the key of an offered licence, or a URL.
@@ -61,7 +61,7 @@ pub(super) fn licence(text: &str) -> Result<Object, Fault> {
 }
 
 /// Returns a parser for a vocabulary code, which `iri` looks up.
-pub(super) fn chosen(
+pub(super) fn code_parser(
     iri: impl Fn(&str) -> Option<String>,
 ) -> impl Fn(&str) -> Result<Object, Fault> {
     move |text| iri(text).map(Object::Iri).ok_or(Fault::Unknown)
@@ -76,7 +76,7 @@ pub(super) fn cleaned(text: &str) -> String {
 }
 
 /// Trims the input, and returns `None` if it is empty.
-pub(super) fn given(text: &str) -> Option<&str> {
+pub(super) fn non_empty(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|text| !text.is_empty())
 }
 
@@ -102,50 +102,50 @@ pub(crate) fn ends_before_it_begins(start: &str, end: &str) -> bool {
     }
 }
 
-fn digits(text: &str, count: usize) -> Option<u32> {
+fn parse_digits(text: &str, count: usize) -> Option<u32> {
     let all = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
     if all { text.parse().ok() } else { None }
 }
 
 fn is_year(text: &str) -> bool {
-    digits(text, 4).is_some_and(|year| year > 0)
+    parse_digits(text, 4).is_some_and(|year| year > 0)
 }
 
 fn is_month(text: &str) -> bool {
     text.split_once('-').is_some_and(|(year, month)| {
-        is_year(year) && digits(month, 2).is_some_and(|month| (1..=12).contains(&month))
+        is_year(year) && parse_digits(month, 2).is_some_and(|month| (1..=12).contains(&month))
     })
 }
 
 fn is_day(text: &str) -> bool {
-    let has_form = |(month, day)| is_month(month) && digits(day, 2).is_some();
+    let has_form = |(month, day)| is_month(month) && parse_digits(day, 2).is_some();
     text.rsplit_once('-').is_some_and(has_form) && Day::parse(text).is_some()
 }
 
 /// Returns whether text is an XML Schema time: `08:30:00`, with an optional fraction and time zone.
 fn is_time(text: &str) -> bool {
     let (clock, zone) = match text.find(['Z', '+', '-']) {
-        Some(at) => text.split_at(at),
+        Some(zone_start) => text.split_at(zone_start),
         None => (text, ""),
     };
-    let hour_and_minute = |text: &str, last_hour: u32| {
+    let is_hour_and_minute = |text: &str, last_hour: u32| {
         text.split_once(':').is_some_and(|(hour, minute)| {
-            digits(hour, 2).is_some_and(|hour| hour <= last_hour)
-                && digits(minute, 2).is_some_and(|minute| minute < 60)
+            parse_digits(hour, 2).is_some_and(|hour| hour <= last_hour)
+                && parse_digits(minute, 2).is_some_and(|minute| minute < 60)
         })
     };
 
     let is_valid_zone = match zone.strip_prefix(['+', '-']) {
-        Some(offset) => hour_and_minute(offset, 14),
+        Some(offset) => is_hour_and_minute(offset, 14),
         None => zone.is_empty() || zone == "Z",
     };
 
-    let Some((minutes, seconds)) = clock.rsplit_once(':') else { return false };
-    let (whole, fraction) = seconds.split_once('.').unwrap_or((seconds, "0"));
+    let Some((hours_and_minutes, seconds)) = clock.rsplit_once(':') else { return false };
+    let (whole_seconds, fraction) = seconds.split_once('.').unwrap_or((seconds, "0"));
     is_valid_zone
         && is_digits(fraction)
-        && hour_and_minute(minutes, 23)
-        && digits(whole, 2).is_some_and(|second| second < 60)
+        && is_hour_and_minute(hours_and_minutes, 23)
+        && parse_digits(whole_seconds, 2).is_some_and(|second| second < 60)
 }
 
 /// Parses a telephone number as a `tel:` IRI. A number that begins with a single zero is Swedish.
@@ -178,7 +178,7 @@ pub(super) fn organisation_number(text: &str) -> Result<String, Fault> {
 /// Splits input into keywords, without duplicates.
 pub(super) fn keywords(text: &str) -> Vec<&str> {
     let mut found: Vec<&str> = Vec::new();
-    for word in text.split(['\n', ',', ';']).filter_map(given) {
+    for word in text.split(['\n', ',', ';']).filter_map(non_empty) {
         if !found.contains(&word) {
             found.push(word);
         }
@@ -188,7 +188,7 @@ pub(super) fn keywords(text: &str) -> Vec<&str> {
 
 /// Returns whether a keyword survives a round trip through the form as one keyword.
 pub(super) fn is_single_keyword(word: &str) -> bool {
-    given(word) == Some(word) && !word.contains(['\n', ',', ';']) && cleaned(word) == word
+    non_empty(word) == Some(word) && !word.contains(['\n', ',', ';']) && cleaned(word) == word
 }
 
 /// Converts a format. A vocabulary key becomes its media type, as in DCAT-AP-SE, an IRI stays an

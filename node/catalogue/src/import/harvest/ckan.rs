@@ -4,6 +4,7 @@
 //! and a thousand packages per request, while the DCAT export omits extras that its profile does
 //! not define. To harvest the DCAT export instead, use its URL: `/catalog.ttl`.
 
+use core::ops::ControlFlow;
 use std::collections::BTreeSet;
 
 use super::error::unreadable;
@@ -54,10 +55,7 @@ pub(super) fn harvest(
         scope.inherit(original);
     }
 
-    let mut sites = scope.sites();
-    let Some(site) = sites.find_map(|site| find(session, site).transpose()).transpose()? else {
-        return Ok(None);
-    };
+    let Some(site) = first_ckan_site(session, &scope)? else { return Ok(None) };
 
     let unsupported = |filter: &str| {
         refusal(address, filter, "cannot be passed on to CKAN's package search", HINT_SUPPORTED)
@@ -68,14 +66,26 @@ pub(super) fn harvest(
     match &scope.subject {
         Subject::Site => {}
         Subject::Organization(id) => {
-            filter.require("organization", &name_of(session, &site, "organization_show", id)?);
+            filter.require("organization", &resolve_name(session, &site, "organization_show", id)?);
         }
-        Subject::Group(id) => filter.require("groups", &name_of(session, &site, "group_show", id)?),
+        Subject::Group(id) => {
+            filter.require("groups", &resolve_name(session, &site, "group_show", id)?);
+        }
         Subject::Package(id) if filter.is_empty() => package = Some(id.as_str()),
         Subject::Package(_) => return Err(unsupported(&filter.shown())),
         Subject::Other(path) => return Err(unsupported(path)),
     }
-    read(session, &site, package, &filter).map(Some)
+    read_packages(session, &site, package, &filter).map(Some)
+}
+
+/// Returns the first of a URL's possible sites that responds as CKAN.
+fn first_ckan_site(session: &mut Session<'_>, scope: &Scope) -> Result<Option<Site>, HarvestError> {
+    for address in scope.sites() {
+        if let Some(site) = probe_site(session, address)? {
+            return Ok(Some(site));
+        }
+    }
+    Ok(None)
 }
 
 /// Refuses the URL of a CKAN site's DCAT export if it has a filter that the export ignores.
@@ -91,11 +101,12 @@ pub(super) fn refuse_ignored_filter(
     }
 
     let ignored = url.parameters().find(|(name, value)| {
-        !value.is_empty()
-            && (FACETS.contains(&&**name) || (is_json && matches!(&**name, "q" | "fq")))
+        let is_search = matches!(&**name, "q" | "fq");
+        let is_ignored = FACETS.contains(&&**name) || (is_json && is_search);
+        is_ignored && !value.is_empty()
     });
     match ignored {
-        Some((name, value)) if find(session, site)?.is_some() => {
+        Some((name, value)) if probe_site(session, site)?.is_some() => {
             let filter = format!("{name}={value}");
             Err(refusal(address, &filter, "is ignored by CKAN's DCAT export", HINT_SUPPORTED))
         }
@@ -104,18 +115,19 @@ pub(super) fn refuse_ignored_filter(
 }
 
 /// Returns the name of an organisation or a group. The search index does not have their ids.
-fn name_of(
+fn resolve_name(
     session: &mut Session<'_>,
     site: &Site,
-    show: &str,
+    show_action: &str,
     id: &str,
 ) -> Result<String, HarvestError> {
     if !is_uuid(id) {
         return Ok(id.to_owned());
     }
-    let group = action(session, &site.address, show, &id_query(id))?;
-    let name =
-        group.text_of("name").ok_or_else(|| bad_response(&site.address, show, "has no name"))?;
+    let group = call_action(session, &site.address, show_action, &id_query(id))?;
+    let name = group
+        .text_of("name")
+        .ok_or_else(|| bad_response(&site.address, show_action, "has no name"))?;
     Ok(name.to_owned())
 }
 
@@ -141,8 +153,8 @@ struct Site {
 }
 
 /// Probes a URL with `status_show`. Returns `None` if it is not a CKAN site.
-fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, HarvestError> {
-    let status = match action(session, address, "status_show", "") {
+fn probe_site(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, HarvestError> {
+    let status = match call_action(session, address, "status_show", "") {
         Ok(status) => status,
         Err(
             HarvestError::Fetch(FetchError::Status { status: 400..=499, .. })
@@ -157,23 +169,27 @@ fn find(session: &mut Session<'_>, address: &str) -> Result<Option<Site>, Harves
 }
 
 /// Reads one package, or else all that match a filter.
-fn read(
+fn read_packages(
     session: &mut Session<'_>,
     site: &Site,
     package: Option<&str>,
     filter: &Filter,
 ) -> Result<Page, HarvestError> {
     let address = &site.address;
-    let import = |error| unreadable(address, error);
+    let to_error = |error| unreadable(address, error);
     for _ in 0..ATTEMPTS_MAX {
         session.remarks.clear();
-        let mut reader = Reader::new(Some(address)).map_err(import)?;
-        reader.site(site.title.as_deref(), site.about.as_deref()).map_err(import)?;
-        let done = match package {
-            Some(id) => show(session, address, id, 0, &mut reader).map(|()| true),
-            None => search_or_list(session, address, filter, &mut reader),
+        let mut reader = Reader::new(Some(address)).map_err(to_error)?;
+        reader.site(site.title.as_deref(), site.about.as_deref()).map_err(to_error)?;
+        let is_consistent = if let Some(id) = package {
+            read_package(session, address, id, 0, &mut reader)?;
+            true
+        } else {
+            search_or_list(session, address, filter, &mut reader)?
         };
-        if done? {
+
+        // If the packages changed while they were read, the next attempt starts again.
+        if is_consistent {
             for remark in session.remarks.drain(..) {
                 // The line numbers refer to a response that the user cannot see.
                 reader.report(Remark { line: None, ..remark });
@@ -191,12 +207,13 @@ fn search_or_list(
     filter: &Filter,
     reader: &mut Reader,
 ) -> Result<bool, HarvestError> {
-    match search(session, site, filter, reader) {
+    match read_by_searching(session, site, filter, reader) {
         Err(HarvestError::Fetch(FetchError::Status {
             status: status @ (400 | 404 | 409), ..
         })) => {
+            // Some sites have no search. Without a filter, their list of packages serves as well.
             if filter.is_empty() {
-                return list(session, site, reader).map(|()| true);
+                return read_by_listing(session, site, reader).map(|()| true);
             }
             let problem = format!("the site's search rejects (status {status})");
             Err(refusal(
@@ -211,24 +228,25 @@ fn search_or_list(
 }
 
 /// Reads all packages by searching; false if they changed meanwhile.
-fn search(
+fn read_by_searching(
     session: &mut Session<'_>,
     site: &str,
     filter: &Filter,
     reader: &mut Reader,
 ) -> Result<bool, HarvestError> {
     let mut seen: BTreeSet<String> = BTreeSet::new();
-    let mut total = None;
+    let mut stated_total = None;
     let mut page_sizes = ROWS.into_iter();
     let mut page_size = page_sizes.next().unwrap_or(1);
-    let mut last: Option<String> = None;
+    let mut previous_last_id: Option<String> = None;
+
     loop {
         // Pages overlap by one package, which reveals a deletion that an addition hides in the count.
-        let can_overlap = page_size > 1 && total > Some(crate::import::count(seen.len()));
-        let overlap = if can_overlap { last.clone() } else { None };
-        let start = seen.len() - usize::from(overlap.is_some());
+        let has_more = stated_total.is_some_and(|total| total > crate::import::count(seen.len()));
+        let overlap_id = if has_more && page_size > 1 { previous_last_id.clone() } else { None };
+        let start = seen.len() - usize::from(overlap_id.is_some());
         let query = format!("?{}&rows={page_size}&start={start}&sort=id+asc", filter.query());
-        let result = match action(session, site, "package_search", &query) {
+        let result = match call_action(session, site, "package_search", &query) {
             Err(HarvestError::Fetch(error @ FetchError::TooLong { .. })) => {
                 page_size = page_sizes.next().ok_or(error)?;
                 continue;
@@ -236,53 +254,88 @@ fn search(
             other => other?,
         };
 
-        let count = result.get("count").and_then(Value::number);
-        let Some(count) = count else {
+        let Some(total) = result.get("count").and_then(Value::number) else {
             return Err(bad_response(site, "package_search", "has no count"));
         };
-        if *total.get_or_insert(count) != count {
+        let has_total_changed = *stated_total.get_or_insert(total) != total;
+        if has_total_changed {
             return Ok(false);
         }
 
         let packages = result.get("results").map_or_default(Value::items);
-        check_filter(site, filter, count, packages)?;
-        last = packages
-            .iter()
-            .skip(1)
-            .next_back()
-            .and_then(|package| package.text_of("id"))
-            .map(str::to_owned);
-        let packages = match (overlap, packages.first().and_then(|package| package.text_of("id"))) {
-            (Some(expected), Some(first)) if expected == first => {
-                packages.get(1..).unwrap_or_default()
-            }
-            (Some(_), Some(first)) if !seen.contains(first) => return Ok(false),
-            _ => packages,
+        check_filter(site, filter, total, packages)?;
+        previous_last_id = id_to_overlap(packages);
+        let Some(packages) = without_overlap(packages, overlap_id.as_deref(), &seen) else {
+            return Ok(false);
         };
 
-        let before = seen.len();
+        let seen_before = seen.len();
         add_packages(site, packages, &mut seen, reader)?;
+        let progress = SearchProgress {
+            on_page: packages.len(),
+            new_on_page: seen.len() - seen_before,
+            received: crate::import::count(seen.len()),
+            total,
+        };
+        if let ControlFlow::Break(is_consistent) = progress.check(site)? {
+            return Ok(is_consistent);
+        }
+    }
+}
 
-        let came = crate::import::count(seen.len());
-        let has_repeats = seen.len() - before < packages.len();
+/// Returns the id of the last package of a page, unless that is its only one.
+fn id_to_overlap(packages: &[Value]) -> Option<String> {
+    let [_, .., last] = packages else { return None };
+    last.text_of("id").map(str::to_owned)
+}
+
+/// Removes the package by which a page overlaps the previous one. Returns `None` if the page begins
+/// with an unseen package instead, which shows that the packages have shifted.
+fn without_overlap<'a>(
+    packages: &'a [Value],
+    overlap_id: Option<&str>,
+    seen: &BTreeSet<String>,
+) -> Option<&'a [Value]> {
+    let first_id = packages.first().and_then(|package| package.text_of("id"));
+    match (overlap_id, first_id) {
+        (Some(expected), Some(first)) if expected == first => {
+            Some(packages.get(1..).unwrap_or_default())
+        }
+        (Some(_), Some(first)) if !seen.contains(first) => None,
+        _ => Some(packages),
+    }
+}
+
+/// The numbers of packages after a page of search results.
+struct SearchProgress {
+    on_page: usize,
+    new_on_page: usize,
+    /// The distinct packages on all pages so far.
+    received: u64,
+    /// The number that the site states.
+    total: u64,
+}
+
+impl SearchProgress {
+    /// Decides whether to request another page. It breaks with false if the packages have changed.
+    fn check(&self, site: &str) -> Result<ControlFlow<bool>, HarvestError> {
+        let Self { on_page, new_on_page, received, total } = *self;
+        let has_repeats = new_on_page < on_page;
+
         // Some sites return the last page again for an offset past the end.
-        if packages.is_empty() || (has_repeats && came == count) {
-            return match came.cmp(&count) {
-                core::cmp::Ordering::Less => {
-                    Err(HarvestError::Half { address: site.to_owned(), came, total: count })
-                }
-                core::cmp::Ordering::Equal => Ok(true),
-                core::cmp::Ordering::Greater => Ok(false),
-            };
+        let has_ended = on_page == 0 || (has_repeats && received == total);
+        if has_ended && received < total {
+            return Err(HarvestError::Half { address: site.to_owned(), came: received, total });
+        }
+        if has_ended {
+            return Ok(ControlFlow::Break(received == total));
         }
 
-        if seen.len() == before {
+        if new_on_page == 0 {
             let what = "repeated the same packages, so its paging does not work";
             return Err(bad_response(site, "package_search", what));
         }
-        if has_repeats {
-            return Ok(false);
-        }
+        Ok(if has_repeats { ControlFlow::Break(false) } else { ControlFlow::Continue(()) })
     }
 }
 
@@ -294,12 +347,12 @@ fn add_packages(
     reader: &mut Reader,
 ) -> Result<(), HarvestError> {
     let before = seen.len();
-    for (at, package) in packages.iter().enumerate() {
+    for (index, package) in packages.iter().enumerate() {
         let Some(id) = package.text_of("id") else {
             return Err(bad_response(site, "package_search", "has a package without an id"));
         };
         if seen.insert(id.to_owned()) {
-            let path = Path::Root.item(before + at);
+            let path = Path::Root.item(before + index);
             reader.package(package, &path).map_err(|error| unreadable(site, error))?;
         }
     }
@@ -319,12 +372,13 @@ fn check_filter(
     }
 
     let Some(wanted) = &filter.organization else { return Ok(()) };
-    let is_other = |package: &Value| {
+    let is_of_other_organization = |package: &Value| {
         let Some(organization) = package.get("organization") else { return false };
-        let is_wanted = |field| Some(organization.text_of(field)?.eq_ignore_ascii_case(wanted));
-        is_wanted("name") == Some(false) && is_wanted("id") != Some(true)
+        let matches_filter =
+            |field| Some(organization.text_of(field)?.eq_ignore_ascii_case(wanted));
+        matches_filter("name") == Some(false) && matches_filter("id") != Some(true)
     };
-    if packages.iter().any(is_other) {
+    if packages.iter().any(is_of_other_organization) {
         let problem = "the site ignores: it returned another organisation's dataset";
         return Err(refusal(site, &filter.shown(), problem, HINT_EXPORT));
     }
@@ -332,35 +386,39 @@ fn check_filter(
 }
 
 /// Reads all packages one by one, where there is no search.
-fn list(session: &mut Session<'_>, site: &str, reader: &mut Reader) -> Result<(), HarvestError> {
-    let names = action(session, site, "package_list", "")?;
-    for (at, name) in names.items().iter().enumerate() {
+fn read_by_listing(
+    session: &mut Session<'_>,
+    site: &str,
+    reader: &mut Reader,
+) -> Result<(), HarvestError> {
+    let names = call_action(session, site, "package_list", "")?;
+    for (index, name) in names.items().iter().enumerate() {
         let Some(name) = name.text() else {
             return Err(bad_response(site, "package_list", "contains values that are not names"));
         };
-        show(session, site, name, at, reader)?;
+        read_package(session, site, name, index, reader)?;
     }
     Ok(())
 }
 
-/// Reads one package, the `at`th of the harvest.
-fn show(
+/// Reads one package, which has this index in the harvest.
+fn read_package(
     session: &mut Session<'_>,
     site: &str,
     id: &str,
-    at: usize,
+    index: usize,
     reader: &mut Reader,
 ) -> Result<(), HarvestError> {
-    let result = action(session, site, "package_show", &id_query(id))?;
+    let result = call_action(session, site, "package_show", &id_query(id))?;
     // DKAN wraps the package in a list.
     let mut packages = result.items().iter();
     packages
-        .try_for_each(|package| reader.package(package, &Path::Root.item(at)))
+        .try_for_each(|package| reader.package(package, &Path::Root.item(index)))
         .map_err(|error| unreadable(site, error))
 }
 
 /// Calls an action of the API and returns its result.
-fn action(
+fn call_action(
     session: &mut Session<'_>,
     site: &str,
     name: &str,
@@ -368,27 +426,27 @@ fn action(
 ) -> Result<Value, HarvestError> {
     let address = format!("{}{API}{name}{query}", site.trim_end_matches('/'));
     let document = session.document(&address, ACCEPT)?;
-    let mut answer = json::parse(&document.body, &mut session.remarks).map_err(|error| {
-        let named = str::from_utf8(&document.body).ok().and_then(rdf::server_error);
-        bad_response(site, name, &format!("is not JSON ({})", named.unwrap_or(error)))
+    let mut response = json::parse(&document.body, &mut session.remarks).map_err(|error| {
+        let server_error = str::from_utf8(&document.body).ok().and_then(rdf::server_error);
+        bad_response(site, name, &format!("is not JSON ({})", server_error.unwrap_or(error)))
     })?;
     session.remarks.truncate(FINDINGS_MAX);
 
-    let success = answer.get("success").map(|success| &success.kind);
+    let success = response.get("success").map(|success| &success.kind);
     if success != Some(&Kind::Bool(true)) {
-        let message = answer.get("error").and_then(|error| error.text_of("message"));
+        let message = response.get("error").and_then(|error| error.text_of("message"));
         let what = format!("is an error: {}", message.unwrap_or("no message"));
         return Err(bad_response(site, name, &what));
     }
 
-    let Kind::Object(members) = &mut answer.kind else {
+    let Kind::Object(members) = &mut response.kind else {
         return Err(bad_response(site, name, "is not a JSON object"));
     };
-    let result = members.iter().position(|(name, _)| name == "result");
-    match result {
-        Some(at) => Ok(members.swap_remove(at).1),
-        None => Err(bad_response(site, name, "has no result")),
-    }
+    let Some(index) = members.iter().position(|(name, _)| name == "result") else {
+        return Err(bad_response(site, name, "has no result"));
+    };
+    let (_, result) = members.swap_remove(index);
+    Ok(result)
 }
 
 fn bad_response(site: &str, action: &str, what: &str) -> HarvestError {

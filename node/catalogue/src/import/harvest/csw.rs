@@ -51,6 +51,7 @@ pub(super) fn by_address(
         return Ok(Some(page));
     }
 
+    // Only geodata can be filtered by owner, so such a source is CSW or a document of records.
     if owners.is_empty() {
         return Ok(None);
     }
@@ -61,7 +62,7 @@ pub(super) fn by_address(
     if let Some(page) = by_response(session, source, &document)? {
         return Ok(Some(page));
     }
-    file(&document, &owners).map(Some)
+    read_document(&document, &owners).map(Some)
 }
 
 /// Harvests a source whose first response shows that it is CSW or GeoNetwork's front page.
@@ -73,23 +74,7 @@ pub(super) fn by_response(
     let (address, owners) = address::split_owners(source);
     if rdf::is_web_page(&document.body) {
         let Some(endpoint) = address::of_front_page(document) else { return Ok(None) };
-        // GeoNetwork's web page has its route in the fragment, such as `#/metadata/ID`.
-        let view = address.split_once('#').map_or("", |(_, view)| view);
-        if let Some(id) = view.strip_prefix("/metadata/") {
-            let id = percent_encoding::percent_decode_str(Url::new(id).base).decode_utf8_lossy();
-            let record = session.document(&address::record(&endpoint, &id), ACCEPT_XML)?;
-            return file(&record, &owners).map(Some);
-        }
-
-        if view.contains('=') {
-            return Err(HarvestError::Answer {
-                address,
-                what: "is a search in GeoNetwork's web page, which cannot be harvested".to_owned(),
-                hint: "remove the part from # onwards, and select records with --owner or a CSW \
-                       constraint",
-            });
-        }
-        return harvest(session, &endpoint, &owners);
+        return harvest_geonetwork_page(session, address, &endpoint, &owners);
     }
 
     let is_csw = xml::root(&document.body).is_some_and(|root| match root.name.as_str() {
@@ -99,6 +84,32 @@ pub(super) fn by_response(
         _ => false,
     });
     if is_csw { harvest(session, &address, &owners) } else { Ok(None) }
+}
+
+/// Harvests the record or the catalogue that GeoNetwork's web page at `address` shows.
+fn harvest_geonetwork_page(
+    session: &mut Session<'_>,
+    address: String,
+    endpoint: &str,
+    owners: &[String],
+) -> Result<Option<Page>, HarvestError> {
+    // The page has its route in the fragment, such as `#/metadata/ID`.
+    let route = address.split_once('#').map_or("", |(_, route)| route);
+    if let Some(id) = route.strip_prefix("/metadata/") {
+        let id = percent_encoding::percent_decode_str(Url::new(id).base).decode_utf8_lossy();
+        let record = session.document(&address::record(endpoint, &id), ACCEPT_XML)?;
+        return read_document(&record, owners).map(Some);
+    }
+
+    if route.contains('=') {
+        return Err(HarvestError::Answer {
+            address,
+            what: "is a search in GeoNetwork's web page, which cannot be harvested".to_owned(),
+            hint: "remove the part from # onwards, and select records with --owner or a CSW \
+                   constraint",
+        });
+    }
+    harvest(session, endpoint, owners)
 }
 
 /// Tries CSW after a first request failed: an endpoint may reject one without parameters. Returns
@@ -133,7 +144,7 @@ pub(super) fn refuse_incomplete(
 }
 
 /// Reads one document of records with an owner filter.
-fn file(document: &Document, owners: &[String]) -> Result<Page, HarvestError> {
+fn read_document(document: &Document, owners: &[String]) -> Result<Page, HarvestError> {
     let address = document.address.clone();
     let page = csw::page(&document.body, Some(&address), owners)
         .map_err(|error| unreadable(&address, error))?;
@@ -173,7 +184,7 @@ enum Failure {
 }
 
 /// Requests a page. Returns its records and the number matched.
-fn request(
+fn request_page(
     session: &mut Session<'_>,
     address: &str,
     url: &str,
@@ -223,21 +234,21 @@ fn negotiate(session: &mut Session<'_>, address: &str) -> Result<Option<Query>, 
     if address::is_other_request(address) {
         return Ok(None);
     }
-    let mut first = None;
+    let mut first_error = None;
     for query in Query::candidates(address) {
         // The first record may be broken, which does not mean that the request is wrong.
         for start in [1, 2] {
-            match request(session, address, &query.page(start, 1)) {
+            match request_page(session, address, &query.page(start, 1)) {
                 Ok(_) => return Ok(Some(query)),
-                Err(Failure::Foreign(_)) if first.is_none() => return Ok(None),
+                Err(Failure::Foreign(_)) if first_error.is_none() => return Ok(None),
                 Err(Failure::Records(error) | Failure::Foreign(error)) => {
-                    first.get_or_insert(error);
+                    first_error.get_or_insert(error);
                 }
                 Err(Failure::Load(error) | Failure::Fatal(error)) => return Err(error),
             }
         }
     }
-    first.map_or(Ok(None), Err)
+    first_error.map_or(Ok(None), Err)
 }
 
 /// One pass through all pages.
@@ -256,17 +267,19 @@ fn read_all(
     query: &Query,
     owners: &[String],
 ) -> Result<Page, HarvestError> {
-    let mut last = None;
+    let mut last_pass = None;
+    // A server that cannot sort loses records at the edges of pages, so each attempt has other
+    // edges.
     for size in PAGE_SIZES {
-        last = read_once(session, address, query, owners, size)?;
+        last_pass = read_once(session, address, query, owners, size)?;
         let is_complete =
             |pass: &Pass| count(pass.received.len() + pass.broken.len()) == pass.matched;
-        if last.as_ref().is_some_and(is_complete) {
+        if last_pass.as_ref().is_some_and(is_complete) {
             break;
         }
     }
 
-    let Some(Pass { mut collection, received, matched, broken }) = last else {
+    let Some(Pass { mut collection, received, matched, broken }) = last_pass else {
         return Err(HarvestError::Changing { address: address.to_owned() });
     };
 
@@ -275,6 +288,8 @@ fn read_all(
         if came == 0 || matched.abs_diff(came) > MISSING_MAX {
             return Err(HarvestError::Half { address: address.to_owned(), came, total: matched });
         }
+
+        // A few missing records only give a warning, which prevents withdrawals.
         let positions = broken.iter().map(|position| format!("startPosition={position}"));
         let detail: Vec<String> =
             [format!("{came}/{matched}")].into_iter().chain(positions).collect();
@@ -301,17 +316,17 @@ fn read_once(
     let mut size = size_max;
 
     while total.is_none_or(|total| start <= total) {
-        match request(session, address, &query.page(start, size)) {
+        match request_page(session, address, &query.page(start, size)) {
             Ok((items, matched)) => {
                 if *total.get_or_insert(matched) != matched {
                     return Ok(None);
                 }
 
-                let known = received.len();
+                let received_before_page = received.len();
                 for item in &items {
-                    let before = received.len();
+                    let received_before_item = received.len();
                     received.extend(item.keys.iter().cloned());
-                    if received.len() > before {
+                    if received.len() > received_before_item {
                         item.add_to(&mut collection).map_err(invalid)?;
                     }
                     // `nextRecord` is often wrong, and a server may send fewer than requested.
@@ -319,15 +334,19 @@ fn read_once(
                 }
 
                 // A server that ignores `startPosition` sends the same page for ever.
-                if received.len() == known && start > count(known).saturating_mul(2) + size_max {
+                let has_nothing_new = received.len() == received_before_page;
+                let plausible_start_max = count(received_before_page).saturating_mul(2) + size_max;
+                if has_nothing_new && start > plausible_start_max {
                     break;
                 }
                 size = size.saturating_mul(2).min(size_max);
             }
+            // A page that was too heavy lowers the page size for good.
             Err(Failure::Load(_)) if size > 1 => {
                 size /= 2;
                 size_max = size;
             }
+            // A failing page is halved until the broken record is found, which is then skipped.
             Err(Failure::Records(_)) if size > 1 => size /= 2,
             Err(Failure::Records(_)) if count(broken.len()) < MISSING_MAX => {
                 broken.push(start);

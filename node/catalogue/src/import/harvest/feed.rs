@@ -22,26 +22,28 @@ const EMPTY_PAGES_MAX: u32 = 400;
 pub(super) fn follow(session: &mut Session<'_>, first: Document) -> Result<Page, HarvestError> {
     let requested = first.address.clone();
     let mut feed = Feed::default();
-    let mut seen = BTreeSet::from([bare(&requested)]);
+    let mut seen = BTreeSet::from([without_fragment(&requested)]);
     let mut queue = VecDeque::new();
     let mut document = first;
-    let mut number = 0;
+    let mut page_index = 0;
     let mut empty_pages = 0;
 
     loop {
-        let import = |error| unreadable(&document.address, error);
+        let to_error = |error| unreadable(&document.address, error);
         let format = format(&document);
-        let page = reader::named(&document.body, format, &document.address).map_err(import)?;
-        for link in feed.add(&page, number).map_err(import)? {
+        let page = reader::named(&document.body, format, &document.address).map_err(to_error)?;
+        for link in feed.add(&page, page_index).map_err(to_error)? {
             let next = rebased(&link, &document.address, &requested)?;
-            if seen.insert(bare(&next)) {
+            if seen.insert(without_fragment(&next)) {
                 queue.push_back(next);
             }
         }
 
-        number += 1;
-        let member = "https://w3id.org/tree#member";
-        let is_empty = queue.len() == 1 && page.graph.find(&[member]).is_empty();
+        page_index += 1;
+        // The inner pages of a tree have no members, but they branch. Only a single chain counts.
+        let is_single_chain = queue.len() == 1;
+        let is_empty =
+            is_single_chain && page.graph.find(&["https://w3id.org/tree#member"]).is_empty();
         empty_pages = if is_empty { empty_pages + 1 } else { 0 };
         if empty_pages > EMPTY_PAGES_MAX {
             return Err(HarvestError::Answer {
@@ -66,6 +68,6 @@ pub(super) fn format(document: &Document) -> Format {
 }
 
 /// Returns a URL without its fragment.
-fn bare(address: &str) -> String {
+fn without_fragment(address: &str) -> String {
     address.split('#').next().unwrap_or_default().to_owned()
 }

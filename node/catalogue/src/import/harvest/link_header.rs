@@ -20,13 +20,13 @@ pub(super) fn add_links(header: &str, paging: &mut Paging) {
         // The angle brackets are required, but a link without them is still not the last page.
         let target = parts.next().unwrap_or_default().trim().trim_matches(['<', '>']);
         let parameters: Vec<(&str, &str)> = parts.filter_map(|part| part.split_once('=')).collect();
-        let value = |name: &str| {
+        let parameter = |name: &str| {
             let found = parameters.iter().find(|(key, _)| key.trim().eq_ignore_ascii_case(name));
-            found.map(|(_, value)| value.trim().trim_matches(['"', '\'']))
+            found.map(|(_, parameter)| parameter.trim().trim_matches(['"', '\'']))
         };
         // An anchor makes it a link of another resource.
-        if value("anchor").is_none_or(str::is_empty) {
-            for relation in value("rel").unwrap_or_default().split_whitespace() {
+        if parameter("anchor").is_none_or(str::is_empty) {
+            for relation in parameter("rel").unwrap_or_default().split_whitespace() {
                 paging.add_link(relation, target);
             }
         }
@@ -35,22 +35,23 @@ pub(super) fn add_links(header: &str, paging: &mut Paging) {
 
 /// Splits at a separator, except inside `<…>` and `"…"`.
 fn split_outside_quotes(text: &str, separator: char) -> Vec<&str> {
-    let mut closing = None;
+    let mut awaited_closing = None;
     let mut is_escaped = false;
     let last_bracket = text.rfind('>');
     let mut parts = Vec::new();
     let mut start = 0;
 
-    for (at, character) in text.char_indices() {
-        match (closing, character) {
+    for (offset, character) in text.char_indices() {
+        match (awaited_closing, character) {
             _ if is_escaped => is_escaped = false,
             (Some('"'), '\\') => is_escaped = true,
-            (Some(expected), _) if character == expected => closing = None,
-            (None, '<') if last_bracket > Some(at) => closing = Some('>'),
-            (None, '"') => closing = Some('"'),
+            (Some(expected), _) if character == expected => awaited_closing = None,
+            // A bracket that is never closed does not start a quotation.
+            (None, '<') if last_bracket > Some(offset) => awaited_closing = Some('>'),
+            (None, '"') => awaited_closing = Some('"'),
             (None, _) if character == separator => {
-                parts.extend(text.get(start..at));
-                start = at + separator.len_utf8();
+                parts.extend(text.get(start..offset));
+                start = offset + separator.len_utf8();
             }
             _ => (),
         }

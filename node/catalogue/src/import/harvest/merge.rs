@@ -34,25 +34,7 @@ impl Merger {
     /// Adds a page.
     pub(super) fn add(&mut self, page: &Page) -> Result<(), ParseError> {
         let graph = &page.graph;
-        let trees = BlankTrees::of(graph);
-
-        let mut repeated = BTreeSet::new();
-        let mut seen = Vec::new();
-        for [subject, predicate, object] in graph.ids() {
-            if graph.is_blank(*subject) || !graph.is_blank(*object) {
-                continue;
-            }
-            // A blank node that is not the root of a tree is always kept.
-            let Some(content) = trees.tree(*object, DEPTH_MAX) else { continue };
-            let hash =
-                hash(&format!("{:?}{:?}", graph.term(*subject), graph.term(*predicate)), &content);
-            if self.seen.contains(&hash) {
-                repeated.insert([*subject, *predicate, *object]);
-                trees.below(*object, &mut repeated);
-            }
-            seen.push(hash);
-        }
-        self.seen.extend(seen);
+        let repeated = self.repeated_triples(graph);
 
         let triples: Vec<[TermId; 3]> =
             graph.ids().iter().filter(|triple| !repeated.contains(*triple)).copied().collect();
@@ -75,6 +57,31 @@ impl Merger {
         self.left_out.subjects.sort_unstable();
         self.left_out.subjects.dedup();
         Ok(())
+    }
+
+    /// Returns the triples of the blank node trees that an earlier page had, and remembers this
+    /// page's trees.
+    fn repeated_triples(&mut self, graph: &Graph) -> BTreeSet<[TermId; 3]> {
+        let trees = BlankTrees::of(graph);
+        let mut repeated = BTreeSet::new();
+        let mut on_this_page = Vec::new();
+        for [subject, predicate, object] in graph.ids() {
+            if graph.is_blank(*subject) || !graph.is_blank(*object) {
+                continue;
+            }
+            // A blank node that is not the root of a tree is always kept.
+            let Some(content) = trees.canonical_text(*object, DEPTH_MAX) else { continue };
+            let parent = format!("{:?}{:?}", graph.term(*subject), graph.term(*predicate));
+            let hash = hash(&parent, &content);
+
+            if self.seen.contains(&hash) {
+                repeated.insert([*subject, *predicate, *object]);
+                trees.collect_triples(*object, &mut repeated);
+            }
+            on_this_page.push(hash);
+        }
+        self.seen.extend(on_this_page);
+        repeated
     }
 
     /// Returns all pages as one.
@@ -112,14 +119,15 @@ impl<'a> BlankTrees<'a> {
 
     /// Returns a text that is equal for blank nodes with equal content, or `None` if `node` is not
     /// the root of a tree.
-    fn tree(&self, node: TermId, depth: u32) -> Option<String> {
-        if depth == 0 || self.references.get(&node) != Some(&1) {
+    fn canonical_text(&self, node: TermId, depth_left: u32) -> Option<String> {
+        let has_one_parent = self.references.get(&node) == Some(&1);
+        if depth_left == 0 || !has_one_parent {
             return None;
         }
         let mut lines = Vec::new();
         for [_, predicate, object] in self.graph.triples_of(node) {
             let object = match self.graph.term(*object) {
-                Object::Blank(_) => format!("[{}]", self.tree(*object, depth - 1)?),
+                Object::Blank(_) => format!("[{}]", self.canonical_text(*object, depth_left - 1)?),
                 other @ (Object::Iri(_) | Object::Literal(_)) => format!("{other:?}"),
             };
             lines.push(format!("{:?} {object}", self.graph.term(*predicate)));
@@ -129,11 +137,11 @@ impl<'a> BlankTrees<'a> {
     }
 
     /// Collects the triples of a tree.
-    fn below(&self, node: TermId, triples: &mut BTreeSet<[TermId; 3]>) {
+    fn collect_triples(&self, node: TermId, triples: &mut BTreeSet<[TermId; 3]>) {
         for triple in self.graph.triples_of(node) {
             triples.insert(*triple);
             if self.graph.is_blank(triple[2]) {
-                self.below(triple[2], triples);
+                self.collect_triples(triple[2], triples);
             }
         }
     }

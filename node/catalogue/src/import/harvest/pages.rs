@@ -59,14 +59,16 @@ pub(super) fn follow(
             None => session.response(address, ACCEPT)?,
         };
         let page = response.with_links(super::document_page(&response.document, options)?);
-        let starts_late = page.paging.has_earlier_page();
-        if starts_late && page.paging.total.is_none() {
-            return Err(not_first(address));
+        let starts_after_first_page = page.paging.has_earlier_page();
+        if starts_after_first_page && page.paging.total.is_none() {
+            return Err(not_first_page_error(address));
         }
         match read_once(session, response.document, page) {
-            Ok(Some(whole)) => return Ok(whole),
+            Ok(Some(catalogue)) => return Ok(catalogue),
             Ok(None) => {}
-            Err(HarvestError::Half { .. }) if starts_late => return Err(not_first(address)),
+            Err(HarvestError::Half { .. }) if starts_after_first_page => {
+                return Err(not_first_page_error(address));
+            }
             Err(error) => return Err(error),
         }
     }
@@ -82,20 +84,20 @@ fn read_once(
     let requested = first.address.clone();
     let form = page.form;
     let mut total = page.paging.total;
-    let mut next_link = link(&page, &requested, &requested)?;
+    let mut next_link = next_page_url(&page, &requested, &requested)?;
     if next_link.is_none() {
-        return without_link(session, first, page).map(Some);
+        return finish_single_page(session, first, page).map(Some);
     }
 
     let mut seen = Seen::default();
-    seen.page(&requested, &first.body);
+    seen.insert(&requested, &first.body);
     let mut merger = Merger::default();
     merger.add(&page).map_err(|error| unreadable(&requested, error))?;
     let mut progress = Progress::default();
     progress.add(&page);
 
-    let mut stopped = None;
-    let mut last = page.paging.last;
+    let mut stop_notice = None;
+    let mut last_link = page.paging.last;
     while let Some(next) = next_link.take() {
         if seen.addresses.contains(&next) {
             return end_at_loop(&requested, merger, form, total, next);
@@ -112,31 +114,36 @@ fn read_once(
 
         progress.add(&page);
         // Empty pages may be identical without being a loop.
-        if !seen.page(&next, &document.body) && progress.empty_pages == 0 {
+        let is_new_content = seen.insert(&next, &document.body);
+        if !is_new_content && progress.empty_pages == 0 {
             return end_at_loop(&requested, merger, form, total, next);
         }
         merger.add(&page).map_err(|error| unreadable(&document.address, error))?;
 
-        next_link = link(&page, &document.address, &requested)?;
-        last = page.paging.last.take().or(last);
-        page.paging.last.clone_from(&last);
-        if next_link.is_none() && total.is_none() && page.paging.has_later_page() {
-            return Err(without_next(&next));
+        next_link = next_page_url(&page, &document.address, &requested)?;
+        // A page without a link to the last page inherits that of an earlier one.
+        last_link = page.paging.last.take().or(last_link);
+        page.paging.last.clone_from(&last_link);
+        let is_before_last_page = page.paging.has_later_page();
+
+        if next_link.is_none() && total.is_none() && is_before_last_page {
+            return Err(no_next_link_error(&next));
         }
-        if next_link.is_some() && progress.has_ended(total) && !page.paging.has_later_page() {
-            stopped = total.is_none().then(|| Notice::new(&EMPTY_PAGES, "").with(next));
+        // Some portals link to empty pages for ever.
+        if next_link.is_some() && progress.has_ended(total) && !is_before_last_page {
+            stop_notice = total.is_none().then(|| Notice::new(&EMPTY_PAGES, "").with(next));
             break;
         }
     }
 
     let mut page = merger.finish(form);
-    page.graph.annotations.extend(stopped);
+    page.graph.annotations.extend(stop_notice);
     check_complete(&requested, &page, total)?;
     Ok(Some((page, None)))
 }
 
 /// Finishes a harvest whose first document has no link to a next page.
-fn without_link(
+fn finish_single_page(
     session: &mut Session<'_>,
     first: Document,
     page: Page,
@@ -144,7 +151,7 @@ fn without_link(
     if page.paging.total.is_some() {
         check_complete(&first.address, &page, page.paging.total)?;
     } else if page.paging.has_other_pages() {
-        return Err(without_next(&first.address));
+        return Err(no_next_link_error(&first.address));
     } else if page.paging.last.is_none()
         && let Some(all) = unlinked::follow(session, &first.address, &page)?
     {
@@ -166,7 +173,7 @@ pub(super) fn later_page(
     reader::page(&document.body, &options).map_err(|error| unreadable(&document.address, error))
 }
 
-fn not_first(address: &str) -> HarvestError {
+fn not_first_page_error(address: &str) -> HarvestError {
     HarvestError::Answer {
         address: address.to_owned(),
         what: format!("is {ONE_PAGE} several, and not the first"),
@@ -174,7 +181,7 @@ fn not_first(address: &str) -> HarvestError {
     }
 }
 
-fn without_next(address: &str) -> HarvestError {
+fn no_next_link_error(address: &str) -> HarvestError {
     HarvestError::Answer {
         address: address.to_owned(),
         what: format!("is {ONE_PAGE} several, but has no link to the next page"),
@@ -193,6 +200,7 @@ fn end_at_loop(
     next: String,
 ) -> Result<Option<(Page, Option<Document>)>, HarvestError> {
     let page = merger.finish(form);
+    // Some portals link the last page to itself.
     if total.is_some() && check_complete(requested, &page, total).is_ok() {
         return Ok(Some((page, None)));
     }
@@ -214,8 +222,11 @@ impl Progress {
         let graph = &page.graph;
         let items = page.items();
         let by_subject = graph.ids().chunk_by(|[left, ..], [right, ..]| left == right);
-        let subject_iris = by_subject.filter_map(|triples| graph.iri(triples.first()?[0]));
-        let subjects: HashSet<String> = subject_iris.map(str::to_owned).collect();
+        let subject_ids = by_subject.filter_map(<[_]>::first).map(|[subject, ..]| *subject);
+        let subjects: HashSet<String> =
+            subject_ids.filter_map(|id| graph.iri(id)).map(str::to_owned).collect();
+
+        // An empty page still repeats the catalogue and its publisher.
         let is_empty = items == 0 && subjects.is_subset(&self.subjects);
         self.empty_pages = if is_empty { self.empty_pages + 1 } else { 0 };
         self.items = self.items.saturating_add(items);
@@ -237,16 +248,22 @@ struct Seen {
 
 impl Seen {
     /// Records a page, and returns whether its content is new.
-    fn page(&mut self, address: &str, body: &[u8]) -> bool {
+    fn insert(&mut self, address: &str, body: &[u8]) -> bool {
         self.addresses.insert(address.to_owned());
         self.contents.insert(*blake3::hash(body).as_bytes())
     }
 }
 
 /// Returns the URL of the next page, with the host and filters of the original request.
-fn link(page: &Page, address: &str, requested: &str) -> Result<Option<String>, HarvestError> {
+fn next_page_url(
+    page: &Page,
+    address: &str,
+    requested: &str,
+) -> Result<Option<String>, HarvestError> {
     let Some(next) = &page.paging.next else { return Ok(None) };
     let mut next = rebased(next, address, requested)?;
+
+    // The page links of ckanext-dcat lose the request's filters, so those are put back.
     if Url::new(&next).position().is_some() {
         for (name, value) in Url::new(requested).parameters() {
             let is_kept = Url::new(&next)
@@ -263,11 +280,13 @@ fn link(page: &Page, address: &str, requested: &str) -> Result<Option<String>, H
 /// Resolves a page's link onto the host of the original request. Characters that a URL cannot have
 /// are percent-encoded. A link that is still invalid is an error, never the last page.
 pub(super) fn rebased(link: &str, page: &str, requested: &str) -> Result<String, HarvestError> {
+    // A portal behind a reverse proxy may link to its internal host name, so only the path and
+    // the query of a link are used.
     let resolve = || {
         let link = Iri::parse(iri::escape(page)).ok()?.resolve(&iri::escape(link)).ok()?;
         let (origin, _) = Url::new(requested).origin_and_segments()?;
         let query = link.query().map_or_default(|query| format!("?{query}"));
-        let target = ascii(&format!("{}{query}", link.path()));
+        let target = percent_encode_non_ascii(&format!("{}{query}", link.path()));
         link.authority().map(|_| format!("{origin}{target}"))
     };
     resolve().ok_or_else(|| HarvestError::Answer {
@@ -278,7 +297,7 @@ pub(super) fn rebased(link: &str, page: &str, requested: &str) -> Result<String,
 }
 
 /// Percent-encodes the characters outside ASCII.
-fn ascii(text: &str) -> String {
+fn percent_encode_non_ascii(text: &str) -> String {
     utf8_percent_encode(text, &AsciiSet::EMPTY).to_string()
 }
 

@@ -37,18 +37,7 @@ pub(super) fn follow(
         .is_some_and(|(_, segments)| matches!(segments[..], [.., "collections", _, "items"]));
     let limit = url.limit().or(is_ogc.then_some(OGC_LIMIT));
 
-    let mut candidates = Vec::from_iter(url.position());
-    for (applies, name, is_offset) in [
-        (is_ogc, "startindex", true),
-        (limit.is_some(), "offset", true),
-        (limit.is_some() || first.form == Form::DcatUs, "page", false),
-    ] {
-        if applies && candidates.iter().all(|known| known.name != name) {
-            // Offsets count from 0, and page numbers from 1.
-            let value = u64::from(!is_offset);
-            candidates.push(Position { name: name.to_owned(), value, is_offset });
-        }
-    }
+    let candidates = candidate_parameters(url, is_ogc, limit.is_some(), first.form);
     if candidates.is_empty() || first.items() == 0 {
         return Ok(None);
     }
@@ -71,6 +60,30 @@ pub(super) fn follow(
     Ok(None)
 }
 
+/// Returns the query parameters that may select a page, each with its value for the first one.
+fn candidate_parameters(url: Url<'_>, is_ogc: bool, has_limit: bool, form: Form) -> Vec<Position> {
+    // Offsets count from 0, and page numbers from 1.
+    let offset = |name: &str| Position { name: name.to_owned(), value: 0, is_offset: true };
+    let page_number = Position { name: "page".to_owned(), value: 1, is_offset: false };
+
+    let mut candidates = Vec::from_iter(url.position());
+    let mut add_unless_present = |position: Position| {
+        if candidates.iter().all(|known| known.name != position.name) {
+            candidates.push(position);
+        }
+    };
+    if is_ogc {
+        add_unless_present(offset("startindex"));
+    }
+    if has_limit {
+        add_unless_present(offset("offset"));
+    }
+    if has_limit || form == Form::DcatUs {
+        add_unless_present(page_number);
+    }
+    candidates
+}
+
 /// Requests pages by one query parameter.
 struct Pager<'a> {
     address: &'a str,
@@ -83,8 +96,9 @@ struct Pager<'a> {
 impl Pager<'_> {
     /// Returns all pages merged, or `None` if the server does not use this parameter.
     fn read(&self, session: &mut Session<'_>) -> Result<Option<Page>, HarvestError> {
-        let mut value = self.after(self.position.value, self.first);
-        let mut page = match self.page(session, value) {
+        let mut value = self.next_value(self.position.value, self.first);
+        // A server without pages rejects the parameter, or ignores it and repeats the first page.
+        let mut page = match self.fetch_page(session, value) {
             Ok(page) => page,
             Err(HarvestError::Fetch(error)) if is_rejection(&error) => return Ok(None),
             Err(HarvestError::Import { .. }) => return Ok(None),
@@ -98,7 +112,7 @@ impl Pager<'_> {
 
         let mut merger = Merger::default();
         let mut seen = BTreeSet::new();
-        let mut add = |page: &Page| {
+        let mut add_if_new = |page: &Page| {
             let keys = keys(page);
             // Some servers return the last page again for every number after it.
             let is_new = !keys.is_empty() && seen.insert(keys);
@@ -108,21 +122,20 @@ impl Pager<'_> {
             Ok::<_, HarvestError>(is_new)
         };
 
-        add(self.first)?;
+        add_if_new(self.first)?;
         // If the numbers start at 0, then page 1 is the second.
-        if !self.position.is_offset
-            && Url::new(self.address).position().is_none()
-            && let Some(page) = self.page(session, 1)?
-        {
-            add(&page)?;
+        let may_count_from_zero =
+            !self.position.is_offset && Url::new(self.address).position().is_none();
+        if may_count_from_zero && let Some(page) = self.fetch_page(session, 1)? {
+            add_if_new(&page)?;
         }
 
         while let Some(current) = page.take() {
-            if !add(&current)? {
+            if !add_if_new(&current)? {
                 break;
             }
-            value = self.after(value, &current);
-            page = match self.page(session, value) {
+            value = self.next_value(value, &current);
+            page = match self.fetch_page(session, value) {
                 Err(HarvestError::Fetch(FetchError::Status { status: 404, .. })) => None,
                 other => other?,
             };
@@ -132,7 +145,7 @@ impl Pager<'_> {
 
     /// Returns the parameter's value for the page after this one. One record may describe several
     /// entries, so an offset never advances by more than the limit.
-    fn after(&self, value: u64, page: &Page) -> u64 {
+    fn next_value(&self, value: u64, page: &Page) -> u64 {
         let items = page.items().min(self.limit.unwrap_or(u64::MAX)).max(1);
         value.saturating_add(if self.position.is_offset { items } else { 1 })
     }
@@ -145,7 +158,11 @@ impl Pager<'_> {
     }
 
     /// Fetches a page; `None` if the response is empty.
-    fn page(&self, session: &mut Session<'_>, value: u64) -> Result<Option<Page>, HarvestError> {
+    fn fetch_page(
+        &self,
+        session: &mut Session<'_>,
+        value: u64,
+    ) -> Result<Option<Page>, HarvestError> {
         let address = Url::new(self.address).with(&self.position.name, &value.to_string());
         let document = session.document(&address, ACCEPT)?;
         if document.body.trim_ascii().is_empty() {
@@ -167,9 +184,14 @@ fn keys(page: &Page) -> Keys {
     let members = entities.iter().filter(|(_, kind)| *kind != RecordKind::Catalogue);
     let mut names: BTreeMap<_, BTreeSet<&str>> =
         members.map(|(entity, _)| (entity, graph.iri(entity).into_iter().collect())).collect();
+
+    // An entry without an IRI is recognised by its identifiers and titles.
+    let is_naming = |predicate| {
+        matches!(graph.iri(predicate), Some(term::DCTERMS_IDENTIFIER | term::DCTERMS_TITLE))
+    };
     for [subject, predicate, object] in graph.ids() {
         if graph.is_blank(*subject)
-            && matches!(graph.iri(*predicate), Some(term::DCTERMS_IDENTIFIER | term::DCTERMS_TITLE))
+            && is_naming(*predicate)
             && let Some(names) = names.get_mut(subject)
         {
             names.extend(graph.term(*object).text());

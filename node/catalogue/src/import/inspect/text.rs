@@ -68,8 +68,9 @@ pub(super) struct Signs {
 
 /// Returns how a text is damaged, and the first word that shows it.
 pub(super) fn damage(text: &str, signs: Signs) -> Option<(&'static NoticeKind, &str)> {
-    let word =
-        |is_damaged: fn(&str) -> bool| text.split_ascii_whitespace().find(|word| is_damaged(word));
+    let first_word_where = |is_damaged: fn(&str) -> bool| {
+        text.split_ascii_whitespace().find(|first_word_where| is_damaged(first_word_where))
+    };
     let is_template = text.starts_with("{{") && text.ends_with("}}");
     if is_template || UNSERIALISED.iter().any(|start| text.starts_with(start)) {
         return Some((&PLACEHOLDER, text));
@@ -80,31 +81,35 @@ pub(super) fn damage(text: &str, signs: Signs) -> Option<(&'static NoticeKind, &
         if !may_be_lost {
             return None;
         }
-        return Some((&LOST_CHARACTERS, word(has_question_mark)?));
+        return Some((&LOST_CHARACTERS, first_word_where(has_question_mark)?));
     }
 
     // The UTF-8 of Latin letters and punctuation begins with one of these when it is misread.
     if ["Ã", "Â", "â€", "├", "√"].iter().any(|lead| text.contains(lead))
-        && let Some(word) = word(is_encoded_twice)
+        && let Some(first_word_where) = first_word_where(is_encoded_twice)
     {
-        return Some((&ENCODED_TWICE, word));
+        return Some((&ENCODED_TWICE, first_word_where));
     }
 
     let is_lost = (signs.replacements && text.contains('\u{FFFD}')) || text.contains("ï¿½");
     if !is_lost {
         return None;
     }
-    let has_mark = |word: &str| word.contains('\u{FFFD}') || word.contains("ï¿½");
-    Some((&LOST_CHARACTERS, word(has_mark)?))
+    let has_mark = |first_word_where: &str| {
+        first_word_where.contains('\u{FFFD}') || first_word_where.contains("ï¿½")
+    };
+    Some((&LOST_CHARACTERS, first_word_where(has_mark)?))
 }
 
 /// Returns whether a word is UTF-8 that was read as Windows-1252, or as a DOS or Mac encoding.
 fn is_encoded_twice(word: &str) -> bool {
-    let mut before = ' ';
-    word.chars().zip(word.chars().skip(1)).any(|(one, next)| {
-        let follows_capital = core::mem::replace(&mut before, one).is_uppercase();
+    // A misread character becomes two or more, of which the first shows the encoding.
+    let mut previous = ' ';
+    word.chars().zip(word.chars().skip(1)).any(|(lead, next)| {
+        let follows_capital = previous.is_uppercase();
+        previous = lead;
         let is_latin_symbol = matches!(next, '\u{80}'..='\u{BF}');
-        match one {
+        match lead {
             // Portuguese words in capitals end in this letter.
             'Ã' if follows_capital && "”“’»\u{A0}".contains(next) => false,
             'Ã' => is_latin_symbol || WINDOWS_SYMBOLS.contains(next),

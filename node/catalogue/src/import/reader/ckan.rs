@@ -57,19 +57,21 @@ const TRANSLATED: [(&str, &str); 4] = [
 /// Reads a file: an API response, a list of packages, or a dump with one package per line.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
     let mut reader = Reader::new(base)?;
-    let documents = match reader.map.parse(|remarks| json::parse(bytes, remarks)) {
+    let documents = match reader.mapping.parse(|remarks| json::parse(bytes, remarks)) {
         Ok(document) => vec![document],
         Err(error) => {
-            let lines = reader.map.parse(|remarks| json::parse_lines(bytes, remarks));
+            let lines = reader.mapping.parse(|remarks| json::parse_lines(bytes, remarks));
             // Report the error of the parser that got further.
-            lines.map_err(|other| if other.line >= error.line { other } else { error })?
+            lines.map_err(
+                |lines_error| if lines_error.line >= error.line { lines_error } else { error },
+            )?
         }
     };
 
     let mut listing = Listing::default();
     documents.iter().try_for_each(|document| listing.add(document))?;
-    for (at, package) in listing.packages.iter().enumerate() {
-        reader.package(package, &Path::Root.item(at))?;
+    for (index, package) in listing.packages.iter().enumerate() {
+        reader.package(package, &Path::Root.item(index))?;
     }
 
     listing.refuse_without_packages()?;
@@ -79,7 +81,7 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
 
 /// Converts packages to DCAT, one at a time.
 pub(in super::super) struct Reader {
-    map: Mapping,
+    mapping: Mapping,
     /// The site's URL, without a trailing slash.
     site: Option<String>,
     catalogue: Option<TermId>,
@@ -92,7 +94,7 @@ impl Reader {
     pub(in super::super) fn new(site: Option<&str>) -> Result<Self, ParseError> {
         let site = site.map(|site| site.trim_end_matches('/').to_owned());
         Ok(Self {
-            map: Mapping::new(site.as_deref())?,
+            mapping: Mapping::new(site.as_deref())?,
             site,
             catalogue: None,
             left_out: LeftOut::default(),
@@ -102,18 +104,18 @@ impl Reader {
 
     /// Adds a warning from parsing a response.
     pub(in super::super) fn report(&mut self, remark: Remark) {
-        self.map.builder.report(remark);
+        self.mapping.builder.report(remark);
     }
 
     /// Adds the site itself, as the catalogue of all packages.
     pub(in super::super) fn site(&mut self, title: Option<&str>, about: Option<&str>) -> Done {
         let Some(site) = self.site.clone() else { return Ok(()) };
-        let catalogue = self.map.node(Some(&site));
-        self.map.class(catalogue, term::DCAT_CLASS_CATALOG)?;
-        self.map.add_iri(catalogue, term::FOAF_HOMEPAGE, &site)?;
+        let catalogue = self.mapping.node(Some(&site));
+        self.mapping.add_class(catalogue, term::DCAT_CLASS_CATALOG)?;
+        self.mapping.add_iri(catalogue, term::FOAF_HOMEPAGE, &site)?;
         for (property, text) in [(term::DCTERMS_TITLE, title), (term::DCTERMS_DESCRIPTION, about)] {
             if let Some(text) = text {
-                self.map.add_text(catalogue, property, text)?;
+                self.mapping.add_text(catalogue, property, text)?;
             }
         }
         self.catalogue = Some(catalogue);
@@ -122,7 +124,7 @@ impl Reader {
 
     /// Returns all packages that were added.
     pub(in super::super) fn finish(self) -> Page {
-        let mut graph = self.map.builder.finish();
+        let mut graph = self.mapping.builder.finish();
         graph.annotations.extend(Notice::first_of_each_kind(self.without_resources));
         if let Some(remark) = self.left_out.remark() {
             graph.warn_first(remark);
@@ -133,7 +135,7 @@ impl Reader {
     /// Adds a package, if it is public.
     pub(in super::super) fn package(&mut self, package: &Value, path: &Path<'_>) -> Done {
         if package.members().is_empty() {
-            self.map.warn(Noticed::EmptyDataset, package, path);
+            self.mapping.warn(Noticed::EmptyDataset, package, path);
             return Ok(());
         }
         if let Some(reason) = hidden(package) {
@@ -143,18 +145,18 @@ impl Reader {
         }
 
         let fields = Fields::of(package);
-        let address = self.address(&fields);
-        let own = fields.text("uri").filter(|uri| is_iri(uri));
-        let mut iri = own.map(str::to_owned).or_else(|| address.clone());
-        let mut dataset = self.map.node(iri.as_deref());
+        let address = self.page_url(&fields);
+        let stated_uri = fields.text("uri").filter(|uri| is_iri(uri));
+        let mut iri = stated_uri.map(str::to_owned).or_else(|| address.clone());
+        let mut dataset = self.mapping.node(iri.as_deref());
 
         // If another package has claimed the URI, this one is named by its address instead.
-        if let Some(uri) = own
-            && !self.map.claim(dataset, package, path)
+        if let Some(uri) = stated_uri
+            && !self.mapping.claim(dataset, package, path)
         {
             iri = address.filter(|address| address != uri);
-            dataset = self.map.node(iri.as_deref());
-            self.extra(dataset, "uri", fields.get("uri").unwrap_or(package))?;
+            dataset = self.mapping.node(iri.as_deref());
+            self.add_extra(dataset, "uri", fields.get("uri").unwrap_or(package))?;
         }
 
         let class = match fields.text("type") {
@@ -162,44 +164,44 @@ impl Reader {
             Some("dataservice" | "data-service") => term::DCAT_DATA_SERVICE,
             _ => term::DCAT_CLASS_DATASET,
         };
-        self.map.class(dataset, class)?;
+        self.mapping.add_class(dataset, class)?;
 
         if let Some(catalogue) = self.catalogue {
-            let listed = if class == term::DCAT_DATA_SERVICE {
+            let membership = if class == term::DCAT_DATA_SERVICE {
                 term::DCAT_SERVICE
             } else {
                 term::DCAT_DATASET
             };
-            self.map.add(catalogue, listed, dataset)?;
+            self.mapping.add(catalogue, membership, dataset)?;
         }
 
-        self.table(dataset, &DATASET, &fields, path)?;
-        self.themes_and_tags(dataset, &fields, path)?;
-        self.contact(dataset, &fields, path)?;
-        self.publisher(dataset, &fields, path)?;
-        self.coverage(dataset, &fields, path)?;
-        self.rest(dataset, &fields, &DATASET)?;
-        self.resources(dataset, iri.as_deref(), package, licence(&fields), path)
+        self.add_mapped_fields(dataset, &DATASET, &fields, path)?;
+        self.add_themes_and_tags(dataset, &fields, path)?;
+        self.add_contact(dataset, &fields, path)?;
+        self.add_publisher(dataset, &fields, path)?;
+        self.add_coverage(dataset, &fields, path)?;
+        self.add_unmapped_fields(dataset, &fields, &DATASET)?;
+        self.add_resources(dataset, iri.as_deref(), package, licence(&fields), path)
     }
 
     /// Records the IRIs and the identifier under which a non-public package may have been
     /// published.
     fn note_private(&mut self, fields: &Fields<'_>) {
         let own = fields.text("uri").filter(|uri| is_iri(uri)).map(str::to_owned);
-        let iris = own.into_iter().chain(self.address(fields)).map(PrivateEntry::Iri);
+        let iris = own.into_iter().chain(self.page_url(fields)).map(PrivateEntry::Iri);
         let identifier =
             ["identifier", "guid", "id"].into_iter().find_map(|name| fields.text(name));
         let identifier = identifier.map(|text| PrivateEntry::Identifier(text.to_owned()));
-        self.map.builder.annotations.private.extend(iris.chain(identifier));
+        self.mapping.builder.annotations.private.extend(iris.chain(identifier));
     }
 
     /// Returns the URL of a package's page on the site.
-    fn address(&self, fields: &Fields<'_>) -> Option<String> {
+    fn page_url(&self, fields: &Fields<'_>) -> Option<String> {
         Some(format!("{}/dataset/{}", self.site.as_ref()?, fields.text("id")?))
     }
 
     /// Adds the public resources of a package. Without any, the dataset gets the licence.
-    fn resources(
+    fn add_resources(
         &mut self,
         dataset: TermId,
         iri: Option<&str>,
@@ -207,66 +209,78 @@ impl Reader {
         licence: Option<&str>,
         path: &Path<'_>,
     ) -> Done {
-        let stated = package.get("num_resources").and_then(Value::count);
-        if package.get("resources").is_none() && stated > Some(0) {
+        let stated_count = package.get("num_resources").and_then(Value::count);
+        if package.get("resources").is_none() && stated_count > Some(0) {
             let name = package.text_of("name").map_or_else(|| path.to_string(), str::to_owned);
             self.without_resources.push(Notice::new(&WITHOUT_RESOURCES, name));
         }
 
-        let list = path.member("resources");
+        let list_path = path.member("resources");
         let resources = package.get("resources").map_or_default(Value::items);
         let mut has_resources = false;
-        for (at, resource) in resources.iter().enumerate() {
+        for (index, resource) in resources.iter().enumerate() {
             if hidden(resource).is_some() {
                 self.left_out.add_resource();
             } else {
                 has_resources = true;
-                self.resource(dataset, iri, resource, licence, &list.item(at))?;
+                self.add_distribution(dataset, iri, resource, licence, &list_path.item(index))?;
             }
         }
 
         if !has_resources && let Some(licence) = licence {
-            self.map.written(dataset, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
+            self.mapping.add_typed(dataset, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
         Ok(())
     }
 
     /// Adds the fields in a mapping table. If several map to one property, the first one present is
-    /// used, and `rest` keeps the others as extras.
-    fn table(
+    /// used, and [`Self::add_unmapped_fields`] keeps the others as extras.
+    fn add_mapped_fields(
         &mut self,
         node: TermId,
         table: &[Field],
         fields: &Fields<'_>,
         path: &Path<'_>,
     ) -> Done {
-        let mut last = "";
+        let mut previous_property = "";
         for field in table {
             let (name, property, _) = *field;
-            if property == last {
+            // Alternative fields for one property are consecutive, and the first one present
+            // counts.
+            if property == previous_property {
                 continue;
             }
             let Some(value) = fields.get(name) else { continue };
-            last = property;
-            let list = listed(value);
-            self.map.field(node, *field, list.as_ref().unwrap_or(value), &path.member(name))?;
+            previous_property = property;
+            let embedded = parse_embedded_json(value);
+            self.mapping.add_field(
+                node,
+                *field,
+                embedded.as_ref().unwrap_or(value),
+                &path.member(name),
+            )?;
         }
         Ok(())
     }
 
-    fn themes_and_tags(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
+    fn add_themes_and_tags(
+        &mut self,
+        dataset: TermId,
+        fields: &Fields<'_>,
+        path: &Path<'_>,
+    ) -> Done {
         for tag in fields.items("tags") {
             let name = tag.text_of("display_name").or_else(|| tag.text_of("name")).or(tag.text());
             if let Some(name) = name {
-                self.map.add_text(dataset, term::DCAT_KEYWORD, name)?;
+                self.mapping.add_text(dataset, term::DCAT_KEYWORD, name)?;
             }
         }
 
         let path = path.member("theme");
         if let Some(theme) = fields.get("theme") {
-            for theme in listed(theme).as_ref().unwrap_or(theme).items() {
-                if let Some(theme) = self.map.text(theme, ValueType::Either, &path) {
-                    self.map.theme(dataset, &theme)?;
+            for theme in parse_embedded_json(theme).as_ref().unwrap_or(theme).items() {
+                if let Some(theme) = self.mapping.scalar_text(theme, ValueType::Either, &path) {
+                    self.mapping.add_theme(dataset, &theme)?;
                 }
             }
         }
@@ -276,28 +290,29 @@ impl Reader {
             let title = group.text_of("title").or_else(|| group.text_of("display_name"));
             let iri = self.site.as_ref().map(|site| format!("{site}/group/{name}"));
             let class = "http://www.w3.org/2004/02/skos/core#Concept";
-            let theme = self.map.nested(dataset, term::DCAT_THEME, class, iri.as_deref())?;
-            self.map.add_text(theme, term::SKOS_PREF_LABEL, title.unwrap_or(name))?;
+            let theme =
+                self.mapping.add_nested(dataset, term::DCAT_THEME, class, iri.as_deref())?;
+            self.mapping.add_text(theme, term::SKOS_PREF_LABEL, title.unwrap_or(name))?;
         }
         Ok(())
     }
 
-    fn contact(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
+    fn add_contact(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
         if !CONTACT.iter().any(|(name, ..)| fields.get(name).is_some()) {
             return Ok(());
         }
         let iri = fields.text("contact_uri");
         let class = term::VCARD_ORGANIZATION;
-        let contact = self.map.nested(dataset, term::DCAT_CONTACT_POINT, class, iri)?;
-        self.table(contact, &CONTACT, fields, path)
+        let contact = self.mapping.add_nested(dataset, term::DCAT_CONTACT_POINT, class, iri)?;
+        self.add_mapped_fields(contact, &CONTACT, fields, path)
     }
 
-    fn publisher(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
+    fn add_publisher(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
         if AGENT.iter().any(|(name, ..)| fields.get(name).is_some()) {
             let iri = fields.text("publisher_uri");
             let class = term::FOAF_AGENT;
-            let agent = self.map.nested(dataset, term::DCTERMS_PUBLISHER, class, iri)?;
-            return self.table(agent, &AGENT, fields, path);
+            let agent = self.mapping.add_nested(dataset, term::DCTERMS_PUBLISHER, class, iri)?;
+            return self.add_mapped_fields(agent, &AGENT, fields, path);
         }
 
         let Some(organization) = fields.get("organization") else { return Ok(()) };
@@ -306,30 +321,31 @@ impl Reader {
         };
         let iri = self.site.as_ref().map(|site| format!("{site}/organization/{id}"));
         let class = term::FOAF_ORGANIZATION;
-        let agent = self.map.nested(dataset, term::DCTERMS_PUBLISHER, class, iri.as_deref())?;
+        let agent =
+            self.mapping.add_nested(dataset, term::DCTERMS_PUBLISHER, class, iri.as_deref())?;
         let title = organization.text_of("title").or_else(|| organization.text_of("name"));
-        self.map.add_text(agent, term::FOAF_NAME, title.unwrap_or(id))?;
+        self.mapping.add_text(agent, term::FOAF_NAME, title.unwrap_or(id))?;
         if let Some(about) = organization.text_of("description") {
-            self.map.add_text(agent, term::DCTERMS_DESCRIPTION, about)?;
+            self.mapping.add_text(agent, term::DCTERMS_DESCRIPTION, about)?;
         }
         Ok(())
     }
 
-    fn coverage(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
+    fn add_coverage(&mut self, dataset: TermId, fields: &Fields<'_>, path: &Path<'_>) -> Done {
         let start = fields.text("temporal_start");
         let end = fields.text("temporal_end");
         if start.is_some() || end.is_some() {
-            self.map.period(dataset, start, end)?;
+            self.mapping.add_period(dataset, start, end)?;
         }
         for name in ["spatial_uri", "spatial_text", "spatial"] {
             if let Some(place) = fields.get(name) {
-                self.map.place(dataset, place, &path.member(name))?;
+                self.mapping.add_place(dataset, place, &path.member(name))?;
             }
         }
         Ok(())
     }
 
-    fn resource(
+    fn add_distribution(
         &mut self,
         dataset: TermId,
         parent: Option<&str>,
@@ -341,54 +357,58 @@ impl Reader {
         let iri = fields.text("uri").filter(|uri| is_iri(uri)).map(str::to_owned);
         let iri = iri.or_else(|| Some(format!("{}/resource/{}", parent?, fields.text("id")?)));
         let class = term::DCAT_CLASS_DISTRIBUTION;
-        let node = self.map.nested(dataset, term::DCAT_DISTRIBUTION, class, iri.as_deref())?;
-        self.table(node, &DISTRIBUTION, &fields, path)?;
+        let node =
+            self.mapping.add_nested(dataset, term::DCAT_DISTRIBUTION, class, iri.as_deref())?;
+        self.add_mapped_fields(node, &DISTRIBUTION, &fields, path)?;
 
-        if fields.get("access_url").or_else(|| fields.get("url")).is_none()
-            && let Some(link) = fields.text("download_url")
-        {
-            self.map.add_iri(node, term::DCAT_ACCESS_URL, link)?;
+        let has_access_url = fields.get("access_url").is_some() || fields.get("url").is_some();
+        if !has_access_url && let Some(link) = fields.text("download_url") {
+            self.mapping.add_iri(node, term::DCAT_ACCESS_URL, link)?;
         }
         if fields.get("license").is_none()
             && let Some(licence) = licence
         {
-            self.map.written(node, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
+            self.mapping.add_typed(node, term::DCTERMS_LICENSE, ValueType::Either, licence)?;
         }
 
         if let Some(hash) = fields.text("hash") {
             let class = "http://spdx.org/rdf/terms#Checksum";
-            let checksum = self.map.nested(node, term::SPDX_CHECKSUM, class, None)?;
-            self.map.add_text(checksum, term::SPDX_CHECKSUM_VALUE, hash)?;
+            let checksum = self.mapping.add_nested(node, term::SPDX_CHECKSUM, class, None)?;
+            self.mapping.add_text(checksum, term::SPDX_CHECKSUM_VALUE, hash)?;
             if let Some(algorithm) = fields.text("hash_algorithm") {
-                self.map.written(checksum, term::SPDX_ALGORITHM, ValueType::Either, algorithm)?;
+                self.mapping.add_typed(
+                    checksum,
+                    term::SPDX_ALGORITHM,
+                    ValueType::Either,
+                    algorithm,
+                )?;
             }
         }
-        self.rest(node, &fields, &DISTRIBUTION)
+        self.add_unmapped_fields(node, &fields, &DISTRIBUTION)
     }
 
     /// Adds each unmapped field as a name and a value.
-    fn rest(&mut self, node: TermId, fields: &Fields<'_>, table: &[Field]) -> Done {
+    fn add_unmapped_fields(&mut self, node: TermId, fields: &Fields<'_>, table: &[Field]) -> Done {
         for (name, value) in fields.own.iter().chain(&fields.extras) {
-            let tables = [table, &CONTACT, &AGENT];
-            let used = tables.iter().any(|table| {
-                let maps_field = |(mapped, property, _): &Field| {
-                    mapped == name && fields.counts(table, mapped, property)
-                };
-                table.iter().any(maps_field)
+            let is_mapped = [table, &CONTACT, &AGENT].iter().any(|table| {
+                table.iter().any(|(mapped_name, property, _)| {
+                    mapped_name == name && fields.is_first_present(table, mapped_name, property)
+                })
             });
-            if used || DERIVED.contains(name) || IN_NODES.contains(name) || empty(value) {
+            let is_handled_or_dropped = DERIVED.contains(name) || IN_NODES.contains(name);
+            if is_mapped || is_handled_or_dropped || is_empty_value(value) {
                 continue;
             }
-            self.extra(node, name, value)?;
+            self.add_extra(node, name, value)?;
         }
         Ok(())
     }
 
     /// Adds a name and a value.
-    fn extra(&mut self, node: TermId, name: &str, value: &Value) -> Done {
-        let extra = self.map.nested(node, ADDITIONAL_PROPERTY, PROPERTY_VALUE, None)?;
-        self.map.add_text(extra, SCHEMA_NAME, name)?;
-        self.map.value(extra, term::SCHEMA_VALUE, value)
+    fn add_extra(&mut self, node: TermId, name: &str, value: &Value) -> Done {
+        let extra = self.mapping.add_nested(node, ADDITIONAL_PROPERTY, PROPERTY_VALUE, None)?;
+        self.mapping.add_text(extra, SCHEMA_NAME, name)?;
+        self.mapping.add_unmapped(extra, term::SCHEMA_VALUE, value)
     }
 }
 
@@ -405,7 +425,7 @@ fn is_current(entry: &Value) -> bool {
 }
 
 /// Returns whether a value is null, blank or an empty collection.
-fn empty(value: &Value) -> bool {
+fn is_empty_value(value: &Value) -> bool {
     match &value.kind {
         Kind::Null => true,
         Kind::Text(text) => text.trim().is_empty(),
@@ -416,7 +436,7 @@ fn empty(value: &Value) -> bool {
 }
 
 /// Returns the list or the translations in a text: CKAN stores them in extras as JSON.
-fn listed(value: &Value) -> Option<Value> {
+fn parse_embedded_json(value: &Value) -> Option<Value> {
     let text =
         value.text().filter(|text| text.starts_with(['[', '{']) && text.ends_with([']', '}']))?;
     let list = json::parse(text.as_bytes(), &mut Vec::new()).ok()?;
@@ -461,14 +481,14 @@ impl<'a> Fields<'a> {
     /// Replaces a field with its translations, unless it has a text that they lack.
     fn translate(&mut self, name: &'static str, translated: &str) {
         let Some(value) = self.get(translated) else { return };
-        let parsed = listed(value);
+        let parsed = parse_embedded_json(value);
         let translations = parsed.as_ref().unwrap_or(value).translations();
         // CKAN fills in an empty title with the package's name.
-        let plain =
+        let untranslated =
             self.text(name).filter(|text| name != "title" || Some(*text) != self.text("name"));
-        let is_covered =
-            plain.is_none_or(|plain| translations.iter().any(|(_, text)| *text == plain));
-        if is_covered && !translations.is_empty() {
+        let is_among_translations = untranslated
+            .is_none_or(|untranslated| translations.iter().any(|(_, text)| *text == untranslated));
+        if is_among_translations && !translations.is_empty() {
             for fields in [&mut self.own, &mut self.extras] {
                 fields.retain(|(known, _)| *known != name && *known != translated);
             }
@@ -479,7 +499,7 @@ impl<'a> Fields<'a> {
     /// Returns a field, unless it is empty.
     fn get(&self, name: &str) -> Option<&'a Value> {
         let mut all = self.own.iter().chain(&self.extras);
-        all.find(|(known, value)| *known == name && !empty(value)).map(|(_, value)| *value)
+        all.find(|(known, value)| *known == name && !is_empty_value(value)).map(|(_, value)| *value)
     }
 
     fn text(&self, name: &str) -> Option<&'a str> {
@@ -491,7 +511,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns whether `name` is the first field present among those that map to `property`.
-    fn counts(&self, table: &[Field], name: &str, property: &str) -> bool {
+    fn is_first_present(&self, table: &[Field], name: &str, property: &str) -> bool {
         let mut same = table.iter().filter(|(_, other, _)| *other == property);
         same.find(|(known, ..)| self.get(known).is_some()).is_some_and(|(known, ..)| *known == name)
     }

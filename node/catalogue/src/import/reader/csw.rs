@@ -90,9 +90,10 @@ pub(in crate::import) fn page(
     let mut collection = Collection::new(owners)?;
     let mut seen: HashMap<&str, blake3::Hash> = HashMap::new();
     for item in &records.items {
-        let earlier = item.keys.iter().find_map(|key| Some((key, *seen.get(key.as_str())?)));
-        match earlier {
+        let repeated_key = item.keys.iter().find_map(|key| Some((key, *seen.get(key.as_str())?)));
+        match repeated_key {
             None => item.add_to(&mut collection)?,
+            // The same record twice is harmless.
             Some((_, hash)) if hash == item.hash => {}
             Some((key, _)) => collection.warn(Notice::new(&warnings::REPEATED, key)),
         }
@@ -109,21 +110,13 @@ pub(in crate::import) fn page(
 pub(in crate::import) fn records(text: &str, base: Option<&str>) -> Result<Records, ParseError> {
     let text = text.trim_start_matches('\u{feff}');
     let mut records = Records::default();
-    for mut root in xml::parse(text)? {
+    for root in xml::parse(text)? {
         let mut envelope = Envelope { text, base, namespaces: BTreeMap::new(), returned: 1 };
         let elements = if RESPONSES.contains(&root.name.as_str()) {
-            envelope.inherit(&root);
-            if root.name == "GetRecordsResponse" {
-                let results = root.children.into_iter().find(|child| child.name == "SearchResults");
-                root = results.unwrap_or_default();
-                envelope.inherit(&root);
-            }
-            let number = |name| root.attribute(name).and_then(|text| text.parse::<u64>().ok());
-            records.matched = records.matched.max(number("numberOfRecordsMatched"));
-            if root.children.len() == 1 {
-                envelope.returned = number("numberOfRecordsReturned").unwrap_or(1);
-            }
-            root.children
+            let results = envelope.open(root);
+            records.matched =
+                records.matched.max(number_attribute(&results, "numberOfRecordsMatched"));
+            results.children
         } else {
             vec![root]
         };
@@ -133,7 +126,7 @@ pub(in crate::import) fn records(text: &str, base: Option<&str>) -> Result<Recor
             return Err(ParseError::new(None, message, "export fewer records at a time"));
         }
         for element in elements {
-            records.items.push(envelope.item(element)?);
+            records.items.push(envelope.parse_item(element)?);
         }
     }
     Ok(records)
@@ -148,13 +141,34 @@ struct Envelope<'a> {
     returned: u64,
 }
 
+fn number_attribute(element: &Element, name: &str) -> Option<u64> {
+    element.attribute(name)?.parse().ok()
+}
+
 impl Envelope<'_> {
+    /// Reads the envelope of a response, and returns the element whose children are its records.
+    fn open(&mut self, response: Element) -> Element {
+        self.inherit(&response);
+        let mut results = response;
+        if results.name == "GetRecordsResponse" {
+            let mut children = results.children.into_iter();
+            results = children.find(|child| child.name == "SearchResults").unwrap_or_default();
+            self.inherit(&results);
+        }
+
+        // A single `rdf:RDF` element may hold all records of the page.
+        if results.children.len() == 1 {
+            self.returned = number_attribute(&results, "numberOfRecordsReturned").unwrap_or(1);
+        }
+        results
+    }
+
     fn inherit(&mut self, element: &Element) {
         let declared = element.attributes.iter().filter(|(name, _)| name.starts_with("xmlns"));
         self.namespaces.extend(declared.cloned());
     }
 
-    fn item(&self, element: Element) -> Result<Item, ParseError> {
+    fn parse_item(&self, element: Element) -> Result<Item, ParseError> {
         let source = self.text.get(element.span.clone()).unwrap_or_default();
         let hash = blake3::hash(source.as_bytes());
         let line = || rdf::line_at(self.text.as_bytes(), element.span.start);
@@ -163,7 +177,7 @@ impl Envelope<'_> {
                 (iso::key(&element).into_iter().collect(), Content::Iso(element))
             }
             "RDF" | "Dataset" | "DatasetSeries" | "DataService" | "Catalog" | "CatalogRecord" => {
-                let graph = self.dcat(&element, source).map_err(|error| ParseError {
+                let graph = self.parse_dcat(&element, source).map_err(|error| ParseError {
                     // The parser counts lines from the start of the element, not of the response.
                     line: Some(line().saturating_add(error.line.unwrap_or(1).saturating_sub(1))),
                     ..error
@@ -189,7 +203,7 @@ impl Envelope<'_> {
     }
 
     /// Parses an element as RDF/XML, with the namespaces that it inherits.
-    fn dcat(&self, element: &Element, source: &str) -> Result<Graph, ParseError> {
+    fn parse_dcat(&self, element: &Element, source: &str) -> Result<Graph, ParseError> {
         let mut inherited = String::new();
         for (name, iri) in &self.namespaces {
             if element.attributes.iter().all(|(own, _)| own != name) {
@@ -224,6 +238,8 @@ impl Envelope<'_> {
             members.map(|(entity, _)| graph.iri(entity).map(str::to_owned)).collect();
         let mut iris = iris.unwrap_or_default();
         iris.sort_unstable();
+
+        // The entries are separate records only if the response counts them so.
         if iris.is_empty() || count(iris.len()) == self.returned {
             iris
         } else {

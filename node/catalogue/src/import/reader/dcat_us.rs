@@ -77,15 +77,19 @@ const CONTACT: [Field<'static>; 2] =
 
 /// Reads a `data.json`.
 pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError> {
-    let mut map = Mapping::new(base)?;
-    let file = map.parse(|remarks| json::parse(bytes, remarks))?;
-    let map = if third::is_version(&file) {
-        third::read(map, &file, base)?
+    let mut mapping = Mapping::new(base)?;
+    let file = mapping.parse(|remarks| json::parse(bytes, remarks))?;
+    let mapping = if third::is_version(&file) {
+        third::read(mapping, &file, base)?
     } else if datasets(&file).is_some() {
-        let mut reader = Reader { map, datasets: HashMap::new(), unknown_levels: Vec::new() };
-        reader.catalogue(&file, base)?;
-        reader.map.builder.annotations.extend(Notice::first_of_each_kind(reader.unknown_levels));
-        reader.map
+        let mut reader = Reader { mapping, datasets: HashMap::new(), unknown_levels: Vec::new() };
+        reader.add_catalogue(&file, base)?;
+        reader
+            .mapping
+            .builder
+            .annotations
+            .extend(Notice::first_of_each_kind(reader.unknown_levels));
+        reader.mapping
     } else {
         return Err(ParseError::new(
             Some(file.line),
@@ -95,7 +99,7 @@ pub(super) fn read(bytes: &[u8], base: Option<&str>) -> Result<Page, ParseError>
     };
     Ok(Page {
         form: Form::DcatUs,
-        graph: map.builder.finish(),
+        graph: mapping.builder.finish(),
         left_out: NotCarried::default(),
         paging: Paging::of_json(&file, count(datasets(&file).map_or(0, <[Value]>::len))),
     })
@@ -108,6 +112,7 @@ fn datasets(file: &Value) -> Option<&[Value]> {
     let is_list = match (&file.kind, &list.kind) {
         (Kind::List(items), _) => items.is_empty() || items.iter().any(is_object),
         (_, Kind::List(_)) => true,
+        // A list of one dataset may be written without its brackets.
         _ => file.get("dataset").is_some_and(|dataset| dataset.get("title").is_some()),
     };
     is_list.then(|| list.items())
@@ -121,7 +126,7 @@ fn distribution_field(name: &str) -> &str {
 
 /// Adds the download URL of a distribution as its access URL, if it has none. DCAT-US requires
 /// either, but DCAT-AP requires the access URL.
-fn add_access_url(map: &mut Mapping, node: TermId, distribution: &Value) -> Done {
+fn add_access_url(mapping: &mut Mapping, node: TermId, distribution: &Value) -> Done {
     let links = |wanted: &'static str| {
         let fields = distribution.members().iter();
         let fields = fields.filter(move |(name, _)| distribution_field(name) == wanted);
@@ -130,55 +135,57 @@ fn add_access_url(map: &mut Mapping, node: TermId, distribution: &Value) -> Done
     if links("accessURL").next().is_some() {
         return Ok(());
     }
-    links("downloadURL").try_for_each(|link| map.add_iri(node, term::DCAT_ACCESS_URL, link))
+    links("downloadURL").try_for_each(|link| mapping.add_iri(node, term::DCAT_ACCESS_URL, link))
 }
 
 struct Reader {
-    map: Mapping,
+    mapping: Mapping,
     /// The nodes of datasets, by their identifiers.
     datasets: HashMap<String, TermId>,
     unknown_levels: Vec<Notice>,
 }
 
 impl Reader {
-    fn catalogue(&mut self, file: &Value, base: Option<&str>) -> Done {
-        let catalogue = self.map.node(file.text_of("@id").or(base));
-        self.map.class(catalogue, term::DCAT_CLASS_CATALOG)?;
+    fn add_catalogue(&mut self, file: &Value, base: Option<&str>) -> Done {
+        let catalogue = self.mapping.node(file.text_of("@id").or(base));
+        self.mapping.add_class(catalogue, term::DCAT_CLASS_CATALOG)?;
 
         let root = Path::Root;
-        let list = if file.members().is_empty() { root } else { root.member("dataset") };
+        let list_path = if file.members().is_empty() { root } else { root.member("dataset") };
         let datasets = datasets(file).unwrap_or_default();
         // All datasets are named first, because `isPartOf` may refer to a later one.
         let named = datasets.iter().enumerate();
-        let nodes: Vec<TermId> =
-            named.map(|(at, dataset)| self.name(dataset, &list.item(at))).collect();
+        let nodes: Vec<TermId> = named
+            .map(|(index, dataset)| self.dataset_node(dataset, &list_path.item(index)))
+            .collect();
 
-        for (at, (dataset, node)) in datasets.iter().zip(nodes).enumerate() {
-            let path = list.item(at);
+        for (index, (dataset, node)) in datasets.iter().zip(nodes).enumerate() {
+            let path = list_path.item(index);
             if dataset.members().is_empty() {
-                self.map.warn(Noticed::EmptyDataset, dataset, &path);
+                self.mapping.warn(Noticed::EmptyDataset, dataset, &path);
                 continue;
             }
-            self.map.add(catalogue, term::DCAT_DATASET, node)?;
-            self.dataset(node, dataset, &path)?;
+            self.mapping.add(catalogue, term::DCAT_DATASET, node)?;
+            self.add_dataset(node, dataset, &path)?;
         }
 
         for (name, value) in file.members() {
             match name.as_str() {
                 "dataset" | "@id" | "@context" | "@type" => (),
-                _ => self.resource(catalogue, name, value, &root.member(name))?,
+                _ => self.add_common_field(catalogue, name, value, &root.member(name))?,
             }
         }
         Ok(())
     }
 
     /// Returns the node of a dataset: its IRI, or its identifier if that is one.
-    fn name(&mut self, dataset: &Value, path: &Path<'_>) -> TermId {
+    fn dataset_node(&mut self, dataset: &Value, path: &Path<'_>) -> TermId {
         let identifier = dataset.text_of("identifier");
         let iri = dataset.text_of("@id").filter(|id| is_iri(id)).or(identifier);
-        let mut node = self.map.node(iri);
-        if !self.map.claim(node, dataset, path) {
-            node = self.map.node(None);
+        let mut node = self.mapping.node(iri);
+        // If a different dataset already has the node, this one gets a blank node.
+        if !self.mapping.claim(node, dataset, path) {
+            node = self.mapping.node(None);
         }
         if let Some(identifier) = identifier {
             self.datasets.entry(identifier.to_owned()).or_insert(node);
@@ -186,57 +193,65 @@ impl Reader {
         node
     }
 
-    fn dataset(&mut self, node: TermId, dataset: &Value, path: &Path<'_>) -> Done {
-        self.map.class(node, term::DCAT_CLASS_DATASET)?;
+    fn add_dataset(&mut self, node: TermId, dataset: &Value, path: &Path<'_>) -> Done {
+        self.mapping.add_class(node, term::DCAT_CLASS_DATASET)?;
         if dataset.text_of("identifier").is_none() {
-            self.map.warn(Noticed::NoIdentifier, dataset, path);
+            self.mapping.warn(Noticed::NoIdentifier, dataset, path);
         }
 
         for (name, value) in dataset.members() {
             let path = path.member(name);
             match name.as_str() {
                 "@id" | "@type" => (),
-                "distribution" => self.distributions(node, value, &path)?,
-                "isPartOf" => self.is_part_of(node, value, &path)?,
-                "temporal" => self.temporal(node, value, &path)?,
+                "distribution" => self.add_distributions(node, value, &path)?,
+                "isPartOf" => self.add_is_part_of(node, value, &path)?,
+                "temporal" => self.add_temporal(node, value, &path)?,
                 "spatial" => {
                     for place in value.items() {
-                        self.map.place(node, place, &path)?;
+                        self.mapping.add_place(node, place, &path)?;
                     }
                     if value.kind == Kind::Null {
-                        self.map.warn(Noticed::Null, value, &path);
+                        self.mapping.warn(Noticed::Null, value, &path);
                     }
                 }
                 "theme" => {
                     for theme in value.items() {
-                        if let Some(theme) = self.map.text(theme, ValueType::Either, &path) {
-                            self.map.theme(node, &theme)?;
+                        if let Some(theme) =
+                            self.mapping.scalar_text(theme, ValueType::Either, &path)
+                        {
+                            self.mapping.add_theme(node, &theme)?;
                         }
                     }
                 }
-                "accessLevel" => self.access_level(node, value, &path)?,
-                _ => self.resource(node, name, value, &path)?,
+                "accessLevel" => self.add_access_level(node, value, &path)?,
+                _ => self.add_common_field(node, name, value, &path)?,
             }
         }
         Ok(())
     }
 
     /// Adds a field that datasets and the catalogue share.
-    fn resource(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
+    fn add_common_field(
+        &mut self,
+        node: TermId,
+        name: &str,
+        value: &Value,
+        path: &Path<'_>,
+    ) -> Done {
         match name {
             "publisher" => value
                 .items()
                 .iter()
-                .try_for_each(|item| self.publisher(node, term::DCTERMS_PUBLISHER, item, path)),
+                .try_for_each(|item| self.add_publisher(node, term::DCTERMS_PUBLISHER, item, path)),
             "contactPoint" => {
-                value.items().iter().try_for_each(|item| self.contact(node, item, path))
+                value.items().iter().try_for_each(|item| self.add_contact(node, item, path))
             }
-            _ => self.table(node, &RESOURCE, name, value, path),
+            _ => self.add_by_table(node, &RESOURCE, name, value, path),
         }
     }
 
     /// Adds a field as `table` maps it, or else under its own name.
-    fn table(
+    fn add_by_table(
         &mut self,
         node: TermId,
         table: &[Field],
@@ -245,10 +260,10 @@ impl Reader {
         path: &Path<'_>,
     ) -> Done {
         if let Some(field) = table.iter().find(|(known, ..)| *known == name) {
-            return self.map.field(node, *field, value, path);
+            return self.mapping.add_field(node, *field, value, path);
         }
         if name == "describedBy" {
-            return self.map.field(
+            return self.mapping.add_field(
                 node,
                 ("describedBy", DESCRIBED_BY, ValueType::Link),
                 value,
@@ -256,81 +271,106 @@ impl Reader {
             );
         }
         let name = name.strip_prefix("pod:").unwrap_or(name);
-        self.map.value(node, &format!("{POD}{name}"), value)
+        self.mapping.add_unmapped(node, &format!("{POD}{name}"), value)
     }
 
-    fn access_level(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
-        let letters = |text: &str| {
+    fn add_access_level(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
+        let letters_only = |text: &str| {
             text.to_lowercase().replace(|character: char| !character.is_alphabetic(), "")
         };
-        let level = value.text().map_or_default(letters);
+        let level = value.text().map_or_default(letters_only);
         let level = if level == "private" { "nonpublic" } else { &level };
         let mut levels = ACCESS_LEVELS.iter();
         if let Some((_, right)) =
-            levels.find(|(name, code)| letters(name) == level || letters(code) == level)
+            levels.find(|(name, code)| letters_only(name) == level || letters_only(code) == level)
         {
             let iri = format!("{AUTHORITY}access-right/{right}");
-            self.map.add_iri(node, term::DCTERMS_ACCESS_RIGHTS, &iri)?;
+            self.mapping.add_iri(node, term::DCTERMS_ACCESS_RIGHTS, &iri)?;
         } else if let Some(text) = value.text() {
             let notice = Notice::new(&UNKNOWN_ACCESS, path.to_string()).with(text);
             self.unknown_levels.push(notice.at_line(value.line));
         }
 
         let property = format!("{POD}accessLevel");
-        if let Some(text) = self.map.text(value, ValueType::Text, path) {
-            self.map.add_text(node, &property, &text)?;
+        if let Some(text) = self.mapping.scalar_text(value, ValueType::Text, path) {
+            self.mapping.add_text(node, &property, &text)?;
         }
         Ok(())
     }
 
-    fn is_part_of(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
+    fn add_is_part_of(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         for item in value.items() {
-            let Some(identifier) = self.map.text(item, ValueType::Either, path) else { continue };
+            let Some(identifier) = self.mapping.scalar_text(item, ValueType::Either, path) else {
+                continue;
+            };
             if let Some(collection) = self.datasets.get(&identifier) {
                 let collection = *collection;
-                self.map.add(node, term::DCTERMS_IS_PART_OF, collection)?;
+                self.mapping.add(node, term::DCTERMS_IS_PART_OF, collection)?;
                 continue;
             }
-            self.map.written(node, term::DCTERMS_IS_PART_OF, ValueType::Either, &identifier)?;
-            self.map.warn(Noticed::PartOfNothing, item, path);
+            self.mapping.add_typed(
+                node,
+                term::DCTERMS_IS_PART_OF,
+                ValueType::Either,
+                &identifier,
+            )?;
+            self.mapping.warn(Noticed::PartOfNothing, item, path);
         }
         Ok(())
     }
 
-    fn temporal(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
+    fn add_temporal(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         for item in value.items() {
-            let Some(text) = self.map.text(item, ValueType::Either, path) else { continue };
+            let Some(text) = self.mapping.scalar_text(item, ValueType::Either, path) else {
+                continue;
+            };
             match text.split_once('/') {
                 // In ISO 8601, `R` begins a repeating interval, which is not a single period.
                 Some((start, end)) if !start.starts_with('R') && !end.contains('/') => {
-                    let bound =
+                    let non_empty =
                         |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-                    self.map.period(node, bound(start).as_deref(), bound(end).as_deref())?;
+                    self.mapping.add_period(
+                        node,
+                        non_empty(start).as_deref(),
+                        non_empty(end).as_deref(),
+                    )?;
                 }
                 _ => {
-                    self.map.add_text(node, term::DCTERMS_TEMPORAL, &text)?;
-                    self.map.warn(Noticed::NoPeriod, item, path);
+                    self.mapping.add_text(node, term::DCTERMS_TEMPORAL, &text)?;
+                    self.mapping.warn(Noticed::NoPeriod, item, path);
                 }
             }
         }
         Ok(())
     }
 
-    fn publisher(&mut self, node: TermId, property: &str, value: &Value, path: &Path<'_>) -> Done {
+    fn add_publisher(
+        &mut self,
+        node: TermId,
+        property: &str,
+        value: &Value,
+        path: &Path<'_>,
+    ) -> Done {
         if !matches!(value.kind, Kind::Object(_)) {
-            let Some(name) = self.map.text(value, ValueType::Text, path) else { return Ok(()) };
-            let agent = self.map.nested(node, property, term::FOAF_ORGANIZATION, None)?;
-            return self.map.add_text(agent, term::FOAF_NAME, &name);
+            let Some(name) = self.mapping.scalar_text(value, ValueType::Text, path) else {
+                return Ok(());
+            };
+            let agent = self.mapping.add_nested(node, property, term::FOAF_ORGANIZATION, None)?;
+            return self.mapping.add_text(agent, term::FOAF_NAME, &name);
         }
-        let agent =
-            self.map.nested(node, property, term::FOAF_ORGANIZATION, value.text_of("@id"))?;
-        self.map.class(agent, ORG_ORGANIZATION)?;
+        let agent = self.mapping.add_nested(
+            node,
+            property,
+            term::FOAF_ORGANIZATION,
+            value.text_of("@id"),
+        )?;
+        self.mapping.add_class(agent, ORG_ORGANIZATION)?;
         for (name, value) in value.members() {
             let path = path.member(name);
             match name.as_str() {
                 "@id" | "@type" => (),
                 "name" => {
-                    self.map.field(
+                    self.mapping.add_field(
                         agent,
                         ("name", term::FOAF_NAME, ValueType::Text),
                         value,
@@ -338,39 +378,46 @@ impl Reader {
                     )?;
                 }
                 // The parser has limited the nesting depth.
-                "subOrganizationOf" => self.publisher(agent, SUB_ORGANIZATION_OF, value, &path)?,
-                _ => self.table(agent, &[], name, value, &path)?,
+                "subOrganizationOf" => {
+                    self.add_publisher(agent, SUB_ORGANIZATION_OF, value, &path)?;
+                }
+                _ => self.add_by_table(agent, &[], name, value, &path)?,
             }
         }
         Ok(())
     }
 
-    fn contact(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
-        let contact = self.map.nested(
+    fn add_contact(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
+        let contact = self.mapping.add_nested(
             node,
             term::DCAT_CONTACT_POINT,
             term::VCARD_KIND,
             value.text_of("@id"),
         )?;
         if !matches!(value.kind, Kind::Object(_)) {
-            return self.map.field(contact, ("fn", term::VCARD_FN, ValueType::Text), value, path);
+            return self.mapping.add_field(
+                contact,
+                ("fn", term::VCARD_FN, ValueType::Text),
+                value,
+                path,
+            );
         }
         for (name, value) in value.members() {
             if !["@id", "@type"].contains(&name.as_str()) {
-                self.table(contact, &CONTACT, name, value, &path.member(name))?;
+                self.add_by_table(contact, &CONTACT, name, value, &path.member(name))?;
             }
         }
         Ok(())
     }
 
-    fn distributions(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
+    fn add_distributions(&mut self, node: TermId, value: &Value, path: &Path<'_>) -> Done {
         if value.kind == Kind::Null {
-            self.map.warn(Noticed::Null, value, path);
+            self.mapping.warn(Noticed::Null, value, path);
         }
-        for (at, item) in value.items().iter().enumerate() {
-            let path = path.item(at);
+        for (index, item) in value.items().iter().enumerate() {
+            let path = path.item(index);
             if !matches!(item.kind, Kind::Object(_)) {
-                self.map.field(
+                self.mapping.add_field(
                     node,
                     ("", term::DCAT_DISTRIBUTION, ValueType::Either),
                     item,
@@ -380,14 +427,21 @@ impl Reader {
             }
             let iri = item.text_of("@id");
             let class = term::DCAT_CLASS_DISTRIBUTION;
-            let distribution = self.map.nested(node, term::DCAT_DISTRIBUTION, class, iri)?;
+            let distribution =
+                self.mapping.add_nested(node, term::DCAT_DISTRIBUTION, class, iri)?;
             for (name, value) in item.members() {
                 if !["@id", "@type"].contains(&name.as_str()) {
                     let field = distribution_field(name);
-                    self.table(distribution, &DISTRIBUTION, field, value, &path.member(name))?;
+                    self.add_by_table(
+                        distribution,
+                        &DISTRIBUTION,
+                        field,
+                        value,
+                        &path.member(name),
+                    )?;
                 }
             }
-            add_access_url(&mut self.map, distribution, item)?;
+            add_access_url(&mut self.mapping, distribution, item)?;
         }
         Ok(())
     }

@@ -74,7 +74,7 @@ pub(in super::super) struct Feed {
 /// The state of an entity after an activity.
 struct Version {
     /// The sort key: the publication time, then the order of arrival.
-    at: (Option<Timestamp>, u64, TermId),
+    order: (Option<Timestamp>, u64, TermId),
     /// The entity's description, or `None` if it was deleted.
     content: Option<Graph>,
     /// Whether the feed contains the entity's creation.
@@ -82,25 +82,25 @@ struct Version {
 }
 
 impl Feed {
-    /// Adds the page with index `number`, and returns its links to other pages.
+    /// Adds the page with index `page_index`, and returns its links to other pages.
     pub(in super::super) fn add(
         &mut self,
         page: &NamedGraphs,
-        number: u64,
+        page_index: u64,
     ) -> Result<Vec<String>, ParseError> {
         let graph = &page.graph;
         let ids = graph.find(&[term::RDF_TYPE, AS_OBJECT, AS_PUBLISHED, TREE_NODE, TREE_VIEW]);
         let id = |iri| ids.get(iri).copied();
 
         let mut activities: BTreeMap<TermId, Activity> = BTreeMap::new();
-        let mut nodes = Vec::new();
+        let mut relations = Vec::new();
         let mut views = Vec::new();
         for [subject, predicate, object] in graph.ids() {
             let predicate = Some(*predicate);
             let text = graph.term(*object).text();
             let Some(text) = text else { continue };
             if predicate == id(TREE_NODE) {
-                nodes.push(text.to_owned());
+                relations.push(text.to_owned());
             } else if predicate == id(TREE_VIEW) {
                 views.push(text.to_owned());
             } else if predicate == id(AS_OBJECT) {
@@ -119,41 +119,41 @@ impl Feed {
             self.retention_policy.or_else(|| graph.find(&RETENTION_POLICIES).into_keys().min());
 
         let has_no_activities = activities.is_empty();
-        for (activity, about) in activities {
-            self.take(page, activity, about, number)?;
+        for (activity, properties) in activities {
+            self.apply_activity(page, activity, properties, page_index)?;
         }
         // A page with neither activities nor relations is an entry point, so its views are
         // followed.
-        self.links = if nodes.is_empty() && has_no_activities { views } else { nodes };
+        self.links = if relations.is_empty() && has_no_activities { views } else { relations };
         Ok(self.links.clone())
     }
 
     /// Stores an activity as the current version of its entity, unless a later one is known.
-    fn take(
+    fn apply_activity(
         &mut self,
         page: &NamedGraphs,
         activity: TermId,
-        about: Activity,
-        number: u64,
+        properties: Activity,
+        page_index: u64,
     ) -> Result<(), ParseError> {
         let name = page.graph.iri(activity).unwrap_or("an activity without an IRI").to_owned();
-        let Some(object) = about.object else { return Ok(()) };
+        let Some(object) = properties.object else { return Ok(()) };
         let refuse = |what: &str| {
             let hint = "report this to the feed's operator; DCAT-AP Feeds specifies the required \
                 properties of an activity";
             Err(ParseError::new(None, format!("{name} {what}"), hint))
         };
 
-        let published = match about.published.as_deref().map(|text| (text, moment(text))) {
-            Some((text, None)) => {
+        let mut published = None;
+        if let Some(text) = properties.published.as_deref() {
+            published = moment(text);
+            if published.is_none() {
                 return refuse(&format!("has the invalid publication time `{text}`"));
             }
-            Some((_, moment)) => moment,
-            None => None,
-        };
+        }
 
         let content = page.named.get(&activity);
-        let content = match (about.kind.as_deref(), content) {
+        let content = match (properties.kind.as_deref(), content) {
             (Some("Delete"), _) => None,
             (Some("Create" | "Update"), Some(triples)) => {
                 let mut builder = Builder::default();
@@ -165,20 +165,20 @@ impl Feed {
         };
 
         // Activities are ordered by their time, and then by their page.
-        let at = (published, number, activity);
-        let mut is_created = about.kind.as_deref() == Some("Create");
+        let order = (published, page_index, activity);
+        let mut is_created = properties.kind.as_deref() == Some("Create");
         if let Some(known) = self.entities.get_mut(&object) {
             known.is_created |= is_created;
-            if known.at > at {
+            if known.order > order {
                 return Ok(());
             }
             is_created = known.is_created;
         }
 
         self.triples += content.as_ref().map_or(0, Graph::len);
-        let version = Version { at, content, is_created };
-        if let Some(before) = self.entities.insert(object, version) {
-            self.triples -= before.content.as_ref().map_or(0, Graph::len);
+        let version = Version { order, content, is_created };
+        if let Some(replaced) = self.entities.insert(object, version) {
+            self.triples -= replaced.content.as_ref().map_or(0, Graph::len);
         }
         if self.triples > FILE_TRIPLES_MAX {
             let message = format!("the feed has {MORE_THAN_LIMIT} of {FILE_TRIPLES_MAX} triples");
@@ -190,9 +190,13 @@ impl Feed {
     /// Returns the catalogue that results from all activities.
     pub(in super::super) fn finish(self) -> Result<Page, ParseError> {
         let mut builder = Builder::default();
+
+        // An entity that was never created, or a retention policy, shows that activities are
+        // missing.
         let mut entities = self.entities.iter();
-        let unknown = entities.find(|(_, version)| !version.is_created).map(|(entity, _)| entity);
-        if let Some(sign) = unknown.map(String::as_str).or(self.retention_policy) {
+        let never_created =
+            entities.find(|(_, version)| !version.is_created).map(|(entity, _)| entity);
+        if let Some(sign) = never_created.map(String::as_str).or(self.retention_policy) {
             builder.report(Remark::new(Noticed::FeedInPart { sign: sign.to_owned() }, ""));
         }
         for content in self.entities.into_values().filter_map(|version| version.content) {

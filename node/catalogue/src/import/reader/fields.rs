@@ -105,12 +105,12 @@ impl Mapping {
         self.add(subject, property, object)
     }
 
-    pub(super) fn class(&mut self, subject: TermId, class: &str) -> Done {
+    pub(super) fn add_class(&mut self, subject: TermId, class: &str) -> Done {
         self.add_iri(subject, term::RDF_TYPE, class)
     }
 
     /// Adds a node of `class` as a value of the subject's property, and returns it.
-    pub(super) fn nested(
+    pub(super) fn add_nested(
         &mut self,
         subject: TermId,
         property: &str,
@@ -119,12 +119,12 @@ impl Mapping {
     ) -> Result<TermId, ParseError> {
         let node = self.node(iri);
         self.add(subject, property, node)?;
-        self.class(node, class)?;
+        self.add_class(node, class)?;
         Ok(node)
     }
 
     /// Adds every value of a field.
-    pub(super) fn field(
+    pub(super) fn add_field(
         &mut self,
         subject: TermId,
         (_, property, value_type): Field<'_>,
@@ -135,10 +135,10 @@ impl Mapping {
             self.warn(Noticed::Null, value, path);
         }
 
-        for (at, item) in value.items().iter().enumerate() {
-            let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { path };
-            if let Some(text) = self.text(item, value_type, path) {
-                self.written(subject, property, value_type, &text)?;
+        for (index, item) in value.items().iter().enumerate() {
+            let path = if matches!(value.kind, Kind::List(_)) { &path.item(index) } else { path };
+            if let Some(text) = self.scalar_text(item, value_type, path) {
+                self.add_typed(subject, property, value_type, &text)?;
             } else if value_type == ValueType::Text
                 && is_prose(property)
                 && !item.translations().is_empty()
@@ -158,7 +158,7 @@ impl Mapping {
 
     /// Returns a scalar as text, with a warning if it has the wrong type. Returns `None` for null,
     /// blank text, lists and objects.
-    pub(super) fn text(
+    pub(super) fn scalar_text(
         &mut self,
         value: &Value,
         value_type: ValueType,
@@ -186,7 +186,7 @@ impl Mapping {
     }
 
     /// Adds text as a value of the given type, or as a plain literal if it is not one.
-    pub(super) fn written(
+    pub(super) fn add_typed(
         &mut self,
         subject: TermId,
         property: &str,
@@ -194,7 +194,7 @@ impl Mapping {
         text: &str,
     ) -> Done {
         let xsd = |name: &str| format!("{}{name}", term::XSD);
-        let object = match (value_type, date(text)) {
+        let object = match (value_type, date_datatype(text)) {
             (ValueType::Link, _) => self.builder.iri(text.to_owned()),
             (ValueType::MediaType, _) if is_media_type(text) => {
                 self.builder.iri(format!("{MEDIA_TYPES}{text}"))
@@ -215,7 +215,7 @@ impl Mapping {
     }
 
     /// Adds the value of an unmapped field, typed according to its JSON type.
-    pub(super) fn value(&mut self, subject: TermId, property: &str, value: &Value) -> Done {
+    pub(super) fn add_unmapped(&mut self, subject: TermId, property: &str, value: &Value) -> Done {
         let xsd = |name: &str| format!("{}{name}", term::XSD);
         for item in value.items() {
             let object = match &item.kind {
@@ -225,8 +225,9 @@ impl Mapping {
                 Kind::Text(text) => self.builder.plain(text.clone()),
                 Kind::Bool(flag) => self.builder.typed(flag.to_string(), &xsd("boolean")),
                 Kind::Number(number) => {
-                    let whole = number.trim_start_matches('-').bytes().all(|b| b.is_ascii_digit());
-                    let datatype = if whole { "integer" } else { "double" };
+                    let is_integer =
+                        number.trim_start_matches('-').bytes().all(|b| b.is_ascii_digit());
+                    let datatype = if is_integer { "integer" } else { "double" };
                     self.builder.typed(number.clone(), &xsd(datatype))
                 }
                 Kind::List(_) | Kind::Object(_) => self.builder.typed(item.to_string(), RDF_JSON),
@@ -237,59 +238,66 @@ impl Mapping {
     }
 
     /// Adds spatial coverage: an IRI, a name, a bounding box or a geometry.
-    pub(super) fn place(&mut self, subject: TermId, value: &Value, path: &Path<'_>) -> Done {
+    pub(super) fn add_place(&mut self, subject: TermId, value: &Value, path: &Path<'_>) -> Done {
         if let Some((geometry, datatype)) = geometry(value) {
-            return self.located(subject, term::LOCN_GEOMETRY, &geometry, datatype);
+            return self.add_geometry(subject, term::LOCN_GEOMETRY, &geometry, datatype);
         }
-        let Some(text) = self.text(value, ValueType::Either, path) else {
+        let Some(text) = self.scalar_text(value, ValueType::Either, path) else {
             return if matches!(value.kind, Kind::Object(_)) {
                 let field = ("spatial", term::DCTERMS_SPATIAL, ValueType::Text);
-                self.field(subject, field, value, path)
+                self.add_field(subject, field, value, path)
             } else {
                 Ok(())
             };
         };
         if is_iri(&text) {
             self.add_iri(subject, term::DCTERMS_SPATIAL, &text)
-        } else if let Some(polygon) = corners(&text) {
-            self.located(subject, term::DCAT_BBOX, &polygon, WKT)
+        } else if let Some(polygon) = bounding_box_polygon(&text) {
+            self.add_geometry(subject, term::DCAT_BBOX, &polygon, WKT)
         } else {
             let place =
-                self.nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
+                self.add_nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
             self.add_text(place, term::SKOS_PREF_LABEL, &text)
         }
     }
 
-    fn located(&mut self, subject: TermId, property: &str, text: &str, datatype: &str) -> Done {
-        let place = self.nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
+    fn add_geometry(
+        &mut self,
+        subject: TermId,
+        property: &str,
+        text: &str,
+        datatype: &str,
+    ) -> Done {
+        let place =
+            self.add_nested(subject, term::DCTERMS_SPATIAL, term::DCTERMS_LOCATION, None)?;
         let geometry = self.builder.typed(text, datatype);
         self.add(place, property, geometry)
     }
 
     /// Adds a period; either end may be missing.
-    pub(super) fn period(
+    pub(super) fn add_period(
         &mut self,
         subject: TermId,
         start: Option<&str>,
         end: Option<&str>,
     ) -> Done {
         let period =
-            self.nested(subject, term::DCTERMS_TEMPORAL, term::DCTERMS_PERIOD_OF_TIME, None)?;
+            self.add_nested(subject, term::DCTERMS_TEMPORAL, term::DCTERMS_PERIOD_OF_TIME, None)?;
         for (property, text) in [(term::DCAT_START_DATE, start), (term::DCAT_END_DATE, end)] {
             if let Some(text) = text {
-                self.written(period, property, ValueType::Date, text)?;
+                self.add_typed(period, property, ValueType::Date, text)?;
             }
         }
         Ok(())
     }
 
     /// Adds a theme: an IRI, or a concept by its name.
-    pub(super) fn theme(&mut self, subject: TermId, text: &str) -> Done {
+    pub(super) fn add_theme(&mut self, subject: TermId, text: &str) -> Done {
         if is_iri(text) {
             return self.add_iri(subject, term::DCAT_THEME, text);
         }
         let class = "http://www.w3.org/2004/02/skos/core#Concept";
-        let theme = self.nested(subject, term::DCAT_THEME, class, None)?;
+        let theme = self.add_nested(subject, term::DCAT_THEME, class, None)?;
         self.add_text(theme, term::SKOS_PREF_LABEL, text)
     }
 
@@ -305,11 +313,14 @@ pub(super) fn geometry(value: &Value) -> Option<(String, &'static str)> {
         return Some((value.to_string(), GEO_JSON));
     }
     let text = value.text()?;
-    let upper: String = text.chars().take(20).collect::<String>().to_ascii_uppercase();
+    let start_in_upper_case: String =
+        text.chars().take(20).collect::<String>().to_ascii_uppercase();
     let shapes = ["POINT", "LINESTRING", "POLYGON", "MULTI", "GEOMETRYCOLLECTION"];
     if text.starts_with('{') && text.contains("\"coordinates\"") {
         Some((text.to_owned(), GEO_JSON))
-    } else if shapes.iter().any(|shape| upper.starts_with(shape)) && text.contains('(') {
+    } else if shapes.iter().any(|shape| start_in_upper_case.starts_with(shape))
+        && text.contains('(')
+    {
         Some((text.to_owned(), WKT))
     } else {
         None
@@ -339,7 +350,8 @@ fn is_media_type(text: &str) -> bool {
 }
 
 /// Returns the XML Schema datatype of a valid date or time.
-fn date(text: &str) -> Option<&'static str> {
+fn date_datatype(text: &str) -> Option<&'static str> {
+    // Every digit becomes a zero: `0000-00-00`.
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
     let day = "0000-00-00";
     if !is_possible_date(text) {
@@ -361,7 +373,7 @@ fn date(text: &str) -> Option<&'static str> {
 }
 
 /// Returns `west,south,east,north` as a polygon.
-fn corners(text: &str) -> Option<String> {
+fn bounding_box_polygon(text: &str) -> Option<String> {
     let numbers: Vec<&str> = text.split(',').map(str::trim).collect();
     let [west, south, east, north] = numbers.as_slice() else { return None };
     let number = |text: &&str| text.parse::<f64>().is_ok_and(f64::is_finite);
@@ -393,14 +405,14 @@ mod tests {
             ("2026-01-01T25:00:00Z", None),
         ];
         for (text, datatype) in cases {
-            assert_eq!(date(text), datatype, "{text}");
+            assert_eq!(date_datatype(text), datatype, "{text}");
         }
     }
 
     #[test]
     fn corners_become_a_polygon() {
         let polygon = "POLYGON((-83.7 42.2,-82.9 42.2,-82.9 42.7,-83.7 42.7,-83.7 42.2))";
-        assert_eq!(corners("-83.7, 42.2,-82.9,42.7").as_deref(), Some(polygon));
-        assert_eq!(corners("Umeå, Luleå, Boden, Kiruna"), None);
+        assert_eq!(bounding_box_polygon("-83.7, 42.2,-82.9,42.7").as_deref(), Some(polygon));
+        assert_eq!(bounding_box_polygon("Umeå, Luleå, Boden, Kiruna"), None);
     }
 }

@@ -78,7 +78,7 @@ pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried
         }
     }
 
-    let before = graph.len();
+    let triple_count = graph.len();
     let paging_triples: BTreeSet<[TermId; 3]> = graph
         .ids()
         .iter()
@@ -87,7 +87,7 @@ pub(in super::super) fn extract_paging(graph: &mut Graph) -> (Paging, NotCarried
         .collect();
     graph.retain(|triple| !paging_triples.contains(triple));
     let left_out = NotCarried {
-        triples: count(before - graph.len()),
+        triples: count(triple_count - graph.len()),
         subjects: vec!["paging metadata (Hydra), which is regenerated on export".to_owned()],
     };
     (paging, left_out)

@@ -73,6 +73,16 @@ fn web_address(text: &str) -> Option<String> {
     Some(vocabulary::web_address(&escaped)?.into_owned()).filter(|iri| fields::is_iri(iri))
 }
 
+/// Returns the identifier in the URL of a record: its `id` parameter, or else its last segment.
+fn record_id_in_url(address: &str) -> Option<String> {
+    let url = Url::new(address);
+    if let Some((_, id)) = url.parameters().find(|(name, _)| name.eq_ignore_ascii_case("id")) {
+        return Some(id.into_owned());
+    }
+    let (_, segments) = url.origin_and_segments()?;
+    Some((*segments.last()?).to_owned())
+}
+
 /// The catalogue that the records of a file or a harvest make up.
 pub(in crate::import) struct Collection {
     mapping: Mapping,
@@ -111,8 +121,8 @@ impl Collection {
 
     /// Adds an ISO record. Each identifier may be added only once.
     pub(in crate::import) fn add_iso(&mut self, root: &Element) -> Result<(), ParseError> {
-        let is_newer = !root.all("metadataIdentifier|dateInfo|defaultLocale").is_empty();
-        let format = if is_newer { "iso-19115-3" } else { "iso-19139" };
+        let is_iso_19115_3 = !root.all("metadataIdentifier|dateInfo|defaultLocale").is_empty();
+        let format = if is_iso_19115_3 { "iso-19115-3" } else { "iso-19139" };
         self.mapping.builder.annotations.format.get_or_insert(format);
 
         let identifier = record::identifier(root);
@@ -171,14 +181,7 @@ impl Collection {
         }
 
         for served in record.about.all("operatesOn") {
-            let linked = served.attribute("href").map(Url::new).and_then(|url| {
-                let id = url.parameters().find(|(name, _)| name.eq_ignore_ascii_case("id"));
-                let last_segment = || {
-                    let (_, segments) = url.origin_and_segments()?;
-                    Some((*segments.last()?).to_owned())
-                };
-                id.map(|(_, id)| id.into_owned()).or_else(last_segment)
-            });
+            let linked = served.attribute("href").and_then(record_id_in_url);
             // `uuidref` may hold the identifier of the data instead of that of its record.
             let keys = linked.as_deref().into_iter().chain(served.attribute("uuidref"));
             let best = keys.map(normalised).min_by_key(|key| !key.starts_with("urn:uuid:"));
@@ -191,17 +194,17 @@ impl Collection {
     /// Adds a record that is DCAT already. Its owners are its publishers and rights holders.
     pub(in crate::import) fn add_dcat(&mut self, graph: &Graph) -> Result<(), ParseError> {
         const RIGHTS_HOLDER: &str = "http://purl.org/dc/terms/rightsHolder";
-        let with = |property: &'static str| {
+        let triples_with = |property: &'static str| {
             graph
                 .ids()
                 .iter()
                 .filter(move |[_, predicate, _]| graph.iri(*predicate) == Some(property))
         };
 
-        let agents = with(RIGHTS_HOLDER).chain(with(term::DCTERMS_PUBLISHER));
+        let agents = triples_with(RIGHTS_HOLDER).chain(triples_with(term::DCTERMS_PUBLISHER));
         let mut names: HashMap<TermId, Vec<&str>> =
             agents.map(|[_, _, agent]| (*agent, Vec::new())).collect();
-        for [agent, _, name] in with(term::FOAF_NAME) {
+        for [agent, _, name] in triples_with(term::FOAF_NAME) {
             if let Some(names) = names.get_mut(agent) {
                 names.extend(graph.term(*name).text());
             }

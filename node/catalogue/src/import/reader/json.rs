@@ -74,7 +74,8 @@ impl Value {
     pub(in super::super) fn translations(&self) -> Vec<(String, &str)> {
         let mut translations = Vec::new();
         for (name, value) in self.members() {
-            let tag = rdf::language_tag(name).filter(|tag| tag.find('-').unwrap_or(tag.len()) == 2);
+            let has_two_letter_language = |tag: &String| tag.find('-').unwrap_or(tag.len()) == 2;
+            let tag = rdf::language_tag(name).filter(has_two_letter_language);
             match (tag, &value.kind) {
                 (Some(tag), Kind::Text(_) | Kind::Null) => {
                     translations.extend(value.text().map(|text| (tag, text)));
@@ -110,15 +111,15 @@ impl fmt::Display for Value {
             Kind::Text(text) => f.write_str(&quoted(text)),
             Kind::List(items) => {
                 f.write_str("[")?;
-                for (at, item) in items.iter().enumerate() {
-                    write!(f, "{}{item}", if at == 0 { "" } else { "," })?;
+                for (index, item) in items.iter().enumerate() {
+                    write!(f, "{}{item}", if index == 0 { "" } else { "," })?;
                 }
                 f.write_str("]")
             }
             Kind::Object(members) => {
                 f.write_str("{")?;
-                for (at, (name, value)) in members.iter().enumerate() {
-                    write!(f, "{}{}:{value}", if at == 0 { "" } else { "," }, quoted(name))?;
+                for (index, (name, value)) in members.iter().enumerate() {
+                    write!(f, "{}{}:{value}", if index == 0 { "" } else { "," }, quoted(name))?;
                 }
                 f.write_str("}")
             }
@@ -150,16 +151,17 @@ pub(in super::super) fn parse_lines(
 ) -> Result<Vec<Value>, ParseError> {
     let rdf::Checked { text, remarks: replaced, .. } = rdf::json_text(bytes)?;
     remarks.extend(replaced);
-    let mut values = 0;
+    let mut value_count = 0;
     let mut documents = Vec::new();
     for (line, text) in (1_u64..).zip(text.lines()).filter(|(_, text)| !text.trim().is_empty()) {
         let mut events = Events::new(text, line);
-        events.values = values;
+        // The limit on values applies to all lines together.
+        events.values = value_count;
         documents.push(events.value()?);
         if events.next()? != JsonEvent::Eof {
             return Err(events.error("a line has more than one value"));
         }
-        values = events.values;
+        value_count = events.values;
     }
     Ok(documents)
 }
@@ -191,57 +193,20 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
         return Ok(Shape::Other);
     }
 
-    let mut depth = 1_usize;
-    let mut key = String::new();
-    let mut has_datasets = false;
-    let mut has_own_context = false;
-    let mut has_success = false;
-    let mut has_result = false;
-    let mut has_members = false;
-    let mut is_catalogue = false;
-    let mut entry = EntrySigns::default();
+    let Some(signs) = TopLevelSigns::read(events)? else { return Ok(Shape::Other) };
 
-    while depth > 0 {
-        let event = events.next()?;
-        let is_known = |text: &str| text.contains("project-open-data") || text.contains("dcat-us");
-        match (&event, depth, key.as_str()) {
-            // PowerShell and XML converters write a list of one without brackets.
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "dataset") => has_datasets = true,
-            // In version 3, a catalogue without datasets may have other members.
-            (JsonEvent::StartArray, 1, "service" | "catalog" | "datasetSeries") => {
-                has_members = true;
-            }
-            (JsonEvent::String(class), 1, "@type") => is_catalogue = class == "Catalog",
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "result") => has_result = true,
-            (JsonEvent::Boolean(_), 1, "success") => has_success = true,
-            (JsonEvent::StartArray | JsonEvent::StartObject, 1, "@context" | "@graph") => {
-                has_own_context = true;
-            }
-            (JsonEvent::String(context), 1, "@context") => has_own_context = !is_known(context),
-            (JsonEvent::String(kind), 1, "type") if kind == "group" || kind == "organization" => {
-                entry.add("is_organization");
-            }
-            (JsonEvent::ObjectKey(name), 1, _) => entry.add(name),
-            _ => (),
-        }
-        match event {
-            JsonEvent::ObjectKey(name) if depth == 1 => key = name.into_owned(),
-            JsonEvent::StartArray | JsonEvent::StartObject => depth += 1,
-            JsonEvent::EndArray | JsonEvent::EndObject => depth -= 1,
-            JsonEvent::Eof => return Ok(Shape::Other),
-            _ => (),
-        }
-    }
-
-    let is_catalogue = !is_list && (has_datasets || (has_members && is_catalogue));
-    if is_catalogue && !has_own_context {
+    let DcatUsSigns { has_datasets, has_other_members, has_catalogue_type } = signs.dcat_us;
+    let lists_entries = has_datasets || (has_other_members && has_catalogue_type);
+    if lists_entries && !is_list && !signs.has_own_context {
         return Ok(Shape::DcatUs);
     }
-    if has_success && has_result {
+    if signs.has_success && signs.has_result {
         return Ok(Shape::Ckan);
     }
-    if !has_own_context
-        && let Some(shape) = entry.shape(is_list, !events.rest.trim_ascii().is_empty())
+
+    let has_more = !events.rest.trim_ascii().is_empty();
+    if !signs.has_own_context
+        && let Some(shape) = signs.entry.shape(is_list, has_more)
     {
         return Ok(shape);
     }
@@ -249,6 +214,76 @@ fn shape_of(events: &mut Events<'_>) -> Result<Shape, ParseError> {
     // The rest must be valid too, or the cause would be hidden behind "not JSON-LD".
     while events.next()? != JsonEvent::Eof {}
     Ok(Shape::Other)
+}
+
+/// The kinds of catalogue that the members of a document's first object suggest.
+#[derive(Default)]
+struct TopLevelSigns {
+    dcat_us: DcatUsSigns,
+    has_own_context: bool,
+    has_success: bool,
+    has_result: bool,
+    entry: EntrySigns,
+}
+
+/// The members that show that an object is a DCAT-US catalogue.
+#[derive(Default)]
+struct DcatUsSigns {
+    has_datasets: bool,
+    has_other_members: bool,
+    has_catalogue_type: bool,
+}
+
+impl TopLevelSigns {
+    /// Reads the rest of an object that has begun. Returns `None` if the document ends first.
+    fn read(events: &mut Events<'_>) -> Result<Option<Self>, ParseError> {
+        let mut signs = Self::default();
+        let mut depth = 1_usize;
+        let mut key = String::new();
+
+        while depth > 0 {
+            let event = events.next()?;
+            if depth == 1 {
+                signs.note(&key, &event);
+            }
+            match event {
+                JsonEvent::ObjectKey(name) if depth == 1 => key = name.into_owned(),
+                JsonEvent::StartArray | JsonEvent::StartObject => depth += 1,
+                JsonEvent::EndArray | JsonEvent::EndObject => depth -= 1,
+                JsonEvent::Eof => return Ok(None),
+                _ => (),
+            }
+        }
+        Ok(Some(signs))
+    }
+
+    /// Notes an event at the top level of the object, whose latest key is `key`.
+    fn note(&mut self, key: &str, event: &JsonEvent<'_>) {
+        use JsonEvent::{Boolean, ObjectKey, StartArray, StartObject};
+        let is_dcat_us =
+            |text: &str| text.contains("project-open-data") || text.contains("dcat-us");
+
+        match (key, event) {
+            // PowerShell and XML converters write a list of one without brackets.
+            ("dataset", StartArray | StartObject) => self.dcat_us.has_datasets = true,
+            // In version 3, a catalogue without datasets may have other members.
+            ("service" | "catalog" | "datasetSeries", StartArray) => {
+                self.dcat_us.has_other_members = true;
+            }
+            ("@type", JsonEvent::String(class)) => {
+                self.dcat_us.has_catalogue_type = class == "Catalog";
+            }
+            ("result", StartArray | StartObject) => self.has_result = true,
+            ("success", Boolean(_)) => self.has_success = true,
+            ("@context" | "@graph", StartArray | StartObject) => self.has_own_context = true,
+            ("@context", JsonEvent::String(context)) => self.has_own_context = !is_dcat_us(context),
+            ("type", JsonEvent::String(kind)) if kind == "group" || kind == "organization" => {
+                self.entry.add("is_organization");
+            }
+            (_, ObjectKey(name)) => self.entry.add(name),
+            _ => (),
+        }
+    }
 }
 
 /// The field names in an object that show that it is one entry of a catalogue.
@@ -298,15 +333,16 @@ impl<'a> Events<'a> {
 
     fn next(&mut self) -> Result<JsonEvent<'a>, ParseError> {
         let result = self.parser.parse_next(self.rest, true);
-        let (read, rest) = self.rest.split_at_checked(result.consumed_bytes).unwrap_or((&[], &[]));
+        let (consumed, rest) =
+            self.rest.split_at_checked(result.consumed_bytes).unwrap_or((&[], &[]));
         // Between two events there is little more than white space.
-        let lines = read.split(|byte| *byte == b'\n').count().saturating_sub(1);
-        self.line = self.line.saturating_add(super::super::count(lines));
+        let line_breaks = consumed.split(|byte| *byte == b'\n').count().saturating_sub(1);
+        self.line = self.line.saturating_add(super::super::count(line_breaks));
         self.rest = rest;
         match result.event {
             Some(Ok(event)) => Ok(event),
             Some(Err(error)) if error.message().contains("end of file") => Err(self.truncated()),
-            Some(Err(_)) if rest.is_empty() && read.trim_ascii().is_empty() => {
+            Some(Err(_)) if rest.is_empty() && consumed.trim_ascii().is_empty() => {
                 Err(self.truncated())
             }
             Some(Err(error)) => Err(self.error(error.message())),
@@ -387,8 +423,8 @@ impl<'a> Path<'a> {
         Self::Member(self, name)
     }
 
-    pub(in super::super) fn item(&'a self, at: usize) -> Self {
-        Self::Item(self, at)
+    pub(in super::super) fn item(&'a self, index: usize) -> Self {
+        Self::Item(self, index)
     }
 }
 
@@ -397,7 +433,7 @@ impl fmt::Display for Path<'_> {
         match self {
             Self::Root => f.write_str("$"),
             Self::Member(parent, name) => write!(f, "{parent}.{name}"),
-            Self::Item(parent, at) => write!(f, "{parent}[{at}]"),
+            Self::Item(parent, index) => write!(f, "{parent}[{index}]"),
         }
     }
 }

@@ -74,8 +74,9 @@ impl Paging {
             Some(first) if Url::new(first).position().is_some() => !is_same_page(first, current),
             _ => !may_be_first(current),
         };
-        let is_only = self.first.is_some() && self.first == self.last;
-        self.current.as_deref().is_some_and(is_later) || (self.previous.is_some() && !is_only)
+        let is_only_page = self.first.is_some() && self.first == self.last;
+        let links_back = self.previous.is_some() && !is_only_page;
+        self.current.as_deref().is_some_and(is_later) || links_back
     }
 
     /// Returns whether the link to the last page leads past this one.

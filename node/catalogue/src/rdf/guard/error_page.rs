@@ -61,11 +61,11 @@ const ERROR_WORDS: [&str; 20] = [
     "underhåll",
 ];
 
-fn has(names: &str, name: &str) -> bool {
+fn is_listed(names: &str, name: &str) -> bool {
     names.split(' ').any(|known| known.eq_ignore_ascii_case(name))
 }
 
-fn head(text: &str) -> &str {
+fn searched_part(text: &str) -> &str {
     prefix(text, RESPONSE_BYTES_MAX)
 }
 
@@ -77,7 +77,7 @@ fn quoting(ours: &str, theirs: &str) -> String {
 }
 
 /// Returns the text from its first tag on, after comments and the XML declaration.
-fn first_tag(text: &str) -> &str {
+fn from_first_tag(text: &str) -> &str {
     let mut rest = text.trim_start();
     loop {
         let end = match rest.as_bytes() {
@@ -91,12 +91,12 @@ fn first_tag(text: &str) -> &str {
 
 /// Returns the name of the tag that a text begins with.
 fn tag_name(text: &str) -> Option<&str> {
-    head(text).strip_prefix('<')?.split([' ', '\t', '\r', '\n', '>', '/']).next()
+    searched_part(text).strip_prefix('<')?.split([' ', '\t', '\r', '\n', '>', '/']).next()
 }
 
 /// Returns whether a text is a web page.
 pub(super) fn is_html(text: &str) -> bool {
-    let start = head(first_tag(text));
+    let start = searched_part(from_first_tag(text));
     let Some(name) = tag_name(start) else { return false };
     if name.eq_ignore_ascii_case("!doctype") {
         let root = start.split([' ', '\t', '\r', '\n', '>']).filter(|word| !word.is_empty()).nth(1);
@@ -107,26 +107,30 @@ pub(super) fn is_html(text: &str) -> bool {
         let start = start.to_ascii_lowercase();
         FRAGMENTS.split(' ').any(|name| start.contains(&format!("</{name}>")))
     };
-    name.eq_ignore_ascii_case("html") || (has(FRAGMENTS, name) && is_closed())
+    name.eq_ignore_ascii_case("html") || (is_listed(FRAGMENTS, name) && is_closed())
 }
 
 /// Refuses a web page or an XML exception.
 pub(super) fn refuse_markup(text: &str) -> Result<(), ParseError> {
-    let start = first_tag(text);
+    let start = from_first_tag(text);
     let line = || Some(line_at(text.as_bytes(), text.len() - start.len()));
     if is_html(text) {
         return Err(ParseError::new(
             line(),
-            quoting("this is an HTML page, not RDF", heading(head(start)).unwrap_or_default()),
+            quoting(
+                "this is an HTML page, not RDF",
+                heading(searched_part(start)).unwrap_or_default(),
+            ),
             "the URL probably returns an error or login page: open it in a browser, then use the \
              URL of the RDF file itself",
         ));
     }
 
     let Some(name) = tag_name(start) else { return Ok(()) };
-    let start = head(start);
-    let local = name.rsplit(':').next().unwrap_or(name);
-    let is_error = has(ERROR_ROOTS, local) || (local == "Envelope" && start.contains("Fault>"));
+    let start = searched_part(start);
+    let local_name = name.rsplit(':').next().unwrap_or(name);
+    let is_error = is_listed(ERROR_ROOTS, local_name)
+        || (local_name == "Envelope" && start.contains("Fault>"));
     if is_error && start.contains(&format!("</{name}>")) {
         let message = quoting("this is an XML exception, not a catalogue", &xml_text(start));
         return Err(ParseError::new(line(), message, HINT));
@@ -136,11 +140,11 @@ pub(super) fn refuse_markup(text: &str) -> Result<(), ParseError> {
 
 /// Explains why XML whose root element has no namespace cannot be RDF/XML.
 pub(in super::super) fn other_xml(text: &str) -> Option<ParseError> {
-    let start = first_tag(text);
+    let start = from_first_tag(text);
     let name = tag_name(start).filter(|name| !name.contains([':', '!']))?;
     let (tag, _) = start.split_once('>')?;
-    let is_other = !tag.contains("xmlns=") && head(start).contains("</");
-    is_other.then(|| {
+    let is_xml_without_namespace = !tag.contains("xmlns=") && searched_part(start).contains("</");
+    is_xml_without_namespace.then(|| {
         ParseError::new(
             Some(line_at(text.as_bytes(), text.len() - start.len())),
             format!("this is XML with the root element <{name}>, not RDF/XML"),
@@ -177,31 +181,22 @@ fn xml_text(xml: &str) -> String {
 pub(crate) fn server_error(text: &str) -> Option<ParseError> {
     let start = text.trim_start();
     let message = if start.starts_with('{') {
-        json_error(&serde_json::from_str(head(start)).ok()?)?
+        json_error(&serde_json::from_str(searched_part(start)).ok()?)?
     } else {
-        plain_error(head(start))?
+        plain_error(searched_part(start))?
     };
     Some(ParseError::new(Some(line_at(text.as_bytes(), text.len() - start.len())), message, HINT))
 }
 
 fn json_error(response: &Value) -> Option<String> {
     let fields = response.as_object()?;
-    if fields.iter().any(|(name, value)| has(CATALOGUE_FIELDS, name) && !value.is_null()) {
+    if fields.iter().any(|(name, value)| is_listed(CATALOGUE_FIELDS, name) && !value.is_null()) {
         return None;
     }
 
-    let is_sign = |(name, value): (&String, &Value)| match value {
-        Value::Null | Value::Bool(false) => false,
-        Value::Array(items) if items.is_empty() => false,
-        _ if has(ERROR_FIELDS, name) => true,
-        Value::Number(code) => has("status statusCode code", name) && code.as_u64() >= Some(400),
-        Value::String(kind) => {
-            has("@type status code", name) && kind.to_ascii_lowercase().contains("error")
-        }
-        _ => false,
-    };
-    let is_only_message = fields.keys().all(|name| has("message detail code description", name));
-    if !fields.iter().any(is_sign) && (fields.is_empty() || !is_only_message) {
+    let has_only_message = !fields.is_empty()
+        && fields.keys().all(|name| is_listed("message detail code description", name));
+    if !has_only_message && !fields.iter().any(|(name, value)| signals_error(name, value)) {
         return None;
     }
 
@@ -212,6 +207,21 @@ fn json_error(response: &Value) -> Option<String> {
         "this is an error in JSON, not a catalogue"
     };
     Some(quoting(summary, json_message(response).unwrap_or_default()))
+}
+
+fn signals_error(name: &str, value: &Value) -> bool {
+    match value {
+        Value::Null | Value::Bool(false) => false,
+        Value::Array(items) if items.is_empty() => false,
+        _ if is_listed(ERROR_FIELDS, name) => true,
+        Value::Number(http_status) => {
+            is_listed("status statusCode code", name) && http_status.as_u64() >= Some(400)
+        }
+        Value::String(kind) => {
+            is_listed("@type status code", name) && kind.to_ascii_lowercase().contains("error")
+        }
+        _ => false,
+    }
 }
 
 /// Finds the text of an error. The JSON parser has limited the depth.
@@ -228,10 +238,11 @@ fn json_message(value: &Value) -> Option<&str> {
 }
 
 fn plain_error(text: &str) -> Option<String> {
-    let first = text.lines().next()?;
-    let lower = first.to_lowercase();
+    let first_line = text.lines().next()?;
+    let lower = first_line.to_lowercase();
     let word = lower.split_whitespace().next()?;
-    let is_rdf = word.starts_with(['@', '<', '#', '[', '(', '_']) || has("prefix base graph", word);
+    let is_rdf =
+        word.starts_with(['@', '<', '#', '[', '(', '_']) || is_listed("prefix base graph", word);
     (!is_rdf && ERROR_WORDS.iter().any(|word| lower.contains(word)))
-        .then(|| quoting("this is an error message, not a catalogue", first))
+        .then(|| quoting("this is an error message, not a catalogue", first_line))
 }

@@ -14,38 +14,39 @@ use std::borrow::Cow;
 const REPLACEMENT: &str = "\\ufffd";
 
 /// Finds the unpaired surrogate escapes, in order.
-pub(super) fn halves(text: &str) -> Vec<Range<usize>> {
-    let mut found = Vec::new();
-    let mut at = 0;
+pub(super) fn unpaired_surrogates(text: &str) -> Vec<Range<usize>> {
+    let mut unpaired = Vec::new();
+    let mut offset = 0;
     // Backslashes occur only inside strings.
-    while let Some(next) = text.get(at..).and_then(|rest| rest.find('\\')) {
-        let start = at + next;
+    while let Some(distance) = text.get(offset..).and_then(|rest| rest.find('\\')) {
+        let start = offset + distance;
         let end = start + REPLACEMENT.len();
-        at = match (unit(text, start), unit(text, end)) {
+        offset = match (escaped_code_unit(text, start), escaped_code_unit(text, end)) {
+            // A high surrogate before a low one is a valid pair.
             (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => end + REPLACEMENT.len(),
             (Some(0xD800..=0xDFFF), _) => {
-                found.push(start..end);
+                unpaired.push(start..end);
                 end
             }
             // Skip the backslash and the escaped character.
-            _ => start + 1 + text.get(start + 1..).map_or(0, first_character),
+            _ => start + 1 + text.get(start + 1..).map_or(0, first_character_length),
         };
     }
-    found
+    unpaired
 }
 
-fn first_character(text: &str) -> usize {
+fn first_character_length(text: &str) -> usize {
     text.chars().next().map_or(0, char::len_utf8)
 }
 
 /// Returns the code unit of the `\u` escape at offset `at`, if there is one.
-fn unit(text: &str, at: usize) -> Option<u16> {
+fn escaped_code_unit(text: &str, at: usize) -> Option<u16> {
     let digits = text.get(at..at.checked_add(REPLACEMENT.len())?)?.strip_prefix("\\u")?;
     u16::from_str_radix(digits, 16).ok()
 }
 
 /// Returns an excerpt of the string around a range, for a warning.
-pub(super) fn around(text: &str, place: &Range<usize>) -> String {
+pub(super) fn excerpt_around(text: &str, place: &Range<usize>) -> String {
     const CHARS_MAX: usize = 24;
     let before = text.get(..place.start).unwrap_or_default();
     let before: Vec<char> =
@@ -56,19 +57,19 @@ pub(super) fn around(text: &str, place: &Range<usize>) -> String {
 }
 
 /// Replaces the unpaired surrogates with U+FFFD.
-pub(super) fn without<'a>(text: &'a str, halves: &[Range<usize>]) -> Cow<'a, str> {
-    if halves.is_empty() {
+pub(super) fn replace_surrogates<'a>(text: &'a str, surrogates: &[Range<usize>]) -> Cow<'a, str> {
+    if surrogates.is_empty() {
         return Cow::Borrowed(text);
     }
-    let mut whole = String::with_capacity(text.len());
-    let mut at = 0;
-    for half in halves {
-        whole.push_str(text.get(at..half.start).unwrap_or_default());
-        whole.push_str(REPLACEMENT);
-        at = half.end;
+    let mut repaired = String::with_capacity(text.len());
+    let mut copied_to = 0;
+    for surrogate in surrogates {
+        repaired.push_str(text.get(copied_to..surrogate.start).unwrap_or_default());
+        repaired.push_str(REPLACEMENT);
+        copied_to = surrogate.end;
     }
-    whole.push_str(text.get(at..).unwrap_or_default());
-    Cow::Owned(whole)
+    repaired.push_str(text.get(copied_to..).unwrap_or_default());
+    Cow::Owned(repaired)
 }
 
 #[cfg(test)]
@@ -84,8 +85,8 @@ mod tests {
             (r#"["\ud83d"]"#, r#"["\ufffd"]"#),
             (r#"["\å\ud8"]"#, r#"["\å\ud8"]"#),
         ] {
-            let unpaired = halves(json);
-            assert_eq!(without(json, &unpaired), expected);
+            let unpaired = unpaired_surrogates(json);
+            assert_eq!(replace_surrogates(json, &unpaired), expected);
         }
     }
 }

@@ -15,17 +15,17 @@ const HINT_MAP_SERVICE: &str = "use the URL of the metadata catalogue (CSW) that
 pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
     let text = text.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(text);
-    let (at, root) = loop {
-        let at = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
+    let (offset, root) = loop {
+        let offset = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
         match reader.read_event() {
-            Ok(Event::Start(root) | Event::Empty(root)) => break (at, root),
+            Ok(Event::Start(root) | Event::Empty(root)) => break (offset, root),
             Ok(Event::Eof) | Err(_) => return Ok(()),
             Ok(_) => {}
         }
     };
 
     let tag = String::from_utf8_lossy(&root);
-    let (what, hint) = match root.local_name().as_ref() {
+    let (description, hint) = match root.local_name().as_ref() {
         // In Turtle, such a name in angle brackets is a relative IRI.
         _ if !text.contains("</") && !tag.contains('=') => return Ok(()),
         b"MD_Metadata" | b"MI_Metadata" | b"GetRecordsResponse" | b"GetRecordByIdResponse" => {
@@ -40,11 +40,15 @@ pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
                 "import the URL of the CSW endpoint instead, or add it with `dela sources add`"
             },
         ),
-        b"WMS_Capabilities" | b"WMT_MS_Capabilities" => (capabilities("WMS"), HINT_MAP_SERVICE),
-        b"WFS_Capabilities" => (capabilities("WFS"), HINT_MAP_SERVICE),
-        b"Capabilities" | b"WCS_Capabilities" => (capabilities("WMTS or WCS"), HINT_MAP_SERVICE),
+        b"WMS_Capabilities" | b"WMT_MS_Capabilities" => {
+            (map_service_description("WMS"), HINT_MAP_SERVICE)
+        }
+        b"WFS_Capabilities" => (map_service_description("WFS"), HINT_MAP_SERVICE),
+        b"Capabilities" | b"WCS_Capabilities" => {
+            (map_service_description("WMTS or WCS"), HINT_MAP_SERVICE)
+        }
         b"ExceptionReport" | b"ServiceExceptionReport" => (
-            format!("an exception from a geodata service: {}", exception(&mut reader)),
+            format!("an exception from a geodata service: {}", exception_message(&mut reader)),
             "check the URL and its parameters, or report the message to the service's operator",
         ),
         b"metadata"
@@ -61,25 +65,29 @@ pub(crate) fn refuse(text: &str, base: Option<&str>) -> Result<(), ParseError> {
         ),
         _ => return Ok(()),
     };
-    Err(ParseError::new(Some(line_at(text.as_bytes(), at)), format!("this is {what}"), hint))
+    Err(ParseError::new(
+        Some(line_at(text.as_bytes(), offset)),
+        format!("this is {description}"),
+        hint,
+    ))
 }
 
-fn capabilities(service: &str) -> String {
+fn map_service_description(service: &str) -> String {
     format!("the capabilities document of a map service ({service}), not a catalogue")
 }
 
 /// Returns the first message of an exception report, or else its code.
-fn exception(reader: &mut Reader<&[u8]>) -> String {
+fn exception_message(reader: &mut Reader<&[u8]>) -> String {
     let mut code = None;
     loop {
         let message = match reader.read_event() {
             Ok(Event::Text(text)) => text.unescape().unwrap_or_default().into_owned(),
             Ok(Event::CData(text)) => String::from_utf8_lossy(&text).into_owned(),
             Ok(Event::Start(tag) | Event::Empty(tag)) => {
-                let stated = tag.try_get_attribute("exceptionCode").ok().flatten();
-                let stated =
-                    stated.map(|attribute| String::from_utf8_lossy(&attribute.value).into_owned());
-                code = code.or(stated);
+                let stated_code = tag.try_get_attribute("exceptionCode").ok().flatten();
+                let stated_code = stated_code
+                    .map(|attribute| String::from_utf8_lossy(&attribute.value).into_owned());
+                code = code.or(stated_code);
                 continue;
             }
             Ok(Event::Eof) | Err(_) => return code.unwrap_or_else(|| "no message".to_owned()),

@@ -47,12 +47,12 @@ pub(super) struct ScanResult<'a> {
 /// The state of a scan, including the stack of open elements.
 #[derive(Debug, Default)]
 struct Scope<'a> {
-    open: Vec<Open>,
+    open: Vec<OpenElement>,
     repairs: Repairs<'a>,
     /// Whether the innermost element is a property with HTML in its text.
     in_markup: bool,
     /// The prefix of RDF's own attributes, as last declared.
-    rdf: Vec<u8>,
+    rdf_prefix: Vec<u8>,
     stray_text: Vec<Range<usize>>,
     namespaces: usize,
     /// The total size of the namespace declarations in scope.
@@ -63,7 +63,7 @@ struct Scope<'a> {
 
 /// An element that is open.
 #[derive(Debug)]
-struct Open {
+struct OpenElement {
     name: Range<usize>,
     /// The offset at which its content begins.
     content: usize,
@@ -79,6 +79,22 @@ struct Open {
     text: Vec<Range<usize>>,
 }
 
+impl OpenElement {
+    const fn new(name: Range<usize>, content: usize, kind: Kind) -> Self {
+        Self {
+            name,
+            content,
+            misnamed_link: None,
+            has_child: false,
+            namespaces: 0,
+            namespace_bytes: 0,
+            kind,
+            has_resource: false,
+            text: Vec::new(),
+        }
+    }
+}
+
 /// The kind of content that an element has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -92,6 +108,16 @@ enum Kind {
     Literal,
     /// The content of an element inside an XML literal.
     InLiteral,
+}
+
+impl Kind {
+    fn of_parse_type(value: &[u8]) -> Self {
+        match parse_type(value) {
+            "Resource" => Self::Properties,
+            "Collection" => Self::Resources,
+            _ => Self::Literal,
+        }
+    }
 }
 
 /// The RDF attributes of an element. Most elements need no closer look.
@@ -118,7 +144,7 @@ type Refusal = (String, &'static str);
 
 impl Scope<'_> {
     fn begin(&mut self, element: &BytesStart<'_>, content: usize) -> Result<(), Refusal> {
-        let may_be_text = |parent: &Open| parent.kind == Kind::Value && !parent.has_resource;
+        let may_be_text = |parent: &OpenElement| parent.kind == Kind::Value && !parent.has_resource;
         if self.open.last().is_some_and(may_be_text) && is_html_element(element.name()) {
             self.in_markup = true;
             return Ok(());
@@ -127,54 +153,7 @@ impl Scope<'_> {
             return Err(self.broken_markup());
         }
 
-        let inside = self.kind_inside(element);
-        let mut rdf_attributes = Attributes::default();
-        let mut open = Open {
-            name: self.repairs.place(element.name().into_inner()),
-            content,
-            misnamed_link: None,
-            has_child: false,
-            namespaces: 0,
-            namespace_bytes: 0,
-            kind: inside,
-            has_resource: false,
-            text: Vec::new(),
-        };
-
-        // The parser checks for duplicate attributes, which takes quadratic time.
-        for (number, attribute) in element.attributes().with_checks(false).enumerate() {
-            if number == ATTRIBUTES_MAX {
-                return Err((
-                    format!("an element has more than {ATTRIBUTES_MAX} attributes"),
-                    "write the properties as child elements",
-                ));
-            }
-            let Ok(attribute) = attribute else { break };
-            if attribute.key.as_namespace_binding().is_some() {
-                open.namespaces += 1;
-                open.namespace_bytes += attribute.key.as_ref().len() + attribute.value.len();
-                if &*attribute.value == RDF {
-                    attribute.key.local_name().as_ref().clone_into(&mut self.rdf);
-                }
-            }
-            if attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == self.rdf) {
-                rdf_attributes.add(attribute.key.local_name().as_ref(), inside);
-            }
-            if !matches!(open.kind, Kind::Literal | Kind::InLiteral) {
-                if attribute.key.local_name().as_ref() == b"parseType" {
-                    open.kind = match parse_type(&attribute.value) {
-                        "Resource" => Kind::Properties,
-                        "Collection" => Kind::Resources,
-                        _ => Kind::Literal,
-                    };
-                }
-                open.has_resource |= self.is_resource(&attribute);
-            }
-        }
-
-        if rdf_attributes == Attributes::Other && matches!(inside, Kind::Value | Kind::Properties) {
-            open.misnamed_link = self.repairs.attributes(element, &self.rdf, inside == Kind::Value);
-        }
+        let open = self.read_start_tag(element, content)?;
         self.namespaces += open.namespaces;
         self.namespace_bytes += open.namespace_bytes;
 
@@ -186,7 +165,58 @@ impl Scope<'_> {
             }
         }
         self.open.push(open);
-        self.within_bounds()
+        self.require_within_limits()
+    }
+
+    /// Reads the attributes of an element whose content begins at the offset `content`.
+    fn read_start_tag(
+        &mut self,
+        element: &BytesStart<'_>,
+        content: usize,
+    ) -> Result<OpenElement, Refusal> {
+        let kind = self.kind_inside(element);
+        let name = self.repairs.range_of(element.name().into_inner());
+        let mut open = OpenElement::new(name, content, kind);
+        let mut rdf_attributes = Attributes::default();
+
+        // The parser checks for duplicate attributes, which takes quadratic time.
+        for (number, attribute) in element.attributes().with_checks(false).enumerate() {
+            if number == ATTRIBUTES_MAX {
+                return Err((
+                    format!("an element has more than {ATTRIBUTES_MAX} attributes"),
+                    "write the properties as child elements",
+                ));
+            }
+            let Ok(attribute) = attribute else { break };
+            if attribute.key.as_namespace_binding().is_some() {
+                self.declare_namespace(&mut open, &attribute);
+            }
+            if attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == self.rdf_prefix) {
+                rdf_attributes.add(attribute.key.local_name().as_ref(), kind);
+            }
+            if !matches!(open.kind, Kind::Literal | Kind::InLiteral) {
+                if attribute.key.local_name().as_ref() == b"parseType" {
+                    open.kind = Kind::of_parse_type(&attribute.value);
+                }
+                open.has_resource |= self.makes_resource(&attribute);
+            }
+        }
+
+        let is_property = kind == Kind::Value;
+        let is_resource = kind == Kind::Properties;
+        if rdf_attributes == Attributes::Other && (is_property || is_resource) {
+            open.misnamed_link =
+                self.repairs.check_attributes(element, &self.rdf_prefix, is_property);
+        }
+        Ok(open)
+    }
+
+    fn declare_namespace(&mut self, element: &mut OpenElement, declaration: &Attribute<'_>) {
+        element.namespaces += 1;
+        element.namespace_bytes += declaration.key.as_ref().len() + declaration.value.len();
+        if &*declaration.value == RDF {
+            declaration.key.local_name().as_ref().clone_into(&mut self.rdf_prefix);
+        }
     }
 
     /// Returns the kind of content of an element that begins at the current position.
@@ -201,10 +231,10 @@ impl Scope<'_> {
 
     /// Returns whether an attribute makes a property's value a resource, by referring to one or by
     /// stating one of its properties.
-    fn is_resource(&self, attribute: &Attribute<'_>) -> bool {
+    fn makes_resource(&self, attribute: &Attribute<'_>) -> bool {
         let name = attribute.key.local_name();
         match attribute.key.prefix() {
-            Some(prefix) if prefix.as_ref() == self.rdf => {
+            Some(prefix) if prefix.as_ref() == self.rdf_prefix => {
                 !matches!(name.as_ref(), b"ID" | b"datatype" | b"parseType")
             }
             Some(prefix) => !prefix.as_ref().starts_with(b"xml"),
@@ -221,8 +251,8 @@ impl Scope<'_> {
         }
     }
 
-    /// Closes an element, whose end tag begins at `at`.
-    fn end(&mut self, name: QName<'_>, at: usize) -> Result<(), Refusal> {
+    /// Closes an element, whose end tag begins at `end_tag_start`.
+    fn end(&mut self, name: QName<'_>, end_tag_start: usize) -> Result<(), Refusal> {
         if self.in_markup && name.as_ref() != self.innermost_name().as_bytes() {
             return if is_html_element(name) { Ok(()) } else { Err(self.broken_markup()) };
         }
@@ -237,11 +267,12 @@ impl Scope<'_> {
         }
 
         if core::mem::take(&mut self.in_markup) {
-            self.repairs.markup(ended.name, ended.content..at);
+            self.repairs.escape_markup(ended.name, ended.content..end_tag_start);
         } else if ended.kind != Kind::Value || ended.has_resource {
             self.stray_text.extend(ended.text);
         } else if let [first, .., last] = ended.text.as_slice() {
-            self.repairs.join(first.start..last.end);
+            // The parser takes only one piece of text for a property.
+            self.repairs.join_text(first.start..last.end);
         }
         Ok(())
     }
@@ -258,7 +289,7 @@ impl Scope<'_> {
         )
     }
 
-    fn within_bounds(&self) -> Result<(), Refusal> {
+    fn require_within_limits(&self) -> Result<(), Refusal> {
         if self.open.len() > DEPTH_MAX {
             return Err((
                 format!("elements are nested more than {DEPTH_MAX} levels deep"),
@@ -292,24 +323,24 @@ pub(super) fn check(text: &str) -> Result<ScanResult<'_>, ParseError> {
     reader.config_mut().check_end_names = false;
     reader.config_mut().allow_unmatched_ends = true;
     let mut scope = Scope { repairs: Repairs::new(text), ..Scope::default() };
-    let position = |at: u64| usize::try_from(at).unwrap_or(usize::MAX);
+    let position = |start: u64| usize::try_from(start).unwrap_or(usize::MAX);
 
     loop {
-        let at = position(reader.buffer_position());
+        let start = position(reader.buffer_position());
         let event = reader.read_event();
-        let place = at..position(reader.buffer_position());
+        let place = start..position(reader.buffer_position());
         let outcome = match event {
             Ok(Event::Start(element)) => scope.begin(&element, place.end),
-            Ok(Event::End(element)) => scope.end(element.name(), at),
+            Ok(Event::End(element)) => scope.end(element.name(), start),
             Ok(Event::Text(text)) => {
-                scope.text(&text, at..at.saturating_add(text.len()));
+                scope.text(&text, start..start.saturating_add(text.len()));
                 Ok(())
             }
             Ok(Event::CData(text)) => {
                 scope.text(&text, place);
                 Ok(())
             }
-            Ok(Event::DocType(declared)) => without_entities(&declared),
+            Ok(Event::DocType(declared)) => refuse_entities(&declared),
             Ok(Event::Eof) | Err(_) if scope.in_markup => Err(scope.broken_markup()),
             Ok(Event::Eof) | Err(_) => {
                 let Scope { open, mut stray_text, repairs, .. } = scope;
@@ -319,13 +350,13 @@ pub(super) fn check(text: &str) -> Result<ScanResult<'_>, ParseError> {
             Ok(_) => Ok(()),
         };
         if let Err((message, hint)) = outcome {
-            return Err(ParseError::new(Some(line_at(text.as_bytes(), at)), message, hint));
+            return Err(ParseError::new(Some(line_at(text.as_bytes(), start)), message, hint));
         }
     }
 }
 
 /// Rejects entity declarations, which can expand to gigabytes.
-fn without_entities(declared: &[u8]) -> Result<(), Refusal> {
+fn refuse_entities(declared: &[u8]) -> Result<(), Refusal> {
     if !declared.windows(7).any(|window| window.eq_ignore_ascii_case(b"!ENTITY")) {
         return Ok(());
     }

@@ -30,6 +30,19 @@ pub struct PxWebRoute<'a> {
     table: &'a str,
 }
 
+/// The number of the API's own segments, as in `api/v1/sv`.
+const API_SEGMENTS: usize = 3;
+
+fn is_api_and_language(segments: &[&str]) -> bool {
+    let [first, second, language] = segments else { return false };
+    let api = format!("{first}/{second}").to_lowercase();
+    let primary_subtag = language.split('-').next().unwrap_or_default();
+    ["api/v1", "api/v0", "v1/doris"].contains(&api.as_str())
+        && primary_subtag.len() == 2
+        && language.len() <= "sr-Latn-RS".len()
+        && language.chars().all(|c| c.is_ascii_alphabetic() || c == '-')
+}
+
 impl<'a> PxWebRoute<'a> {
     /// Splits a URL that has the route. Statistics Sweden has `v1/doris` instead of `api/v1`, and
     /// Statistics Norway has `api/v0`.
@@ -38,24 +51,19 @@ impl<'a> PxWebRoute<'a> {
         let (authority, path) = rest.split_once('/')?;
         let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
 
-        let is_start = |window: &[&str]| {
-            let [first, second, language] = window else { return false };
-            let pair = format!("{first}/{second}").to_lowercase();
-            let code = language.split('-').next().unwrap_or_default();
-            ["api/v1", "api/v0", "v1/doris"].contains(&pair.as_str())
-                && code.len() == 2
-                && language.len() <= "sr-Latn-RS".len()
-                && language.chars().all(|c| c.is_ascii_alphabetic() || c == '-')
+        let api_start = parts.windows(API_SEGMENTS).position(is_api_and_language)?;
+        let (application, from_api) = parts.split_at_checked(api_start)?;
+        let (api, [_database, .., table]) = from_api.split_at_checked(API_SEGMENTS)? else {
+            return None;
         };
-
-        let route_start = parts.windows(3).position(is_start)?;
-        let (application, rest) = parts.split_at_checked(route_start)?;
-        let (api, [_database, .., table]) = rest.split_at_checked(3)? else { return None };
-        let language = *api.last()?;
-        let table = *table;
-        let application = application.to_vec();
-        let api = api.to_vec();
-        Some(Self { scheme, authority, application, api, language, table })
+        Some(Self {
+            scheme,
+            authority,
+            application: application.to_vec(),
+            api: api.to_vec(),
+            language: api.last()?,
+            table,
+        })
     }
 
     /// Returns whether the URL is more likely a table than a part of some other API.

@@ -76,24 +76,22 @@ impl Scope {
     pub(super) fn of(address: &str) -> Option<Self> {
         let url = Url::new(address);
         let (origin, segments) = url.origin_and_segments()?;
-        let parameters = url.parameters().filter(|(name, value)| {
-            !value.trim().is_empty()
-                && !IGNORED.contains(&&**name)
-                && !IGNORED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
-        });
+        let selecting =
+            url.parameters().filter(|(name, value)| !value.trim().is_empty() && !is_ignored(name));
         let mut parameters =
-            parameters.map(|(name, value)| (name.into_owned(), value.into_owned())).collect();
+            selecting.map(|(name, value)| (name.into_owned(), value.into_owned())).collect();
 
-        let api = segments.windows(2).position(|pair| matches!(pair, ["api", "3" | "action"]));
-        let (site, subject) = match api {
-            Some(at) => {
-                let (site, rest) = segments.split_at(at);
-                (site, subject_of_action(rest, &mut parameters))
+        let api_start =
+            segments.windows(2).position(|pair| matches!(pair, ["api", "3" | "action"]));
+        let (site, subject) = match api_start {
+            Some(index) => {
+                let (site, api_path) = segments.split_at(index);
+                (site, subject_of_action(api_path, &mut parameters))
             }
             None => subject_of_page(&segments),
         };
         let site = [&[origin], site].concat().join("/");
-        Some(Self { site, subject, is_api: api.is_some(), parameters })
+        Some(Self { site, subject, is_api: api_start.is_some(), parameters })
     }
 
     /// Adds the selection of the URL that redirected here, which the redirect may have dropped.
@@ -121,7 +119,6 @@ impl Scope {
     pub(super) fn filter(&self) -> Result<Filter, String> {
         let mut filter = Filter::default();
         for (name, value) in &self.parameters {
-            let is_field = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte);
             match name.as_str() {
                 "q" | "fq" if value.trim() == "*:*" => {}
                 "q" => filter.q.push(value.clone()),
@@ -133,9 +130,7 @@ impl Scope {
                     filter.others.push((name.clone(), value.clone()));
                 }
                 // A search page takes any field of the index as a facet; the API takes none.
-                _ if FACETS.contains(&name.as_str())
-                    || (!self.is_api && !name.is_empty() && name.bytes().all(is_field)) =>
-                {
+                _ if FACETS.contains(&name.as_str()) || (!self.is_api && is_field_name(name)) => {
                     filter.require(name, value);
                 }
                 _ => return Err(format!("{name}={value}")),
@@ -143,6 +138,17 @@ impl Scope {
         }
         Ok(filter)
     }
+}
+
+/// Returns whether a parameter only pages, orders or presents the results.
+fn is_ignored(parameter: &str) -> bool {
+    IGNORED.contains(&parameter)
+        || IGNORED_PREFIXES.iter().any(|prefix| parameter.starts_with(prefix))
+}
+
+fn is_field_name(name: &str) -> bool {
+    !name.is_empty()
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
 }
 
 /// Returns the name in a clause that is exactly `organization:NAME`.
@@ -159,14 +165,17 @@ fn subject_of_action(path: &[&str], parameters: &mut Vec<(String, String)>) -> S
         ["api", _] | ["api", "3", "action"] | ["api", "3", "search", "dataset" | "package"] => "",
         _ => return Subject::Other(path.join("/")),
     };
-    let subject = match action {
+    let to_subject = match action {
         "package_show" | "dcat_dataset_show" => Subject::Package,
         "organization_show" => Subject::Organization,
         "group_show" | "group_package_show" => Subject::Group,
         _ => return Subject::Site,
     };
     match parameters.iter().position(|(name, _)| name == "id" || name == "name_or_id") {
-        Some(at) => subject(parameters.remove(at).1),
+        Some(index) => {
+            let (_, id) = parameters.remove(index);
+            to_subject(id)
+        }
         None => Subject::Other(action.to_owned()),
     }
 }

@@ -53,23 +53,25 @@ pub fn with_owner(address: &str, owner: &str) -> String {
     if owner.trim().is_empty() {
         return address.to_owned();
     }
-    let (rest, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
+    let (before_fragment, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
     let added = with_query("", [(OWNER_PARAMETER, owner.trim())]);
-    let rest = rest.trim_end_matches(['?', '&']);
-    let added = if rest.contains('?') { added.replacen('?', "&", 1) } else { added };
-    format!("{rest}{added}{fragment}")
+    let before_fragment = before_fragment.trim_end_matches(['?', '&']);
+    let added = if before_fragment.contains('?') { added.replacen('?', "&", 1) } else { added };
+    format!("{before_fragment}{added}{fragment}")
 }
 
 /// Returns the URL without its owner filter, and the owners.
 pub(super) fn split_owners(address: &str) -> (String, Vec<String>) {
-    let named = Url::new(address).parameters().filter(|(name, _)| name == OWNER_PARAMETER);
-    let owners = named.map(|(_, owner)| owner.trim().to_owned()).collect();
-    let (rest, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
-    let (base, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let is_kept = |pair: &&str| !pair.is_empty() && pair.split('=').next() != Some(OWNER_PARAMETER);
-    let kept: Vec<&str> = query.split('&').filter(is_kept).collect();
-    let mark = if kept.is_empty() { "" } else { "?" };
-    (format!("{base}{mark}{}{fragment}", kept.join("&")), owners)
+    let owner_parameters =
+        Url::new(address).parameters().filter(|(name, _)| name == OWNER_PARAMETER);
+    let owners = owner_parameters.map(|(_, owner)| owner.trim().to_owned()).collect();
+    let (before_fragment, fragment) = address.split_at(address.find('#').unwrap_or(address.len()));
+    let (base, query) = before_fragment.split_once('?').unwrap_or((before_fragment, ""));
+    let is_other_pair =
+        |pair: &&str| !pair.is_empty() && pair.split('=').next() != Some(OWNER_PARAMETER);
+    let other_pairs: Vec<&str> = query.split('&').filter(is_other_pair).collect();
+    let separator = if other_pairs.is_empty() { "" } else { "?" };
+    (format!("{base}{separator}{}{fragment}", other_pairs.join("&")), owners)
 }
 
 /// Returns whether a URL requests something other than the whole catalogue, such as one record.
@@ -102,10 +104,16 @@ pub(super) fn of_front_page(page: &Document) -> Option<String> {
     let (origin, mut path) = Url::new(&page.address).origin_and_segments()?;
     let mentions = |sign: &[u8]| page.body.windows(sign.len()).any(|window| window == sign);
     let last = path.last().copied().unwrap_or_default();
-    if last == "catalog.search" || (FRONT_PAGES.contains(&last) && path.contains(&"srv")) {
+    let is_in_service_path = path.contains(&"srv");
+    let is_search_page =
+        last == "catalog.search" || (is_in_service_path && FRONT_PAGES.contains(&last));
+    let is_site_root =
+        || !is_in_service_path && (last == "geonetwork" || mentions(b"catalog.search"));
+
+    if is_search_page {
         path.pop();
         path.push("csw");
-    } else if !path.contains(&"srv") && (last == "geonetwork" || mentions(b"catalog.search")) {
+    } else if is_site_root() {
         path.pop_if(|last| last.starts_with("index."));
         path.push("srv/eng/csw");
     } else {
@@ -119,6 +127,24 @@ pub(super) fn record(endpoint: &str, id: &str) -> String {
     let fixed = [("service", "CSW"), ("version", "2.0.2"), ("request", "GetRecordById")];
     let chosen = [("ElementSetName", "full"), ("outputSchema", GMD), ("id", id)];
     with_query(endpoint, fixed.into_iter().chain(chosen))
+}
+
+/// Returns the output schemas to try, each with its type names. Those that a URL states come first.
+fn schemas_and_types<'a>(
+    stated_schema: Option<&'a str>,
+    stated_types: Option<&'a str>,
+) -> Vec<(&'a str, &'a str)> {
+    // Dublin Core, the default of CSW, has too little to describe a dataset.
+    let stated_schema = stated_schema.filter(|schema| !schema.contains("csw"));
+    let other_schemas = SCHEMAS.into_iter().filter(|schema| Some(*schema) != stated_schema);
+
+    let types = stated_types.unwrap_or("csw:Record");
+    let mut pairs: Vec<_> =
+        stated_schema.into_iter().chain(other_schemas).map(|schema| (schema, types)).collect();
+    if stated_types.is_none() {
+        pairs.insert(1, (GMD, "gmd:MD_Metadata"));
+    }
+    pairs
 }
 
 /// A `GetRecords` request without its position.
@@ -155,26 +181,16 @@ impl Query {
         common.extend(kept.iter().map(|(name, value)| (&**name, &**value)));
         common.extend(defaults.into_iter().filter(|(name, _)| parameter(address, name).is_none()));
 
-        let types = parameter(address, "typeNames");
-        let schema = parameter(address, "outputSchema");
-        let types = types.as_deref();
-        // Dublin Core, the default of CSW, has too little to describe a dataset.
-        let given = schema.as_deref().filter(|schema| !schema.contains("csw"));
-        let schemas = given
-            .into_iter()
-            .chain(SCHEMAS.into_iter().filter(|candidate| Some(*candidate) != given));
-        let mut forms: Vec<_> =
-            schemas.map(|candidate| (candidate, types.unwrap_or("csw:Record"))).collect();
-        if types.is_none() {
-            forms.insert(1, (GMD, "gmd:MD_Metadata"));
-        }
-
+        let stated_types = parameter(address, "typeNames");
+        let stated_schema = parameter(address, "outputSchema");
         let mut queries = Vec::new();
-        for (schema, types) in forms {
+        for (schema, types) in schemas_and_types(stated_schema.as_deref(), stated_types.as_deref())
+        {
+            // Some servers cannot sort, so each is also tried unsorted.
             for sorting in [Some(("sortBy", "apiso:Identifier:A")), None] {
-                let own =
+                let specific =
                     [("outputSchema", schema), ("typeNames", types)].into_iter().chain(sorting);
-                queries.push(Self(with_query(url.base, common.iter().copied().chain(own))));
+                queries.push(Self(with_query(url.base, common.iter().copied().chain(specific))));
             }
         }
         queries

@@ -19,7 +19,7 @@ pub(super) struct Listing<'a> {
     /// The ids of the packages in organisations and groups. A package can be in several.
     grouped: BTreeSet<&'a str>,
     /// The line of the first organisation, group or bare name.
-    other: Option<u64>,
+    first_non_package_line: Option<u64>,
 }
 
 #[derive(Default)]
@@ -41,25 +41,26 @@ impl<'a> Listing<'a> {
 
         // A package may have a custom field with the name of a response's field.
         let is_package = value.get("resources").is_some();
-        let nested = |name| {
+        let nested_field = |name| {
             let is_nested = |field: &&Value| matches!(field.kind, Kind::List(_) | Kind::Object(_));
             if is_package { None } else { value.get(name).filter(is_nested) }
         };
-        if let Some(result) = nested("result") {
+        if let Some(result) = nested_field("result") {
             return self.add(result);
         }
 
-        let is_group = !is_package
-            && (value.get("is_organization").or_else(|| value.get("package_count")).is_some()
-                || matches!(value.text_of("type"), Some("organization" | "group")));
+        let has_group_field =
+            value.get("is_organization").is_some() || value.get("package_count").is_some();
+        let has_group_type = matches!(value.text_of("type"), Some("organization" | "group"));
+        let is_group = !is_package && (has_group_field || has_group_type);
         if is_group || value.text().is_some() {
-            self.other.get_or_insert(value.line);
+            self.first_non_package_line.get_or_insert(value.line);
         }
 
-        if let Some(results) = nested("results") {
+        if let Some(results) = nested_field("results") {
             self.add_list(results.items(), None, value.get("count"));
-        } else if is_group || nested("packages").is_some() {
-            let packages = nested("packages").map_or_default(Value::items);
+        } else if is_group || nested_field("packages").is_some() {
+            let packages = nested_field("packages").map_or_default(Value::items);
             self.add_list(packages, value.text_of("name"), value.get("package_count"));
         } else {
             self.packages.push(value);
@@ -85,12 +86,12 @@ impl<'a> Listing<'a> {
 
     /// Refuses a file that has only organisations, groups or names.
     pub(super) fn refuse_without_packages(&self) -> Result<(), ParseError> {
-        if self.other.is_none() || self.packages.iter().any(|package| !package.members().is_empty())
-        {
+        let has_package = self.packages.iter().any(|package| !package.members().is_empty());
+        if has_package || self.first_non_package_line.is_none() {
             return Ok(());
         }
         Err(ParseError::new(
-            self.other,
+            self.first_non_package_line,
             "this is a list of CKAN organisations, groups or names, without their packages",
             "import the URL of the organisation's page, or save the response of \
              /api/3/action/package_search?fq=organization:NAME&rows=1000",

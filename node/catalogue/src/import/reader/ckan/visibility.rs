@@ -45,7 +45,7 @@ pub(super) fn hidden(entry: &Value) -> Option<Hidden> {
 }
 
 fn by_field(name: &str, value: &Value) -> Option<Hidden> {
-    let word = word(value);
+    let word = lower_case_scalar(value);
     let is_published = PUBLISHED.iter().any(|start| word.starts_with(start));
     match name {
         "private" if !is_published && !FALSE.contains(&word.as_str()) => Some(Hidden::Private),
@@ -56,7 +56,7 @@ fn by_field(name: &str, value: &Value) -> Option<Hidden> {
 
 /// Extras are free text (`state` may be a region), so only unambiguous values count.
 fn by_extra(name: &str, value: &Value) -> Option<Hidden> {
-    match (name, word(value).as_str()) {
+    match (name, lower_case_scalar(value).as_str()) {
         ("private", "true" | "t" | "yes" | "y" | "ja" | "on" | "1") | ("capacity", "private") => {
             Some(Hidden::Private)
         }
@@ -67,12 +67,12 @@ fn by_extra(name: &str, value: &Value) -> Option<Hidden> {
 }
 
 /// Returns a scalar in lower case. Search indexes wrap single values in a list.
-fn word(value: &Value) -> String {
+fn lower_case_scalar(value: &Value) -> String {
     match &value.kind {
         Kind::Null | Kind::Object(_) => String::new(),
         Kind::Bool(value) => value.to_string(),
         Kind::Number(text) | Kind::Text(text) => text.trim().to_lowercase(),
-        Kind::List(items) => items.first().map_or_default(word),
+        Kind::List(items) => items.first().map_or_default(lower_case_scalar),
     }
 }
 

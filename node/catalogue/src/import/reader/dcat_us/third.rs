@@ -113,15 +113,19 @@ pub(super) fn is_version(file: &Value) -> bool {
 }
 
 /// Reads a catalogue.
-pub(super) fn read(map: Mapping, file: &Value, base: Option<&str>) -> Result<Mapping, ParseError> {
-    let mut reader = Reader { map, known: HashMap::new(), seen: HashSet::new() };
-    let catalogue = reader.map.node(file.text_of("@id").or(base));
-    reader.node(catalogue, "Catalog", file, &Path::Root)?;
-    Ok(reader.map)
+pub(super) fn read(
+    mapping: Mapping,
+    file: &Value,
+    base: Option<&str>,
+) -> Result<Mapping, ParseError> {
+    let mut reader = Reader { mapping, known: HashMap::new(), seen: HashSet::new() };
+    let catalogue = reader.mapping.node(file.text_of("@id").or(base));
+    reader.add_fields(catalogue, "Catalog", file, &Path::Root)?;
+    Ok(reader.mapping)
 }
 
 struct Reader {
-    map: Mapping,
+    mapping: Mapping,
     /// The nodes of entities, by their identifiers.
     known: HashMap<String, TermId>,
     /// The objects already added for each entity. A series repeats its first and last members in
@@ -131,34 +135,36 @@ struct Reader {
 
 impl Reader {
     /// Adds the class and all fields of an object to its node.
-    fn node(&mut self, node: TermId, class: &str, object: &Value, path: &Path<'_>) -> Done {
+    fn add_fields(&mut self, node: TermId, class: &str, object: &Value, path: &Path<'_>) -> Done {
         if !class.is_empty() {
-            self.map.class(node, &expanded(class, &CLASSES))?;
+            self.mapping.add_class(node, &expanded(class, &CLASSES))?;
         }
         if class == "Organization" {
-            self.map.class(node, term::FOAF_ORGANIZATION)?;
+            self.mapping.add_class(node, term::FOAF_ORGANIZATION)?;
         }
         if class == "Distribution" {
-            super::add_access_url(&mut self.map, node, object)?;
+            super::add_access_url(&mut self.mapping, node, object)?;
         }
 
-        let listed = LISTS.iter().filter_map(|list| object.get(list).map(|value| (*list, value)));
+        let member_lists =
+            LISTS.iter().filter_map(|list| object.get(list).map(|value| (*list, value)));
         let others = object.members().iter().map(|(name, value)| (name.as_str(), value));
         let others = others.filter(|(name, _)| !name.starts_with('@') && !LISTS.contains(name));
-        for (name, value) in listed.chain(others) {
+        for (name, value) in member_lists.chain(others) {
             let path = path.member(name);
             // A contact's title is a job title.
             let property = if (class, name) == ("Kind", "title") { "vcard:title" } else { name };
             if value.kind == Kind::Null {
-                self.map.warn(Noticed::Null, value, &path);
+                self.mapping.warn(Noticed::Null, value, &path);
             }
 
-            for (at, item) in value.items().iter().enumerate() {
-                let path = if matches!(value.kind, Kind::List(_)) { &path.item(at) } else { &path };
+            for (index, item) in value.items().iter().enumerate() {
+                let path =
+                    if matches!(value.kind, Kind::List(_)) { &path.item(index) } else { &path };
                 if item.members().is_empty() {
-                    self.value(node, property, item, path)?;
+                    self.add_scalar(node, property, item, path)?;
                 } else {
-                    self.object(node, property, item, path)?;
+                    self.add_object(node, property, item, path)?;
                 }
             }
         }
@@ -166,96 +172,98 @@ impl Reader {
     }
 
     /// Adds a field whose value is a scalar or an empty object.
-    fn value(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
-        let (property, value_type) = property(name);
+    fn add_scalar(&mut self, node: TermId, name: &str, value: &Value, path: &Path<'_>) -> Done {
+        let (property, value_type) = property_of(name);
         if LISTS.contains(&name) && matches!(value.kind, Kind::Object(_)) {
-            self.map.warn(Noticed::EmptyDataset, value, path);
+            self.mapping.warn(Noticed::EmptyDataset, value, path);
             return Ok(());
         }
-        let word = value.text().filter(|text| !is_iri(text));
-        match (name, word) {
-            ("spatial", _) => self.map.place(node, value, path),
-            ("theme", Some(text)) => self.map.theme(node, text),
+        let plain_text = value.text().filter(|text| !is_iri(text));
+        match (name, plain_text) {
+            ("spatial", _) => self.mapping.add_place(node, value, path),
+            ("theme", Some(text)) => self.mapping.add_theme(node, text),
             ("bbox" | "centroid" | "geometry", Some(_)) => match geometry(value) {
-                Some(place) => self.geometry(node, &property, place),
-                None => self.map.field(node, (name, &property, value_type), value, path),
+                Some(place) => self.add_geometry(node, &property, place),
+                None => self.mapping.add_field(node, (name, &property, value_type), value, path),
             },
-            (_, Some(text)) if expected(name) == "Agent" => {
-                let agent = self.map.nested(node, &property, term::FOAF_AGENT, None)?;
-                self.map.add_text(agent, term::FOAF_NAME, text)
+            (_, Some(text)) if default_class(name) == "Agent" => {
+                let agent = self.mapping.add_nested(node, &property, term::FOAF_AGENT, None)?;
+                self.mapping.add_text(agent, term::FOAF_NAME, text)
             }
-            _ => self.map.field(node, (name, &property, value_type), value, path),
+            _ => self.mapping.add_field(node, (name, &property, value_type), value, path),
         }
     }
 
-    fn geometry(&mut self, node: TermId, property: &str, place: (String, &str)) -> Done {
-        let place = self.map.builder.typed(place.0, place.1);
-        self.map.add(node, property, place)
+    fn add_geometry(&mut self, node: TermId, property: &str, place: (String, &str)) -> Done {
+        let place = self.mapping.builder.typed(place.0, place.1);
+        self.mapping.add(node, property, place)
     }
 
     /// Adds a field whose value is an object, and that object's own fields.
-    fn object(&mut self, node: TermId, name: &str, object: &Value, path: &Path<'_>) -> Done {
+    fn add_object(&mut self, node: TermId, name: &str, object: &Value, path: &Path<'_>) -> Done {
         if name == "identifier" {
             // Everywhere else in DCAT, an identifier is a literal.
             if let Some(notation) = object.text_of("notation") {
-                self.map.add_text(node, term::DCTERMS_IDENTIFIER, notation)?;
+                self.mapping.add_text(node, term::DCTERMS_IDENTIFIER, notation)?;
             }
-            return self.object(node, "otherIdentifier", object, path);
+            return self.add_object(node, "otherIdentifier", object, path);
         }
 
-        let (property, _) = property(name);
+        let (property, _) = property_of(name);
         if let Some(place) = geometry(object) {
-            return self.geometry(node, &property, place);
+            return self.add_geometry(node, &property, place);
         }
 
-        let class = object.text_of("@type").unwrap_or_else(|| expected(name));
+        let class = object.text_of("@type").unwrap_or_else(|| default_class(name));
         let class = class.strip_prefix("dcat:").unwrap_or(class);
         if !ENTITIES.contains(&class) {
-            let value = self.map.node(object.text_of("@id"));
-            self.map.add(node, &property, value)?;
-            return self.node(value, class, object, path);
+            let value = self.mapping.node(object.text_of("@id"));
+            self.mapping.add(node, &property, value)?;
+            return self.add_fields(value, class, object, path);
         }
 
-        let entity = self.entity(object, LISTS.contains(&name), path);
-        self.map.add(node, &property, entity)?;
-        let only_names = object.members().iter().all(|(name, _)| name.starts_with('@'));
+        let entity = self.entity_node(object, LISTS.contains(&name), path);
+        self.mapping.add(node, &property, entity)?;
+        let is_mere_reference = object.members().iter().all(|(name, _)| name.starts_with('@'));
         let is_new = self.seen.insert((entity, blake3::hash(object.to_string().as_bytes())));
-        if only_names || !is_new { Ok(()) } else { self.node(entity, class, object, path) }
+        if is_mere_reference || !is_new {
+            Ok(())
+        } else {
+            self.add_fields(entity, class, object, path)
+        }
     }
 
     /// Returns the node of an entity: by its IRI, or its identifier.
-    fn entity(&mut self, entity: &Value, is_listed: bool, path: &Path<'_>) -> TermId {
+    fn entity_node(&mut self, entity: &Value, is_listed: bool, path: &Path<'_>) -> TermId {
         let identifier = entity.get("identifier");
         let identifier =
             identifier.and_then(|value| value.text().or_else(|| value.text_of("notation")));
         let iri = entity.text_of("@id").filter(|iri| is_iri(iri));
-        let known = identifier.and_then(|identifier| self.known.get(identifier)).copied();
-        let mut node = if iri.is_none()
-            && let Some(known) = known
-        {
-            known
-        } else {
-            self.map.node(iri.or(identifier))
+        let known_node = identifier.and_then(|identifier| self.known.get(identifier)).copied();
+        let mut node = match known_node {
+            Some(node) if iri.is_none() => node,
+            _ => self.mapping.node(iri.or(identifier)),
         };
 
-        if is_listed && !self.map.claim(node, entity, path) {
-            node = self.map.node(None);
+        // If a different entry already has the node, this one gets a blank node.
+        if is_listed && !self.mapping.claim(node, entity, path) {
+            node = self.mapping.node(None);
         }
         if let Some(identifier) = identifier {
             self.known.entry(identifier.to_owned()).or_insert(node);
         } else if is_listed && iri.is_none() {
-            self.map.warn(Noticed::NoIdentifier, entity, path);
+            self.mapping.warn(Noticed::NoIdentifier, entity, path);
         }
         node
     }
 }
 
 /// Returns the property and the value type of a field.
-fn property(name: &str) -> (String, ValueType) {
+fn property_of(name: &str) -> (String, ValueType) {
     if let Some((_, property)) = RENAMED.iter().find(|(known, _)| *known == name) {
         return ((*property).to_owned(), Either);
     }
-    match FIELDS.iter().find(|(.., names)| has(names, name)) {
+    match FIELDS.iter().find(|(.., names)| has_name(names, name)) {
         Some((prefix, value_type, _)) => (rdf::expanded(&format!("{prefix}:{name}")), *value_type),
         None => (expanded(name, &[]), Either),
     }
@@ -263,16 +271,16 @@ fn property(name: &str) -> (String, ValueType) {
 
 /// Returns the IRI of a name, which may have a prefix of its own.
 fn expanded(name: &str, vocabularies: &[(&str, &str)]) -> String {
-    let known = vocabularies.iter().find(|(_, names)| has(names, name));
+    let known = vocabularies.iter().find(|(_, names)| has_name(names, name));
     let curie = known.map_or_else(|| name.to_owned(), |(prefix, _)| format!("{prefix}:{name}"));
     let iri = rdf::expanded(&curie);
     if iri.contains(':') { iri } else { format!("{DCAT_US}{iri}") }
 }
 
-fn expected(field: &str) -> &'static str {
-    EXPECTED.iter().find(|(_, fields)| has(fields, field)).map_or("", |(class, _)| class)
+fn default_class(field: &str) -> &'static str {
+    EXPECTED.iter().find(|(_, fields)| has_name(fields, field)).map_or("", |(class, _)| class)
 }
 
-fn has(names: &str, name: &str) -> bool {
+fn has_name(names: &str, name: &str) -> bool {
     names.split(' ').any(|known| known == name)
 }

@@ -14,7 +14,9 @@ pub(super) fn theme_of_inspire(iri: &str) -> Option<&'static str> {
     let (_, theme) = if list.ends_with("inspire.ec.europa.eu/theme") {
         themes.find(|(known, _)| *known == code)?
     } else if list.ends_with("inspirethemes/themes") {
-        themes.nth(code.parse::<usize>().ok()?.checked_sub(1)?)?
+        // Eionet numbers the themes from 1.
+        let number: usize = code.parse().ok()?;
+        themes.nth(number.checked_sub(1)?)?
     } else {
         return None;
     };

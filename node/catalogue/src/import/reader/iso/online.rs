@@ -37,14 +37,13 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
     let root = record.root;
     let mut resources = root.all("distributionInfo/*/transferOptions/*/onLine/*");
     // Swedish records repeat their links under the distributor, often with other names.
-    let listed: BTreeSet<&str> =
+    let transfer_urls: BTreeSet<&str> =
         resources.iter().filter_map(|element| element.value_at("linkage")).collect();
-    let others = root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
-    resources.extend(
-        others
-            .into_iter()
-            .filter(|element| element.value_at("linkage").is_some_and(|url| !listed.contains(url))),
-    );
+    let distributor_resources =
+        root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
+    resources.extend(distributor_resources.into_iter().filter(|element| {
+        element.value_at("linkage").is_some_and(|url| !transfer_urls.contains(url))
+    }));
 
     let formats = root.all("distributionInfo/*/distributionFormat/*").into_iter();
     let formats: BTreeSet<_> = formats
@@ -54,7 +53,7 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
         .map(media_type)
         .collect();
     // With several formats, it is unknown which one a link has.
-    let stated = if formats.len() == 1 { formats.first().cloned().flatten() } else { None };
+    let stated_format = if formats.len() == 1 { formats.first().cloned().flatten() } else { None };
 
     let mut links = Vec::new();
     let mut invalid = Vec::new();
@@ -65,7 +64,7 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
             invalid.push(linkage);
             continue;
         };
-        let link = link(record, resource, url, stated.as_deref());
+        let link = classify_link(record, resource, url, stated_format.as_deref());
         if seen.insert((link.url.clone(), link.title.clone(), link.format.clone())) {
             links.push(link);
         }
@@ -73,50 +72,66 @@ pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
     (links, invalid)
 }
 
-fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&str>) -> Link {
+fn classify_link(
+    record: &Record<'_>,
+    resource: &Element,
+    url: String,
+    stated_format: Option<&str>,
+) -> Link {
     let protocol = resource.value_at("protocol").unwrap_or_default().to_lowercase();
-    let has = |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|part| part == word);
+    let protocol_has =
+        |word: &str| protocol.split(|c: char| !c.is_alphanumeric()).any(|part| part == word);
     let function = resource.value_at("function").unwrap_or_default();
 
-    let parts = Url::new(&url);
-    let requested = parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
-    let is_requested =
-        |word: &str| requested.as_ref().is_some_and(|(_, value)| value.eq_ignore_ascii_case(word));
-    let service = SERVICES.iter().find(|(word, _)| has(word) || is_requested(word));
+    let url_parts = Url::new(&url);
+    let service_parameter =
+        url_parts.parameters().find(|(name, _)| name.eq_ignore_ascii_case("service"));
+    let is_requested = |word: &str| {
+        service_parameter.as_ref().is_some_and(|(_, value)| value.eq_ignore_ascii_case(word))
+    };
+    let service = SERVICES.iter().find(|(word, _)| protocol_has(word) || is_requested(word));
 
-    let is_download = has("nedladdning") || has("download") || function == "download";
-    let exported = if is_download { export_format(&parts) } else { None };
-    let service = if exported.is_some() { None } else { service };
-    let file_format = exported.or_else(|| {
-        let (_, segments) = parts.origin_and_segments()?;
-        let (_, extension) = segments.last()?.rsplit_once('.')?;
-        media_type(extension)
-    });
-    let is_data =
+    let is_download =
+        protocol_has("nedladdning") || protocol_has("download") || function == "download";
+    let exported_format = if is_download { export_format(&url_parts) } else { None };
+    // A request that exports a file is a download, although it goes to a service.
+    let service = if exported_format.is_some() { None } else { service };
+    let file_format = exported_format.or_else(|| format_by_extension(&url_parts));
+    let is_data_format =
         file_format.as_deref().is_some_and(|format| ![HTML, "application/pdf"].contains(&format));
 
     // `WWW:LINK` is the default of many editors, so it does not overrule a data file's extension.
-    let is_page = ["link", "doi", "html"].into_iter().any(has)
+    let is_page = ["link", "doi", "html"].into_iter().any(protocol_has)
         || (protocol.is_empty() && function == "information");
-    let is_information = service.is_none()
-        && (has("information") || has("gui") || (is_page && !is_download && !is_data));
-    let is_api = has("api") || has("stac");
-    let is_file = service.is_none()
-        && !is_information
-        && file_format.as_deref().map_or(is_download && !is_api, |format| format != HTML);
+    let is_plain_page = is_page && !is_download && !is_data_format;
+    let is_information =
+        service.is_none() && (protocol_has("information") || protocol_has("gui") || is_plain_page);
+
+    let is_api = protocol_has("api") || protocol_has("stac");
+    let looks_like_file = match file_format.as_deref() {
+        Some(format) => format != HTML,
+        None => is_download && !is_api,
+    };
+    let is_file = service.is_none() && !is_information && looks_like_file;
 
     let format = match service {
         Some((_, format)) => Some((*format).to_owned()),
         None if is_information => file_format.or_else(|| Some(HTML.to_owned())),
         None if is_file && file_format.is_some() => file_format,
         None if is_api => Some("API".to_owned()),
-        None if is_download => stated.map(str::to_owned),
+        None if is_download => stated_format.map(str::to_owned),
         None => None,
     };
 
     let title = record.texts_at(resource, "name");
     let description = record.texts_at(resource, "description");
     Link { url, title, description, format, is_file, is_information }
+}
+
+fn format_by_extension(url: &Url<'_>) -> Option<String> {
+    let (_, segments) = url.origin_and_segments()?;
+    let (_, extension) = segments.last()?.rsplit_once('.')?;
+    media_type(extension)
 }
 
 /// Returns the media type of the file that a WFS request for features asks for.

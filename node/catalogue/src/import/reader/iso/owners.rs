@@ -44,6 +44,8 @@ impl Owners {
                 self.seen.entry(folded).or_insert_with(|| (shorten(name.to_owned()), 0));
             *records += 1;
         }
+
+        // A filter may name an owner in any of its languages.
         let names = owners.iter().flatten().map(|name| fold(name));
         let matching: Vec<String> = names.filter(|name| self.wanted.contains_key(name)).collect();
         let is_wanted = self.wanted.is_empty() || !matching.is_empty();
@@ -80,10 +82,10 @@ impl Owners {
 
     /// Lists the owners: first those that resemble a wanted name, then the largest.
     fn list(&self) -> String {
-        let words = || self.wanted.keys().flat_map(|name| name.split(' '));
+        let wanted_words = || self.wanted.keys().flat_map(|name| name.split(' '));
         let mut owners: Vec<_> = self.seen.iter().collect();
         owners.sort_by_cached_key(|(folded, (_, records))| {
-            let shared_words = words().filter(|word| folded.contains(word)).count();
+            let shared_words = wanted_words().filter(|word| folded.contains(word)).count();
             core::cmp::Reverse((shared_words, *records))
         });
         let listed = owners.iter().take(LISTED_MAX);

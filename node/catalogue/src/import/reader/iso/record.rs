@@ -75,13 +75,13 @@ impl<'a> Record<'a> {
     pub(super) fn new(root: &'a Element) -> Option<Self> {
         let about = root.all("identificationInfo/*").into_iter().next()?;
         let code = root.value_at("language").or_else(|| root.value_at("defaultLocale/*/language"));
-        let locale = |element: &'a Element| {
+        let id_and_tag = |element: &'a Element| {
             let id = element.attribute("id")?;
-            Some((id, tag(element.value_at("languageCode|language")?)?))
+            Some((id, language_tag_of(element.value_at("languageCode|language")?)?))
         };
         let locales = root.all("locale|defaultLocale|otherLocale/*");
-        let locales = locales.into_iter().filter_map(locale).collect();
-        Some(Self { root, about, language: code.and_then(tag), locales })
+        let locales = locales.into_iter().filter_map(id_and_tag).collect();
+        Some(Self { root, about, language: code.and_then(language_tag_of), locales })
     }
 
     pub(super) fn scope(&self) -> &'a str {
@@ -108,7 +108,10 @@ impl<'a> Record<'a> {
             let locale =
                 translation.attribute("locale").unwrap_or_default().trim_start_matches('#');
             let stated = self.locales.get(locale).cloned();
-            (translation.text(), stated.or_else(|| tag(locale.trim_start_matches("locale-"))))
+            (
+                translation.text(),
+                stated.or_else(|| language_tag_of(locale.trim_start_matches("locale-"))),
+            )
         });
 
         let mut languages = BTreeSet::new();
@@ -127,13 +130,14 @@ impl<'a> Record<'a> {
     /// Returns the organisations that are named, those responsible for the resource first.
     pub(super) fn parties(&self) -> Vec<Party<'a>> {
         let mut parties = Vec::new();
-        for (from, path, is_for_metadata) in [
+        for (parent, path, is_for_metadata) in [
             (self.about, "pointOfContact/*", false),
             (self.about, "citation/*/citedResponsibleParty/*", false),
             (self.root, "contact/*", true),
         ] {
-            for responsibility in from.all(path) {
+            for responsibility in parent.all(path) {
                 let role = responsibility.value_at("role").unwrap_or_default();
+                // ISO 19115-3 nests the organisations, whereas ISO 19139 names one in place.
                 let nested = responsibility.all("party/*").into_iter();
                 let nested = nested.filter(|party| !party.name.ends_with("Individual"));
                 for party in nested.chain([responsibility]) {
@@ -171,6 +175,7 @@ impl<'a> Record<'a> {
 
 /// Returns the owners, or else the one party that comes closest to being the publisher.
 pub(super) fn owners<'p, 'a>(parties: &'p [Party<'a>]) -> Vec<&'p Party<'a>> {
+    // The lowest rank wins: an owner, then a party for the resource, then the preferred role.
     let rank = |party: &&Party<'_>| {
         let role = PUBLISHING_ROLES.iter().position(|role| party.has_role(role));
         (!party.has_role("owner"), party.is_for_metadata, role.unwrap_or(usize::MAX))
@@ -203,7 +208,8 @@ fn clean(text: &str) -> String {
         return String::new();
     }
     let parts = text.split("#####").enumerate();
-    let parts = parts.map(|(at, part)| if at > 0 { part.trim_start_matches('#') } else { part });
+    let parts =
+        parts.map(|(index, part)| if index > 0 { part.trim_start_matches('#') } else { part });
     parts.map(str::trim).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n")
 }
 
@@ -214,7 +220,7 @@ pub(super) fn language_code(value: &str) -> String {
     known.map_or(code, |(_, terminological)| (*terminological).to_owned())
 }
 
-fn tag(value: &str) -> Option<String> {
+fn language_tag_of(value: &str) -> Option<String> {
     let code = language_code(value.get(..LANGUAGE_BYTES_MAX).unwrap_or(value));
     let known = vocabulary::language_tag(&code).map(str::to_owned);
     known.or_else(|| rdf::language_tag(&code).filter(|tag| matches!(tag.len(), 2 | 3)))
@@ -223,18 +229,21 @@ fn tag(value: &str) -> Option<String> {
 /// Returns a year, a month or a day. The time of day is dropped, because records rarely give its
 /// zone and editors fill in midnight.
 pub(super) fn date(value: &str) -> Option<String> {
-    let day = value.split(['T', ' ', 'Z', '+']).next()?;
-    let day = match (day.get(..4), day.get(4..6), day.get(6..)) {
-        (Some(year), Some(month), Some(rest)) if day.len() == 8 && !day.contains('-') => {
-            format!("{year}-{month}-{rest}")
-        }
-        _ => day.get(..10).unwrap_or(day).to_owned(),
+    let without_time = value.split(['T', ' ', 'Z', '+']).next()?;
+
+    // `20260531` is the compact form of `2026-05-31`.
+    let is_compact = without_time.len() == 8 && !without_time.contains('-');
+    let date = match (without_time.get(..4), without_time.get(4..6), without_time.get(6..)) {
+        (Some(year), Some(month), Some(day)) if is_compact => format!("{year}-{month}-{day}"),
+        _ => without_time.get(..10).unwrap_or(without_time).to_owned(),
     };
-    let rest = match day.len() {
+
+    // A year or a month is valid if its first day is.
+    let to_first_day = match date.len() {
         4 => "-01-01",
         7 => "-01",
         10 => "",
         _ => return None,
     };
-    Day::parse(&format!("{day}{rest}")).map(|_| day)
+    Day::parse(&format!("{date}{to_first_day}")).is_some().then_some(date)
 }

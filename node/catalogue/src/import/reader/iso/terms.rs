@@ -15,27 +15,27 @@ const OPEN_DATA: [&str; 3] = ["öppen data (", "öppna data (", "open data ("];
 
 /// Returns the IRIs of all licences that the record states.
 pub(super) fn licences(record: &Record<'_>) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
+    let mut iris = BTreeSet::new();
     let references = record.about.all("resourceConstraints/*/reference/*/title");
     for statement in record.about.all(STATEMENTS).into_iter().chain(references) {
-        if let Some(licence) = statement.anchor().and_then(linked) {
-            found.insert(licence);
+        if let Some(licence) = statement.anchor().and_then(linked_licence) {
+            iris.insert(licence);
             continue;
         }
         for (text, _) in record.texts(statement) {
-            found.extend(text.lines().filter_map(named));
-            found.extend(text.lines().filter_map(link_on_line));
+            iris.extend(text.lines().filter_map(named_licence));
+            iris.extend(text.lines().filter_map(link_on_line));
         }
     }
     let links =
         record.about.values_at("resourceConstraints/*/reference/*/onlineResource/*/linkage");
-    found.extend(links.into_iter().filter_map(linked));
-    found
+    iris.extend(links.into_iter().filter_map(linked_licence));
+    iris
 }
 
 /// Returns the IRI of a well-known licence. A name without a version could be any of several, and
 /// one with further words may have further conditions.
-fn known(name: &str) -> Option<String> {
+fn well_known_licence(name: &str) -> Option<String> {
     if !name.contains(|c: char| c.is_ascii_digit()) && !name.contains("/licenses/") {
         return None;
     }
@@ -49,8 +49,8 @@ fn known(name: &str) -> Option<String> {
 }
 
 /// Returns the licence that a link leads to: a well-known one, or the agency's own document.
-fn linked(target: &str) -> Option<String> {
-    known(target).or_else(|| {
+fn linked_licence(target: &str) -> Option<String> {
+    well_known_licence(target).or_else(|| {
         let lower = target.to_lowercase();
         let is_code = ["codelist", "kodlist", ".xml#"].iter().any(|sign| lower.contains(sign));
         let is_licence = ["licens", "licenc", "lizenz"].iter().any(|sign| lower.contains(sign));
@@ -63,28 +63,32 @@ fn linked(target: &str) -> Option<String> {
 fn link_on_line(line: &str) -> Option<String> {
     const LABELS: [&str; 6] = ["", "se", "see", "licens", "licence", "license"]; // typos: svenska
     let (label, link) = line.split_at(line.find("http")?);
-    let is_mark = |character: char| character.is_whitespace() || "()<>\".,;:-".contains(character);
-    let label = label.trim_matches(is_mark).to_lowercase();
-    let link = link.trim_matches(is_mark);
+    let is_punctuation =
+        |character: char| character.is_whitespace() || "()<>\".,;:-".contains(character);
+    let label = label.trim_matches(is_punctuation).to_lowercase();
+    let link = link.trim_matches(is_punctuation);
     if link.contains(char::is_whitespace) {
         return None;
     }
 
-    let licence = known(link)?;
-    (LABELS.contains(&&*label) || named(&label).as_ref() == Some(&licence)).then_some(licence)
+    let licence = well_known_licence(link)?;
+    // Any other words before the link may deny the licence, or add conditions.
+    let is_plain_label =
+        LABELS.contains(&&*label) || named_licence(&label).as_ref() == Some(&licence);
+    is_plain_label.then_some(licence)
 }
 
 /// Returns the licence of a line that consists of its name.
-fn named(line: &str) -> Option<String> {
+fn named_licence(line: &str) -> Option<String> {
     let line = line.trim().to_lowercase();
     let name = OPEN_DATA.iter().find_map(|label| line.strip_prefix(label)?.strip_suffix(')'));
-    known(Some(name.unwrap_or(&line)).filter(|name| !name.contains(['/', '#']))?)
+    well_known_licence(Some(name.unwrap_or(&line)).filter(|name| !name.contains(['/', '#']))?)
 }
 
 /// Returns the wording of the constraints, as one text in each language.
 pub(super) fn wording(record: &Record<'_>) -> Vec<Text> {
     let mut seen = BTreeSet::new();
-    let mut languages: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
+    let mut by_language: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
     for statement in record.about.all(STATEMENTS) {
         for (text, language) in record.texts(statement) {
             let text = match statement.anchor() {
@@ -94,9 +98,9 @@ pub(super) fn wording(record: &Record<'_>) -> Vec<Text> {
                 _ => text,
             };
             if seen.insert((text.clone(), language.clone())) {
-                languages.entry(language).or_default().push(text);
+                by_language.entry(language).or_default().push(text);
             }
         }
     }
-    languages.into_iter().map(|(language, texts)| (texts.join("\n\n"), language)).collect()
+    by_language.into_iter().map(|(language, texts)| (texts.join("\n\n"), language)).collect()
 }

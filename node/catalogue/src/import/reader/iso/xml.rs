@@ -133,7 +133,7 @@ pub(in crate::import) fn parse(text: &str) -> Result<Vec<Element>, ParseError> {
         let end = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
         let step = match event {
             Ok(Event::Eof) if tree.open.is_empty() => return Ok(tree.roots),
-            Ok(event) => tree.take(&event, end),
+            Ok(event) => tree.add_event(&event, end),
             Err(error) => Err(malformed(error)),
         };
         step.map_err(|(message, hint)| {
@@ -152,14 +152,16 @@ struct Tree {
 
 impl Tree {
     /// Adds an event that ends at byte `end`.
-    fn take(&mut self, event: &Event<'_>, end: usize) -> Result<(), Refusal> {
+    fn add_event(&mut self, event: &Event<'_>, end: usize) -> Result<(), Refusal> {
         match event {
-            Event::Start(tag) => self.begin(tag, end.saturating_sub(tag.len() + "<>".len()))?,
-            Event::Empty(tag) => {
-                self.begin(tag, end.saturating_sub(tag.len() + "</>".len()))?;
-                self.end(end);
+            Event::Start(tag) => {
+                self.open_element(tag, end.saturating_sub(tag.len() + "<>".len()))?;
             }
-            Event::End(_) => self.end(end),
+            Event::Empty(tag) => {
+                self.open_element(tag, end.saturating_sub(tag.len() + "</>".len()))?;
+                self.close_element(end);
+            }
+            Event::End(_) => self.close_element(end),
             Event::Text(text) => self.append(&text.unescape().map_err(malformed)?),
             Event::CData(text) => self.append(&String::from_utf8_lossy(text)),
             Event::DocType(declared)
@@ -178,7 +180,7 @@ impl Tree {
         Ok(())
     }
 
-    fn begin(&mut self, tag: &BytesStart<'_>, start: usize) -> Result<(), Refusal> {
+    fn open_element(&mut self, tag: &BytesStart<'_>, start: usize) -> Result<(), Refusal> {
         self.elements += 1;
         if self.elements > ELEMENTS_MAX {
             return Err(too_large("elements", ELEMENTS_MAX));
@@ -198,7 +200,7 @@ impl Tree {
         }
     }
 
-    fn end(&mut self, end: usize) {
+    fn close_element(&mut self, end: usize) {
         let Some(mut ended) = self.open.pop() else { return };
         ended.span.end = end;
         ended.children.shrink_to_fit();

@@ -76,9 +76,17 @@ pub(super) fn is_html_element(name: QName<'_>) -> bool {
     let prefix = name.prefix().map(Prefix::into_inner);
     let local = name.local_name().into_inner();
     // Word writes `o:p`.
-    matches!(prefix, None | Some(b"xhtml" | b"html" | b"o"))
-        && !(local.iter().any(u8::is_ascii_lowercase) && local.iter().any(u8::is_ascii_uppercase))
+    let has_html_prefix = matches!(prefix, None | Some(b"xhtml" | b"html" | b"o"));
+    let has_mixed_case =
+        || local.iter().any(u8::is_ascii_lowercase) && local.iter().any(u8::is_ascii_uppercase);
+    has_html_prefix
+        && !has_mixed_case()
         && HTML.split(' ').any(|known| known.as_bytes().eq_ignore_ascii_case(local))
+}
+
+fn is_other_known_attribute(name: &str) -> bool {
+    // The members of a container are `rdf:_1`, `rdf:_2` and so on.
+    name == "ID" || name.starts_with('_') || OTHER_ATTRIBUTES.split(' ').any(|known| known == name)
 }
 
 /// Returns the intended value of `rdf:parseType`. RDF/XML reads unknown ones as `Literal`.
@@ -102,7 +110,7 @@ impl<'a> Repairs<'a> {
     }
 
     /// Returns the place in the file of a slice that the tokeniser has borrowed from it.
-    pub(super) fn place(&self, part: &[u8]) -> Range<usize> {
+    pub(super) fn range_of(&self, part: &[u8]) -> Range<usize> {
         let start = part.as_ptr().addr().saturating_sub(self.source.as_ptr().addr());
         start..start.saturating_add(part.len())
     }
@@ -111,19 +119,21 @@ impl<'a> Repairs<'a> {
         self.source.get(place).unwrap_or_default()
     }
 
-    /// Checks the attributes with the prefix `rdf` of a property or a resource. Returns the place
+    /// Checks the attributes with RDF's prefix of a property or a resource. Returns the place
     /// of an `about` on a property, whose repair depends on the element's content.
-    pub(super) fn attributes(
+    pub(super) fn check_attributes(
         &mut self,
         element: &BytesStart<'_>,
-        rdf: &[u8],
+        rdf_prefix: &[u8],
         is_property: bool,
     ) -> Option<Range<usize>> {
         let mut all = element.attributes();
         let rdf_attributes: Vec<_> = all
             .with_checks(false)
             .map_while(Result::ok)
-            .filter(|attribute| attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == rdf))
+            .filter(|attribute| {
+                attribute.key.prefix().is_some_and(|prefix| prefix.as_ref() == rdf_prefix)
+            })
             .collect();
         let has = |name: &str| {
             rdf_attributes
@@ -133,35 +143,32 @@ impl<'a> Repairs<'a> {
 
         // `link` is the attribute that names the node in this position, and `rival` excludes it.
         let (link, rival) = if is_property { ("resource", "parseType") } else { ("about", "ID") };
-        let mut is_taken = has(link) || has(rival) || has("nodeID");
-        let mut pending = None;
+        let mut has_link = has(link) || has(rival) || has("nodeID");
+        let mut misnamed_link = None;
 
         for attribute in &rdf_attributes {
-            let place = self.place(attribute.key.local_name().into_inner());
+            let place = self.range_of(attribute.key.local_name().into_inner());
             let name = self.text(place.clone());
             let is_link = matches!(name, "about" | "resource");
             let is_overruled = is_property && has("parseType");
+            let is_working_link = (name == link || name == "nodeID") && !is_overruled;
             if name == "parseType" && is_property {
                 let meant = parse_type(&attribute.value);
                 if *attribute.value != *meant.as_bytes() {
-                    self.replace(self.place(&attribute.value), meant);
+                    self.replace(self.range_of(&attribute.value), meant);
                 }
-            } else if is_link && !is_taken {
-                is_taken = true;
+            } else if is_link && !has_link {
+                has_link = true;
                 if is_property {
-                    pending = Some(place);
+                    misnamed_link = Some(place);
                 } else {
                     self.replace(place, link);
                 }
-            } else if !(((name == link || name == "nodeID") && !is_overruled)
-                || name == "ID"
-                || name.starts_with('_')
-                || OTHER_ATTRIBUTES.split(' ').any(|known| known == name))
-            {
+            } else if !is_working_link && !is_other_known_attribute(name) {
                 self.ignore(place);
             }
         }
-        pending
+        misnamed_link
     }
 
     /// Corrects the name or the value of an attribute.
@@ -176,70 +183,75 @@ impl<'a> Repairs<'a> {
     }
 
     /// Joins a text that CDATA sections, comments or processing instructions split.
-    pub(super) fn join(&mut self, place: Range<usize>) {
+    pub(super) fn join_text(&mut self, place: Range<usize>) {
         let source = self.text(place.clone());
-        self.edits.push((place, with_lines_of(source, joined(source))));
+        self.edits.push((place, with_lines_of(source, without_comments_and_cdata(source))));
     }
 
     /// Turns the content of a property with HTML elements into text that has the tags.
-    pub(super) fn markup(&mut self, name: Range<usize>, content: Range<usize>) {
+    pub(super) fn escape_markup(&mut self, name: Range<usize>, content: Range<usize>) {
         let source = self.text(content.clone());
-        let text = partial_escape(joined(source).trim()).into_owned();
+        let text = partial_escape(without_comments_and_cdata(source).trim()).into_owned();
         self.edits.push((content, with_lines_of(source, text)));
         self.notices.push((&MARKUP, name, ""));
     }
 
     /// Returns the rewritten file, if anything has to change, and the warnings.
     pub(in super::super) fn finish(mut self) -> (Option<String>, Vec<Notice>) {
-        let source = self.source;
-        let slice = |place: Range<usize>| source.get(place).unwrap_or_default();
         self.notices.sort_by_key(|(_, place, _)| place.start);
+        self.edits.sort_by_key(|(place, _)| place.start);
+        let notices = Notice::first_of_each_kind(self.located_notices());
+        let rewritten = (!self.edits.is_empty()).then(|| self.edited_text());
+        (rewritten, notices)
+    }
 
+    /// Returns the warnings, which must be sorted, each with its line and its element.
+    fn located_notices(&self) -> impl Iterator<Item = Notice> {
         let mut line = 1;
-        let mut at = 0;
-        let notices = self.notices.into_iter().map(|(kind, place, meant)| {
-            line += super::line_at(slice(at..place.start).as_bytes(), usize::MAX) - 1;
-            at = place.start;
-            let start = slice(0..at).rfind('<').map_or(at, |start| start + 1);
-            let tag = slice(start..source.len());
+        let mut counted_to = 0;
+        self.notices.iter().map(move |(kind, place, meant)| {
+            line += super::line_at(self.text(counted_to..place.start).as_bytes(), usize::MAX) - 1;
+            counted_to = place.start;
+
+            let tag_start =
+                self.text(0..place.start).rfind('<').map_or(place.start, |bracket| bracket + 1);
+            let tag = self.text(tag_start..self.source.len());
             let element = tag.split([' ', '\t', '\n', '>', '/']).next().unwrap_or_default();
-            let detail = match meant {
-                _ if start == at => String::new(),
-                "" => slice(place).to_owned(),
-                meant => format!("{} → {meant}", slice(place)),
+            let is_about_element = tag_start == place.start;
+            let detail = match *meant {
+                _ if is_about_element => String::new(),
+                "" => self.text(place.clone()).to_owned(),
+                meant => format!("{} → {meant}", self.text(place.clone())),
             };
             Notice::new(kind, element).with(detail).at_line(line)
-        });
-        let notices = Notice::first_of_each_kind(notices);
+        })
+    }
 
-        if self.edits.is_empty() {
-            return (None, notices);
+    /// Returns the file with the edits, which must be sorted.
+    fn edited_text(&self) -> String {
+        let mut text = String::with_capacity(self.source.len());
+        let mut copied_to = 0;
+        for (place, replacement) in &self.edits {
+            text.push_str(self.text(copied_to..place.start));
+            text.push_str(replacement);
+            copied_to = place.end;
         }
-
-        self.edits.sort_by_key(|(place, _)| place.start);
-        let mut text = String::with_capacity(source.len());
-        let mut at = 0;
-        for (place, replacement) in self.edits {
-            text.push_str(slice(at..place.start));
-            text.push_str(&replacement);
-            at = place.end;
-        }
-        text.push_str(slice(at..source.len()));
-        (Some(text), notices)
+        text.push_str(self.text(copied_to..self.source.len()));
+        text
     }
 }
 
 /// Returns XML content without comments and processing instructions, and with CDATA escaped.
-fn joined(source: &str) -> String {
+fn without_comments_and_cdata(source: &str) -> String {
     let mut reader = Reader::from_str(source);
     reader.config_mut().check_end_names = false;
     reader.config_mut().allow_unmatched_ends = true;
-    let position = |at: u64| usize::try_from(at).unwrap_or(usize::MAX);
+    let position = |start: u64| usize::try_from(start).unwrap_or(usize::MAX);
     let mut text = String::with_capacity(source.len());
     loop {
-        let at = position(reader.buffer_position());
+        let start = position(reader.buffer_position());
         let event = reader.read_event();
-        let piece = source.get(at..position(reader.buffer_position())).unwrap_or_default();
+        let piece = source.get(start..position(reader.buffer_position())).unwrap_or_default();
         match event {
             Ok(Event::CData(data)) => {
                 text.push_str(&partial_escape(String::from_utf8_lossy(&data)));
