@@ -32,10 +32,12 @@ use self::duplicates::Keys;
 use self::headings::{Origin, outline};
 use self::merger::Merger;
 use crate::specification::Definition;
+use crate::store::bits::Bits;
 use crate::store::format::Damaged;
 use crate::store::format::stream::TableWriter;
 use crate::store::{QueryError, TableFile};
 use crate::text::sentence::{Refusal, say};
+use part_list::ListedPart;
 
 pub use digest::rows_digest;
 #[doc(hidden)]
@@ -114,7 +116,7 @@ pub fn combine_on_disk(
 ) -> Result<Combined, QueryError> {
     let parts = PartList::of(parts);
     let scratch = Scratch::new(scratch, parts.0.len());
-    let table = write(definition, title, &parts, &scratch, &mut BufWriter::new(out))?;
+    let table = write_table(definition, title, &parts, &scratch, &mut BufWriter::new(out))?;
     let (equal_rows, _) = repeats::find(&parts.0, &scratch, &mut std::io::sink())?;
     Ok(Combined { equal_rows, ..table })
 }
@@ -142,7 +144,7 @@ impl PartList {
     ) -> Result<Combined, QueryError> {
         let scratch = Scratch::new(scratch, self.0.len());
         let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
-        let table = write(definition, title, self, &scratch, &mut out)?;
+        let table = write_table(definition, title, self, &scratch, &mut out)?;
         let (equal_rows, copies_bytes) = repeats::find(&self.0, &scratch, &mut out)?;
         out.flush()?;
         Ok(Combined { equal_rows, copies_bytes, ..table })
@@ -150,7 +152,7 @@ impl PartList {
 }
 
 /// Does the work of [`combine`]. It is not generic, so it is optimised with this crate.
-fn write(
+fn write_table(
     definition: &Definition,
     title: &str,
     list: &PartList,
@@ -168,47 +170,52 @@ fn write(
         return Err(too_large());
     }
 
-    let filled = list.filled();
+    let filled = list.with_rows();
     let mut merger = Merger::new(&filled, TableWriter::new(out, scratch)?, scratch);
     let mut keys = Keys::new(&filled, definition.key.len(), scratch);
     let mut duplicates = vec![0; parts.len()];
+    let same_in_every_part = |index| vec![index; filled.len()];
+
     for (column, origin) in headings::plan(definition, &blank) {
         match origin {
             Origin::Term(index) => {
                 let is_key = definition.key.iter().any(|name| name == column.name());
-                merger.merge(
-                    &column,
-                    &vec![index; filled.len()],
-                    true,
-                    is_key.then_some(&mut keys),
-                )?;
+                let keys = is_key.then_some(&mut keys);
+                merger.merge_term(&column, &same_in_every_part(index), keys)?;
             }
-            Origin::Added(index) => {
-                merger.merge(&column, &vec![index; filled.len()], false, None)?;
+            Origin::Added(index) => merger.merge_added(&column, &same_in_every_part(index))?,
+            Origin::Source(text_of) => {
+                merger.write_text_per_part(&column, |part| text_of(&part.source))?;
             }
-            Origin::Source(text) => merger.repeat(&column, |part| text(&part.source))?,
             Origin::Duplicate => {
-                let rows = keys.take_duplicates()?;
-                merger.mark(&column, &rows)?;
-
-                // The parts' rows are consecutive, so one pass counts the duplicates in each part.
-                let mut rows = rows.iter_from(0).peekable();
-                let mut end = 0;
-                for (part, count) in parts.iter().zip(&mut duplicates) {
-                    end += part.rows;
-                    while rows.next_if(|row| (*row as usize) < end).is_some() {
-                        *count += 1;
-                    }
-                }
+                let duplicate_rows = keys.take_duplicates()?;
+                merger.write_flags(&column, &duplicate_rows)?;
+                duplicates = count_per_part(&duplicate_rows, parts);
             }
         }
     }
+
     let mut outline = outline(title, &blank);
     outline.rows = merger.rows();
     outline.is_cut = list.is_cut();
 
     merger.finish(&outline)?;
     Ok(Combined { rows: outline.rows as u64, duplicates, ..Combined::default() })
+}
+
+/// Counts how many of some rows of the combined table belong to each part.
+fn count_per_part(rows: &Bits, parts: &[ListedPart]) -> Vec<u64> {
+    // The parts' rows are consecutive, so one pass is enough.
+    let mut rows = rows.iter_from(0).peekable();
+    let mut counts = vec![0; parts.len()];
+    let mut part_end = 0;
+    for (part, count) in parts.iter().zip(&mut counts) {
+        part_end += part.rows;
+        while rows.next_if(|row| (*row as usize) < part_end).is_some() {
+            *count += 1;
+        }
+    }
+    counts
 }
 
 /// Returns which parts fit within the limits of a combined table together. The parts that take the

@@ -33,6 +33,23 @@ const PART_VALUES_MIN: u32 = if cfg!(test) { 4 } else { 128 };
 /// How much text is in memory from all parts together, beyond one value of each.
 const BUFFERED_BYTES: u32 = 8 * 1024 * 1024;
 
+/// The most that is read from one part at a time.
+#[derive(Clone, Copy)]
+struct BufferSize {
+    values: u32,
+    bytes: u32,
+}
+
+impl BufferSize {
+    fn for_each_of(parts: usize) -> Self {
+        let parts = u32::try_from(parts).unwrap_or(u32::MAX).max(1);
+        Self {
+            values: (BUFFERED_VALUES / parts).max(PART_VALUES_MIN),
+            bytes: BUFFERED_BYTES / parts,
+        }
+    }
+}
+
 /// The position in one part's dictionary. The reader with the least next value is the greatest.
 struct Reader<'a> {
     column: &'a Column,
@@ -51,18 +68,22 @@ impl Reader<'_> {
     }
 
     /// Returns the last value in memory, if others follow it.
-    fn limit(&self) -> Option<&str> {
+    fn last_buffered(&self) -> Option<&str> {
         let count = self.buffer.len();
         (self.first + count < self.cells.len()).then(|| self.buffer.text(count.saturating_sub(1)))
     }
 
     /// Reads more values if half of those in memory have been taken. Returns whether any is left.
-    fn refill(&mut self, (values, bytes): (u32, u32)) -> io::Result<bool> {
-        let count = self.buffer.len();
-        if self.next >= count.div_ceil(2) && self.first + count < self.cells.len() {
+    fn refill(&mut self, size: BufferSize) -> io::Result<bool> {
+        let buffered = self.buffer.len();
+        let is_half_taken = self.next >= buffered.div_ceil(2);
+        let has_unread_values = self.first + buffered < self.cells.len();
+
+        if is_half_taken && has_unread_values {
             self.first += self.next;
             self.next = 0;
-            self.buffer = self.cells.run(self.first..self.first.saturating_add(values), bytes);
+            let codes = self.first..self.first.saturating_add(size.values);
+            self.buffer = self.cells.run(codes, size.bytes);
             if self.buffer.ends.is_empty() {
                 return Err(Damaged::Content.into());
             }
@@ -71,10 +92,10 @@ impl Reader<'_> {
     }
 
     /// Returns how many of the next values are not beyond the pivot.
-    fn count_until(&self, pivot: Option<&str>) -> u32 {
-        let left = self.buffer.len() - self.next;
-        let Some(pivot) = pivot else { return left };
-        first_where(left, |index| {
+    fn count_up_to(&self, pivot: Option<&str>) -> u32 {
+        let remaining = self.buffer.len() - self.next;
+        let Some(pivot) = pivot else { return remaining };
+        first_where(remaining, |index| {
             self.column.compare_cells(self.buffer.text(self.next + index), pivot).is_gt()
         })
     }
@@ -117,10 +138,15 @@ impl Collector {
             |code| values.bytes(*code) == text.as_bytes(),
             |code| hasher.hash_one(values.bytes(*code)),
         );
-        codes.push(match entry {
+        let code = match entry {
             Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(new) => *new.insert(values.add(text).ok_or(Damaged::Content)?).get(),
-        });
+            Entry::Vacant(slot) => {
+                let new_code = values.add(text).ok_or(Damaged::Content)?;
+                slot.insert(new_code);
+                new_code
+            }
+        };
+        codes.push(code);
         Ok(())
     }
 
@@ -143,26 +169,17 @@ pub(super) fn merge<'s>(
     scratch: &'s Scratch,
     mut visit: impl FnMut(&Column) -> io::Result<()>,
 ) -> io::Result<Vec<Spool<'s>>> {
-    let count = u32::try_from(parts.len()).unwrap_or(u32::MAX).max(1);
-    let size = ((BUFFERED_VALUES / count).max(PART_VALUES_MIN), BUFFERED_BYTES / count);
-    let mut merged: Vec<_> = parts.iter().map(|_| Spool::new(scratch)).collect();
-
-    let mut waiting = BinaryHeap::new();
-    for (part, cells) in parts.iter().copied().enumerate() {
-        let buffer = Values::default();
-        let mut reader = Reader { column: blank, cells, part, buffer, first: 0, next: 0 };
-        if reader.refill(size)? {
-            waiting.push(reader);
-        }
-    }
+    let buffer_size = BufferSize::for_each_of(parts.len());
+    let mut codes_by_part: Vec<_> = parts.iter().map(|_| Spool::new(scratch)).collect();
+    let mut waiting = open_readers(blank, parts, buffer_size)?;
 
     let mut collector = Collector::default();
-    let mut base = 0_u32;
-    let mut last = None::<String>;
+    let mut merged_values = 0_u32;
+    let mut last_merged = None::<String>;
     while !waiting.is_empty() {
         let (readers, pivot) = next_round(blank, &mut waiting);
         let counts: Vec<u32> =
-            readers.iter().map(|reader| reader.count_until(pivot.as_deref())).collect();
+            readers.iter().map(|reader| reader.count_up_to(pivot.as_deref())).collect();
         for (reader, count) in readers.iter().zip(&counts) {
             for code in reader.next..reader.next + count {
                 collector.add(reader.buffer.text(code))?;
@@ -170,29 +187,50 @@ pub(super) fn merge<'s>(
         }
 
         let piece = collector.take(blank);
-
-        // The pieces can be out of order only if a part's dictionary is not sorted.
-        let is_in_order = |last: &String| blank.compare_cells(last, piece.values.text(0)).is_lt();
-        if piece.codes.is_empty() || !last.as_ref().is_none_or(is_in_order) {
-            return Err(Damaged::Content.into());
-        }
+        check_follows(blank, &piece, last_merged.as_deref())?;
         visit(&piece)?;
 
         // The piece has a code for each value that was collected, in the order of the readers.
-        let mut codes = piece.codes.iter().map(|code| base + code);
+        let mut merged_codes = piece.codes.iter().map(|code| merged_values + code);
         for (mut reader, count) in readers.into_iter().zip(counts) {
-            let part_codes = merged.get_mut(reader.part).ok_or(Damaged::Content)?;
-            part_codes.extend(codes.by_ref().take(count as usize))?;
+            let part_codes = codes_by_part.get_mut(reader.part).ok_or(Damaged::Content)?;
+            part_codes.extend(merged_codes.by_ref().take(count as usize))?;
             reader.next += count;
-            if reader.refill(size)? {
+            if reader.refill(buffer_size)? {
                 waiting.push(reader);
             }
         }
 
-        base += piece.values.len();
-        last = Some(piece.values.text(piece.values.len() - 1).to_owned());
+        merged_values += piece.values.len();
+        last_merged = Some(piece.values.text(piece.values.len() - 1).to_owned());
     }
-    Ok(merged)
+    Ok(codes_by_part)
+}
+
+/// Returns a reader for each part that has values.
+fn open_readers<'a>(
+    blank: &'a Column,
+    parts: &[Cells<'a>],
+    buffer_size: BufferSize,
+) -> io::Result<BinaryHeap<Reader<'a>>> {
+    let mut readers = BinaryHeap::new();
+    for (part, cells) in parts.iter().copied().enumerate() {
+        let buffer = Values::default();
+        let mut reader = Reader { column: blank, cells, part, buffer, first: 0, next: 0 };
+        if reader.refill(buffer_size)? {
+            readers.push(reader);
+        }
+    }
+    Ok(readers)
+}
+
+/// Checks that a piece begins after the previous one. It does if every part's dictionary is sorted.
+fn check_follows(blank: &Column, piece: &Column, last_merged: Option<&str>) -> io::Result<()> {
+    let precedes_piece = |value| blank.compare_cells(value, piece.values.text(0)).is_lt();
+    if piece.codes.is_empty() || !last_merged.is_none_or(precedes_piece) {
+        return Err(Damaged::Content.into());
+    }
+    Ok(())
 }
 
 /// Removes the readers that have values in the next round, and returns them with the pivot. There
@@ -204,14 +242,17 @@ fn next_round<'a>(
     let mut readers = Vec::new();
     let mut pivot = None::<String>;
     while let Some(reader) = waiting.peek_mut() {
-        let is_beyond = |text: &str| {
+        let is_beyond_pivot = |text: &str| {
             pivot.as_deref().is_some_and(|pivot| blank.compare_cells(text, pivot).is_gt())
         };
-        if is_beyond(reader.peek()) {
+        if is_beyond_pivot(reader.peek()) {
             break;
         }
-        if let Some(limit) = reader.limit().filter(|limit| !is_beyond(limit)) {
-            pivot = Some(limit.to_owned());
+        // A round must end before the first value that some reader has yet to load.
+        if let Some(last) = reader.last_buffered()
+            && !is_beyond_pivot(last)
+        {
+            pivot = Some(last.to_owned());
         }
         readers.push(PeekMut::pop(reader));
     }

@@ -15,12 +15,12 @@ use crate::text::sentence::trim;
 /// workbook that have the same rows, in any order.
 pub fn rows_digest(part: &TableFile) -> Result<[u8; 16], QueryError> {
     let scan = part.scan();
-    let rows = row_hashes(part.rows(), terms(&scan));
+    let rows = row_hashes(part.rows(), term_columns(&scan));
     scan.finish(Ok(digest_of(&rows)))
 }
 
 /// Returns the specification's columns in a part.
-pub(super) fn terms<'s>(scan: &'s Scan<'_>) -> impl Iterator<Item = Cells<'s>> {
+pub(super) fn term_columns<'s>(scan: &'s Scan<'_>) -> impl Iterator<Item = Cells<'s>> {
     scan.columns().take_while(|cells| cells.column.key() != columns::ROW)
 }
 
@@ -35,19 +35,23 @@ pub(super) fn hash_rows<'s>(
     columns: impl Iterator<Item = Cells<'s>>,
     hash_cell: impl Fn(&Column, u32, &str) -> u64,
 ) -> Vec<u64> {
-    let mut rows = vec![0_u64; rows];
+    let mut row_hashes = vec![0_u64; rows];
     let mut codes = Vec::new();
     for cells in columns {
-        let mut hashes = Vec::new();
-        cells.each(0..cells.len(), |code, text| hashes.push(hash_cell(cells.column, code, text)));
-        for (block, start) in rows.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
-            cells.codes(start..start + block.len(), &mut codes);
-            for (row, code) in block.iter_mut().zip(&codes) {
-                *row = mix(*row ^ hashes.get(*code as usize).copied().unwrap_or_default());
+        let mut value_hashes = Vec::new();
+        cells.each(0..cells.len(), |code, text| {
+            value_hashes.push(hash_cell(cells.column, code, text));
+        });
+
+        for (block, first_row) in row_hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
+            cells.codes(first_row..first_row + block.len(), &mut codes);
+            for (row_hash, code) in block.iter_mut().zip(&codes) {
+                let value_hash = value_hashes.get(*code as usize).copied().unwrap_or_default();
+                *row_hash = mix(*row_hash ^ value_hash);
             }
         }
     }
-    rows
+    row_hashes
 }
 
 pub(super) fn digest_of(rows: &[u64]) -> [u8; 16] {
@@ -56,10 +60,13 @@ pub(super) fn digest_of(rows: &[u64]) -> [u8; 16] {
 }
 
 fn hash_cell(column: &Column, code: u32, text: &str) -> u64 {
-    if code >= column.odd_codes().end {
+    let is_blank = code >= column.odd_codes().end;
+    if is_blank {
         return 0;
     }
-    let rank = if code < column.ranked { column.parse(text, column.writing) } else { None };
+
+    let has_rank = code < column.ranked;
+    let rank = if has_rank { column.parse(text, column.writing) } else { None };
     match rank {
         // A workbook keeps 15 digits, and shows 1200.50 as 1200.5.
         Some(number) if column.kind == Kind::Number => {

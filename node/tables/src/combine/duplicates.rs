@@ -48,7 +48,7 @@ pub(super) struct Keys<'s> {
     /// By agency and publisher. Only one is in memory at a time.
     publishers: BTreeMap<(String, String), Publisher<'s>>,
     /// Whether the key has one column. Zero is then a placeholder, and otherwise a line number.
-    is_simple: bool,
+    has_one_column: bool,
     rows: usize,
     /// For the current column, the number of merged values so far, and the placeholders among them.
     values: u32,
@@ -58,12 +58,12 @@ pub(super) struct Keys<'s> {
 struct Publisher<'s> {
     rows: Vec<Range<usize>>,
     /// The number of each row's key, after the first key column.
-    numbers: Option<Spool<'s>>,
+    key_numbers: Option<Spool<'s>>,
     /// For the current column, the merged code of each row so far, or [`NO_KEY`].
     codes: Spool<'s>,
 }
 
-fn name(source: &Source) -> (String, String) {
+fn publisher_key(source: &Source) -> (String, String) {
     (source.agency_id.clone(), source.publisher.clone())
 }
 
@@ -72,14 +72,16 @@ impl<'s> Keys<'s> {
         let mut publishers = BTreeMap::new();
         let mut rows = 0;
         for part in parts {
-            let new = Publisher { rows: Vec::new(), numbers: None, codes: Spool::new(scratch) };
-            publishers.entry(name(&part.source)).or_insert(new).rows.push(rows..rows + part.rows);
+            let empty =
+                Publisher { rows: Vec::new(), key_numbers: None, codes: Spool::new(scratch) };
+            let publisher = publishers.entry(publisher_key(&part.source)).or_insert(empty);
+            publisher.rows.push(rows..rows + part.rows);
             rows += part.rows;
         }
         Self {
             scratch,
             publishers,
-            is_simple: key_columns == 1,
+            has_one_column: key_columns == 1,
             rows,
             values: 0,
             placeholders: Bits::none(rows),
@@ -89,7 +91,7 @@ impl<'s> Keys<'s> {
     /// Notes the next piece of a key column's dictionary.
     pub(super) fn add_values(&mut self, piece: &Column) {
         for (code, text) in (0..).zip(piece.different()) {
-            if code >= piece.odd_codes().end || is_placeholder(text, self.is_simple) {
+            if code >= piece.odd_codes().end || is_placeholder(text, self.has_one_column) {
                 self.placeholders.insert(self.values + code);
             }
         }
@@ -100,7 +102,9 @@ impl<'s> Keys<'s> {
     pub(super) fn add_codes(&mut self, source: &Source, codes: &[u32]) -> io::Result<()> {
         let codes =
             codes.iter().map(|code| if self.placeholders.contains(*code) { NO_KEY } else { *code });
-        let Some(publisher) = self.publishers.get_mut(&name(source)) else { return Ok(()) };
+        let Some(publisher) = self.publishers.get_mut(&publisher_key(source)) else {
+            return Ok(());
+        };
         publisher.codes.extend(codes)
     }
 
@@ -109,13 +113,17 @@ impl<'s> Keys<'s> {
         self.values = 0;
         self.placeholders = Bits::none(self.rows);
         for publisher in self.publishers.values_mut() {
-            let mut codes = core::mem::replace(&mut publisher.codes, Spool::new(self.scratch));
-            if let Some(numbers) = publisher.numbers.take() {
-                let refined = refine(numbers.into_vec()?, codes.into_vec()?);
-                codes = Spool::new(self.scratch);
-                codes.extend(refined)?;
-            }
-            publisher.numbers = Some(codes);
+            let codes = core::mem::replace(&mut publisher.codes, Spool::new(self.scratch));
+            let Some(earlier_numbers) = publisher.key_numbers.take() else {
+                // The codes of the first key column serve as the keys' numbers.
+                publisher.key_numbers = Some(codes);
+                continue;
+            };
+
+            let refined = refine_key_numbers(earlier_numbers.into_vec()?, codes.into_vec()?);
+            let mut key_numbers = Spool::new(self.scratch);
+            key_numbers.extend(refined)?;
+            publisher.key_numbers = Some(key_numbers);
         }
         Ok(())
     }
@@ -123,10 +131,12 @@ impl<'s> Keys<'s> {
     /// Returns the duplicates, and forgets the keys.
     pub(super) fn take_duplicates(&mut self) -> io::Result<Bits> {
         let mut duplicates = Bits::none(self.rows);
-        for Publisher { rows, numbers, .. } in core::mem::take(&mut self.publishers).into_values() {
-            let Some(numbers) = numbers else { continue };
+        for Publisher { rows, key_numbers, .. } in
+            core::mem::take(&mut self.publishers).into_values()
+        {
+            let Some(key_numbers) = key_numbers else { continue };
             let rows = rows.into_iter().flatten().filter_map(|row| u32::try_from(row).ok());
-            let mut keyed: Vec<_> = numbers
+            let mut keyed: Vec<_> = key_numbers
                 .into_vec()?
                 .into_iter()
                 .zip(rows)
@@ -145,25 +155,28 @@ impl<'s> Keys<'s> {
 }
 
 /// Gives rows equal numbers if both their numbers and their codes are equal.
-fn refine(mut numbers: Vec<u32>, codes: Vec<u32>) -> Vec<u32> {
-    let mut rows: Vec<((u32, u32), u32)> = numbers.iter().copied().zip(codes).zip(0..).collect();
-    rows.sort_unstable();
+fn refine_key_numbers(mut key_numbers: Vec<u32>, codes: Vec<u32>) -> Vec<u32> {
+    let pairs = key_numbers.iter().copied().zip(codes);
+    let mut rows_by_pair: Vec<((u32, u32), u32)> = pairs.zip(0..).collect();
+    rows_by_pair.sort_unstable();
 
-    let runs = rows.chunk_by(|(pair, _), (next_pair, _)| pair == next_pair);
-    for (equal, new) in runs.zip(0..) {
-        for ((number, code), row) in equal {
-            if let Some(slot) = numbers.get_mut(*row as usize) {
-                *slot = if *number == NO_KEY || *code == NO_KEY { NO_KEY } else { new };
+    // Each run of rows with the same number and code gets the next new number.
+    let runs = rows_by_pair.chunk_by(|(pair, _), (next_pair, _)| pair == next_pair);
+    for (run, new_number) in runs.zip(0..) {
+        for &((old_number, code), row) in run {
+            let lacks_key = old_number == NO_KEY || code == NO_KEY;
+            if let Some(number) = key_numbers.get_mut(row as usize) {
+                *number = if lacks_key { NO_KEY } else { new_number };
             }
         }
     }
-    numbers
+    key_numbers
 }
 
-fn is_placeholder(text: &str, is_zero_one: bool) -> bool {
+fn is_placeholder(text: &str, is_zero_placeholder: bool) -> bool {
     let text = trim(text);
     if text.bytes().any(|byte| byte.is_ascii_digit()) {
-        return is_zero_one && text.bytes().all(|byte| byte == b'0');
+        return is_zero_placeholder && text.bytes().all(|byte| byte == b'0');
     }
     is_missing(text)
         || !text.contains(char::is_alphanumeric)

@@ -40,35 +40,38 @@ pub(super) fn has_columns_of(part: &TableFile, blank: &Table) -> bool {
 
 /// Returns the columns of the combined table, without cells.
 pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origin)> {
-    let source = |name, description, role, text: fn(&Source) -> &str| {
-        (heading(name, description, Kind::Text, role), Origin::Source(text))
-    };
-    let category = ColumnRole::Category;
-    let code = ColumnRole::Code;
+    use ColumnRole::{Category, Code};
 
-    let mut of_parts = blank.columns.iter().cloned().zip(0..);
-    let mut plan = vec![source(columns::PUBLISHER, "The dataset's publisher.", category, |file| {
+    let source = |name, description, role, text_of: fn(&Source) -> &str| {
+        (heading(name, description, Kind::Text, role), Origin::Source(text_of))
+    };
+    let mut plan = vec![source(columns::PUBLISHER, "The dataset's publisher.", Category, |file| {
         &file.publisher
     })];
-    let terms = of_parts.by_ref().take(definition.columns.len());
-    plan.extend(terms.map(|(column, index)| (cautious(column), Origin::Term(index))));
+
+    // A part has the specification's columns first, and then those that conforming adds.
+    let mut part_columns = blank.columns.iter().cloned().zip(0..);
+    for (column, index) in part_columns.by_ref().take(definition.columns.len()) {
+        plan.push((keep_units_apart(column), Origin::Term(index)));
+    }
+
     plan.extend([
-        source(columns::AGENCY, "The agency that shares the dataset.", category, |file| {
+        source(columns::AGENCY, "The agency that shares the dataset.", Category, |file| {
             &file.agency
         }),
-        source(columns::AGENCY_ID, "The id of the agency.", code, |file| &file.agency_id),
-        source(columns::DATASET, "The id of the dataset.", code, |file| &file.dataset),
-        source(columns::FILE, "The name of the file.", code, |file| &file.file),
-        source(columns::EDITION, "The hash of the file's edition.", code, |file| &file.edition),
+        source(columns::AGENCY_ID, "The id of the agency.", Code, |file| &file.agency_id),
+        source(columns::DATASET, "The id of the dataset.", Code, |file| &file.dataset),
+        source(columns::FILE, "The name of the file.", Code, |file| &file.file),
+        source(columns::EDITION, "The hash of the file's edition.", Code, |file| &file.edition),
     ]);
 
-    for (column, index) in of_parts {
-        let is_before_duplicate = column.key == columns::DEVIATIONS;
+    for (column, index) in part_columns {
+        let is_deviations = column.key == columns::DEVIATIONS;
         plan.push((column, Origin::Added(index)));
-        if is_before_duplicate && !definition.key.is_empty() {
+        if is_deviations && !definition.key.is_empty() {
             let description = "Whether an earlier row of the publisher has the same key.";
-            let column = heading(columns::DUPLICATE, description, Kind::Boolean, category);
-            plan.push((column, Origin::Duplicate));
+            let duplicate = heading(columns::DUPLICATE, description, Kind::Boolean, Category);
+            plan.push((duplicate, Origin::Duplicate));
         }
     }
     plan
@@ -76,7 +79,7 @@ pub(super) fn plan(definition: &Definition, blank: &Table) -> Vec<(Column, Origi
 
 /// Keeps the values of a column such as `currency` or `unit` apart in sums, unless the
 /// specification states what the column means. Publishers differ in them more than rows do.
-fn cautious(mut column: Column) -> Column {
+fn keep_units_apart(mut column: Column) -> Column {
     let is_unstated = *column.meaning() == Meaning::default();
     if is_unstated && (column.is_named_currency() || column.is_named_contents()) {
         column.heading.meaning.never_added = true;

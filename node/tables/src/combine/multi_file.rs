@@ -4,6 +4,7 @@ use std::io::{self, BufWriter, Read, Seek, Write};
 
 use super::headings::heading;
 use super::merger::Merger;
+use super::part_list::ListedPart;
 use super::{Combined, PartList, WRITE_BYTES, repeats, snapshots, too_large};
 use crate::model::column::Column;
 use crate::model::crs::Crs;
@@ -30,7 +31,7 @@ impl PartList {
         }
         let scratch = Scratch::new(scratch, self.0.len());
         let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
-        let rows = write(layout, self, &scratch, &mut out)? as u64;
+        let rows = write_table(layout, self, &scratch, &mut out)? as u64;
         let (equal_rows, copies_bytes) = repeats::find(&self.0, &scratch, &mut out)?;
         out.flush()?;
         Ok(Combined { rows, duplicates: vec![0; self.0.len()], equal_rows, copies_bytes })
@@ -38,39 +39,29 @@ impl PartList {
 }
 
 /// Writes the table, and returns its number of rows.
-fn write(
+fn write_table(
     layout: &Layout,
     parts: &PartList,
     scratch: &Scratch,
     out: &mut dyn Write,
 ) -> Result<usize, QueryError> {
-    let filled = parts.filled();
+    let filled = parts.with_rows();
     let tables = filled.iter().map(|part| part.open()).collect::<io::Result<Vec<_>>>()?;
     let mut merger = Merger::new(&filled, TableWriter::new(out, scratch)?, scratch);
     let mut outline = layout.blank();
 
     if filled.iter().any(|part| part.snapshot.is_some()) {
-        let mut columns = outline.columns.iter_mut();
-        let period_column =
-            columns.find(|column| snapshots::has_periods(column.key(), &filled, &tables));
-        if let Some(period_column) = period_column {
-            snapshots::keep_apart(period_column);
-            merger.snapshot_key = Some(period_column.key.clone());
-        } else {
-            let added = snapshots::added_column(&outline.columns, &filled);
-            merger.snapshot_key = Some(added.key.clone());
-            merger.repeat(&added, snapshots::label)?;
-        }
+        mark_snapshot_column(&mut merger, &mut outline.columns, &filled, &tables)?;
     }
 
     for mut column in core::mem::take(&mut outline.columns) {
         let indices: Option<Vec<_>> = tables.iter().map(|part| index_in(part, &column)).collect();
         let indices = indices.ok_or_else(|| QueryError::Storage(Damaged::Content.into()))?;
-        column.heading.crs = common_system(&tables, column.key());
-        merger.merge(&column, &indices, true, None)?;
+        column.heading.crs = common_crs(&tables, column.key());
+        merger.merge_term(&column, &indices, None)?;
     }
     let file = heading(columns::FILE, "The name of the file.", Kind::Text, ColumnRole::Code);
-    merger.repeat(&file, |part| &part.source.file)?;
+    merger.write_text_per_part(&file, |part| &part.source.file)?;
 
     outline.rows = merger.rows();
     outline.is_cut = parts.is_cut();
@@ -78,20 +69,42 @@ fn write(
     Ok(outline.rows)
 }
 
+/// Marks the column that has each snapshot's period, or writes one if the files have none.
+fn mark_snapshot_column(
+    merger: &mut Merger<'_, '_>,
+    columns: &mut [Column],
+    parts: &[&ListedPart],
+    tables: &[TableFile],
+) -> io::Result<()> {
+    let period_column =
+        columns.iter_mut().find(|column| snapshots::has_periods(column.key(), parts, tables));
+    if let Some(period_column) = period_column {
+        snapshots::keep_apart(period_column);
+        merger.snapshot_key = Some(period_column.key.clone());
+        return Ok(());
+    }
+
+    let added = snapshots::added_column(columns, parts);
+    merger.snapshot_key = Some(added.key.clone());
+    merger.write_text_per_part(&added, snapshots::label)
+}
+
 /// Returns the index of a column in a part, or else that of the part's empty last column. Returns
 /// `None` if the part is damaged.
 fn index_in(part: &TableFile, wanted: &Column) -> Option<usize> {
-    let (empty, own) = part.outline().columns.split_last()?;
-    match own.iter().zip(0..).find(|(column, _)| column.key == wanted.key) {
-        Some((column, index)) => {
-            (column.kind == wanted.kind && column.writing == wanted.writing).then_some(index)
-        }
-        None => (empty.key == columns::ROW).then_some(own.len()),
-    }
+    let (stand_in, columns) = part.outline().columns.split_last()?;
+    let namesake = columns.iter().enumerate().find(|(_, column)| column.key == wanted.key);
+    let Some((index, column)) = namesake else {
+        // A part ends with an empty column, which stands in for those that it lacks.
+        return (stand_in.key == columns::ROW).then_some(columns.len());
+    };
+
+    let has_wanted_type = column.kind == wanted.kind && column.writing == wanted.writing;
+    has_wanted_type.then_some(index)
 }
 
 /// Returns the coordinate system that the files state for a column. If they disagree, it is unknown.
-fn common_system(parts: &[TableFile], key: &str) -> Option<Crs> {
+fn common_crs(parts: &[TableFile], key: &str) -> Option<Crs> {
     let mut stated = parts.iter().filter_map(|part| Some(part.outline().column(key)?.heading.crs));
     let first = stated.next()?;
     if stated.all(|other| other == first) { first } else { Some(Crs::UNKNOWN) }

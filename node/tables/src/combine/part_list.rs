@@ -48,21 +48,55 @@ impl ListedPart {
         TableFile::open(Arc::clone(&self.storage), self.range.clone())
     }
 
-    /// Returns its rows, the text of its largest column, and the length of its longest cell. Unless
-    /// that is `measured`, it is an upper bound that needs no reading.
-    fn size(&self, measured: bool) -> [u64; 3] {
-        let text = self.extents.iter().map(|extent| extent.text_bytes).max().unwrap_or(0);
-        let mut longest = text;
-        // No value is read, and a part that cannot be read fails the merge later.
-        if measured && let Ok(table) = self.open() {
-            longest = 0;
-            for cells in table.scan().columns() {
-                if cells.text_bytes() > longest as usize {
-                    longest = longest.max(cells.longest());
-                }
+    /// Returns its size without reading anything. No cell is longer than the text of its column.
+    fn size_bound(&self) -> Size {
+        let column_text = self.extents.iter().map(|extent| extent.text_bytes).max().unwrap_or(0);
+        Size {
+            rows: self.rows as u64,
+            column_text_bytes: column_text.into(),
+            longest_cell_bytes: column_text.into(),
+        }
+    }
+
+    /// Returns its size with the true length of its longest cell. No value is read.
+    fn measured_size(&self) -> Size {
+        // A part that cannot be read fails the merge later.
+        let Ok(table) = self.open() else { return self.size_bound() };
+
+        let mut longest = 0;
+        for cells in table.scan().columns() {
+            if cells.text_bytes() > longest as usize {
+                longest = longest.max(cells.longest());
             }
         }
-        [self.rows as u64, text.into(), longest.into()]
+        Size { longest_cell_bytes: longest.into(), ..self.size_bound() }
+    }
+}
+
+/// The amounts that are limited in a combined table.
+#[derive(Clone, Copy)]
+struct Size {
+    rows: u64,
+    /// The text of the largest column.
+    column_text_bytes: u64,
+    longest_cell_bytes: u64,
+}
+
+impl Size {
+    /// Returns the largest fraction that it takes of any limit, in fixed point.
+    fn share_of(self, limits: Self) -> u128 {
+        let fraction = |used: u64, limit: u64| (u128::from(used) << 32) / u128::from(limit.max(1));
+        fraction(self.rows, limits.rows)
+            .max(fraction(self.column_text_bytes, limits.column_text_bytes))
+            .max(fraction(self.longest_cell_bytes, limits.longest_cell_bytes))
+    }
+
+    fn checked_sub(self, used: Self) -> Option<Self> {
+        Some(Self {
+            rows: self.rows.checked_sub(used.rows)?,
+            column_text_bytes: self.column_text_bytes.checked_sub(used.column_text_bytes)?,
+            longest_cell_bytes: self.longest_cell_bytes.checked_sub(used.longest_cell_bytes)?,
+        })
     }
 }
 
@@ -87,52 +121,50 @@ impl PartList {
     }
 
     pub(super) fn fitting(&self, definition: &Definition) -> Vec<bool> {
-        let parts = &self.0;
-        let width = (definition.columns.len() + columns::ALL.len()) as u64;
-        let limits = [
-            COMBINED_ROWS_MAX.min(COMBINED_CELLS_MAX / width),
-            u32::MAX.into(),
-            COMBINED_LONGEST_BYTES_MAX,
-        ];
-        let mut sizes: Vec<[u64; 3]> = parts.iter().map(|part| part.size(false)).collect();
-        if sizes.iter().map(|[.., longest]| longest).sum::<u64>() > COMBINED_LONGEST_BYTES_MAX {
-            sizes = parts.iter().map(|part| part.size(true)).collect();
-        }
-
-        // A part's share is the largest fraction that it takes of any limit, in fixed point.
-        let share = |size: &[u64; 3]| {
-            size.iter()
-                .zip(limits)
-                .map(|(size, limit)| (u128::from(*size) << 32) / u128::from(limit.max(1)))
-                .max()
+        let column_count = (definition.columns.len() + columns::ALL.len()) as u64;
+        let limits = Size {
+            rows: COMBINED_ROWS_MAX.min(COMBINED_CELLS_MAX / column_count),
+            column_text_bytes: u32::MAX.into(),
+            longest_cell_bytes: COMBINED_LONGEST_BYTES_MAX,
         };
-        let mut fits = vec![false; parts.len()];
-        let mut order: Vec<_> = sizes.iter().zip(fits.iter_mut().zip(parts)).collect();
-        order.sort_by_key(|(size, _)| share(size));
 
         // The smallest parts are admitted first, so that one large part cannot displace many.
+        let mut fits = vec![false; self.0.len()];
+        let mut candidates: Vec<_> = self.0.iter().zip(self.sizes()).zip(&mut fits).collect();
+        candidates.sort_by_key(|((_, size), _)| size.share_of(limits));
+
         let mut room = limits;
-        let mut count = 0;
-        let mut publishers = BTreeMap::<_, u64>::new();
-        for (size @ [rows, ..], (fits, ListedPart { source, .. })) in order {
-            let publisher_rows =
-                publishers.entry((&source.agency_id, &source.publisher)).or_default();
-            *fits = count < COMBINED_PARTS_MAX
-                && *publisher_rows + rows <= COMBINED_PUBLISHER_ROWS_MAX
-                && size.iter().zip(room).all(|(size, room)| *size <= room);
-            if *fits {
-                for (left, used) in room.iter_mut().zip(size) {
-                    *left -= used;
-                }
-                count += 1;
-                *publisher_rows += rows;
+        let mut admitted = 0;
+        let mut rows_by_publisher = BTreeMap::<_, u64>::new();
+        for ((part, size), part_fits) in candidates {
+            let publisher = (&part.source.agency_id, &part.source.publisher);
+            let publisher_rows = rows_by_publisher.entry(publisher).or_default();
+            if admitted < COMBINED_PARTS_MAX
+                && *publisher_rows + size.rows <= COMBINED_PUBLISHER_ROWS_MAX
+                && let Some(remaining_room) = room.checked_sub(size)
+            {
+                *part_fits = true;
+                room = remaining_room;
+                admitted += 1;
+                *publisher_rows += size.rows;
             }
         }
         fits
     }
 
+    /// Returns the size of each part. Cells are measured only if their upper bounds do not fit.
+    fn sizes(&self) -> Vec<Size> {
+        let bounds: Vec<Size> = self.0.iter().map(ListedPart::size_bound).collect();
+        let longest_cells: u64 = bounds.iter().map(|size| size.longest_cell_bytes).sum();
+        if longest_cells > COMBINED_LONGEST_BYTES_MAX {
+            self.0.iter().map(ListedPart::measured_size).collect()
+        } else {
+            bounds
+        }
+    }
+
     /// Returns the parts that have rows.
-    pub(super) fn filled(&self) -> Vec<&ListedPart> {
+    pub(super) fn with_rows(&self) -> Vec<&ListedPart> {
         self.0.iter().filter(|part| part.rows > 0).collect()
     }
 

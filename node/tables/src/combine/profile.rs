@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::digest::{digest_of, row_hashes, terms};
+use super::digest::{digest_of, row_hashes, term_columns};
 use crate::query::coverage::periods;
 use crate::specification::{Conformed, Definition};
 use crate::store::scan::Cells;
@@ -74,17 +74,17 @@ impl MonthProfile {
     /// Returns whether another table may have a version or a summary of the same rows. The files of
     /// two departments, or a late invoice in the next file, have only the month in common.
     pub fn resembles(&self, other: &Self) -> bool {
-        let agreeing = self
-            .sample
-            .iter()
-            .take(MONTH_SAMPLE)
-            .filter(|hash| other.sample.contains(hash))
-            .count();
-        let has_same_rows = 4 * agreeing >= self.sample.len().min(other.sample.len());
-        let has_same_period = self.days == other.days && self.days.length() > 31;
-        let has_same_sum =
-            self.rows != other.rows && (self.sum - other.sum).abs() < 1e-6 * self.sum.abs();
-        has_same_rows || has_same_period || has_same_sum
+        let sample = self.sample.iter().take(MONTH_SAMPLE);
+        let shared_hashes = sample.filter(|hash| other.sample.contains(hash)).count();
+        let shares_quarter_of_rows = 4 * shared_hashes >= self.sample.len().min(other.sample.len());
+
+        let is_longer_than_month = self.days.length() > 31;
+        let has_same_period = self.days == other.days && is_longer_than_month;
+
+        // A summary has fewer rows than its source, but the same sum.
+        let has_same_sum = (self.sum - other.sum).abs() < 1e-6 * self.sum.abs();
+        let is_summary = self.rows != other.rows && has_same_sum;
+        shares_quarter_of_rows || has_same_period || is_summary
     }
 }
 
@@ -96,74 +96,59 @@ impl Profile {
         part: &TableFile,
     ) -> Result<Self, QueryError> {
         let scan = part.scan();
-        let count = part.rows();
-        let rows = row_hashes(count, terms(&scan));
-        let constants = terms(&scan).filter(|cells| cells.column.ranked == 1);
+        let rows = part.rows();
+        let hashes = row_hashes(rows, term_columns(&scan));
+        let constants = term_columns(&scan).filter(|cells| cells.column.ranked == 1);
         let mut profile = Self {
-            digest: digest_of(&rows),
+            digest: digest_of(&hashes),
             constants: constants.map(|cells| cells.column.key().to_owned()).collect(),
             assumed_unit: conformed.assumed_unit.map(str::to_owned),
             ..Self::default()
         };
 
-        let named = |(date, amount)| scan.named(date).ok().zip(scan.named(amount).ok());
-        if let Some((dates, amounts)) = definition.event_columns().and_then(named) {
-            for (month, row) in by_row(dates, count, month).zip(rows) {
-                let digest = profile.months.entry(month.unwrap_or(0)).or_default();
-                *digest = digest.wrapping_add(row);
-            }
-            if profile.months.len() > MONTHS_MAX {
-                profile.months.clear();
-            }
-
-            let size = |text: &str| text.parse().ok().map(f64::abs).filter(|size| size.is_normal());
-            let mut sizes: Vec<f64> = by_row(amounts, count, size).flatten().collect();
-            let middle = sizes.len() / 2;
-            if sizes.len() >= AMOUNTS_MIN {
-                let (_, median, _) = sizes.select_nth_unstable_by(middle, f64::total_cmp);
-                profile.median = Some(*median);
-            }
-
-            // Daily counts and fixed fees have few values, and agree by chance.
-            if amounts.column.ranked as usize > AMOUNTS_MIN.max(count / 10) {
-                profile.sample = row_hashes(count, [dates, amounts].into_iter());
-                profile.sample.sort_unstable();
-                profile.sample.dedup();
-                profile.sample.truncate(SAMPLE);
-            }
+        if let Some((date_column, amount_column)) = definition.event_columns()
+            && let Ok(dates) = scan.named(date_column)
+            && let Ok(amounts) = scan.named(amount_column)
+        {
+            profile.months = monthly_digests(dates, hashes);
+            profile.median = median_magnitude(amounts, rows);
+            profile.sample = sample_events(dates, amounts, rows);
         }
 
         let amounts = definition.amount_column().and_then(|name| scan.named(name).ok());
         if let Some(amounts) = amounts {
-            let numbers: Vec<f64> = by_row(amounts, count, number).flatten().collect();
+            let numbers: Vec<f64> = parse_rows(amounts, rows, parse_amount).flatten().collect();
+            let negatives = numbers.iter().filter(|number| **number < 0.0).count();
             profile.sum = numbers.iter().sum();
-            profile.is_negative =
-                2 * numbers.iter().filter(|number| **number < 0.0).count() > numbers.len();
+            profile.is_negative = 2 * negatives > numbers.len();
         }
         if let Some(times) = definition.time_column().and_then(|name| scan.named(name).ok()) {
-            profile.add_periods(times, amounts.unwrap_or(times), count);
+            profile.add_periods(times, amounts.unwrap_or(times), rows);
         }
         scan.finish(Ok(profile))
     }
 
-    fn add_periods(&mut self, times: Cells<'_>, amounts: Cells<'_>, count: usize) {
+    fn add_periods(&mut self, times: Cells<'_>, amounts: Cells<'_>, rows: usize) {
         let distinct: Vec<DayRange> = periods(times).into_iter().flatten().collect();
         let by_month = distinct.chunk_by(|one, next| month_of(one.first) == month_of(next.first));
-        let is_listed = by_month.count() <= MONTHS_MAX;
-        let dated = by_row(times, count, |text| {
-            DayRange::parse(text, false).map(|days| (month_of(days.first), days))
-        });
-        let hashes = row_hashes(count, [times, amounts].into_iter());
+        let lists_months = by_month.count() <= MONTHS_MAX;
 
-        let mut months = BTreeMap::new();
-        for ((period, amount), hash) in dated.zip(by_row(amounts, count, number)).zip(hashes) {
+        let row_periods = parse_rows(times, rows, |text| {
+            DayRange::parse_day_first(text).map(|days| (month_of(days.first), days))
+        });
+        let hashes = row_hashes(rows, [times, amounts].into_iter());
+        let row_amounts = parse_rows(amounts, rows, parse_amount);
+
+        let mut profiles = BTreeMap::new();
+        for ((period, amount), hash) in row_periods.zip(row_amounts).zip(hashes) {
             let Some((month, days)) = period else { continue };
-            let empty = MonthProfile { days, rows: 0, sum: 0.0, sample: Vec::new() };
             // If the months are too many to list, all rows share one profile.
-            let month_profile = months.entry(is_listed.then_some(month)).or_insert(empty);
-            month_profile.add(days, amount.unwrap_or_default(), (hash >> 32) as u32);
+            let key = lists_months.then_some(month);
+            let empty = MonthProfile { days, rows: 0, sum: 0.0, sample: Vec::new() };
+            let short_hash = (hash >> 32) as u32;
+            profiles.entry(key).or_insert(empty).add(days, amount.unwrap_or_default(), short_hash);
         }
-        self.dated = months.into_values().collect();
+        self.dated = profiles.into_values().collect();
     }
 
     /// Returns whether another table has exactly the same rows in each of this one's months.
@@ -173,24 +158,66 @@ impl Profile {
     }
 }
 
-fn month(text: &str) -> Option<u32> {
-    month_of(DayRange::parse(text, false)?.first).try_into().ok()
+/// Returns [`Profile::months`], which is empty if the months are too many.
+fn monthly_digests(dates: Cells<'_>, row_hashes: Vec<u64>) -> BTreeMap<u32, u64> {
+    let mut digests = BTreeMap::<u32, u64>::new();
+    for (month, hash) in parse_rows(dates, row_hashes.len(), parse_month).zip(row_hashes) {
+        let digest = digests.entry(month.unwrap_or(0)).or_default();
+        *digest = digest.wrapping_add(hash);
+    }
+    if digests.len() > MONTHS_MAX {
+        digests.clear();
+    }
+    digests
+}
+
+/// Returns [`Profile::median`].
+fn median_magnitude(amounts: Cells<'_>, rows: usize) -> Option<f64> {
+    let nonzero_magnitude =
+        |text: &str| text.parse().ok().map(f64::abs).filter(|size| size.is_normal());
+    let mut magnitudes: Vec<f64> = parse_rows(amounts, rows, nonzero_magnitude).flatten().collect();
+    if magnitudes.len() < AMOUNTS_MIN {
+        return None;
+    }
+
+    let middle = magnitudes.len() / 2;
+    let (_, median, _) = magnitudes.select_nth_unstable_by(middle, f64::total_cmp);
+    Some(*median)
+}
+
+/// Returns [`Profile::sample`].
+fn sample_events(dates: Cells<'_>, amounts: Cells<'_>, rows: usize) -> Vec<u64> {
+    // Daily counts and fixed fees have few values, and agree by chance.
+    let distinct_amounts = amounts.column.ranked as usize;
+    if distinct_amounts <= AMOUNTS_MIN.max(rows / 10) {
+        return Vec::new();
+    }
+
+    let mut sample = row_hashes(rows, [dates, amounts].into_iter());
+    sample.sort_unstable();
+    sample.dedup();
+    sample.truncate(SAMPLE);
+    sample
+}
+
+fn parse_month(text: &str) -> Option<u32> {
+    month_of(DayRange::parse_day_first(text)?.first).try_into().ok()
 }
 
 /// Reads a number that is small enough for any sum to be finite.
-fn number(text: &str) -> Option<f64> {
+fn parse_amount(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.abs() < 1e100)
 }
 
 /// Reads each valid value once, and returns the result for each row.
-fn by_row<T: Copy>(
+fn parse_rows<T: Copy>(
     cells: Cells<'_>,
     rows: usize,
-    read: fn(&str) -> Option<T>,
+    parse: fn(&str) -> Option<T>,
 ) -> impl Iterator<Item = Option<T>> {
-    let mut values = Vec::new();
+    let mut parsed_by_code = Vec::new();
     let mut codes = Vec::new();
-    cells.each(0..cells.column.ranked, |_, text| values.push(read(text)));
+    cells.each(0..cells.column.ranked, |_, text| parsed_by_code.push(parse(text)));
     cells.codes(0..rows, &mut codes);
-    codes.into_iter().map(move |code| *values.get(code as usize)?)
+    codes.into_iter().map(move |code| *parsed_by_code.get(code as usize)?)
 }

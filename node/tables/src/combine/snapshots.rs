@@ -20,7 +20,7 @@ pub(super) fn label(part: &ListedPart) -> &str {
 pub(super) fn has_periods(key: &str, parts: &[&ListedPart], tables: &[TableFile]) -> bool {
     parts.iter().zip(tables).all(|(part, table)| {
         let Some((_, period)) = part.snapshot else { return false };
-        let is_period = |text: &String| DayRange::parse(text, false) == Some(period);
+        let is_period = |text: &String| DayRange::parse_day_first(text) == Some(period);
         // A part that cannot be read fails the merge later.
         table.field(key).is_some_and(|field| field.distinct() == 1)
             && table.values(key, 1).is_ok_and(|values| values.iter().all(is_period))
@@ -36,9 +36,11 @@ pub(super) const fn keep_apart(column: &mut Column) {
 /// Returns a column for the parts' labels, without cells. Its name differs from those of `others`.
 pub(super) fn added_column(others: &[Column], parts: &[&ListedPart]) -> Column {
     let labels = || parts.iter().map(|part| label(part)).filter(|label| !label.is_empty());
-    let kind = if labels().all(|label| label.len() == 4) {
+    let is_year = |label: &str| label.len() == 4;
+    let is_date = |label: &str| !label.contains('/') && date::span(label, false).is_some();
+    let kind = if labels().all(is_year) {
         Kind::Number
-    } else if labels().all(|label| !label.contains('/') && date::span(label, false).is_some()) {
+    } else if labels().all(is_date) {
         Kind::Date
     } else {
         Kind::Text

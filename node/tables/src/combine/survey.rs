@@ -49,8 +49,8 @@ struct Profile {
 #[derive(Default)]
 struct Totals {
     stated: Vec<u32>,
-    if_short: Vec<u32>,
-    if_long: BTreeSet<u32>,
+    likely_if_few_values: Vec<u32>,
+    likely_if_many_values: BTreeSet<u32>,
     /// The first code that is not before each of [`TOTAL_WORDS`].
     word_codes: [Option<u32>; TOTAL_WORDS.len()],
 }
@@ -82,8 +82,9 @@ impl Survey {
     pub(super) fn add(&mut self, piece: &Column) {
         self.profile.text_bytes += piece.text_bytes();
         if piece.ranked > 0 {
-            self.profile.add(piece, self.column.ranked == 0);
-            self.add_type(piece);
+            let is_first_ranked = self.column.ranked == 0;
+            self.profile.add(piece, is_first_ranked);
+            self.widen_type(piece);
             self.days.add(piece);
         }
         if let Some(totals) = &mut self.totals {
@@ -95,7 +96,7 @@ impl Survey {
     }
 
     /// Widens the type so that it holds the values of a piece too.
-    fn add_type(&mut self, piece: &Column) {
+    fn widen_type(&mut self, piece: &Column) {
         if piece.kind == Kind::Number {
             for number in piece.decimals() {
                 self.scale.add(number);
@@ -104,13 +105,15 @@ impl Survey {
             return;
         }
 
-        let (new, _) = piece.typed_values();
-        let old = self.value_type.unwrap_or(new);
-        let local = ValueType::Moment { is_utc: false };
-        self.value_type = Some(if old == new {
-            old
-        } else if [old, new].contains(&ValueType::Day) && [old, new].contains(&local) {
-            local
+        let (piece_type, _) = piece.typed_values();
+        let type_so_far = self.value_type.unwrap_or(piece_type);
+        let local_moment = ValueType::Moment { is_utc: false };
+        let types = [type_so_far, piece_type];
+
+        self.value_type = Some(if type_so_far == piece_type {
+            piece_type
+        } else if types.contains(&ValueType::Day) && types.contains(&local_moment) {
+            local_moment
         } else {
             ValueType::Text
         });
@@ -129,11 +132,12 @@ impl Survey {
     pub(super) fn finish(self, odd_cells: usize, part_sum_rows: Vec<u32>) -> (Column, Facts) {
         let (role, is_time) = Facts::role(&self.column, &self.profile);
         let value_type = self.value_type();
-        let Totals { stated, if_short, if_long, .. } = self.totals.unwrap_or_default();
+        let Totals { stated, likely_if_few_values, likely_if_many_values, .. } =
+            self.totals.unwrap_or_default();
         let mut likely_totals = match self.values {
             0 | 1 => Vec::new(),
-            2..=TOTALS_SEARCHED_MAX => if_short,
-            _ => Vec::from_iter(if_long),
+            2..=TOTALS_SEARCHED_MAX => likely_if_few_values,
+            _ => Vec::from_iter(likely_if_many_values),
         };
         likely_totals.retain(|code| stated.binary_search(code).is_err());
 
@@ -161,8 +165,10 @@ impl Profile {
     fn add(&mut self, piece: &Column, is_first: bool) {
         match piece.kind {
             Kind::Number => {
+                // The pieces are in order: the first has the least number, and the last the greatest.
                 let least = self.range.or(piece.range()).map(|(least, _)| least);
-                self.range = least.zip(piece.range().map(|(_, greatest)| greatest));
+                let greatest = piece.range().map(|(_, greatest)| greatest);
+                self.range = least.zip(greatest);
                 self.are_whole = self.are_whole && piece.are_whole();
                 self.common_length = if is_first {
                     piece.common_length()
@@ -217,39 +223,55 @@ impl Contents for Profile {
 impl Totals {
     /// Searches a piece whose first value has the code `base`, and follows `odd_before` odd values.
     fn add(&mut self, piece: &Column, base: u32, odd_before: u32) {
-        let text = |code: u32| piece.values.text(code);
-        let count = piece.values.len();
+        self.add_stated(piece, base);
+        if base + piece.values.len() <= TOTALS_SEARCHED_MAX {
+            self.search_all_values(piece, base);
+        }
+        self.search_some_values(piece, base, odd_before);
+    }
+
+    fn add_stated(&mut self, piece: &Column, base: u32) {
         let stated: BTreeSet<&str> =
             piece.meaning().totals.iter().map(|total| total.trim()).collect();
-        if !stated.is_empty() {
-            let stated_codes = (0..count).filter(|code| stated.contains(text(*code).trim()));
-            self.stated.extend(stated_codes.map(|code| base + code));
-            self.stated.truncate(TOTALS_SEARCHED_MAX as usize);
+        if stated.is_empty() {
+            return;
         }
 
-        if base + count <= TOTALS_SEARCHED_MAX {
-            let first =
-                if matches!(piece.kind, Kind::Text | Kind::Code) { 0 } else { piece.ranked };
-            let total_codes =
-                (first..count).filter(|code| piece.is_like_total(text(*code), Likeness::Name));
-            self.if_short.extend(total_codes.map(|code| base + code));
-        }
+        let is_stated = |code: &u32| stated.contains(piece.values.text(*code).trim());
+        self.stated.extend((0..piece.values.len()).filter(is_stated).map(|code| base + code));
+        self.stated.truncate(TOTALS_SEARCHED_MAX as usize);
+    }
 
-        let room = TOTALS_SEARCHED_MAX.saturating_sub(odd_before);
-        let mut searched: Vec<u32> = piece.odd_codes().take(room as usize).collect();
+    fn search_all_values(&mut self, piece: &Column, base: u32) {
+        let is_text = matches!(piece.kind, Kind::Text | Kind::Code);
+        let first_text = if is_text { 0 } else { piece.ranked };
+        let is_total = |code: &u32| piece.is_like_total(piece.values.text(*code), Likeness::Name);
+        let total_codes = (first_text..piece.values.len()).filter(is_total);
+        self.likely_if_few_values.extend(total_codes.map(|code| base + code));
+    }
+
+    /// Searches the odd values, and the texts that sort just after each of [`TOTAL_WORDS`].
+    fn search_some_values(&mut self, piece: &Column, base: u32, odd_before: u32) {
+        let text = |code: u32| piece.values.text(code);
+        let odd_room = TOTALS_SEARCHED_MAX.saturating_sub(odd_before);
+        let mut candidates: Vec<u32> = piece.odd_codes().take(odd_room as usize).collect();
+
+        // The values are sorted, so those that begin with a word for a total follow that word.
         let words: &[_] = if piece.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
         for (word, word_code) in words.iter().zip(&mut self.word_codes) {
             if word_code.is_none() {
-                let at = first_where(piece.ranked, |code| order::compare(text(code), word).is_ge());
-                *word_code = (at < piece.ranked).then_some(base + at);
+                let code =
+                    first_where(piece.ranked, |code| order::compare(text(code), word).is_ge());
+                *word_code = (code < piece.ranked).then_some(base + code);
             }
-            if let Some(first) = *word_code {
-                let end = (first + SEARCHED_AT_WORD).saturating_sub(base).min(piece.ranked);
-                searched.extend(first.saturating_sub(base)..end);
+            if let Some(word_code) = *word_code {
+                let start_in_piece = word_code.saturating_sub(base);
+                let end_in_piece = (word_code + SEARCHED_AT_WORD).saturating_sub(base);
+                candidates.extend(start_in_piece..end_in_piece.min(piece.ranked));
             }
         }
 
-        let total_codes = searched.into_iter().filter(|code| likeness(text(*code)).is_some());
-        self.if_long.extend(total_codes.map(|code| base + code));
+        let total_codes = candidates.into_iter().filter(|code| likeness(text(*code)).is_some());
+        self.likely_if_many_values.extend(total_codes.map(|code| base + code));
     }
 }

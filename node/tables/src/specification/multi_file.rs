@@ -67,20 +67,27 @@ impl Layout {
         let parts = || sheets.iter().flatten().filter_map(Sheet::part).copied();
 
         let mut matcher = Matcher::new(parts(), renamed);
-        let places: Vec<_> = parts().map(|table| matcher.add(table)).collect();
-        let terms: Vec<Term> = matcher.columns().map(|(name, found)| term(name, found)).collect();
+        let columns_by_part: Vec<_> = parts().map(|table| matcher.add(table)).collect();
+        let terms: Vec<Term> =
+            matcher.columns().map(|(name, occurrences)| merged_term(name, occurrences)).collect();
 
-        let mut places = places.into_iter();
-        let mut align = |_| Alignment::new(&terms, &places.next().unwrap_or_default());
-        let files =
-            sheets.iter().map(|file| file.iter().map(|sheet| sheet.map(&mut align)).collect());
-        let files = files.collect();
+        // The sheets are visited in the same order as `parts`.
+        let mut columns_by_part = columns_by_part.into_iter();
+        let mut align_next =
+            |_| Alignment::new(&terms, &columns_by_part.next().unwrap_or_default());
+        let files = sheets
+            .iter()
+            .map(|file| file.iter().map(|sheet| sheet.map(&mut align_next)).collect())
+            .collect();
 
-        let leading = parts().max_by_key(|table| authority(table));
-        let chart_title = leading.and_then(|leading| chart_title(leading, parts()));
-        let leading = leading.map_or_default(|table| matcher.with_table_names(table));
-        let leading = TableSchema { chart_title, ..leading };
-        Self { definition: Definition { columns: terms, ..Definition::default() }, files, leading }
+        let leading_table = parts().max_by_key(|table| authority(table));
+        let chart_title = leading_table.and_then(|table| chart_title(table, parts()));
+        let leading_schema = leading_table.map_or_default(|table| matcher.with_table_names(table));
+        Self {
+            definition: Definition { columns: terms, ..Definition::default() },
+            files,
+            leading: TableSchema { chart_title, ..leading_schema },
+        }
     }
 
     /// Returns everything but the cells that the merged table depends on.
@@ -112,16 +119,16 @@ fn chart_title<'a>(
     if leading.schema.chart_title.is_some() && !leading.schema.has_dated_title() {
         return leading.schema.chart_title.clone();
     }
-    let dated = parts
+
+    // A title that names a period describes only its own file, unless several files share it.
+    let dated_titles: Vec<_> = parts
         .map(|part| &part.schema)
-        .filter(|schema| schema.has_dated_title() && schema.chart == leading.schema.chart);
-    let titles: Vec<_> = dated.map(|schema| &schema.chart_title).collect();
-    match titles.as_slice() {
-        [first, others @ ..] if !others.is_empty() && others.iter().all(|it| it == first) => {
-            (*first).clone()
-        }
-        _ => None,
-    }
+        .filter(|schema| schema.has_dated_title() && schema.chart == leading.schema.chart)
+        .map(|schema| &schema.chart_title)
+        .collect();
+    let (&first, others) = dated_titles.split_first()?;
+    let is_shared = !others.is_empty() && others.iter().all(|title| *title == first);
+    if is_shared { first.clone() } else { None }
 }
 
 /// Ranks schemas by who answers for them. Among equals, `max_by_key` takes the last.
@@ -134,14 +141,15 @@ const fn authority(table: &SignedTable) -> u8 {
 }
 
 /// Describes a column of the table from its occurrences in the files.
-fn term(name: &str, occurrences: &[Occurrence<'_>]) -> Term {
-    let mut ranked = occurrences.to_vec();
-    ranked.sort_by_key(|occurrence| authority(occurrence.table));
-    let columns = || ranked.iter().rev().map(|occurrence| occurrence.column);
+fn merged_term(name: &str, occurrences: &[Occurrence<'_>]) -> Term {
+    // Where the files differ, the one with the most authority wins, and then the latest.
+    let mut by_authority = occurrences.to_vec();
+    by_authority.sort_by_key(|occurrence| authority(occurrence.table));
+    let columns = || by_authority.iter().rev().map(|occurrence| occurrence.column);
 
     let kind = common_kind(occurrences);
-    let typed = columns().find(|column| column.kind == Some(kind));
-    let meaning = typed.map_or_default(|column| column.meaning.clone());
+    let column_of_kind = columns().find(|column| column.kind == Some(kind));
+    let meaning = column_of_kind.map_or_default(|column| column.meaning.clone());
     let totals: BTreeSet<_> =
         columns().flat_map(|column| &column.meaning.totals).cloned().collect();
     Term {
@@ -172,15 +180,15 @@ fn common_kind(occurrences: &[Occurrence<'_>]) -> Kind {
     if typed.iter().any(is_confirmed) {
         typed.retain(is_confirmed);
     }
-    let rows = |kind: Kind| {
+    let rows_with = |kind: Kind| {
         let of_kind = typed.iter().filter(|occurrence| occurrence.column.kind == Some(kind));
         of_kind.map(|occurrence| occurrence.table.rows.max(1)).fold(0, u64::saturating_add)
     };
 
     let kinds = typed.iter().filter_map(|occurrence| occurrence.column.kind);
-    match kinds.max_by_key(|kind| (rows(*kind), kind.has_ranks())) {
+    match kinds.max_by_key(|kind| (rows_with(*kind), kind.has_ranks())) {
         // Codes look like numbers in a month in which none begins with a zero.
-        Some(Kind::Number) if rows(Kind::Code) > 0 => Kind::Code,
+        Some(Kind::Number) if rows_with(Kind::Code) > 0 => Kind::Code,
         kind => kind.unwrap_or(Kind::Text),
     }
 }

@@ -81,6 +81,11 @@ impl DayRange {
         Some(Self::of_months(year * 12 + 6, 12))
     }
 
+    /// Like [`Self::parse`], for a text that has the day before the month if it is ambiguous.
+    pub(crate) fn parse_day_first(text: &str) -> Option<Self> {
+        Self::parse(text, false)
+    }
+
     /// Moves each end that is outside [`Self::ALL`] to the nearest day in it.
     fn clamped(self) -> Self {
         let limited = |day: i64| day.clamp(Self::ALL.first, Self::ALL.last);

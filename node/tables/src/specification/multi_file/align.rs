@@ -33,28 +33,29 @@ pub struct Alignment {
 }
 
 impl Alignment {
-    /// `places` has the table's columns by their indices in `terms`.
-    pub(super) fn new(terms: &[Term], places: &BTreeMap<usize, &ColumnSchema>) -> Self {
-        let own = places.iter().filter_map(|(place, column)| {
-            let term = terms.get(*place)?;
-            let mut own = Term { name: term.name.clone(), kind: term.kind, ..Term::default() };
+    /// `file_columns` has the table's columns by their indices in `terms`.
+    pub(super) fn new(terms: &[Term], file_columns: &BTreeMap<usize, &ColumnSchema>) -> Self {
+        let mut definition = Definition::default();
+        let mut sources = Vec::new();
+        for (&index, column) in file_columns {
+            let Some(shared) = terms.get(index) else { continue };
+            let mut term = Term { name: shared.name.clone(), kind: shared.kind, ..Term::default() };
             // The other files show how to read a column that is ambiguous in this one.
-            if column.kind != Some(term.kind) {
-                own.unit.clone_from(&term.unit);
-                own.decimal_comma = term.decimal_comma;
-                own.month_first = term.month_first;
+            if column.kind != Some(shared.kind) {
+                term.unit.clone_from(&shared.unit);
+                term.decimal_comma = shared.decimal_comma;
+                term.month_first = shared.month_first;
             }
-            Some((own, column.name.clone()))
-        });
-        let (columns, sources) = own.unzip();
-        let mut definition = Definition { columns, ..Definition::default() };
+            definition.columns.push(term);
+            sources.push(column.name.clone());
+        }
 
         // Parts are compared by their dates and one column of numbers, to find repeated months.
         if definition.amount_column().is_none()
-            && let Some(last) =
+            && let Some(last_number) =
                 definition.columns.iter_mut().rfind(|term| term.kind == Kind::Number)
         {
-            last.meaning.summing = Summing::Always;
+            last_number.meaning.summing = Summing::Always;
         }
         Self { definition, sources }
     }
@@ -75,43 +76,51 @@ impl Alignment {
         let scan = table.scan();
         let rows = table.rows();
         let mut report = Report { rows: rows as u64, ..Report::default() };
-        let mut inherited = table.outline().warnings().to_vec();
+        let mut reader_warnings = table.outline().warnings().to_vec();
         let mut unused: BTreeMap<_, _> =
             scan.columns().map(|cells| (cells.column.key(), cells)).collect();
 
-        let mut built = Vec::new();
+        let mut rewritten = Vec::new();
         for (term, source) in self.definition.columns.iter().zip(&self.sources) {
             let Some(cells) = unused.remove(source.as_str()) else { continue };
-            let column = rewrite(term, cells, rows).ok_or_else(too_large)?;
+            let column = rewrite_column(term, cells, rows).ok_or_else(too_large)?;
 
-            let own = inherited.extract_if(.., |warning| warning.column.as_ref() == Some(source));
-            report.warnings.extend(about_column(cells.column, &column, own.collect()));
+            let source_warnings =
+                reader_warnings.extract_if(.., |warning| warning.column.as_ref() == Some(source));
+            report.warnings.extend(column_warnings(
+                cells.column,
+                &column,
+                source_warnings.collect(),
+            ));
             let matched =
                 Matched { term: term.name.clone(), column: source.clone(), by: MatchedBy::Name };
             report.mapping.matched.push(matched);
-            built.push(column);
+            rewritten.push(column);
         }
         let left_out = unused.into_iter().find(|(_, cells)| cells.column.ranked > 0);
         report.warnings.extend(left_out.map(|(name, _)| column_left_out(name)));
-        report.warnings.extend(inherited);
-        report.period = self.definition.period(&built);
+        report.warnings.extend(reader_warnings);
+        report.period = self.definition.period(&rewritten);
         scan.finish(Ok(()))?;
 
-        built.push(conform::empty(&added(columns::ROW, Kind::Text, ColumnRole::Other), rows));
-        let part = Table { columns: built, rows, is_cut: table.outline().is_cut, ..Table::empty() };
+        // This empty column stands in for those that only other files have.
+        let stand_in = added(columns::ROW, Kind::Text, ColumnRole::Other);
+        rewritten.push(conform::empty(&stand_in, rows));
+        let part =
+            Table { columns: rewritten, rows, is_cut: table.outline().is_cut, ..Table::empty() };
         Ok(Conformed { part, report, assumed_unit: units::scale_in_notes(table.outline()) })
     }
 }
 
 /// Returns a column in the notation of the table, unless its text is too long to store.
-fn rewrite(term: &Term, cells: Cells<'_>, rows: usize) -> Option<Column> {
+fn rewrite_column(term: &Term, cells: Cells<'_>, rows: usize) -> Option<Column> {
     let reader = CellReader::new(term, cells);
     let mut values = Values::default();
-    values.add("");
+    let empty_code = values.add("");
     let mut new_codes = Vec::with_capacity(cells.len() as usize);
     cells.each(0..cells.len(), |code, cell| {
         let text = reader.rewrite(code, cell);
-        new_codes.push(if text.is_empty() { Some(0) } else { values.add(&text) });
+        new_codes.push(if text.is_empty() { empty_code } else { values.add(&text) });
     });
     let new_codes: Vec<u32> = new_codes.into_iter().collect::<Option<_>>()?;
 
@@ -176,23 +185,32 @@ impl<'a> CellReader<'a> {
         if self.source.missing_values.contains(cell.trim()) {
             return Cow::Borrowed("");
         }
-        if !self.term.kind.has_ranks() || code >= self.source.odd_codes().end {
+        let is_blank = code >= self.source.odd_codes().end;
+        if !self.term.kind.has_ranks() || is_blank {
             return Cow::Borrowed(cell);
         }
+
         let is_odd = self.source.kind == self.term.kind && code >= self.source.ranked;
-        let value = if is_odd { None } else { self.value(cell.trim()) };
-        Cow::Owned(value.unwrap_or_else(|| self.odd(cell)))
+        let value = if is_odd { None } else { self.canonical_value(cell.trim()) };
+        Cow::Owned(value.unwrap_or_else(|| self.as_odd_text(cell)))
     }
 
-    fn value(&self, cell: &str) -> Option<String> {
+    fn canonical_value(&self, cell: &str) -> Option<String> {
         match self.term.kind {
             Kind::Number if self.source.kind == Kind::Number => {
                 let plain = self.source.plain_number(cell)?;
-                Some(notation::number_with_zeros(&plain, Some(false), None).unwrap_or(plain))
+                let decimal_comma = Some(false);
+                Some(notation::number_with_zeros(&plain, decimal_comma, None).unwrap_or(plain))
             }
             Kind::Number => self.number_in_text(cell),
-            Kind::Date => Some(notation::date(cell, self.month_first, self.date_format).ok()?.0),
-            _ => Some((rank(cell, Kind::Boolean, Writing::default())? > 0.0).to_string()),
+            Kind::Date => {
+                let (iso, _) = notation::date(cell, self.month_first, self.date_format).ok()?;
+                Some(iso)
+            }
+            _ => {
+                let is_true = rank(cell, Kind::Boolean, Writing::default())? > 0.0;
+                Some(is_true.to_string())
+            }
         }
     }
 
@@ -202,16 +220,16 @@ impl<'a> CellReader<'a> {
             return Some(cell.to_owned());
         }
         let signed = if self.target.is_money() { with_leading_minus(cell) } else { cell.into() };
-        let expected = self.term.unit.as_deref();
-        let (bare, unit) = units::split_cell(&signed, expected);
-        if unit.is_some() && !units::may_be_mixed(expected, unit) {
+        let term_unit = self.term.unit.as_deref();
+        let (digits, cell_unit) = units::split_cell(&signed, term_unit);
+        if cell_unit.is_some() && !units::may_be_mixed(term_unit, cell_unit) {
             return None;
         }
-        notation::number_with_zeros(bare, self.decimal_comma, None).ok()
+        notation::number_with_zeros(digits, self.decimal_comma, None).ok()
     }
 
     /// Returns a cell in a form that is no value, whichever unit another file gives the column.
-    fn odd(&self, cell: &str) -> String {
+    fn as_odd_text(&self, cell: &str) -> String {
         let unit = self.source.unit();
         let has_unit =
             self.term.kind == Kind::Number && units::split_cell(cell.trim(), unit).1.is_some();
@@ -220,10 +238,11 @@ impl<'a> CellReader<'a> {
 }
 
 /// Returns the warnings about a rewritten column. `warnings` are the reader's own.
-fn about_column(source: &Column, column: &Column, mut warnings: Vec<Warning>) -> Vec<Warning> {
+fn column_warnings(source: &Column, column: &Column, mut warnings: Vec<Warning>) -> Vec<Warning> {
     let name = excerpt(column.key());
     let is_retyped = source.kind != column.kind;
-    if is_retyped && column.kind.has_ranks() && column.odd == 0 {
+    let all_cells_parse = column.kind.has_ranks() && column.odd == 0;
+    if is_retyped && all_cells_parse {
         for warning in &mut warnings {
             if warning.is_any_of(&[WarningCode::AmbiguousDate, WarningCode::AmbiguousNumber]) {
                 warning.message = sentence!(

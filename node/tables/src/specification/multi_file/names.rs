@@ -14,7 +14,7 @@ use crate::schema::{ChartChoice, ColumnSchema, TableSchema};
 use crate::specification::{columns, units};
 
 /// A column may be renamed again, but renamings may also form a circle.
-const STEPS_MAX: usize = 4;
+const RENAMINGS_MAX: usize = 4;
 
 /// Returns the form in which names are compared: without case, accents and separators. Other signs
 /// stay, because `<5` and `>5` are different columns.
@@ -35,7 +35,7 @@ fn without_garbled_mark(name: &str) -> &str {
 /// name that it stands for.
 pub fn name_in_table<'a>(heading: &'a str, renamed: &'a [(String, String)]) -> &'a str {
     let mut name = heading;
-    for _ in 0..STEPS_MAX {
+    for _ in 0..RENAMINGS_MAX {
         let key = column_key(name);
         let Some((_, next)) = renamed.iter().rfind(|(from, _)| column_key(from) == key) else {
             break;
@@ -77,7 +77,7 @@ impl ColumnNames {
 }
 
 /// A column of the table.
-struct Found<'a> {
+struct MergedColumn<'a> {
     name: String,
     /// The name that its first file asked for, which may have been taken.
     wanted: &'a str,
@@ -86,18 +86,18 @@ struct Found<'a> {
     occurrences: Vec<Occurrence<'a>>,
 }
 
-impl Found<'_> {
+impl MergedColumn<'_> {
     fn accepts(&self, column: &ColumnSchema) -> bool {
         let systems = self.crs.zip(column.meaning.crs.as_deref());
         // A column without a type is mostly empty, and so shows no unit.
         let has_values = column.kind.is_some()
             && self.occurrences.iter().any(|occurrence| occurrence.column.kind.is_some());
         systems.is_none_or(|(own, other)| own == other)
-            && (!has_values || units::may_be_mixed(self.unit, unit(column)))
+            && (!has_values || units::may_be_mixed(self.unit, stated_unit(column)))
     }
 }
 
-fn unit(column: &ColumnSchema) -> Option<&str> {
+fn stated_unit(column: &ColumnSchema) -> Option<&str> {
     column.unit.as_deref().filter(|unit| !unit.is_empty())
 }
 
@@ -105,7 +105,7 @@ fn unit(column: &ColumnSchema) -> Option<&str> {
 pub(super) struct Matcher<'a> {
     /// The new names of columns, by the keys of their old ones.
     renamed: BTreeMap<String, &'a str>,
-    found: Vec<Found<'a>>,
+    merged: Vec<MergedColumn<'a>>,
     /// The indices in `found`, by the key of the wanted name.
     by_key: BTreeMap<String, Vec<usize>>,
     taken: BTreeSet<String>,
@@ -117,33 +117,39 @@ impl<'a> Matcher<'a> {
         tables: impl Iterator<Item = &'a SignedTable>,
         stated: &'a [(String, String)],
     ) -> Self {
-        let all = tables.flat_map(|table| &table.schema.columns);
-        let in_schemas = all.filter_map(|column| Some((column.header.as_ref()?, &column.name)));
-        let renamed = in_schemas.chain(stated.iter().map(|(old, new)| (old, new)));
-        let reserved = [columns::FILE, columns::ROW, columns::EDITION, columns::PUBLISHER];
-        Self {
-            renamed: renamed.map(|(old, new)| (column_key(old), new.as_str())).collect(),
-            found: Vec::new(),
-            by_key: BTreeMap::new(),
-            taken: reserved.map(str::to_owned).into(),
+        let mut renamed = BTreeMap::new();
+        for column in tables.flat_map(|table| &table.schema.columns) {
+            if let Some(header) = &column.header {
+                renamed.insert(column_key(header), column.name.as_str());
+            }
         }
+        for (old_name, new_name) in stated {
+            renamed.insert(column_key(old_name), new_name.as_str());
+        }
+
+        let reserved = [columns::FILE, columns::ROW, columns::EDITION, columns::PUBLISHER];
+        let taken = reserved.map(str::to_owned).into();
+        Self { renamed, merged: Vec::new(), by_key: BTreeMap::new(), taken }
     }
 
     /// Returns the names of a table's columns after renaming. A file that has both the old and the
     /// new name keeps both columns.
     pub(super) fn wanted_names(&self, table: &'a TableSchema) -> Vec<&'a str> {
-        let own = table.columns.iter().take(MULTI_FILE_COLUMNS_MAX);
-        let mut names: Vec<&str> = own.map(|column| column.name.as_str()).collect();
-        let mut keys: BTreeSet<String> = names.iter().copied().map(column_key).collect();
+        let columns = table.columns.iter().take(MULTI_FILE_COLUMNS_MAX);
+        let mut names: Vec<&str> = columns.map(|column| column.name.as_str()).collect();
+        let mut keys_in_use: BTreeSet<String> = names.iter().copied().map(column_key).collect();
+
         for name in &mut names {
-            for _ in 0..STEPS_MAX {
-                let old = column_key(name);
-                match self.renamed.get(&old) {
-                    Some(new) if column_key(new) == old || keys.insert(column_key(new)) => {
-                        *name = new;
-                    }
-                    _ => break,
+            for _ in 0..RENAMINGS_MAX {
+                let old_key = column_key(name);
+                let Some(new_name) = self.renamed.get(&old_key) else { break };
+                let new_key = column_key(new_name);
+                // A file that has both the old and the new name keeps both columns.
+                let is_free = new_key == old_key || keys_in_use.insert(new_key);
+                if !is_free {
+                    break;
                 }
+                *name = new_name;
             }
         }
         names
@@ -151,65 +157,80 @@ impl<'a> Matcher<'a> {
 
     /// Adds a table. Returns its columns by their indices among all columns.
     pub(super) fn add(&mut self, table: &'a SignedTable) -> BTreeMap<usize, &'a ColumnSchema> {
-        let mut places = BTreeMap::new();
-        let mut open: Vec<_> =
+        let mut columns_by_index = BTreeMap::new();
+        let mut unmatched: Vec<_> =
             self.wanted_names(&table.schema).into_iter().zip(&table.schema.columns).collect();
 
         // Exact names come first, because a file may have both `År` and `ar`.
-        for is_exact in [true, false] {
-            open.retain(|&(name, column)| {
-                let candidates = self.by_key.get(&column_key(name)).into_iter().flatten();
-                let place = candidates.filter(|place| !places.contains_key(*place)).find(|place| {
-                    self.found.get(**place).is_some_and(|found| {
-                        (!is_exact || found.wanted == name) && found.accepts(column)
-                    })
-                });
-                places.extend(place.map(|place| (*place, column)));
-                place.is_none()
+        for must_be_exact in [true, false] {
+            unmatched.retain(|&(name, column)| {
+                let free_match = self
+                    .matching_columns(name, column, must_be_exact)
+                    .find(|index| !columns_by_index.contains_key(index));
+                if let Some(index) = free_match {
+                    columns_by_index.insert(index, column);
+                }
+                free_match.is_none()
             });
         }
-        for (name, column) in open.into_iter().take(MULTI_FILE_COLUMNS_MAX - self.found.len()) {
-            places.insert(self.add_column(name, column), column);
+
+        let room = MULTI_FILE_COLUMNS_MAX - self.merged.len();
+        for (name, column) in unmatched.into_iter().take(room) {
+            columns_by_index.insert(self.add_column(name, column), column);
         }
 
-        for (&place, &column) in &places {
-            let Some(found) = self.found.get_mut(place) else { continue };
-            found.unit = found.unit.or(unit(column));
-            found.crs = found.crs.or(column.meaning.crs.as_deref());
-            found.occurrences.push(Occurrence { table, column });
+        for (&index, &column) in &columns_by_index {
+            let Some(merged) = self.merged.get_mut(index) else { continue };
+            merged.unit = merged.unit.or(stated_unit(column));
+            merged.crs = merged.crs.or(column.meaning.crs.as_deref());
+            merged.occurrences.push(Occurrence { table, column });
         }
-        places
+        columns_by_index
+    }
+
+    /// Returns the indices of the table's columns that a file's column may join.
+    fn matching_columns(
+        &self,
+        name: &str,
+        column: &ColumnSchema,
+        must_be_exact: bool,
+    ) -> impl Iterator<Item = usize> {
+        let namesakes = self.by_key.get(&column_key(name)).into_iter().flatten().copied();
+        namesakes.filter(move |index| {
+            let Some(merged) = self.merged.get(*index) else { return false };
+            let has_name = !must_be_exact || merged.wanted == name;
+            has_name && merged.accepts(column)
+        })
     }
 
     fn add_column(&mut self, wanted: &'a str, column: &ColumnSchema) -> usize {
-        let place = self.found.len();
+        let index = self.merged.len();
         let namesakes = self.by_key.entry(column_key(wanted)).or_default();
-        let name = match unit(column).or(column.meaning.crs.as_deref()) {
+        let name = match stated_unit(column).or(column.meaning.crs.as_deref()) {
             Some(unit) if !namesakes.is_empty() => format!("{wanted} ({unit})"),
             _ => wanted.to_owned(),
         };
-        namesakes.push(place);
+        namesakes.push(index);
 
-        let name = unique_key(&name, place, &mut self.taken);
-        self.found.push(Found { name, wanted, unit: None, crs: None, occurrences: Vec::new() });
-        place
+        let name = unique_key(&name, index, &mut self.taken);
+        self.merged.push(MergedColumn {
+            name,
+            wanted,
+            unit: None,
+            crs: None,
+            occurrences: Vec::new(),
+        });
+        index
     }
 
     /// Returns each column's name and its occurrences.
     pub(super) fn columns(&self) -> impl Iterator<Item = (&str, &[Occurrence<'a>])> {
-        self.found.iter().map(|found| (found.name.as_str(), found.occurrences.as_slice()))
+        self.merged.iter().map(|merged| (merged.name.as_str(), merged.occurrences.as_slice()))
     }
 
     /// Returns a table's status and chart, with the names that its columns have among all columns.
     pub(super) fn with_table_names(&self, table: &SignedTable) -> TableSchema {
-        let renamed = |name: &str| {
-            let is_this_column = |occurrence: &Occurrence<'_>| {
-                core::ptr::eq(occurrence.table, table) && occurrence.column.name == name
-            };
-            let column =
-                self.columns().find(|(_, occurrences)| occurrences.iter().any(is_this_column));
-            column.map_or(name, |(name, _)| name).to_owned()
-        };
+        let renamed = |name: &str| self.merged_name(table, name).unwrap_or(name).to_owned();
         let mut chart = table.schema.chart.clone();
         if let ChartChoice::Chosen(chosen) = &mut chart {
             for name in chosen.measure.iter_mut().chain(&mut chosen.by).chain([&mut chosen.along]) {
@@ -219,5 +240,15 @@ impl<'a> Matcher<'a> {
                 chosen.only.iter().map(|(name, value)| (renamed(name), value.clone())).collect();
         }
         TableSchema { status: table.schema.status, chart, ..TableSchema::default() }
+    }
+
+    /// Returns the name that a column of one table has among all columns.
+    fn merged_name(&self, table: &SignedTable, name: &str) -> Option<&str> {
+        let is_this_column = |occurrence: &Occurrence<'_>| {
+            core::ptr::eq(occurrence.table, table) && occurrence.column.name == name
+        };
+        let merged =
+            self.merged.iter().find(|merged| merged.occurrences.iter().any(is_this_column))?;
+        Some(&merged.name)
     }
 }

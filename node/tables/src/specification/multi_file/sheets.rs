@@ -41,35 +41,49 @@ pub(super) fn choose<'a>(
     renamed: &'a [(String, String)],
 ) -> Vec<Vec<Sheet<&'a SignedTable>>> {
     let matcher = Matcher::new(files.iter().flatten(), renamed);
-    let names = |table: &'a SignedTable| ColumnNames::new(matcher.wanted_names(&table.schema));
-    let are_alike = |one: &ColumnNames, other: &ColumnNames| one.percent_shared(other) > 50;
+    let column_names =
+        |table: &'a SignedTable| ColumnNames::new(matcher.wanted_names(&table.schema));
 
     // A file with only one table shows best what a part looks like.
     let has_plain_file = files.iter().any(|file| file.len() == 1);
-    let models = files.iter().filter(|file| file.len() == 1 || !has_plain_file);
-    let mut models: Vec<_> = models.filter_map(|file| file.first()).map(names).collect();
+    let model_files = files.iter().filter(|file| file.len() == 1 || !has_plain_file);
+    let mut models: Vec<_> =
+        model_files.filter_map(|file| file.first()).map(column_names).collect();
     models.dedup();
 
     let sheets_of = |file: &'a Vec<SignedTable>| {
-        let tables: Vec<_> = file.iter().zip(file.iter().map(names)).collect();
-        let fits = |columns: &ColumnNames| models.iter().any(|model| are_alike(model, columns));
-        let Some((main, main_columns)) =
-            tables.iter().find(|(_, columns)| fits(columns)).or(tables.first())
-        else {
-            return Vec::new();
-        };
-        let sheets = tables.iter().map(|(table, columns)| {
-            if columns == main_columns || are_alike(columns, main_columns) || fits(columns) {
-                Sheet::Part(*table)
-            } else if has_like_shape(&table.schema, &main.schema) {
-                Sheet::Doubtful
-            } else {
-                Sheet::Other
-            }
-        });
-        sheets.collect()
+        let tables: Vec<_> = file.iter().map(|table| (table, column_names(table))).collect();
+        classify_sheets(&tables, &models)
     };
     files.iter().map(sheets_of).collect()
+}
+
+/// Gives each table of one file its role. `models` are the columns of typical parts.
+fn classify_sheets<'a>(
+    tables: &[(&'a SignedTable, ColumnNames)],
+    models: &[ColumnNames],
+) -> Vec<Sheet<&'a SignedTable>> {
+    let fits_model = |columns: &ColumnNames| models.iter().any(|model| are_alike(model, columns));
+    let first_fitting = tables.iter().find(|(_, columns)| fits_model(columns));
+    let Some((main_table, main_columns)) = first_fitting.or(tables.first()) else {
+        return Vec::new();
+    };
+
+    let sheets = tables.iter().map(|(table, columns)| {
+        let is_like_main = columns == main_columns || are_alike(columns, main_columns);
+        if is_like_main || fits_model(columns) {
+            Sheet::Part(*table)
+        } else if has_like_shape(&table.schema, &main_table.schema) {
+            Sheet::Doubtful
+        } else {
+            Sheet::Other
+        }
+    });
+    sheets.collect()
+}
+
+fn are_alike(one: &ColumnNames, other: &ColumnNames) -> bool {
+    one.percent_shared(other) > 50
 }
 
 /// Returns whether a table is about as wide as a part, and has dates and numbers if that does.
