@@ -168,6 +168,14 @@ pub struct ChartSeries {
     pub incomplete: Vec<usize>,
 }
 
+impl ChartSeries {
+    fn is_sound(&self, labels: usize) -> bool {
+        self.values.len() == labels
+            && self.gaps.is_sorted_by(|one, next| one < next)
+            && self.gaps.iter().all(|gap| self.values.get(*gap) == Some(&None))
+    }
+}
+
 impl Table {
     /// Computes a chart of some rows. Returns `None` if there is nothing to compare, if the table
     /// is not whole, or if the chart would need arithmetic that nobody has chosen or allowed.
@@ -200,7 +208,7 @@ impl TableFile {
     ) -> Result<Option<Chart>, QueryError> {
         let scan = self.scan();
         let named: Vec<&str> = [wish.along, wish.measure, wish.by].into_iter().flatten().collect();
-        let chart = in_shape(&scan, &rows.0, &named, |scan, rows, left_out| {
+        let chart = with_chart_shape(&scan, &rows.0, &named, |scan, rows, left_out| {
             let mut planner = Planner::new(scan, rows, wish)?;
             planner.ranking =
                 Some(if descends { Direction::Descending } else { Direction::Ascending });
@@ -224,7 +232,7 @@ impl ChartSpec {
 
 /// Calls `draw` with the table in its shape for charts, unless that lacks a `named` column.
 /// `draw` also gets the columns that the shape leaves out.
-fn in_shape<T>(
+fn with_chart_shape<T>(
     scan: &Scan<'_>,
     rows: &Bits,
     named: &[&str],
@@ -251,7 +259,7 @@ impl Chart {
             ChartChoice::None if *wish == Wish::default() => return None,
             _ => [wish.along, wish.measure, wish.by].into_iter().flatten().collect(),
         };
-        in_shape(scan, rows, &named, |scan, rows, left_out| {
+        with_chart_shape(scan, rows, &named, |scan, rows, left_out| {
             let mut chart = Self::from_marks(&Marks::new(scan, rows, wish)?, scan.table, left_out);
             let is_default = *wish == Wish::default();
             chart.title = if is_default { scan.table.chart_title.clone() } else { None };
@@ -263,25 +271,17 @@ impl Chart {
     fn from_marks(marks: &Marks<'_>, table: &Table, left_out: &[String]) -> Self {
         let plan = &marks.plan;
         let steps = plan.axis.as_ref().map(|axis| axis.steps);
-        let first = marks.places.first().copied().unwrap_or_default();
-        let on_axis: &[u32] = if plan.axis.is_some() { &marks.places } else { &[] };
-        let series = marks.names.iter().enumerate().map(|(line, name)| ChartSeries {
-            name: plan.by.zip(*name).map(|(by, code)| excerpt(&plan.label(by, code))),
-            values: marks.values(line),
-            gaps: marks.gaps(line),
-            incomplete: marks.incomplete(line),
-        });
-        let only = plan.only.iter();
+        let joins_dates = steps.is_some_and(|steps| steps.is_coarser);
         let (unit, units) = units(marks);
+        let constant =
+            |&(cells, code): &(Cells<'_>, u32)| (excerpt(&cells.column.key), quote((cells, code)));
+        let fixed =
+            |(cells, code): &(Cells<'_>, u32)| (cells.column.key.clone(), cells.text(*code).into());
 
         Self {
             title: None,
             file_lines: file_lines(table),
-            constants: plan
-                .constants
-                .iter()
-                .map(|constant| (excerpt(&constant.0.column.key), quote(*constant)))
-                .collect(),
+            constants: plan.constants.iter().map(constant).collect(),
             columns_left_out: left_out
                 .iter()
                 .take(CHART_FIXED_MAX)
@@ -292,29 +292,17 @@ impl Chart {
                 Step::Number if plan.is_time && are_years(&plan.along) => Step::Year,
                 step => step,
             }),
-            joined_dates: steps.filter(|steps| steps.is_coarser).and_then(|_| date_range(marks)),
+            joined_dates: if joins_dates { date_range(marks) } else { None },
             mixed_periods: period_range(marks),
             measure: marks.measure.map(|measure| measure.column.key.clone()),
             unit,
             units,
-            operation: match marks.how {
-                How::Each => Operation::Each,
-                How::Count => Operation::Count,
-                How::Sum => Operation::Sum,
-                How::Mean => Operation::Mean,
-                How::Median => Operation::Median,
-            },
+            operation: marks.how.operation(),
             by: plan.by.map(|by| plan.key(by)),
-            only: only
-                .map(|(cells, code)| (cells.column.key.clone(), cells.text(*code).into()))
-                .collect(),
+            only: plan.only.iter().map(fixed).collect(),
             labels: marks.labels().iter().map(|label| excerpt(label)).collect(),
-            positions: if marks.is_irregular() {
-                on_axis.iter().map(|place| place - first).collect()
-            } else {
-                Vec::new()
-            },
-            series: series.collect(),
+            positions: irregular_positions(marks),
+            series: all_series(marks),
             rows: marks.rows(),
             found: marks.found,
             earlier_steps: marks.earlier_steps,
@@ -363,48 +351,59 @@ impl Chart {
     /// Returns whether it is safe to draw: its sizes are within the limits, its parts agree, and
     /// its numbers are finite. Check this for every chart that comes from another node.
     pub fn is_sound(&self) -> bool {
-        let labels = self.labels.len();
-        let (labels_max, label_bytes_max, series_max) = match self.step {
-            // A regular line also has labels for its few empty steps.
-            Some(_) => (CHART_STEPS_MAX * 5 / 4, CHART_STEP_BYTES_MAX, CHART_LINES_MAX),
-            None => (CHART_ALL_BARS_MAX, CHART_TEXT_BYTES_MAX, 1),
-        };
-
-        let has_sound_sizes = (2..=labels_max).contains(&labels)
-            && (1..=series_max).contains(&self.series.len())
-            && self.only.len().max(self.total_names.len()) <= CHART_FIXED_MAX
-            && self.constants.len().max(self.columns_left_out.len()) <= CHART_FIXED_MAX
-            && self.file_lines.len() <= FILE_LINES_MAX
-            && self.units.len() <= CHART_ALL_BARS_MAX
-            && self.warnings.len() <= CHART_FIXED_MAX
-            && self.warnings.iter().all(|warning| {
-                warning.message.swedish.len().max(warning.message.english.len())
-                    <= WARNING_BYTES_MAX
-            })
-            && self.labels.iter().all(|label| label.len() <= label_bytes_max)
-            && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
-
-        let has_sound_positions = self.positions.is_empty()
-            || (self.step.is_some()
-                && self.positions.len() == labels
-                && self.positions.is_sorted_by(|one, next| one < next));
-        let has_sound_series = self.series.iter().all(|series| {
-            series.values.len() == labels
-                && series.gaps.is_sorted_by(|one, next| one < next)
-                && series.gaps.iter().all(|gap| series.values.get(*gap) == Some(&None))
-        });
-
         let values = || self.series.iter().flat_map(|series| series.values.iter().flatten());
         // An operation from a later version is read as `Each`, and must not be captioned as one.
         let has_sound_operation = self.measure.is_none() == (self.operation == Operation::Count)
             && (self.operation != Operation::Each || self.rows == values().count());
 
-        has_sound_sizes
-            && has_sound_positions
-            && has_sound_series
+        self.has_sound_counts()
+            && self.has_sound_texts()
+            && self.has_sound_positions()
+            && self.series.iter().all(|series| series.is_sound(self.labels.len()))
             && has_sound_operation
             && values().count() > 1
             && values().all(|value| value.abs() <= VALUE_MAX)
+    }
+
+    fn has_sound_counts(&self) -> bool {
+        let (labels_max, series_max) = match self.step {
+            // A regular line also has labels for its few empty steps.
+            Some(_) => (CHART_STEPS_MAX * 5 / 4, CHART_LINES_MAX),
+            None => (CHART_ALL_BARS_MAX, 1),
+        };
+        let caption_lists = [
+            self.only.len(),
+            self.total_names.len(),
+            self.constants.len(),
+            self.columns_left_out.len(),
+            self.warnings.len(),
+        ];
+
+        (2..=labels_max).contains(&self.labels.len())
+            && (1..=series_max).contains(&self.series.len())
+            && caption_lists.iter().all(|length| *length <= CHART_FIXED_MAX)
+            && self.file_lines.len() <= FILE_LINES_MAX
+            && self.units.len() <= CHART_ALL_BARS_MAX
+    }
+
+    fn has_sound_texts(&self) -> bool {
+        let label_bytes_max =
+            if self.step.is_some() { CHART_STEP_BYTES_MAX } else { CHART_TEXT_BYTES_MAX };
+        let mut messages = self
+            .warnings
+            .iter()
+            .flat_map(|warning| [&warning.message.swedish, &warning.message.english]);
+
+        messages.all(|message| message.len() <= WARNING_BYTES_MAX)
+            && self.labels.iter().all(|label| label.len() <= label_bytes_max)
+            && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX)
+    }
+
+    fn has_sound_positions(&self) -> bool {
+        self.positions.is_empty()
+            || (self.step.is_some()
+                && self.positions.len() == self.labels.len()
+                && self.positions.is_sorted_by(|one, next| one < next))
     }
 
     /// Returns all its texts but the labels.
@@ -429,15 +428,47 @@ impl Chart {
     }
 }
 
+impl How {
+    const fn operation(self) -> Operation {
+        match self {
+            Self::Each => Operation::Each,
+            Self::Count => Operation::Count,
+            Self::Sum => Operation::Sum,
+            Self::Mean => Operation::Mean,
+            Self::Median => Operation::Median,
+        }
+    }
+}
+
+fn all_series(marks: &Marks<'_>) -> Vec<ChartSeries> {
+    let plan = &marks.plan;
+    let series = marks.names.iter().enumerate().map(|(line, code)| ChartSeries {
+        name: plan.by.zip(*code).map(|(by, code)| excerpt(&plan.label(by, code))),
+        values: marks.values(line),
+        gaps: marks.gaps(line),
+        incomplete: marks.incomplete(line),
+    });
+    series.collect()
+}
+
+/// Returns [`Chart::positions`].
+fn irregular_positions(marks: &Marks<'_>) -> Vec<u32> {
+    if marks.plan.axis.is_none() || !marks.is_irregular() {
+        return Vec::new();
+    }
+    let first = marks.places.first().copied().unwrap_or_default();
+    marks.places.iter().map(|place| place - first).collect()
+}
+
 /// Returns the warnings that a chart needs where it is drawn without its table.
 fn warnings(marks: &Marks<'_>) -> Vec<Warning> {
     if marks.how == How::Each {
         return Vec::new();
     }
-    let mut warnings: Vec<_> = about_masks(marks).chain(marks.plan.warnings.clone()).collect();
+    let mut warnings: Vec<_> = mask_warnings(marks).chain(marks.plan.warnings.clone()).collect();
 
     let has_incomplete = (0..marks.names.len()).any(|line| !marks.incomplete(line).is_empty());
-    if has_incomplete && !warnings.iter().any(|it| it.is(WarningCode::CellsLeftOut)) {
+    if has_incomplete && !warnings.iter().any(|warning| warning.is(WarningCode::CellsLeftOut)) {
         let message = say(
             "Vissa summor saknar en del som andra perioder har.",
             "Some sums lack a part that other periods have.",
@@ -449,7 +480,7 @@ fn warnings(marks: &Marks<'_>) -> Vec<Warning> {
 }
 
 /// Returns a warning for each column of labels in which some of the rows are masked.
-fn about_masks<'m>(marks: &'m Marks<'_>) -> impl Iterator<Item = Warning> + 'm {
+fn mask_warnings<'m>(marks: &'m Marks<'_>) -> impl Iterator<Item = Warning> + 'm {
     let plan = &marks.plan;
     let named = [plan.along].into_iter().chain(plan.by);
     named.filter_map(|cells| {
@@ -486,24 +517,26 @@ fn units(marks: &Marks<'_>) -> (Option<String>, BTreeMap<String, String>) {
     let lines = marks.names.iter().filter_map(|name| plan.by.zip(*name));
     let fixed = plan.only.iter().copied();
 
-    let unit_of = |(cells, code): (Cells<'_>, u32)| {
-        let units = &cells.column.meaning().units;
+    // Only a column that states what is measured gives its values units of their own.
+    let name_and_unit = |(cells, code): (Cells<'_>, u32)| {
+        let stated_units = &cells.column.meaning().units;
         let value = &*cells.text(code);
-        let unit = units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
-        (!units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
+        let unit =
+            stated_units.get(value).map(String::as_str).or(measure.unit()).unwrap_or_default();
+        (!stated_units.is_empty()).then(|| (excerpt(value), excerpt(unit)))
     };
-
-    let mut units: BTreeMap<_, _> = bars.chain(lines).filter_map(unit_of).collect();
-    if units.is_empty() {
-        units.extend(fixed.filter_map(unit_of).take(1));
+    let mut unit_by_name: BTreeMap<_, _> = bars.chain(lines).filter_map(name_and_unit).collect();
+    if unit_by_name.is_empty() {
+        unit_by_name.extend(fixed.filter_map(name_and_unit).take(1));
     }
 
-    let common = units.values().next().cloned().or_else(|| measure.unit().map(excerpt));
-    if units.values().all(|unit| Some(unit) == common.as_ref()) {
-        return (common.filter(|unit| !unit.is_empty()), BTreeMap::new());
+    let first_unit = unit_by_name.values().next().cloned().or_else(|| measure.unit().map(excerpt));
+    let have_same_unit = unit_by_name.values().all(|unit| Some(unit) == first_unit.as_ref());
+    if have_same_unit {
+        return (first_unit.filter(|unit| !unit.is_empty()), BTreeMap::new());
     }
-    units.retain(|_, unit| !unit.is_empty());
-    (None, units)
+    unit_by_name.retain(|_, unit| !unit.is_empty());
+    (None, unit_by_name)
 }
 
 /// Returns the first and the last date of the rows of a chart, as the file writes them.
@@ -519,21 +552,28 @@ fn date_range(marks: &Marks<'_>) -> Option<(String, String)> {
 fn period_range(marks: &Marks<'_>) -> Option<(String, String, String)> {
     let plan = &marks.plan;
     let time = plan.mixed_periods?;
-    let mut shown = plan.rows.clone();
+    let mut shown_rows = plan.rows.clone();
     if plan.axis.is_none() {
-        plan.along.keep_where(&mut shown, |code| marks.places.contains(&code));
+        plan.along.keep_where(&mut shown_rows, |code| marks.places.contains(&code));
     }
 
-    let mut seen = Bits::none(time.column.ranked as usize);
-    let mut ends = None;
-    time.each_code(&shown, |code| {
-        if code < time.column.ranked && !seen.contains(code) {
-            seen.insert(code);
-            ends = Some((ends.map_or(code, |(first, _)| first), code));
+    let mut seen_codes = Bits::none(time.column.ranked as usize);
+    let mut first_to_appear = None;
+    let mut last_to_appear = None;
+    time.each_code(&shown_rows, |code| {
+        if code < time.column.ranked && !seen_codes.contains(code) {
+            seen_codes.insert(code);
+            first_to_appear.get_or_insert(code);
+            last_to_appear = Some(code);
         }
     });
-    let (first, last) =
-        if has_sorted_periods(time) { seen.nth(0).zip(seen.iter_from(0).last())? } else { ends? };
+
+    // Periods that do not sort by time are taken to be in the order of the rows.
+    let (first, last) = if has_sorted_periods(time) {
+        (seen_codes.nth(0)?, seen_codes.iter_from(0).last()?)
+    } else {
+        (first_to_appear?, last_to_appear?)
+    };
     Some((time.column.key.clone(), quote((time, first)), quote((time, last))))
 }
 

@@ -98,20 +98,20 @@ impl Locator<'_> {
     ) -> Result<Plot, QueryError> {
         let mut plot = Plot::default();
         plot.counts.unread = count;
-        let mut next = Vec::new();
+        let mut pending_rows = Vec::new();
         let mut vertices = 0;
-        let mut bytes = 0;
+        let mut bytes_read = 0;
 
         loop {
-            next.extend(rows.by_ref().take(self.chunk_rows() - next.len()));
-            if next.is_empty() || bytes > MAP_GEOMETRY_BYTES_MAX {
+            pending_rows.extend(rows.by_ref().take(self.chunk_rows() - pending_rows.len()));
+            if pending_rows.is_empty() || bytes_read > MAP_GEOMETRY_BYTES_MAX {
                 return Ok(plot);
             }
 
-            // Fewer rows than requested may be located. The others stay in `next`.
-            let (locations, read) = self.locate(&next)?;
-            bytes += read;
-            for (row, location) in next.drain(..locations.len()).zip(locations) {
+            // Fewer rows than requested may be located. The others stay pending.
+            let (locations, geometry_bytes) = self.locate(&pending_rows)?;
+            bytes_read += geometry_bytes;
+            for (row, location) in pending_rows.drain(..locations.len()).zip(locations) {
                 vertices += location.vertices().max(1);
                 if vertices > vertices_max {
                     return Ok(plot);

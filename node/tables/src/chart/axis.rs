@@ -106,75 +106,50 @@ impl<'t> Axis<'t> {
         if used.used > values_max {
             return None;
         }
-
-        let column = cells.column;
-        let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
-        if column.kind() == Kind::Number && !is_whole_number_scale(cells, used) {
+        let kind = cells.column.kind();
+        if kind == Kind::Number && !is_whole_number_scale(cells, used) {
             return None;
         }
 
-        let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
-        let mut has_weeks = true;
-        let mut has_quarters = true;
-        let mut are_short = true;
-        cells.each(used.codes().next()?..used.codes().last()? + 1, |code, text| {
-            if used.of(code) > 0
-                && let Some(span) = span(column, code, text)
-            {
-                dated.push((code, span));
-                are_short &= text.len() <= CHART_STEP_BYTES_MAX;
-                has_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
-                has_quarters &= text.len() <= 8 && text.contains(['K', 'k', 'Q', 'q']);
-            }
-        });
-
-        let is_week = |span: &Span| span.length == 7 * DAY;
-        let as_written = |span: &Span| span.start + if is_week(span) { TO_THURSDAY } else { 0 };
-        let mut moments: Vec<i64> = dated.iter().map(|(_, span)| as_written(span)).collect();
-        if is_text && (moments.len() < used.used || !moments.is_sorted_by(|one, next| one < next)) {
-            return None;
-        }
-        moments.sort_unstable();
-        let mut steps = match steps_max {
-            _ if column.kind() != Kind::Date => Steps::by(Step::Number, 1, &moments)?.0,
-            Some(steps_max) => Steps::through(&moments, steps_max, Steps::own_step(&moments), 0)?,
-            None => Steps::exact(&moments)?,
-        };
-        drop(moments);
-
-        // Hours are placed by elapsed time, so the hour that ends summer time has two positions.
-        let (_, first_span) = dated.first()?;
-        let zone = first_span.offset;
-        let is_hourly = steps.step == Step::Hour;
-        let shift = |span: &Span| if is_hourly { span.offset - zone } else { 0 };
-        let moment = |span: &Span| as_written(span) - shift(span);
-        if dated.iter().any(|(_, span)| shift(span) != 0) {
-            steps = steps.with_hours(dated.iter().map(|(_, span)| moment(span)).collect())?;
-        }
-
-        let mut shifts = BTreeMap::new();
-        if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
-            shifts.insert(0, -TO_THURSDAY);
-        }
+        let values = DatedValues::read(cells, used)?;
+        let mut steps = values.choose_steps(kind, used.used, steps_max)?;
+        steps.is_quarterly = values.are_quarters && !steps.is_coarser;
 
         // `2025-01` may be a week, so only the file's own text can name it.
         let has_periods = matches!(steps.step, Step::Month | Step::Year)
-            || (steps.step == Step::Day && has_weeks);
-        let keeps_text = is_text || (has_periods && are_short && !steps.is_coarser);
-        steps.is_quarterly = has_quarters && !steps.is_coarser;
+            || (steps.step == Step::Day && values.are_weeks);
+        let is_text = !matches!(kind, Kind::Date | Kind::Number);
+        let keeps_text = is_text || (has_periods && values.are_short && !steps.is_coarser);
+        Self::from_values(cells, steps, &values, keeps_text)
+    }
 
+    /// Gives each value its position. With `keeps_text`, the labels are the file's own texts.
+    fn from_values(
+        cells: Cells<'t>,
+        steps: Steps,
+        values: &DatedValues,
+        keeps_text: bool,
+    ) -> Option<Self> {
+        // A week is placed at its Thursday, but named by its Monday.
+        let mut shifts = BTreeMap::new();
+        if steps.step == Step::Day && values.spans().all(is_week) {
+            shifts.insert(0, -TO_THURSDAY);
+        }
+
+        let zone = values.common_zone(steps.step);
         let mut places = vec![NOWHERE; cells.len() as usize];
         let mut written = BTreeMap::new();
         let mut last_shift = 0;
-        for (code, span) in dated {
-            let place = u32::try_from(steps.place(moment(&span))).ok()?;
-            if shift(&span) != last_shift {
-                last_shift = shift(&span);
-                shifts.insert(place, last_shift);
+        for (code, span) in &values.by_code {
+            let shift = shift_from(zone, span);
+            let place = u32::try_from(steps.place(written_moment(span) - shift)).ok()?;
+            if shift != last_shift {
+                last_shift = shift;
+                shifts.insert(place, shift);
             }
-            *places.get_mut(code as usize)? = place;
+            *places.get_mut(*code as usize)? = place;
             if keeps_text {
-                written.insert(place, code);
+                written.insert(place, *code);
             }
         }
         Some(Self { steps, cells, places, written, shifts })
@@ -188,11 +163,14 @@ impl<'t> Axis<'t> {
         let mut days: Vec<i64> = runs.iter().map(|(_, day)| day * DAY).collect();
         days.sort_unstable();
         days.dedup();
-        if days.len() * 12 < steps_max || used.used < 4 * steps_max.max(days.len()) {
+
+        let hours_may_fit = days.len() * 12 < steps_max;
+        let has_few_timestamps = used.used < 4 * steps_max.max(days.len());
+        if hours_may_fit || has_few_timestamps {
             return None;
         }
 
-        let steps = Steps::through(&days, steps_max, None, 1)?;
+        let steps = Steps::fitting(&days, steps_max, None, DAY_INDEX)?;
         let mut places = vec![NOWHERE; cells.len() as usize];
         for (codes, day) in runs {
             let place = u32::try_from(steps.place(day * DAY)).ok()?;
@@ -222,6 +200,89 @@ impl<'t> Axis<'t> {
     pub(crate) const fn is_irregular(&self, filled: usize) -> bool {
         is_irregular(filled, self.steps.places)
     }
+}
+
+/// The used values that can be on an axis, and how all of them are written.
+struct DatedValues {
+    by_code: Vec<(u32, Span)>,
+    are_weeks: bool,
+    are_quarters: bool,
+    /// Whether they are short enough to be labels.
+    are_short: bool,
+}
+
+impl DatedValues {
+    fn read(cells: Cells<'_>, used: &Counts) -> Option<Self> {
+        let by_code = Vec::with_capacity(used.used);
+        let mut values = Self { by_code, are_weeks: true, are_quarters: true, are_short: true };
+        let used_codes = used.codes().next()?..used.codes().last()? + 1;
+        cells.each(used_codes, |code, text| {
+            if used.of(code) > 0
+                && let Some(span) = span(cells.column, code, text)
+            {
+                values.by_code.push((code, span));
+                values.are_short &= text.len() <= CHART_STEP_BYTES_MAX;
+                values.are_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
+                values.are_quarters &= text.len() <= 8 && text.contains(['K', 'k', 'Q', 'q']);
+            }
+        });
+        Some(values)
+    }
+
+    fn spans(&self) -> impl Iterator<Item = &Span> {
+        self.by_code.iter().map(|(_, span)| span)
+    }
+
+    /// Chooses the steps for a column of this kind, which has `used` values in use.
+    fn choose_steps(&self, kind: Kind, used: usize, steps_max: Option<usize>) -> Option<Steps> {
+        // Texts make an axis only if all of them begin with a year, in ascending order.
+        let mut moments: Vec<i64> = self.spans().map(written_moment).collect();
+        let is_text = !matches!(kind, Kind::Date | Kind::Number);
+        if is_text && (moments.len() < used || !moments.is_sorted_by(|one, next| one < next)) {
+            return None;
+        }
+
+        moments.sort_unstable();
+        let steps = match (kind, steps_max) {
+            (Kind::Date, Some(steps_max)) => Steps::fitting(
+                &moments,
+                steps_max,
+                Steps::natural_step_index(&moments),
+                HOUR_INDEX,
+            )?,
+            (Kind::Date, None) => Steps::exact(&moments)?,
+            _ => Steps::with_step(Step::Number, 1, &moments).map(|(steps, _)| steps)?,
+        };
+        drop(moments);
+
+        let zone = self.common_zone(steps.step);
+        if self.spans().all(|span| shift_from(zone, span) == 0) {
+            return Some(steps);
+        }
+        let moments_in_zone =
+            self.spans().map(|span| written_moment(span) - shift_from(zone, span));
+        steps.with_hours(moments_in_zone.collect())
+    }
+
+    /// Returns the offset from UTC in which hours are placed. They are placed by elapsed time, so
+    /// the hour that ends summer time has two positions. Longer steps are placed as written.
+    fn common_zone(&self, step: Step) -> Option<i64> {
+        if step == Step::Hour { self.spans().next().map(|span| span.offset) } else { None }
+    }
+}
+
+/// Returns the seconds by which a time as it is written is ahead of a zone.
+fn shift_from(zone: Option<i64>, span: &Span) -> i64 {
+    zone.map_or(0, |zone| span.offset - zone)
+}
+
+const fn is_week(span: &Span) -> bool {
+    span.length == 7 * DAY
+}
+
+/// Returns the moment that stands for a value, in its own time zone.
+const fn written_moment(span: &Span) -> i64 {
+    span.start + if is_week(span) { TO_THURSDAY } else { 0 }
 }
 
 /// Returns whether the used values lie on a scale of whole numbers. Ages such as `100+` and months
@@ -268,9 +329,13 @@ pub(crate) struct Steps {
 /// The steps of dates, shortest first.
 const DATE_STEPS: [Step; 4] = [Step::Hour, Step::Day, Step::Month, Step::Year];
 
+/// Indices in [`DATE_STEPS`].
+const HOUR_INDEX: usize = 0;
+const DAY_INDEX: usize = 1;
+
 impl Steps {
     /// Returns the index of the longest step at whose beginnings all moments lie.
-    fn own_step(moments: &[i64]) -> Option<usize> {
+    fn natural_step_index(moments: &[i64]) -> Option<usize> {
         let begins =
             |step: Step| moments.iter().all(|moment| step.begin(step.of(*moment)) == *moment);
         DATE_STEPS.iter().rposition(|step| begins(*step))
@@ -278,55 +343,62 @@ impl Steps {
 
     /// Gives each of the ascending moments its own position, to the minute.
     fn exact(moments: &[i64]) -> Option<Self> {
-        let own = Self::own_step(moments).and_then(|index| DATE_STEPS.get(index));
+        let own = Self::natural_step_index(moments).and_then(|index| DATE_STEPS.get(index));
         let (step, parts) = own.map_or((Step::Hour, 60), |step| (*step, 1));
-        Self::by(step, parts, moments).map(|(steps, _)| steps)
+        Self::with_step(step, parts, moments).map(|(steps, _)| steps)
     }
 
     /// Finds the shortest steps for ascending moments that are neither too many nor mostly empty.
-    /// Unless they have an `own` step, the search begins at the index `shortest`.
-    fn through(
+    /// The search begins at the index of their natural step in [`DATE_STEPS`], or else at
+    /// `shortest_index`.
+    fn fitting(
         moments: &[i64],
         places_max: usize,
-        own: Option<usize>,
-        shortest: usize,
+        natural_index: Option<usize>,
+        shortest_index: usize,
     ) -> Option<Self> {
-        let mut found = None;
-        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(own.unwrap_or(shortest)) {
-            let (steps, filled) = Self::by(step, 1, moments)?;
-            if steps.places > places_max && step != Step::Year {
+        let first_index = natural_index.unwrap_or(shortest_index);
+        let mut best = None;
+        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(first_index) {
+            let (steps, filled_places) = Self::with_step(step, 1, moments)?;
+            let has_longer_step = step != Step::Year;
+            if steps.places > places_max && has_longer_step {
                 continue;
             }
-            if steps.places < 2 && found.is_some() {
+            // A single position makes no line, so the previous step is kept.
+            if steps.places < 2 && best.is_some() {
                 break;
             }
-            found = Some(Self { is_coarser: own != Some(index), ..steps });
-            if filled * 100 >= steps.places * FILLED_PERCENT {
+
+            best = Some(Self { is_coarser: natural_index != Some(index), ..steps });
+            if filled_places * 100 >= steps.places * FILLED_PERCENT {
                 break;
             }
         }
-        found
+        best
     }
 
     /// Recomputes steps of hours for other moments.
     fn with_hours(self, mut moments: Vec<i64>) -> Option<Self> {
         moments.sort_unstable();
         let has_minutes = !self.is_coarser && moments.iter().any(|moment| moment % 3_600 != 0);
-        let (steps, _) = Self::by(Step::Hour, if has_minutes { 60 } else { 1 }, &moments)?;
+        let (steps, _) = Self::with_step(Step::Hour, if has_minutes { 60 } else { 1 }, &moments)?;
         Some(Self { is_coarser: self.is_coarser, ..steps })
     }
 
     /// Finds the positions for a step, and how many of them have a moment.
-    fn by(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
+    fn with_step(step: Step, parts: i64, moments: &[i64]) -> Option<(Self, usize)> {
         let first = step.of(moments.first()?.checked_mul(parts)?);
+
+        // The stride is the longest that reaches every moment, such as five years for a census.
         let mut stride = 0;
         let mut last = first;
-        let mut filled = 1;
+        let mut filled_places = 1;
         for moment in moments {
             let number = step.of(moment.checked_mul(parts)?);
             if number != last {
-                stride = common(stride, number.checked_sub(last)?);
-                filled += 1;
+                stride = greatest_common_divisor(stride, number.checked_sub(last)?);
+                filled_places += 1;
                 last = number;
             }
         }
@@ -334,7 +406,7 @@ impl Steps {
         let places = usize::try_from((last.checked_sub(first)? / stride).checked_add(1)?).ok()?;
         let is_coarser = false;
         let is_quarterly = false;
-        Some((Self { step, parts, first, stride, places, is_coarser, is_quarterly }, filled))
+        Some((Self { step, parts, first, stride, places, is_coarser, is_quarterly }, filled_places))
     }
 
     /// Returns the position of one of the moments that the steps were made for.
@@ -366,7 +438,7 @@ impl Steps {
 }
 
 /// Returns the greatest common divisor.
-const fn common(mut one: i64, mut other: i64) -> i64 {
+const fn greatest_common_divisor(mut one: i64, mut other: i64) -> i64 {
     while other != 0 {
         (one, other) = (other, one % other);
     }
@@ -381,7 +453,7 @@ mod tests {
         let mut moments: Vec<i64> =
             moments.iter().map(|text| date::value(text.as_ref(), false).unwrap()).collect();
         moments.sort_unstable();
-        let steps = Steps::through(&moments, 400, Steps::own_step(&moments), 0).unwrap();
+        let steps = Steps::fitting(&moments, 400, Steps::natural_step_index(&moments), 0).unwrap();
         let places = moments.iter().map(|moment| steps.place(*moment));
         assert!(places.is_sorted());
         assert_eq!(steps.place(*moments.last().unwrap()), steps.places - 1);

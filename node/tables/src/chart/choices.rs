@@ -3,7 +3,7 @@
 use super::marks::Marks;
 use super::plan::Planner;
 use super::reshape::Reshaped;
-use super::{Chart, in_shape};
+use super::{Chart, with_chart_shape};
 use crate::limits::RANKED_MAX;
 use crate::model::column::Column;
 use crate::model::role::Role;
@@ -17,14 +17,14 @@ impl TableFile {
     /// take the place of the columns that they are made from.
     pub fn chart_columns(&self) -> Vec<(String, Role)> {
         let shape = Reshaped::new(&self.scan(), self.rows().min(1));
-        let role = |column: &Column| match column.meaning().role {
-            _ if let Some(field) =
-                self.field(&column.key).filter(|field| field.key() == column.key) =>
-            {
-                field.role()
+        let role = |column: &Column| {
+            let stored = self.field(&column.key).filter(|field| field.key() == column.key);
+            match stored {
+                Some(field) => field.role(),
+                // Reshaping adds only periods and measures.
+                None if column.meaning().role == Some(ColumnRole::Time) => Role::Time,
+                None => Role::Measure,
             }
-            Some(ColumnRole::Time) => Role::Time,
-            _ => Role::Measure,
         };
 
         let table = shape.as_ref().map_or(self.outline(), |reshaped| &reshaped.table);
@@ -34,7 +34,7 @@ impl TableFile {
     /// Computes a chart with a bar for each of up to 400 values, which is too many to be sound.
     pub fn ranking(&self, rows: &RowSet, spec: &ChartSpec) -> Result<Option<Chart>, QueryError> {
         let scan = self.scan();
-        let chart = in_shape(&scan, &rows.0, &spec.columns(), |scan, rows, left_out| {
+        let chart = with_chart_shape(&scan, &rows.0, &spec.columns(), |scan, rows, left_out| {
             let mut planner = Planner::from_spec(scan, rows, spec)?;
             planner.bars_max = Some(RANKED_MAX);
             let marks = planner.plans().find_map(|plan| Marks::from_plan(&planner, plan))?;

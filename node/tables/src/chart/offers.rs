@@ -4,7 +4,7 @@
 
 use super::marks::Marks;
 use super::plan::{Planner, is_doubt, may_be_misread, measures};
-use super::{Chart, How, Wish, in_shape};
+use super::{Chart, How, Wish, with_chart_shape};
 use crate::limits::CHART_COLUMNS_EXAMINED;
 use crate::model::role::Contents as _;
 use crate::query::RowSet;
@@ -30,7 +30,7 @@ impl TableFile {
         let scan = self.scan();
         let mut offers = Vec::new();
         if !may_be_misread(scan.table) && !has_short_header(&scan) {
-            offers = in_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
+            offers = with_chart_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
                 candidates(scan, rows, left_out, |chart| {
                     !is_arbitrary_count(scan, chart) && !is_along_share(scan, chart)
                 })
@@ -46,7 +46,7 @@ impl TableFile {
         let scan = self.scan();
         let mut charts = Vec::new();
         if !may_be_misread(scan.table) {
-            charts = in_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
+            charts = with_chart_shape(&scan, &rows.0, &[], |scan, rows, left_out| {
                 candidates(scan, rows, left_out, |_| true)
             });
         }
@@ -63,10 +63,10 @@ impl TableFile {
 /// Returns whether most rows have more values than the header has names, so that any name may be misplaced.
 fn has_short_header(scan: &Scan<'_>) -> bool {
     let is_uneven = scan.table.warnings.iter().any(|warning| warning.is(WarningCode::RowsUneven));
-    let Some(last) = scan.columns().last().filter(|last| is_uneven && is_blank(last.column.name()))
-    else {
+    let Some(last) = scan.columns().last() else { return false };
+    if !is_uneven || !is_blank(last.column.name()) {
         return false;
-    };
+    }
     let mut filled = Bits::all(scan.rows);
     last.remove_rows(&mut filled, &last.blanks());
     filled.count() * 2 > scan.rows
@@ -78,41 +78,43 @@ fn candidates<'s>(
     left_out: &[String],
     is_wanted: impl Fn(&Chart) -> bool,
 ) -> Vec<Chart> {
-    let draw = |measure: Option<Cells<'s>>, how: How, count: usize| {
-        let wish = Wish {
-            measure: measure.map(|cells| cells.column.key()),
-            how: Some(how),
-            ..Wish::default()
-        };
+    let draw_up_to = |count: usize, measure: Option<Cells<'s>>, how: How| -> Vec<Chart> {
+        let measure = measure.map(|cells| cells.column.key());
+        let wish = Wish { measure, how: Some(how), ..Wish::default() };
         let Some(planner) = Planner::new(scan, rows, &wish) else { return Vec::new() };
-        let plans = planner.plans().filter(|plan| !planner.may_draw_codes(plan, CODES_MIN));
-        let marks = plans.filter_map(|plan| Marks::from_plan(&planner, plan));
-        let charts = marks.map(|marks| Chart::from_marks(&marks, scan.table, left_out));
-        charts
+        planner
+            .plans()
+            .filter(|plan| !planner.may_draw_codes(plan, CODES_MIN))
+            .filter_map(|plan| Marks::from_plan(&planner, plan))
+            .map(|marks| Chart::from_marks(&marks, scan.table, left_out))
             .filter(|chart| is_informative(scan, chart) && is_wanted(chart))
             .take(count)
-            .collect::<Vec<_>>()
+            .collect()
     };
 
-    // The first measure gets the places that no other one takes.
     let mut measures = measures(scan, CHART_COLUMNS_EXAMINED);
     measures.truncate(OFFERS_MAX);
     let mut offers: Vec<Chart> = Vec::new();
-    for (place, measure) in measures.iter().enumerate() {
-        let room = OFFERS_MAX - offers.len();
-        let count = room.saturating_sub(measures.len() - place - 1).max(1);
-        let end = offers.len() + count;
+    for (index, measure) in measures.iter().enumerate() {
+        // Each later measure keeps one place, and this one gets the others.
+        let later_measures = measures.len() - index - 1;
+        let quota = (OFFERS_MAX - offers.len()).saturating_sub(later_measures).max(1);
+        let offers_max = offers.len() + quota;
+
         for how in operations(scan, *measure) {
-            let charts =
-                if offers.len() < end { draw(Some(*measure), how, count) } else { Vec::new() };
-            for chart in charts {
-                if offers.len() < end && offers.iter().all(|other| other.series != chart.series) {
+            if offers.len() >= offers_max {
+                break;
+            }
+            for chart in draw_up_to(quota, Some(*measure), how) {
+                let is_new = offers.iter().all(|offer| offer.series != chart.series);
+                if offers.len() < offers_max && is_new {
                     offers.push(chart);
                 }
             }
         }
     }
-    if offers.is_empty() { draw(None, How::Count, 1) } else { offers }
+
+    if offers.is_empty() { draw_up_to(1, None, How::Count) } else { offers }
 }
 
 /// Returns the operations to try for a measure, in order.

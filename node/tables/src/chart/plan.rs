@@ -79,6 +79,64 @@ fn mark_periods_of_files(
     }
 }
 
+fn code_of(cells: Cells<'_>, value: &str) -> Option<u32> {
+    let mut first_match = None;
+    cells.each(0..cells.len(), |code, text| {
+        if first_match.is_none() && text == value {
+            first_match = Some(code);
+        }
+    });
+    first_match
+}
+
+/// Returns how many of a table's first columns are examined.
+fn examined_columns(rows: &Bits, wish: &Wish<'_>, chooser: Chooser) -> usize {
+    // A reader's chart examines columns whatever the number of rows, so that no sum overlooks a
+    // total.
+    let is_requested = chooser != Chooser::Publisher && *wish != Wish::default();
+    let affordable =
+        if is_requested { usize::MAX } else { CHART_CELLS_EXAMINED / rows.count().max(1) };
+    CHART_COLUMNS_EXAMINED.min(affordable)
+}
+
+/// Returns the measure, if there is one, and whether the table could be about no other. Returns
+/// `None` if there is to be no chart.
+fn choose_measure<'t>(
+    scan: &'t Scan<'t>,
+    wish: &Wish<'_>,
+    examined: usize,
+) -> Option<(Option<Cells<'t>>, bool)> {
+    if wish.how == Some(How::Count) {
+        return Some((None, false));
+    }
+    if let Some(key) = wish.measure {
+        let named = scan.columns().find(|cells| cells.column.key == key);
+        return Some((named.filter(|cells| cells.role() == Role::Measure), false));
+    }
+
+    // Counting is arithmetic too, so it needs a request.
+    let candidates = measures(scan, examined);
+    if candidates.is_empty() && *wish == Wish::default() {
+        return None;
+    }
+    let has_one_measure = measures::is_one(&candidates, scan.table.status);
+    Some((candidates.first().copied(), has_one_measure))
+}
+
+/// The kinds of columns that can be the axis, from the best to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum AxisClass {
+    Snapshots,
+    Dates,
+    OtherPeriods,
+    Scale,
+    Names,
+    /// Too many names to show them all.
+    ManyNames,
+    Codes,
+    LastResort,
+}
+
 /// One chart that can be computed.
 pub(crate) struct Plan<'t> {
     pub(crate) along: Cells<'t>,
@@ -161,8 +219,12 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         match &scan.table.chart {
             ChartChoice::Automatic if may_be_misread(scan.table) => None,
             ChartChoice::Automatic => Self::from_wish(scan, rows, *wish, Chooser::Nobody),
-            ChartChoice::Chosen(spec) => Self::from_spec(scan, rows, spec)
-                .filter(|it| scan.table.status != Status::Inferred || it.how == How::Each),
+            ChartChoice::Chosen(spec) => {
+                // Arithmetic needs a schema that someone answers for.
+                let is_vouched_for = scan.table.status != Status::Inferred;
+                Self::from_spec(scan, rows, spec)
+                    .filter(|planner| is_vouched_for || planner.how == How::Each)
+            }
             ChartChoice::None => None,
         }
     }
@@ -198,11 +260,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 
         for (key, value) in &spec.only {
             let cells = scan.columns().find(|cells| cells.column.key == *key)?;
-            let mut found = None;
-            cells.each(0..cells.len(), |code, text| {
-                found = found.or((text == value).then_some(code));
-            });
-            planner.only.push((cells, found?));
+            planner.only.push((cells, code_of(cells, value)?));
         }
         Some(planner)
     }
@@ -214,31 +272,15 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         chooser: Chooser,
     ) -> Option<Self> {
         let table = scan.table;
-        // A reader's chart examines columns whatever the number of rows, so that no sum overlooks
-        // a total.
-        let is_requested = chooser != Chooser::Publisher && wish != Wish::default();
-        let affordable =
-            if is_requested { usize::MAX } else { CHART_CELLS_EXAMINED / rows.count().max(1) };
-        let limit = CHART_COLUMNS_EXAMINED.min(affordable);
-        let rest = table.columns.get(limit..).unwrap_or_default();
+        let examined = examined_columns(rows, &wish, chooser);
+        let (measure, has_one_measure) = choose_measure(scan, &wish, examined)?;
 
-        let (measure, has_one_measure) = match wish.measure {
-            _ if wish.how == Some(How::Count) => (None, false),
-            Some(key) => {
-                let named = scan.columns().find(|cells| cells.column.key == key);
-                (named.filter(|cells| cells.role() == Role::Measure), false)
-            }
-            None => match measures(scan, limit).as_slice() {
-                // Counting is arithmetic too, so it needs a request.
-                [] if wish == Wish::default() => return None,
-                all => (all.first().copied(), measures::is_one(all, table.status)),
-            },
-        };
-
+        // A column that is not examined could have totals or periods that a sum must avoid.
+        let unexamined = table.columns.get(examined..).unwrap_or_default();
         let summing =
             measure.and_then(|measure| measure.column.meaning().stated_summing(table.status));
         let may_sum = summing.is_some_and(|summing| summing != Summing::Never)
-            && !rest.iter().any(restricts_sums);
+            && !unexamined.iter().any(restricts_sums);
         let how = match wish.how {
             _ if measure.is_none() => How::Count,
             Some(how) => how,
@@ -248,7 +290,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 
         let is_wished = |column: &Column| [wish.along, wish.by].contains(&Some(column.key()));
         let dimensions = scan.columns().filter(|cells| {
-            (cells.index < limit || is_wished(cells.column))
+            (cells.index < examined || is_wished(cells.column))
                 && measure.is_none_or(|measure| measure.index != cells.index)
         });
         let mut dimensions: Vec<_> = dimensions
@@ -317,14 +359,16 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 
     /// Returns whether its bars are at least this many whole numbers of one length, as postcodes and
     /// accounts are.
-    pub(crate) fn may_draw_codes(&self, plan: &Plan<'_>, least: u32) -> bool {
-        self.measure.cells.is_some_and(|it| {
-            let is_known = it.column.meaning().role.is_some() || it.column.is_named_quantity();
-            !is_known
-                && plan.axis.is_none()
-                && it.column.ranked >= least
-                && it.common_length() >= Some(4)
-        })
+    pub(crate) fn may_draw_codes(&self, plan: &Plan<'_>, values_min: u32) -> bool {
+        let Some(measure) = self.measure.cells else { return false };
+        let column = measure.column;
+        let is_known_quantity = column.meaning().role.is_some() || column.is_named_quantity();
+        let has_bars = plan.axis.is_none();
+
+        !is_known_quantity
+            && has_bars
+            && column.ranked >= values_min
+            && measure.common_length() >= Some(4)
     }
 
     fn is_declared(&self) -> bool {
@@ -357,53 +401,72 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
 
     /// Returns the columns that could be the axis, best first: time, then a scale, then categories.
     fn axes(&self) -> Vec<&Dimension<'t>> {
-        let ranked = self.dimensions.iter().filter_map(|one| {
-            let counts = Counts::new(one.cells, self.rows);
-            let used = counts.used;
-            let is_mostly_blank = counts.rows() * 2 < self.rows.count();
-            let is_wished_series = Some(one.column.key()) == self.wish.by;
-            let class = match one.chart_role {
-                _ if used < 2 || is_mostly_blank || one.is_contents || is_wished_series => {
-                    return None;
-                }
-                // Ages that end with `100+` make no line, and the twenty largest say little.
-                Role::Scale | Role::Category
-                    if used > CHART_BARS_MAX
-                        && one.column.is_scale()
-                        && self.axis(one, &counts, None).is_none() =>
-                {
-                    6
-                }
-                Role::Category if one.has_unread_numbers() => return None,
-                // A sorted table is a ranking.
-                Role::Time | Role::Scale if self.ranking.is_some() => 6,
-                Role::Time if one.names_snapshots => {
-                    return Some(((0, Reverse((usize::MAX, 0))), one));
-                }
-                Role::Time if used > 2 => u8::from(one.column.kind() != Kind::Date),
-                Role::Scale if used > 2 => 2,
-                Role::Time | Role::Scale => 6,
-                Role::Category if one.is_text() && one.role != ColumnRole::Code => {
-                    3 + u8::from(self.how != How::Each && used > CHART_BARS_MAX)
-                }
-                Role::Category if used <= CHART_BARS_MAX && one.role != ColumnRole::Identifier => 5,
-                _ => return None,
-            };
+        let mut candidates = Vec::new();
+        for dimension in &self.dimensions {
+            let counts = Counts::new(dimension.cells, self.rows);
+            if let Some(class) = self.axis_class(dimension, &counts) {
+                let merit = self.merit_within_class(dimension, class, &counts);
+                candidates.push((class, Reverse(merit), dimension));
+            }
+        }
 
+        candidates.sort_by_key(|(class, merit, _)| (*class, *merit));
+        candidates.into_iter().map(|(.., dimension)| dimension).collect()
+    }
+
+    /// Returns `None` if a column cannot be the axis.
+    fn axis_class(&self, dimension: &Dimension<'t>, counts: &Counts) -> Option<AxisClass> {
+        let is_mostly_blank = counts.rows() * 2 < self.rows.count();
+        let is_wished_series = Some(dimension.column.key()) == self.wish.by;
+        if counts.used < 2 || is_mostly_blank || dimension.is_contents || is_wished_series {
+            return None;
+        }
+
+        let fits_as_bars = counts.used <= CHART_BARS_MAX;
+        // Ages that end with `100+` make no line, and the twenty largest say little.
+        let is_long_broken_scale = || {
+            !fits_as_bars
+                && dimension.column.is_scale()
+                && self.axis(dimension, counts, None).is_none()
+        };
+        let makes_line = counts.used > 2;
+        let has_names = dimension.is_text() && dimension.role != ColumnRole::Code;
+
+        Some(match dimension.chart_role {
+            Role::Scale | Role::Category if is_long_broken_scale() => AxisClass::LastResort,
+            Role::Category if dimension.has_unread_numbers() => return None,
+            // A sorted table is a ranking.
+            Role::Time | Role::Scale if self.ranking.is_some() => AxisClass::LastResort,
+            Role::Time if dimension.names_snapshots => AxisClass::Snapshots,
+            Role::Time if makes_line && dimension.column.kind() == Kind::Date => AxisClass::Dates,
+            Role::Time if makes_line => AxisClass::OtherPeriods,
+            Role::Scale if makes_line => AxisClass::Scale,
+            Role::Time | Role::Scale => AxisClass::LastResort,
+            Role::Category if has_names && (fits_as_bars || self.how == How::Each) => {
+                AxisClass::Names
+            }
+            Role::Category if has_names => AxisClass::ManyNames,
+            Role::Category if fits_as_bars && dimension.role != ColumnRole::Identifier => {
+                AxisClass::Codes
+            }
+            _ => return None,
+        })
+    }
+
+    /// Ranks the columns of one class. The greatest is the best axis.
+    fn merit_within_class(
+        &self,
+        dimension: &Dimension<'t>,
+        class: AxisClass,
+        counts: &Counts,
+    ) -> (usize, usize) {
+        if self.how == How::Each && class > AxisClass::Scale {
             // Without arithmetic, the longest axis leaves the fewest columns to fix. Of equally
             // long ones, that with the longest words has the names.
-            let is_by_length = self.how == How::Each && class > 2;
-            let size = if is_by_length {
-                (used, one.cells.text_bytes())
-            } else {
-                // Weather stations name the day or month that an interval represents.
-                (usize::from(one.column.mentions("representativ representativt")), 0)
-            };
-            Some(((class, Reverse(size)), one))
-        });
-
-        let mut ranked: Vec<_> = ranked.collect();
-        ranked.sort_by_key(|(rank, _)| *rank);
-        ranked.into_iter().map(|(_, one)| one).collect()
+            (counts.used, dimension.cells.text_bytes())
+        } else {
+            // Weather stations name the day or month that an interval represents.
+            (usize::from(dimension.column.mentions("representativ representativt")), 0)
+        }
     }
 }

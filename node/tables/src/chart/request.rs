@@ -67,24 +67,14 @@ impl Chart {
                 self.total_names.iter().any(|name| name.trim() == excerpt(total).trim())
             };
 
-            if let Some((_, value)) = self.only.iter().find(|(key, _)| *key == column) {
-                filters.push(Filter {
-                    column,
-                    comparison: Comparison::Exact,
-                    value: value.clone(),
-                });
-            } else if let [total] = &totals[..]
-                && is_left_out(total)
-            {
-                filters.push(Filter {
-                    column,
-                    comparison: Comparison::Differs,
-                    value: total.clone(),
-                });
-            } else if totals.iter().any(is_left_out) {
-                let value = totals.join(&BETWEEN.to_string());
-                filters.push(Filter { column, comparison: Comparison::NotIn, value });
-            }
+            let fixed = self.only.iter().find(|(key, _)| *key == column);
+            let (comparison, value) = match (fixed, totals.as_slice()) {
+                (Some((_, value)), _) => (Comparison::Exact, value.clone()),
+                (None, _) if !totals.iter().any(is_left_out) => continue,
+                (None, [total]) => (Comparison::Differs, total.clone()),
+                (None, _) => (Comparison::NotIn, totals.join(&BETWEEN.to_string())),
+            };
+            filters.push(Filter { column, comparison, value });
         }
         filters
     }
@@ -100,34 +90,18 @@ impl Chart {
     ) {
         let Some(periods) = self.periods(period) else { return };
         let labels: Vec<String> = periods.iter().map(|days| label(period, *days)).collect();
-        let places: Vec<Option<usize>> =
+        let old_indices: Vec<Option<usize>> =
             labels.iter().map(|label| self.labels.binary_search(label).ok()).collect();
         // The chart stays as it is if one of its labels is not among the periods.
-        if places.iter().flatten().count() < self.labels.len() {
+        if old_indices.iter().flatten().count() < self.labels.len() {
             return;
         }
 
         let is_count = self.operation == Operation::Count;
         for line in &mut self.series {
-            let mut filled = ChartSeries { name: line.name.clone(), ..ChartSeries::default() };
-            for (index, (old, days)) in places.iter().zip(&periods).enumerate() {
-                let value = old.and_then(|old| line.values.get(old).copied().flatten());
-                let is_among = |list: &[usize]| old.is_some_and(|old| list.contains(&old));
-                let has_rows = value.is_some_and(|value| !is_count || value > 0.0);
-
-                if is_among(&line.gaps) {
-                    filled.gaps.push(index);
-                    filled.values.push(None);
-                } else if has_rows {
-                    if is_among(&line.incomplete) {
-                        filled.incomplete.push(index);
-                    }
-                    filled.values.push(value);
-                } else {
-                    filled.values.push(is_whole(line.name.as_deref(), *days).then_some(0.0));
-                }
-            }
-            *line = filled;
+            let is_zero_without_rows = |days| is_whole(line.name.as_deref(), days);
+            let slots = old_indices.iter().copied().zip(periods.iter().copied());
+            *line = spread_over_periods(line, slots, is_count, is_zero_without_rows);
         }
 
         self.labels = labels;
@@ -140,8 +114,8 @@ impl Chart {
     /// Returns all periods from its first label to its last, unless they are too many to draw.
     fn periods(&self, period: Period) -> Option<Vec<DayRange>> {
         self.step?;
-        let first = DayRange::parse(self.labels.first()?, false)?;
-        let last = DayRange::parse(self.labels.last()?, false)?;
+        let first = DayRange::parse_day_first(self.labels.first()?)?;
+        let last = DayRange::parse_day_first(self.labels.last()?)?;
         let containing = |day: i64| {
             let day = DayRange::new(day, day);
             period.months().map_or(day, |months| day.widened(months))
@@ -168,17 +142,46 @@ impl Step {
     }
 }
 
+/// Returns a line with a value for each period. A period comes after its index in the old line.
+fn spread_over_periods(
+    line: &ChartSeries,
+    periods: impl Iterator<Item = (Option<usize>, DayRange)>,
+    is_count: bool,
+    is_zero_without_rows: impl Fn(DayRange) -> bool,
+) -> ChartSeries {
+    let mut spread = ChartSeries { name: line.name.clone(), ..ChartSeries::default() };
+    for (index, (old_index, days)) in periods.enumerate() {
+        let value = old_index.and_then(|old_index| *line.values.get(old_index)?);
+        let was_among =
+            |indices: &[usize]| old_index.is_some_and(|old_index| indices.contains(&old_index));
+        let has_rows = value.is_some_and(|value| !is_count || value > 0.0);
+
+        if was_among(&line.gaps) {
+            spread.gaps.push(index);
+            spread.values.push(None);
+        } else if has_rows {
+            if was_among(&line.incomplete) {
+                spread.incomplete.push(index);
+            }
+            spread.values.push(value);
+        } else {
+            spread.values.push(is_zero_without_rows(days).then_some(0.0));
+        }
+    }
+    spread
+}
+
 /// Names a period as a grouped query does.
 fn label(period: Period, days: DayRange) -> String {
     let [day, _] = days.iso_days();
-    let part = |end: usize| day.get(..end).unwrap_or_default().to_owned();
+    let prefix = |end: usize| day.get(..end).unwrap_or_default().to_owned();
     match period {
-        Period::Year => part(4),
+        Period::Year => prefix(4),
         Period::Quarter => {
             let month: u8 = day.get(5..7).and_then(|month| month.parse().ok()).unwrap_or(1);
-            format!("{}-Q{}", part(4), month.div_ceil(3))
+            format!("{}-Q{}", prefix(4), month.div_ceil(3))
         }
-        Period::Month => part(7),
+        Period::Month => prefix(7),
         Period::Day => day,
     }
 }

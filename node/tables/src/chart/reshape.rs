@@ -45,14 +45,14 @@ impl Reshaped {
         if scan.rows.saturating_mul(scan.table.columns.len()) > CHART_RESHAPED_CELLS_MAX {
             return None;
         }
-        let Some(Self { table, factor, left_out }) = unpivot(scan, count) else {
-            return Some(Self { table: join(scan, count)?, factor: 1, left_out: Vec::new() });
+        let Some(unpivoted) = unpivot(scan, count) else {
+            let table = join_period_parts(scan, count)?;
+            return Some(Self { table, factor: 1, left_out: Vec::new() });
         };
-        Some(Self {
-            table: join(&Scan::in_memory(&table), table.rows).unwrap_or(table),
-            factor,
-            left_out,
-        })
+
+        // Months in the headings may still have their year in a column.
+        let joined = join_period_parts(&Scan::in_memory(&unpivoted.table), unpivoted.table.rows);
+        Some(Self { table: joined.unwrap_or(unpivoted.table), ..unpivoted })
     }
 
     /// Returns the rows that come from some rows of the original.
@@ -66,7 +66,7 @@ impl Reshaped {
 }
 
 /// Reads a column into memory, with each row repeated.
-fn copy(cells: Cells<'_>, rows: usize, times: usize) -> Column {
+fn repeat_rows(cells: Cells<'_>, rows: usize, times: usize) -> Column {
     let mut values = Values::default();
     let mut codes = Vec::new();
     cells.each(0..cells.len(), |_, text| {
@@ -113,13 +113,13 @@ fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> 
     }
     let mut dated = by_form.into_values().max_by_key(Vec::len)?;
 
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for (name, cells) in dated.iter().filter(|(_, it)| it.column.kind() == Kind::Number) {
-        // Two columns are a series only if the publisher says so.
-        *counts.entry(name.subject).or_default() +=
-            1 + usize::from(cells.column.meaning().period.is_some());
+    // A subject needs three columns of numbers. Two are a series only if the publisher says so.
+    let mut weight_by_subject: BTreeMap<&str, usize> = BTreeMap::new();
+    for (heading, cells) in dated.iter().filter(|(_, cells)| cells.column.kind() == Kind::Number) {
+        let is_stated = cells.column.meaning().period.is_some();
+        *weight_by_subject.entry(heading.subject).or_default() += if is_stated { 2 } else { 1 };
     }
-    dated.retain(|(name, _)| counts.get(name.subject) >= Some(&3));
+    dated.retain(|(heading, _)| weight_by_subject.get(heading.subject) >= Some(&3));
 
     let is_stated = dated.iter().any(|(_, cells)| cells.column.meaning().period.is_some());
     let years: BTreeSet<i64> =
@@ -150,81 +150,93 @@ fn has_broken_year(periods: impl Iterator<Item = String>) -> bool {
 /// Turns one column for each period into one row for each.
 fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     let dated = dated_columns(scan)?;
-    let (first_name, first_cells) = dated.first()?;
-    let form = first_name.form;
+    let (first_heading, first_dated) = dated.first()?;
+    let Pivot { periods, subjects, cells_by_heading } = Pivot::of(&dated)?;
 
-    let mut periods = Vec::new();
-    let mut subjects = Vec::new();
-    let mut places = BTreeMap::new();
-    let mut seen_periods = BTreeSet::new();
-    let mut seen_subjects = BTreeSet::new();
-    for (name, cells) in &dated {
-        if seen_periods.insert(name.period) {
-            periods.push(name.period);
-        }
-        if seen_subjects.insert(name.subject) {
-            subjects.push(name.subject);
-        }
-        if places.insert((name.subject, name.period), *cells).is_some() {
-            return None;
-        }
-    }
-
-    // The labels of the rows stand before the periods.
-    let labels = scan
-        .columns()
-        .take(first_cells.index)
-        .map(|cells| (cells, cells.column.proposed_role_with(&cells)));
-    let labels: Vec<_> =
-        labels.filter(|(cells, role)| *role != ColumnRole::Measure || cells.index == 0).collect();
+    let labels = label_columns(scan, first_dated.index);
     let has_own_years = labels
         .iter()
-        .any(|(cells, _)| cells.column.ranked > 1 && part(*cells) == Some(PeriodPart::Year));
-
+        .any(|(cells, _)| cells.column.ranked > 1 && period_part(*cells) == Some(PeriodPart::Year));
+    let has_two_time_axes = has_own_years && first_heading.form != Form::Season;
     let rows = count * periods.len();
-    if (has_own_years && form != Form::Season)
-        || rows.saturating_mul(labels.len() + subjects.len()) > CHART_RESHAPED_CELLS_MAX
-    {
+    let cell_count = rows.saturating_mul(labels.len() + subjects.len());
+    if has_two_time_axes || cell_count > CHART_RESHAPED_CELLS_MAX {
         return None;
     }
 
-    let label = |(cells, role): (Cells<'_>, ColumnRole)| {
-        let mut column = copy(cells, count, periods.len());
-        column.heading.meaning.role = Some(match role {
-            ColumnRole::Identifier | ColumnRole::Other if column.kind == Kind::Text => {
-                ColumnRole::Category
-            }
-            ColumnRole::Identifier | ColumnRole::Measure => ColumnRole::Code,
-            role => role,
-        });
-        column
-    };
-    let mut columns: Vec<Column> = labels.into_iter().map(label).collect();
+    let mut columns = Vec::new();
+    for (cells, role) in labels {
+        let mut column = repeat_rows(cells, count, periods.len());
+        column.heading.meaning.role = Some(role_when_repeated(role, column.kind));
+        columns.push(column);
+    }
     columns.push(time_column(periods.iter().cycle().take(rows)));
-
     for subject in subjects {
-        let parts = periods.iter().map(|period| {
-            let cells = places.get(&(subject, *period))?;
-            Some(copy(*cells, count, 1))
-        });
-        columns.push(measure(subject, &parts.collect::<Vec<_>>(), count)?);
+        let column_of =
+            |period| Some(repeat_rows(*cells_by_heading.get(&(subject, period))?, count, 1));
+        let by_period: Vec<_> = periods.iter().copied().map(column_of).collect();
+        columns.push(interleaved_measure(subject, &by_period, count)?);
     }
 
     let is_left_out = |cells: &Cells<'_>| {
         cells.column.kind() == Kind::Number
             && dated.iter().all(|(_, used)| used.index != cells.index)
     };
-    let left_out = scan.columns().skip(first_cells.index).filter(is_left_out);
+    let left_out = scan.columns().skip(first_dated.index).filter(is_left_out);
     let left_out = left_out.map(|cells| cells.column.key.clone()).collect();
-    Some(Reshaped {
-        table: assemble(scan, columns, rows),
-        left_out,
-        factor: periods.len().try_into().ok()?,
-    })
+    let factor = periods.len().try_into().ok()?;
+    Some(Reshaped { table: assemble(scan, columns, rows), left_out, factor })
+}
+
+/// The columns whose headings have a subject and a period. The lists are in the table's order.
+#[derive(Default)]
+struct Pivot<'s> {
+    periods: Vec<&'s str>,
+    subjects: Vec<&'s str>,
+    cells_by_heading: BTreeMap<(&'s str, &'s str), Cells<'s>>,
+}
+
+impl<'s> Pivot<'s> {
+    /// Returns `None` if two columns have the same subject and period.
+    fn of(dated: &[(Dated<'s>, Cells<'s>)]) -> Option<Self> {
+        let mut pivot = Self::default();
+        let mut seen_periods = BTreeSet::new();
+        let mut seen_subjects = BTreeSet::new();
+        for (heading, cells) in dated {
+            if seen_periods.insert(heading.period) {
+                pivot.periods.push(heading.period);
+            }
+            if seen_subjects.insert(heading.subject) {
+                pivot.subjects.push(heading.subject);
+            }
+            if pivot.cells_by_heading.insert((heading.subject, heading.period), *cells).is_some() {
+                return None;
+            }
+        }
+        Some(pivot)
+    }
+}
+
+/// Returns the columns that name the rows, with their roles. They stand before the periods.
+fn label_columns<'s>(scan: &'s Scan<'s>, first_period: usize) -> Vec<(Cells<'s>, ColumnRole)> {
+    scan.columns()
+        .take(first_period)
+        .map(|cells| (cells, cells.column.proposed_role_with(&cells)))
+        .filter(|(cells, role)| *role != ColumnRole::Measure || cells.index == 0)
+        .collect()
+}
+
+/// Returns the role of a label once each of its rows is repeated for every period.
+fn role_when_repeated(role: ColumnRole, kind: Kind) -> ColumnRole {
+    match role {
+        ColumnRole::Identifier | ColumnRole::Other if kind == Kind::Text => ColumnRole::Category,
+        ColumnRole::Identifier | ColumnRole::Measure => ColumnRole::Code,
+        role => role,
+    }
 }
 
 /// Interleaves the columns of one subject. Returns `None` if their units differ.
-fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Column> {
+fn interleaved_measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Column> {
     let numeric = || parts.iter().flatten().filter(|part| part.kind == Kind::Number);
     let mut heading = numeric().next_back()?.heading.clone();
     if numeric().any(|part| part.heading.unit != heading.unit) {
@@ -240,27 +252,33 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
         ..Meaning::default()
     };
 
-    let cell = |row: usize, part: &Column| {
-        let text = part.value(row);
-        let plain =
-            part.plain_number(text).map(|number| number.trim_end_matches(['%', ' ']).to_owned());
-        // `..` is the statistical mark for a missing value.
-        plain.unwrap_or_else(|| if is_blank(text) { "" } else { ".." }.to_owned())
-    };
-    let cells = (0..rows)
-        .flat_map(|row| parts.iter().map(move |it| it.as_ref().map_or_default(|it| cell(row, it))));
+    let cells = (0..rows).flat_map(|row| {
+        parts.iter().map(move |part| part.as_ref().map_or_default(|part| plain_cell(part, row)))
+    });
     let mut column = unsorted(heading, cells);
     column.set_type(Typing { kind: Kind::Number, notation: Notation::default() });
     Some(column)
 }
 
+/// Returns a cell as a plain number, as blank, or as `..`, the statistical mark for a missing
+/// value.
+fn plain_cell(column: &Column, row: usize) -> String {
+    let text = column.value(row);
+    match column.plain_number(text) {
+        Some(number) => number.trim_end_matches(['%', ' ']).to_owned(),
+        None if is_blank(text) => String::new(),
+        None => "..".to_owned(),
+    }
+}
+
 /// Returns the part of a period that a column's cells are.
-fn part(cells: Cells<'_>) -> Option<PeriodPart> {
+fn period_part(cells: Cells<'_>) -> Option<PeriodPart> {
     let column = cells.column;
     if column.meaning().period.is_some() || !(1..=1_500).contains(&column.ranked) {
         return column.meaning().period;
     }
 
+    // The label of a total, such as `Hela året`, may stand among the periods.
     let all_values = |test: &dyn Fn(&str) -> bool| {
         test(&cells.text(0)) && cells.count(1, |text| !test(text) && likeness(text).is_none()) == 0
     };
@@ -270,10 +288,9 @@ fn part(cells: Cells<'_>) -> Option<PeriodPart> {
             && all_values(&|text| read(text).is_some())
     };
 
-    if (column.is_called("år ar year årtal kalenderår period jahr vuosi aar")
-        || is_blank(column.name()))
-        && all_values(&|text| period::year(text).is_some())
-    {
+    let may_have_years = column.is_called("år ar year årtal kalenderår period jahr vuosi aar")
+        || is_blank(column.name());
+    if may_have_years && all_values(&|text| period::year(text).is_some()) {
         Some(PeriodPart::Year)
     } else if has_part("månad manad mån månadsnummer month måned monat", period::month) {
         Some(PeriodPart::Month)
@@ -293,76 +310,33 @@ fn day(text: &str) -> Option<i64> {
 }
 
 /// Joins a year with its quarter, month, week or day, and a day with its time.
-fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
-    use PeriodPart::{Day, Month, Quarter, Time, Week, Year};
-    let period_columns: Vec<_> = scan
-        .columns()
-        .take(CHART_COLUMNS_EXAMINED)
-        .filter_map(|cells| Some((part(cells)?, cells)))
-        .collect();
-    let find = |wanted: &PeriodPart| {
-        period_columns
+fn join_period_parts(scan: &Scan<'_>, count: usize) -> Option<Table> {
+    let parts = parts_to_join(scan)?;
+    let mut pieces_by_part = Vec::new();
+    for (part, cells) in &parts {
+        let column = repeat_rows(*cells, count, 1);
+        let pieces: Vec<_> =
+            column.different().map(|text| iso_piece(*part, text, &column)).collect();
+        pieces_by_part.push((column, pieces));
+    }
+
+    let iso_period = |row| -> Option<String> {
+        pieces_by_part
             .iter()
-            .copied()
-            .filter(|(part, _)| part == wanted)
-            .min_by_key(|(_, cells)| cells.column.meaning().period.is_none())
-    };
-
-    // A column of dates that is at least as detailed is the better axis.
-    let detail = period_columns
-        .iter()
-        .filter(|(part, _)| *part != Time)
-        .map(|(_, cells)| cells.column.ranked)
-        .max();
-    let dates = scan
-        .columns()
-        .find(|cells| cells.column.kind() == Kind::Date && Some(cells.column.ranked) >= detail);
-
-    let ways: [&[PeriodPart]; 5] = [
-        &[Year, Month, Day, Time],
-        &[Year, Month, Day],
-        &[Year, Week],
-        &[Year, Month],
-        &[Year, Quarter],
-    ];
-    let parts: Vec<(PeriodPart, Cells<'_>)> = match (dates, find(&Time)) {
-        (Some(dates), Some((_, times)))
-            if times.column.ranked > 1
-                && (times.index == dates.index + 1 || times.column.meaning().period.is_some()) =>
-        {
-            vec![(PeriodPart::None, dates), (Time, times)]
-        }
-        (Some(_), _)
-            if period_columns.iter().all(|(_, cells)| cells.column.meaning().period.is_none()) =>
-        {
-            return None;
-        }
-        _ => ways.iter().find_map(|way| way.iter().map(find).collect())?,
-    };
-
-    let pieces = parts.iter().map(|(part, cells)| {
-        let column = copy(*cells, count, 1);
-        let texts: Vec<_> = column.different().map(|text| piece(*part, text, &column)).collect();
-        (column, texts)
-    });
-    let pieces: Vec<_> = pieces.collect();
-    let text = |row| -> Option<String> {
-        pieces
-            .iter()
-            .map(|(column, texts)| texts.get(column.code(row) as usize)?.as_deref())
+            .map(|(column, pieces)| pieces.get(column.code(row) as usize)?.as_deref())
             .collect()
     };
-
-    if has_broken_year((0..count).filter_map(text)) {
+    if has_broken_year((0..count).filter_map(iso_period)) {
         return None;
     }
+
     // A year's total keeps its label, and so is not taken for a lost row.
-    let label = |row| {
-        let mut texts = pieces.iter().map(|(column, _)| column.value(row));
+    let total_label = |row| {
+        let mut texts = pieces_by_part.iter().map(|(column, _)| column.value(row));
         texts.find(|text| likeness(text).is_some()).unwrap_or_default().to_owned()
     };
-
-    let mut time = time_column((0..count).map(|row| text(row).unwrap_or_else(|| label(row))));
+    let mut time =
+        time_column((0..count).map(|row| iso_period(row).unwrap_or_else(|| total_label(row))));
     if time.kind != Kind::Date {
         time.set_type(Typing { kind: Kind::Date, notation: Notation::default() });
     }
@@ -370,12 +344,57 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     let mut columns = vec![time];
     let others =
         scan.columns().filter(|cells| parts.iter().all(|(_, part)| part.index != cells.index));
-    columns.extend(others.map(|cells| copy(cells, count, 1)));
+    columns.extend(others.map(|cells| repeat_rows(cells, count, 1)));
     Some(assemble(scan, columns, count))
 }
 
+/// The parts that form a period together, the most detailed first.
+const PERIOD_FORMS: [&[PeriodPart]; 5] = {
+    use PeriodPart::{Day, Month, Quarter, Time, Week, Year};
+    [
+        &[Year, Month, Day, Time],
+        &[Year, Month, Day],
+        &[Year, Week],
+        &[Year, Month],
+        &[Year, Quarter],
+    ]
+};
+
+/// Returns the columns that form a period together, in the order of ISO 8601.
+fn parts_to_join<'s>(scan: &'s Scan<'s>) -> Option<Vec<(PeriodPart, Cells<'s>)>> {
+    let part_columns: Vec<_> = scan
+        .columns()
+        .take(CHART_COLUMNS_EXAMINED)
+        .filter_map(|cells| Some((period_part(cells)?, cells)))
+        .collect();
+    let is_stated = |cells: Cells<'_>| cells.column.meaning().period.is_some();
+    let column_for = |wanted: &PeriodPart| {
+        let candidates = part_columns.iter().copied().filter(|(part, _)| part == wanted);
+        candidates.min_by_key(|(_, cells)| !is_stated(*cells))
+    };
+
+    // A column of dates that is at least as detailed is the better axis.
+    let date_parts = part_columns.iter().filter(|(part, _)| *part != PeriodPart::Time);
+    let most_values = date_parts.map(|(_, cells)| cells.column.ranked).max();
+    let is_detailed_date = |cells: &Cells<'_>| {
+        cells.column.kind() == Kind::Date && Some(cells.column.ranked) >= most_values
+    };
+    if let Some(dates) = scan.columns().find(is_detailed_date) {
+        if let Some((_, times)) = column_for(&PeriodPart::Time)
+            && times.column.ranked > 1
+            && (times.index == dates.index + 1 || is_stated(times))
+        {
+            return Some(vec![(PeriodPart::None, dates), (PeriodPart::Time, times)]);
+        }
+        if !part_columns.iter().any(|(_, cells)| is_stated(*cells)) {
+            return None;
+        }
+    }
+    PERIOD_FORMS.iter().find_map(|form| form.iter().map(column_for).collect())
+}
+
 /// Returns a cell as its piece of a date in ISO 8601.
-fn piece(part: PeriodPart, text: &str, column: &Column) -> Option<String> {
+fn iso_piece(part: PeriodPart, text: &str, column: &Column) -> Option<String> {
     Some(match part {
         PeriodPart::Year => period::year(text)?.to_string(),
         PeriodPart::Quarter => format!("-K{}", period::quarter(text)?),

@@ -54,27 +54,36 @@ pub(super) fn is_combined(table: &Table) -> bool {
 
 /// Returns the columns that may locate the rows, the most likely first.
 pub(super) fn candidates(table: &Table) -> Vec<Columns> {
-    let geometry = table.columns.iter().position(|column| column.kind == Kind::Geometry);
+    let geometry = table
+        .columns
+        .iter()
+        .position(|column| column.kind == Kind::Geometry)
+        .map(Columns::Geometry);
     if is_combined(table) {
-        let trusted = || {
-            let north = index_of(table, LATITUDE)?;
-            let east = index_of(table, LONGITUDE)?;
-            Some(Columns::Trusted { north, east, deviations: index_of(table, DEVIATIONS)? })
-        };
-        return Vec::from_iter(trusted().or(geometry.map(Columns::Geometry)));
+        return Vec::from_iter(trusted_columns(table).or(geometry));
     }
-    if let Some(index) = geometry {
-        return vec![Columns::Geometry(index)];
-    }
+    geometry.map_or_else(|| candidate_pairs(table), |geometry| vec![geometry])
+}
 
-    let named = |known: &[&str]| -> Vec<(usize, &Column)> {
-        let numbers = table.columns.iter().enumerate().filter(|(_, it)| it.kind == Kind::Number);
-        numbers.filter(|(_, column)| is_named(column, known)).take(PAIRS_MAX).collect()
+fn trusted_columns(table: &Table) -> Option<Columns> {
+    Some(Columns::Trusted {
+        north: index_of(table, LATITUDE)?,
+        east: index_of(table, LONGITUDE)?,
+        deviations: index_of(table, DEVIATIONS)?,
+    })
+}
+
+/// Pairs each column of numbers that is named as a northing with each that is named as an easting.
+fn candidate_pairs(table: &Table) -> Vec<Columns> {
+    let numbers_named = |names: &[&str]| -> Vec<(usize, &Column)> {
+        let numbers =
+            table.columns.iter().enumerate().filter(|(_, column)| column.kind == Kind::Number);
+        numbers.filter(|(_, column)| is_named(column, names)).take(PAIRS_MAX).collect()
     };
 
-    let easts = named(&EAST);
+    let easts = numbers_named(&EAST);
     let mut pairs = Vec::new();
-    for (north, column) in named(&NORTH) {
+    for (north, column) in numbers_named(&NORTH) {
         let naming = if is_named(column, &CERTAIN) {
             Naming::Certain
         } else if is_named(column, &["n", "x", "y"]) {
@@ -88,13 +97,13 @@ pub(super) fn candidates(table: &Table) -> Vec<Columns> {
 
     // The two halves of a position usually stand side by side.
     // Only the Swedish grids have `x` as their northing, and their numbers show the order.
-    let is_x = |at: usize| {
+    let is_x_in_stated_system = |index: usize| {
         table
             .columns
-            .get(at)
+            .get(index)
             .is_some_and(|column| column.crs().is_some() && is_named(column, &["x"]))
     };
-    pairs.sort_by_key(|(north, east, _)| (north.abs_diff(*east), is_x(*north)));
+    pairs.sort_by_key(|(north, east, _)| (north.abs_diff(*east), is_x_in_stated_system(*north)));
     let pairs = pairs.into_iter().take(PAIRS_MAX);
     pairs.map(|(north, east, naming)| Columns::Pair { north, east, naming }).collect()
 }

@@ -159,10 +159,16 @@ impl Pair {
         }
 
         // If the pair cannot be placed as written, its axes may be swapped.
-        let turned = || crs.to_degrees(east, north).map(Outcome::Turned);
-        let flag = || crs.name().map_or(Flag::UnsupportedGrid, |_| Flag::Implausible);
-        let placed = crs.to_degrees(north, east).map(Outcome::AsWritten).or_else(turned);
-        Self::Stated(crs, placed.unwrap_or_else(|| Outcome::Unplaced(flag())))
+        let outcome = if let Some(position) = crs.to_degrees(north, east) {
+            Outcome::AsWritten(position)
+        } else if let Some(position) = crs.to_degrees(east, north) {
+            Outcome::Turned(position)
+        } else if crs.name().is_some() {
+            Outcome::Unplaced(Flag::Implausible)
+        } else {
+            Outcome::Unplaced(Flag::UnsupportedGrid)
+        };
+        Self::Stated(crs, outcome)
     }
 
     fn of(row: (Option<f64>, Option<f64>)) -> Self {
@@ -174,13 +180,25 @@ impl Pair {
         if !north.is_finite() || !east.is_finite() {
             return Self::Impossible;
         }
-        match (north.abs() <= 180.0, east.abs() <= 180.0) {
+
+        let may_be_degrees = |number: f64| number.abs() <= 180.0;
+        match (may_be_degrees(north), may_be_degrees(east)) {
             (true, true) => Self::Degrees((east, north)),
             // Placeholders, such as -9999 in both columns.
             (false, false) if north.total_cmp(&east).is_eq() => Self::Impossible,
             (false, false) if sweref::is_rt90(north, east) => Self::Rt90,
             (false, false) => sweref::Point::of(north, east).map_or(Self::OtherGrid, Self::Sweref),
             _ => Self::Uneven,
+        }
+    }
+
+    /// Returns the system of a pair that has been placed.
+    const fn epsg_code(self) -> u32 {
+        const SWEREF_99_TM: u32 = 3006;
+        match self {
+            Self::Stated(crs, _) => crs.0,
+            Self::Sweref(_) => SWEREF_99_TM,
+            _ => Crs::WGS84.0,
         }
     }
 }
@@ -198,19 +216,19 @@ pub(crate) fn locate_stated(rows: &[Written]) -> Located {
 
 fn locate_pairs(pairs: Vec<Pair>) -> Located {
     let mut degrees = Vec::new();
-    let mut swedish = 0;
-    let mut foreign = 0;
+    let mut in_sweden = 0;
+    let mut in_other_grids = 0;
     for pair in &pairs {
         match pair {
             Pair::Degrees(position) => degrees.push(*position),
-            Pair::Sweref(point) if point.is_in_sweden() => swedish += 1,
-            Pair::Sweref(_) | Pair::OtherGrid => foreign += 1,
+            Pair::Sweref(point) if point.is_in_sweden() => in_sweden += 1,
+            Pair::Sweref(_) | Pair::OtherGrid => in_other_grids += 1,
             _ => {}
         }
     }
     // The edge of a local zone and a mistyped row of another grid both look like SWEREF 99 TM.
-    let is_sweref = swedish > foreign;
-    let is_other_grid = foreign > swedish + degrees.len();
+    let is_sweref = in_sweden > in_other_grids;
+    let is_other_grid = in_other_grids > in_sweden + degrees.len();
     let survey = Survey::of(degrees, is_other_grid);
 
     let mut located = Located::default();
@@ -229,11 +247,7 @@ fn locate_pairs(pairs: Vec<Pair>) -> Located {
             }
         };
         if let Some(Outcome::AsWritten(_) | Outcome::Turned(_)) = outcome {
-            systems.insert(match pair {
-                Pair::Stated(crs, _) => crs.0,
-                Pair::Sweref(_) => 3006,
-                _ => Crs::WGS84.0,
-            });
+            systems.insert(pair.epsg_code());
         }
         located.push(outcome);
     }

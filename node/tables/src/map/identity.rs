@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Locator;
 use super::columns::{Columns, index_of, is_combined};
+use crate::model::column::Column;
 use crate::model::coordinate_names::is_coordinate;
 use crate::model::reserved_columns::{DEVIATIONS, EDITION, ROW};
 use crate::query::BETWEEN;
@@ -36,21 +37,22 @@ impl Locator<'_> {
         const NAMES: [&str; 8] =
             ["namn", "name", "titel", "title", "benämning", "plats", "station_name", "navn"];
         let scan = self.scan();
-        let name = |cells: &Cells<'_>| cells.column.name().trim().to_lowercase();
+        let lowercase_name = |cells: &Cells<'_>| cells.column.name().trim().to_lowercase();
         let is_varied = |cells: &Cells<'_>| {
             let key = cells.column.key();
             cells.column.kind == Kind::Text
                 && cells.column.ranked as usize * 2 > scan.rows
                 && !(key.starts_with("source_") || key == DEVIATIONS)
         };
-        let has_name =
-            |cells: &Cells<'_>| ["namn", "name"].iter().any(|word| name(cells).contains(word));
+        let mentions_name = |cells: &Cells<'_>| {
+            ["namn", "name"].iter().any(|word| lowercase_name(cells).contains(word))
+        };
 
-        let find =
+        let first_where =
             |test: &dyn Fn(&Cells<'_>) -> bool| scan.columns().position(|cells| test(&cells));
-        find(&|cells| NAMES.contains(&&*name(cells)))
-            .or_else(|| find(&|cells| is_varied(cells) && has_name(cells)))
-            .or_else(|| find(&is_varied))
+        first_where(&|cells| NAMES.contains(&&*lowercase_name(cells)))
+            .or_else(|| first_where(&|cells| is_varied(cells) && mentions_name(cells)))
+            .or_else(|| first_where(&is_varied))
     }
 
     /// Returns the columns whose values best distinguish a row from the others.
@@ -61,22 +63,19 @@ impl Locator<'_> {
             return [EDITION, ROW].iter().filter_map(|key| index_of(table, key)).collect();
         }
 
-        let key: Option<Vec<usize>> =
+        let primary_key: Option<Vec<usize>> =
             table.primary_key().iter().map(|name| table.column_index(name)).collect();
-        let is_unique = |index: &usize| {
-            scan.column(*index).is_some_and(|cells| {
-                matches!(cells.column.kind, Kind::Text | Kind::Code)
-                    && cells.column.ranked as usize == scan.rows
-                    && cells.text_bytes() <= scan.rows * VALUE_BYTES_MAX / 4
-                    && !is_coordinate(cells.column)
-            })
-        };
+        if let Some(key) = primary_key.filter(|key| !key.is_empty()) {
+            return key;
+        }
 
-        key.filter(|key| !key.is_empty())
-            .or_else(|| {
-                Some(vec![title.into_iter().chain(0..table.columns.len()).find(is_unique)?])
-            })
-            .unwrap_or_else(|| title.into_iter().chain(self.position_columns()).collect())
+        let identifies_rows = |index: &usize| {
+            scan.column(*index).is_some_and(|cells| is_short_identifier(cells, scan.rows))
+        };
+        match title.into_iter().chain(0..table.columns.len()).find(identifies_rows) {
+            Some(identifier) => vec![identifier],
+            None => title.into_iter().chain(self.position_columns()).collect(),
+        }
     }
 
     fn position_columns(&self) -> Vec<usize> {
@@ -94,19 +93,14 @@ impl Locator<'_> {
         let keys = self.key_columns(title);
         let columns: Vec<usize> = keys.iter().copied().chain(title).collect();
         let mut labels = Vec::new();
-        while let Some(rest @ [_, ..]) = rows.get(labels.len()..) {
-            let batch = self.read(&columns, rest)?;
+        while let Some(unlabelled_rows @ [_, ..]) = rows.get(labels.len()..) {
+            let batch = self.read(&columns, unlabelled_rows)?;
             let cells = batch.table();
-            let (keys, title) = cells.columns().split_at_checked(keys.len()).unwrap_or_default();
-            labels.extend((0..cells.rows()).map(|row| {
-                let name = title.first().map_or("", |column| trim(column.value(row)));
-                let filled = keys.iter().filter(|column| !is_blank(column.value(row)));
-                let filters = filled.map(|column| filter(column.key(), &[column.value(row)]));
-                RowLabel {
-                    name: beginning(name, NAME_BYTES_MAX).to_owned(),
-                    filters: filters.collect::<Option<_>>().unwrap_or_default(),
-                }
-            }));
+            let (key_cells, title_cells) =
+                cells.columns().split_at_checked(keys.len()).unwrap_or_default();
+            labels.extend(
+                (0..cells.rows()).map(|row| row_label(key_cells, title_cells.first(), row)),
+            );
         }
         Ok(labels)
     }
@@ -120,6 +114,25 @@ impl Locator<'_> {
             filter(column.key(), &Vec::from_iter(values))
         });
         Ok(filters.collect::<Option<_>>().unwrap_or_default())
+    }
+}
+
+/// Returns whether a column has a different short text in every row.
+fn is_short_identifier(cells: Cells<'_>, rows: usize) -> bool {
+    matches!(cells.column.kind, Kind::Text | Kind::Code)
+        && cells.column.ranked as usize == rows
+        && cells.text_bytes() <= rows * VALUE_BYTES_MAX / 4
+        && !is_coordinate(cells.column)
+}
+
+fn row_label(keys: &[Column], title: Option<&Column>, row: usize) -> RowLabel {
+    let name = title.map_or("", |column| trim(column.value(row)));
+    let filled_keys = keys.iter().filter(|column| !is_blank(column.value(row)));
+    let filters: Option<_> =
+        filled_keys.map(|column| filter(column.key(), &[column.value(row)])).collect();
+    RowLabel {
+        name: beginning(name, NAME_BYTES_MAX).to_owned(),
+        filters: filters.unwrap_or_default(),
     }
 }
 

@@ -107,7 +107,7 @@ impl Columns {
 }
 
 /// Returns the coordinates in a batch of [`Columns::indices`]. A geometry's are its first vertex.
-fn pairs(batch: &Table) -> Vec<Written> {
+fn written_coordinates(batch: &Table) -> Vec<Written> {
     let numbers = |column: &Column| {
         let numbers = column.numbers();
         let number = |row| numbers.get(column.code(row) as usize).copied();
@@ -120,11 +120,11 @@ fn pairs(batch: &Table) -> Vec<Written> {
         }
         [geometry] => {
             let crs = geometry.crs();
-            let first = |text| {
+            let first_vertex = |text| {
                 let (x, y) = Shape::first_position(text).unzip();
                 (y, x, Crs::of_geometry(text).or(crs))
             };
-            (0..batch.rows()).map(|row| first(geometry.value(row))).collect()
+            (0..batch.rows()).map(|row| first_vertex(geometry.value(row))).collect()
         }
         [] => Vec::new(),
     }
@@ -154,7 +154,7 @@ impl<'t> Locator<'t> {
 
     fn find(source: &Source<'t>) -> Result<Option<Self>, QueryError> {
         let candidates = columns::candidates(source.scan().table);
-        let mut doubtful: Option<Self> = None;
+        let mut best_doubtful: Option<Self> = None;
         for columns in candidates {
             let locator = Self::new(source, columns)?;
             let Columns::Pair { north, east, naming } = columns else { return Ok(Some(locator)) };
@@ -167,14 +167,15 @@ impl<'t> Locator<'t> {
                 return Ok(Some(if is_reversed { Self::new(source, reversed)? } else { locator }));
             }
 
-            let is_better = |other: &Self| summary.placed > other.located.summary.placed;
-            if (naming == Naming::Certain || locator.is_grid())
-                && doubtful.as_ref().is_none_or(is_better)
-            {
-                doubtful = Some(locator);
+            // A pair that places few rows is still used if its names or its numbers mean
+            // coordinates.
+            let means_coordinates = naming == Naming::Certain || locator.is_grid();
+            let places_more = |other: &Self| summary.placed > other.located.summary.placed;
+            if means_coordinates && best_doubtful.as_ref().is_none_or(places_more) {
+                best_doubtful = Some(locator);
             }
         }
-        Ok(doubtful)
+        Ok(best_doubtful)
     }
 
     fn new(source: &Source<'t>, columns: Columns) -> Result<Self, QueryError> {
@@ -183,7 +184,7 @@ impl<'t> Locator<'t> {
         if !matches!(columns, Columns::Trusted { .. }) {
             let step = rows.div_ceil(MAP_SAMPLE_ROWS).max(1);
             let sampled: Vec<u32> = (0..).take(rows).step_by(step).collect();
-            sample = pairs(source.read(&columns.indices(), &sampled)?.table());
+            sample = written_coordinates(source.read(&columns.indices(), &sampled)?.table());
         }
         let located = locate_stated(&sample);
         let is_whole = sample.len() == rows;
@@ -194,7 +195,8 @@ impl<'t> Locator<'t> {
     fn is_convincing(&self, naming: Naming) -> bool {
         let is_nordic = |(x, y): &&Position| (54.0..72.0).contains(y) && (4.0..32.0).contains(x);
         let placed = self.located.positions.iter().flatten();
-        let placed = placed.filter(|it| naming != Naming::Letters || is_nordic(it)).count();
+        let placed =
+            placed.filter(|position| naming != Naming::Letters || is_nordic(position)).count();
         let complete = self.sample.iter().filter(|(north, east, _)| north.and(*east).is_some());
         placed > 0 && 2 * placed >= complete.count()
     }
@@ -235,57 +237,74 @@ impl<'t> Locator<'t> {
         let batch = self.read(&self.columns.indices(), rows)?;
         let cells = batch.table();
         Ok(match cells.columns() {
-            [_, _, deviations] => (trusted(cells, deviations), 0),
+            [_, _, deviations] => (trusted_locations(cells, deviations), 0),
             [geometry] => {
                 let crs = geometry.crs();
-                let is_ordered = 2 * self.located.summary.swapped <= self.located.summary.placed;
+                let summary = &self.located.summary;
+                let is_file_ordered = 2 * summary.swapped <= summary.placed;
                 let texts = || (0..cells.rows()).map(|row| geometry.value(row));
-                let judged = self.judge(&batch).into_iter().zip(texts());
-                let shapes = judged.map(|(first, text)| shape(&first, text, crs, is_ordered));
+                let first_vertices = self.locate_batch(&batch).into_iter().zip(texts());
+                let shapes = first_vertices
+                    .map(|(first, text)| locate_shape(&first, text, crs, is_file_ordered));
                 (shapes.collect(), texts().map(str::len).sum())
             }
-            _ => (self.judge(&batch), 0),
+            _ => (self.locate_batch(&batch), 0),
         })
     }
 
     /// Returns the position of each row of a batch.
-    fn judge(&self, batch: &Batch) -> Vec<Location> {
-        let at = |located: &Located, index: usize| {
+    fn locate_batch(&self, batch: &Batch) -> Vec<Location> {
+        let location_at = |located: &Located, index: usize| {
             let position = located.positions.get(index).copied().flatten();
             Location::of(position, located.flags.get(index).copied().flatten())
         };
         if self.is_whole {
-            return batch.places().iter().map(|row| at(&self.located, *row as usize)).collect();
+            return batch
+                .places()
+                .iter()
+                .map(|row| location_at(&self.located, *row as usize))
+                .collect();
         }
-        let all = [self.sample.as_slice(), &pairs(batch.table())].concat();
-        let located = locate_stated(&all);
-        (self.sample.len()..all.len()).map(|index| at(&located, index)).collect()
+
+        // A row is judged by the rest of its file, for which the sample stands.
+        let sample_and_batch =
+            [self.sample.as_slice(), &written_coordinates(batch.table())].concat();
+        let located = locate_stated(&sample_and_batch);
+        (self.sample.len()..sample_and_batch.len())
+            .map(|index| location_at(&located, index))
+            .collect()
     }
 }
 
 /// Reads the positions of a combined table, which were checked file by file.
-fn trusted(cells: &Table, deviations: &Column) -> Vec<Location> {
+fn trusted_locations(batch: &Table, deviations: &Column) -> Vec<Location> {
     const FLAGS: [Flag; 4] =
         [Flag::Swapped, Flag::UnsupportedGrid, Flag::Implausible, Flag::Incomplete];
-    let flag = |text: &str| {
-        let has = |flag: &Flag| text.split("; ").any(|deviation| deviation.ends_with(flag.code()));
-        FLAGS.into_iter().find(has)
+    let flag_in = |text: &str| {
+        let is_mentioned =
+            |flag_in: &Flag| text.split("; ").any(|deviation| deviation.ends_with(flag_in.code()));
+        FLAGS.into_iter().find(is_mentioned)
     };
-    let flags: Vec<Option<Flag>> = deviations.different().map(flag).collect();
+    let flag_by_code: Vec<Option<Flag>> = deviations.different().map(flag_in).collect();
     let location = |(row, (north, east, _)): (usize, Written)| {
         let position = north.zip(east).and_then(|(north, east)| convert(north, east));
-        Location::of(position, flags.get(deviations.code(row) as usize).copied().flatten())
+        Location::of(position, flag_by_code.get(deviations.code(row) as usize).copied().flatten())
     };
-    pairs(cells).into_iter().enumerate().map(location).collect()
+    written_coordinates(batch).into_iter().enumerate().map(location).collect()
 }
 
 /// Reads a geometry, given the location of its first vertex. `is_ordered` is true if the file has
 /// its coordinates in the right order.
-fn shape(first: &Location, text: &str, crs: Option<Crs>, is_ordered: bool) -> Location {
-    let (is_turned, is_doubted) = match *first {
+fn locate_shape(
+    first_vertex: &Location,
+    text: &str,
+    crs: Option<Crs>,
+    is_ordered: bool,
+) -> Location {
+    let (is_turned, is_doubted) = match *first_vertex {
         Location::Point { is_turned, .. } => (is_turned, false),
         Location::Unplaced(Some(Flag::Implausible)) if is_ordered => (false, true),
-        _ => return first.clone(),
+        _ => return first_vertex.clone(),
     };
 
     let crs = Crs::of_geometry(text).or(crs);
@@ -301,10 +320,9 @@ fn shape(first: &Location, text: &str, crs: Option<Crs>, is_ordered: bool) -> Lo
     };
 
     // Lines and polygons are not typed by hand, and may well begin at sea or on a zero meridian.
-    let shape = Shape::parse(text, &to_degrees)
-        .filter(|shape| !(is_doubted && matches!(shape, Shape::Point(_))));
-    shape.map_or(Location::Unplaced(Some(Flag::Implausible)), |shape| Location::Shape {
-        shape,
-        is_turned,
-    })
+    match Shape::parse(text, &to_degrees) {
+        Some(Shape::Point(_)) if is_doubted => Location::Unplaced(Some(Flag::Implausible)),
+        Some(shape) => Location::Shape { shape, is_turned },
+        None => Location::Unplaced(Some(Flag::Implausible)),
+    }
 }

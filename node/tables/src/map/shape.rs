@@ -112,58 +112,41 @@ impl Shape {
         let head = head.trim().to_ascii_uppercase();
         let kind = head.trim_end_matches([' ', 'Z', 'M']);
         if kind == "GEOMETRYCOLLECTION" && depth < DEPTH_MAX {
-            let mut open = 0_isize;
-            let parts = body.split(|mark| {
-                open += isize::from(mark == '(') - isize::from(mark == ')');
-                mark == ',' && open == 0
-            });
-            let parts = parts.filter(|part| part.contains('('));
+            let parts = split_outside_brackets(body).filter(|part| part.contains('('));
             let parts = parts.map(|part| Self::from_wkt(part, depth + 1));
             return parts.collect::<Option<_>>().map(Self::GeometryCollection);
         }
 
         // The third number of `POINT M` is a measure, not a height.
-        let numbers = if head.ends_with('M') && !head.ends_with("ZM") { 2 } else { 3 };
+        let dimensions = if head.ends_with('M') && !head.ends_with("ZM") { 2 } else { 3 };
         let json = match kind {
-            "POINT" => wkt_to_json(body, numbers)?,
-            "MULTIPOINT" => format!("[{}]", wkt_to_json(&body.replace(['(', ')'], ""), numbers)?),
-            _ => format!("[{}]", wkt_to_json(body, numbers)?),
+            "POINT" => wkt_to_json(body, dimensions)?,
+            "MULTIPOINT" => {
+                format!("[{}]", wkt_to_json(&body.replace(['(', ')'], ""), dimensions)?)
+            }
+            _ => format!("[{}]", wkt_to_json(body, dimensions)?),
         };
         Self::from_coordinates(kind, &json)
     }
 
     /// Converts the vertices, and repairs the rings.
     fn normalise(&mut self, to_degrees: ToDegrees<'_>) -> Option<()> {
-        fn each<T>(parts: &mut [T], visit: impl FnMut(&mut T) -> Option<()>) -> Option<()> {
-            if parts.is_empty() {
-                return None;
-            }
-            parts.iter_mut().try_for_each(visit)
-        }
-
-        let point = |vertex: &mut Vertex| {
-            to_degrees(vertex.position).map(|degrees| vertex.position = degrees)
-        };
-        let line = |line: &mut Vec<Vertex>| each(line, point).filter(|()| line.len() > 1);
-        let polygon = |rings: &mut Vec<Vec<Vertex>>| {
-            // Simplified data has holes that have shrunk to nothing.
-            let mut is_outer = true;
-            rings.retain(|ring| core::mem::take(&mut is_outer) || ring.len() > 3);
-            is_outer = true;
-            each(rings, |ring| {
-                line(ring)?;
-                repair(ring, core::mem::take(&mut is_outer))
-            })
-        };
-
         match self {
-            Self::Point(vertex) => point(vertex),
-            Self::MultiPoint(vertices) => each(vertices, point),
-            Self::LineString(vertices) => line(vertices),
-            Self::MultiLineString(lines) => each(lines, line),
-            Self::Polygon(rings) => polygon(rings),
-            Self::MultiPolygon(polygons) => each(polygons, polygon),
-            Self::GeometryCollection(parts) => each(parts, |part| part.normalise(to_degrees)),
+            Self::Point(vertex) => vertex.convert(to_degrees),
+            Self::MultiPoint(vertices) => {
+                each_of_some(vertices, |vertex| vertex.convert(to_degrees))
+            }
+            Self::LineString(line) => convert_line(line, to_degrees),
+            Self::MultiLineString(lines) => {
+                each_of_some(lines, |line| convert_line(line, to_degrees))
+            }
+            Self::Polygon(rings) => convert_polygon(rings, to_degrees),
+            Self::MultiPolygon(polygons) => {
+                each_of_some(polygons, |rings| convert_polygon(rings, to_degrees))
+            }
+            Self::GeometryCollection(parts) => {
+                each_of_some(parts, |part| part.normalise(to_degrees))
+            }
         }
     }
 
@@ -201,9 +184,10 @@ impl Shape {
 
     /// Writes it as a GeoJSON geometry.
     pub(crate) fn write_json(&self, out: &mut Vec<u8>) -> io::Result<()> {
-        let line =
+        let write_line =
             |line: &Vec<Vertex>, out: &mut Vec<u8>| write_list(line, out, Vertex::write_json);
-        let lines = |lines: &Vec<Vec<Vertex>>, out: &mut Vec<u8>| write_list(lines, out, line);
+        let write_lines =
+            |lines: &Vec<Vec<Vertex>>, out: &mut Vec<u8>| write_list(lines, out, write_line);
         let (kind, member) = match self {
             Self::Point(_) => ("Point", "coordinates"),
             Self::MultiPoint(_) => ("MultiPoint", "coordinates"),
@@ -217,9 +201,9 @@ impl Shape {
         write!(out, r#"{{"type":"{kind}","{member}":"#)?;
         match self {
             Self::Point(vertex) => vertex.write_json(out),
-            Self::MultiPoint(vertices) | Self::LineString(vertices) => line(vertices, out),
-            Self::MultiLineString(rings) | Self::Polygon(rings) => lines(rings, out),
-            Self::MultiPolygon(polygons) => write_list(polygons, out, lines),
+            Self::MultiPoint(vertices) | Self::LineString(vertices) => write_line(vertices, out),
+            Self::MultiLineString(rings) | Self::Polygon(rings) => write_lines(rings, out),
+            Self::MultiPolygon(polygons) => write_list(polygons, out, write_lines),
             Self::GeometryCollection(parts) => write_list(parts, out, Self::write_json),
         }?;
         out.write_all(b"}")
@@ -230,6 +214,11 @@ impl Vertex {
     /// Eight decimals of a degree are a millimetre.
     fn rounded(&self) -> [f64; 2] {
         [self.position.0, self.position.1].map(|coordinate| (coordinate * 1e8).round() / 1e8)
+    }
+
+    fn convert(&mut self, to_degrees: ToDegrees<'_>) -> Option<()> {
+        self.position = to_degrees(self.position)?;
+        Some(())
     }
 
     fn write_json(&self, out: &mut Vec<u8>) -> io::Result<()> {
@@ -258,13 +247,52 @@ fn write_list<T>(
     out.write_all(b"]")
 }
 
-/// Rewrites the positions and brackets of well-known text as JSON, with the first `numbers` numbers
-/// of each position.
-fn wkt_to_json(body: &str, numbers: usize) -> Option<String> {
+/// Splits well-known text at the commas that no brackets enclose.
+fn split_outside_brackets(text: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0_isize;
+    text.split(move |mark| {
+        depth += isize::from(mark == '(') - isize::from(mark == ')');
+        mark == ',' && depth == 0
+    })
+}
+
+/// Visits all parts of a geometry. Returns `None` if there are none, or if a visit does.
+fn each_of_some<T>(parts: &mut [T], visit: impl FnMut(&mut T) -> Option<()>) -> Option<()> {
+    if parts.is_empty() {
+        return None;
+    }
+    parts.iter_mut().try_for_each(visit)
+}
+
+fn convert_line(line: &mut [Vertex], to_degrees: ToDegrees<'_>) -> Option<()> {
+    each_of_some(line, |vertex| vertex.convert(to_degrees))?;
+    (line.len() > 1).then_some(())
+}
+
+/// Converts and repairs the rings of a polygon. The first is its outline, and the others are holes.
+fn convert_polygon(rings: &mut Vec<Vec<Vertex>>, to_degrees: ToDegrees<'_>) -> Option<()> {
+    // Simplified data has holes that have shrunk to nothing.
+    let mut is_outline = true;
+    rings.retain(|ring| core::mem::take(&mut is_outline) || ring.len() > 3);
+    if rings.is_empty() {
+        return None;
+    }
+
+    for (index, ring) in rings.iter_mut().enumerate() {
+        convert_line(ring, to_degrees)?;
+        let is_outer = index == 0;
+        repair(ring, is_outer)?;
+    }
+    Some(())
+}
+
+/// Rewrites the positions and brackets of well-known text as JSON, with the first `dimensions`
+/// numbers of each position.
+fn wkt_to_json(body: &str, dimensions: usize) -> Option<String> {
     const MARKS: [char; 3] = ['(', ')', ','];
     let mut json = String::new();
     for piece in body.split_inclusive(MARKS) {
-        let words = piece.trim_end_matches(MARKS).split_whitespace().take(numbers);
+        let words = piece.trim_end_matches(MARKS).split_whitespace().take(dimensions);
         let position: Vec<f64> = words.map(|word| word.parse().ok()).collect::<Option<_>>()?;
         if !position.is_empty() {
             json.push_str(&serde_json::to_string(&position).ok()?);

@@ -4,6 +4,7 @@
 
 use core::ops::Range;
 
+use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::query::Page;
 use crate::store::scan::{Cells, Scan};
@@ -52,109 +53,149 @@ impl Batch {
         rows: &[u32],
         bytes_max: usize,
     ) -> Result<Self, usize> {
-        // The rows are read in stored order, and each keeps its position in the result.
-        let mut row_positions: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
-        row_positions.sort_unstable();
-        let sorted: Vec<u32> = row_positions.iter().map(|(row, _)| *row).collect();
-
-        let mut row_bytes = vec![0; rows.len()];
-        let mut located = Vec::new();
+        let order = ReadOrder::of(rows);
+        let mut bytes_by_row = vec![0; rows.len()];
+        let mut located_columns = Vec::new();
         for cells in columns.iter().filter_map(|index| scan.column(*index)) {
-            let mut codes = vec![0; rows.len()];
-            for ((_, position), code) in row_positions.iter().zip(cells.codes_at(&sorted)) {
-                if let Some(slot) = codes.get_mut(*position) {
-                    *slot = code;
-                }
-            }
-            let used = renumber(&mut codes, cells.len());
-
-            // If the column has a copy in row order, the text is read from that instead of the
-            // dictionary.
-            let in_row_order = cells.by_row(&sorted);
-            let spans =
-                in_row_order.map_or_else(|| cells.spans(&used), |stored| stored.spans(&sorted));
-            let by_row = in_row_order.map(|_| {
-                let mut indices = vec![0; used.len()];
-                for ((_, position), index) in row_positions.iter().zip(0..) {
-                    let slot =
-                        codes.get(*position).and_then(|code| indices.get_mut(*code as usize));
-                    if let Some(slot) = slot {
-                        *slot = index;
-                    }
-                }
-                indices
-            });
-
-            for (bytes, code) in row_bytes.iter_mut().zip(&codes) {
-                let index =
-                    by_row.as_ref().and_then(|indices| indices.get(*code as usize)).unwrap_or(code);
-                let span = spans.get(*index as usize);
-                *bytes += span.map_or(0, |span| span.end.saturating_sub(span.start));
-            }
-            located.push(Located {
-                cells: in_row_order.unwrap_or(cells),
-                used,
-                spans,
-                by_row,
-                codes,
-            });
+            let located = Located::new(cells, &order);
+            located.add_cell_sizes(&mut bytes_by_row);
+            located_columns.push(located);
         }
 
-        let mut total_bytes = 0;
-        let fits = |bytes: &&u64| {
-            total_bytes += **bytes;
-            total_bytes <= bytes_max as u64
-        };
-        let fitting_rows = row_bytes.iter().take_while(fits).count();
+        let fitting_rows = count_fitting(&bytes_by_row, bytes_max);
         if fitting_rows < rows.len() {
             return Err(fitting_rows);
         }
 
-        let columns = located.into_iter().map(|Located { cells, used, spans, by_row, codes }| {
-            let mut values = cells.values(&spans);
-            if let Some(indices) = by_row {
-                values = values.select(&indices, values.text.len());
-            }
-            cells.column.with_cells(values, codes, cells.column.count_classes(&used))
-        });
-        let table = scan.table.with_columns(columns.collect(), rows.len());
+        let columns = located_columns.into_iter().map(Located::read).collect();
+        let table = scan.table.with_columns(columns, rows.len());
         Ok(Self { table, places: rows.to_vec() })
     }
+}
+
+/// The rows of a batch in stored order, in which they are read.
+struct ReadOrder {
+    rows: Vec<u32>,
+    /// The same rows, each with its position in the result.
+    with_positions: Vec<(u32, usize)>,
+}
+
+impl ReadOrder {
+    fn of(rows: &[u32]) -> Self {
+        let mut with_positions: Vec<(u32, usize)> = rows.iter().copied().zip(0..).collect();
+        with_positions.sort_unstable();
+        Self { rows: with_positions.iter().map(|(row, _)| *row).collect(), with_positions }
+    }
+
+    fn positions(&self) -> impl Iterator<Item = usize> {
+        self.with_positions.iter().map(|(_, position)| *position)
+    }
+}
+
+impl<'s> Located<'s> {
+    fn new(cells: Cells<'s>, order: &ReadOrder) -> Self {
+        let mut codes = vec![0; order.rows.len()];
+        for (position, code) in order.positions().zip(cells.codes_at(&order.rows)) {
+            if let Some(slot) = codes.get_mut(position) {
+                *slot = code;
+            }
+        }
+        let used = renumber(&mut codes, cells.len());
+
+        // If the column has a copy in row order, the text is read from that instead of the
+        // dictionary.
+        let Some(in_row_order) = cells.by_row(&order.rows) else {
+            return Self { cells, spans: cells.spans(&used), used, by_row: None, codes };
+        };
+
+        let spans = in_row_order.spans(&order.rows);
+        let mut span_of_code = vec![0; used.len()];
+        for (position, span_index) in order.positions().zip(0..) {
+            if let Some(code) = codes.get(position)
+                && let Some(slot) = span_of_code.get_mut(*code as usize)
+            {
+                *slot = span_index;
+            }
+        }
+        Self { cells: in_row_order, used, spans, by_row: Some(span_of_code), codes }
+    }
+
+    /// Adds the length of each row's cell to the size of that row.
+    fn add_cell_sizes(&self, bytes_by_row: &mut [u64]) {
+        for (bytes, code) in bytes_by_row.iter_mut().zip(&self.codes) {
+            let in_row_order = self.by_row.as_ref().and_then(|spans| spans.get(*code as usize));
+            let span_index = in_row_order.unwrap_or(code);
+            if let Some(span) = self.spans.get(*span_index as usize) {
+                *bytes += span.end.saturating_sub(span.start);
+            }
+        }
+    }
+
+    /// Reads the text.
+    fn read(self) -> Column {
+        let mut values = self.cells.values(&self.spans);
+        if let Some(span_of_code) = self.by_row {
+            values = values.select(&span_of_code, values.text.len());
+        }
+        let source = self.cells.column;
+        source.with_cells(values, self.codes, source.count_classes(&self.used))
+    }
+}
+
+/// Counts the first rows that fit a number of bytes together.
+fn count_fitting(bytes_by_row: &[u64], bytes_max: usize) -> usize {
+    let mut total_bytes = 0;
+    let fits = |bytes: &&u64| {
+        total_bytes += **bytes;
+        total_bytes <= bytes_max as u64
+    };
+    bytes_by_row.iter().take_while(fits).count()
 }
 
 /// Returns the distinct codes in order, and replaces each code with its index among them. All
 /// codes are below `bound`.
 pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
-    let mut used = Vec::new();
     let is_dense = bound as usize <= 8 * codes.len();
-    if is_dense {
-        let mut indices = vec![None; bound as usize];
-        for code in &*codes {
-            if let Some(index) = indices.get_mut(*code as usize) {
-                *index = Some(0_u32);
-            }
-        }
+    if is_dense { renumber_by_lookup(codes, bound) } else { renumber_by_sorting(codes) }
+}
 
-        let present = (0..).zip(&mut indices).filter(|(_, index)| index.is_some());
-        for ((code, index), next) in present.zip(0..) {
-            *index = Some(next);
-            used.push(code);
+fn renumber_by_lookup(codes: &mut [u32], bound: u32) -> Vec<u32> {
+    // The codes that occur are marked first, and then numbered in order.
+    let mut index_of_code = vec![None; bound as usize];
+    for code in &*codes {
+        if let Some(index) = index_of_code.get_mut(*code as usize) {
+            *index = Some(0_u32);
         }
-        for code in codes {
-            *code = indices.get(*code as usize).copied().flatten().unwrap_or(0);
-        }
-    } else {
-        // Each slot has a code in its upper half, and the code's position in its lower half.
-        let mut slots: Vec<u64> =
-            codes.iter().zip(0..).map(|(code, at)| u64::from(*code) << 32 | at).collect();
-        slots.sort_unstable();
+    }
 
-        for (equal, index) in slots.chunk_by(|one, next| one >> 32 == next >> 32).zip(0..) {
-            used.extend(equal.first().map(|slot| (slot >> 32) as u32));
-            for slot in equal {
-                if let Some(code) = codes.get_mut((slot & 0xffff_ffff) as usize) {
-                    *code = index;
-                }
+    let mut used = Vec::new();
+    let marked = (0..).zip(&mut index_of_code).filter(|(_, index)| index.is_some());
+    for ((code, index), next_index) in marked.zip(0..) {
+        *index = Some(next_index);
+        used.push(code);
+    }
+
+    for code in codes {
+        *code = index_of_code.get(*code as usize).copied().flatten().unwrap_or(0);
+    }
+    used
+}
+
+fn renumber_by_sorting(codes: &mut [u32]) -> Vec<u32> {
+    // An entry has a code in its upper half, and the code's position in its lower half.
+    let code_of = |entry: &u64| (entry >> 32) as u32;
+    let position_of = |entry: &u64| (entry & 0xffff_ffff) as usize;
+    let mut entries: Vec<u64> =
+        codes.iter().zip(0..).map(|(code, position)| u64::from(*code) << 32 | position).collect();
+    entries.sort_unstable();
+
+    let mut used = Vec::new();
+    let runs = entries.chunk_by(|one, next| code_of(one) == code_of(next));
+    for (same_code, index) in runs.zip(0..) {
+        used.extend(same_code.first().map(code_of));
+        for entry in same_code {
+            if let Some(code) = codes.get_mut(position_of(entry)) {
+                *code = index;
             }
         }
     }

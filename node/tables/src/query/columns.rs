@@ -16,33 +16,48 @@ impl Table {
         if names.is_empty() {
             return Ok((0..self.columns.len()).collect());
         }
-        if let Some(found) = names.iter().map(|name| self.column_index(name)).collect() {
-            return Ok(found);
-        }
 
-        let keys = self.columns.iter().enumerate().filter(|(_, column)| column.key.contains(','));
-        let mut split_keys: Vec<(usize, Vec<String>)> = keys
+        let if_all_are_columns: Option<Vec<usize>> =
+            names.iter().map(|name| self.column_index(name)).collect();
+        match if_all_are_columns {
+            Some(indices) => Ok(indices),
+            None => self.select_columns_with_commas(names),
+        }
+    }
+
+    /// Resolves a list that was split at commas, although some of its names contain commas.
+    fn select_columns_with_commas(&self, entries: &[String]) -> Result<Vec<usize>, Unanswerable> {
+        let split_keys = self.keys_split_at_commas();
+        let folded_entries: Vec<String> = entries.iter().map(|entry| fold_name(entry)).collect();
+
+        let mut indices = Vec::new();
+        let mut position = 0;
+        while let Some(remaining @ [entry, ..]) = entries.get(position..) {
+            let remaining_folded = folded_entries.get(position..).unwrap_or_default();
+            let longest_key =
+                split_keys.iter().find(|(_, parts)| remaining_folded.starts_with(parts));
+            let (index, entries_used) = if let Some((index, parts)) = longest_key {
+                (*index, parts.len())
+            } else if let Some((name, entries_used)) = unquote(remaining) {
+                (self.demand_column(&name)?, entries_used)
+            } else {
+                (self.demand_column(entry)?, 1)
+            };
+            indices.push(index);
+            position += entries_used;
+        }
+        Ok(indices)
+    }
+
+    /// Returns the index and the folded parts of each key with a comma, the longest first.
+    fn keys_split_at_commas(&self) -> Vec<(usize, Vec<String>)> {
+        let columns = self.columns.iter().enumerate();
+        let mut split_keys: Vec<(usize, Vec<String>)> = columns
+            .filter(|(_, column)| column.key.contains(','))
             .map(|(index, column)| (index, column.key.split(',').map(fold_name).collect()))
             .collect();
         split_keys.sort_by_key(|(_, parts)| Reverse(parts.len()));
-
-        let folded: Vec<String> = names.iter().map(|name| fold_name(name)).collect();
-        let mut indices = Vec::new();
-        let mut position = 0;
-        while let Some(rest @ [name, ..]) = names.get(position..) {
-            let folded = folded.get(position..).unwrap_or_default();
-            let longest = split_keys.iter().find(|(_, parts)| folded.starts_with(parts));
-            let (index, count) = if let Some((index, parts)) = longest {
-                (*index, parts.len())
-            } else if let Some((name, count)) = unquote(rest) {
-                (self.demand_column(&name)?, count)
-            } else {
-                (self.demand_column(name)?, 1)
-            };
-            indices.push(index);
-            position += count;
-        }
-        Ok(indices)
+        split_keys
     }
 }
 
@@ -52,6 +67,7 @@ fn unquote(entries: &[String]) -> Option<(String, usize)> {
         return None;
     }
 
+    // The name ends with the first entry after which its quotes are balanced.
     let mut quotes = 0;
     let last = entries.iter().position(|entry| {
         quotes += entry.matches('"').count();

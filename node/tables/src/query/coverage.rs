@@ -3,6 +3,7 @@
 //! Rows cover the days between them too. They cover the whole of their first and last month, unless
 //! that month lacks over a third of its days.
 
+use core::ops::Range;
 use std::collections::BTreeMap;
 
 use super::tally::without_value;
@@ -16,34 +17,44 @@ use crate::text::days::{DayRange, DaySet};
 /// With fewer rows in a month, a month may be empty by chance.
 pub const ROWS_A_MONTH_MIN: u64 = 8;
 
+/// The most months of a column that are listed: a century.
+const MONTHS_MAX: usize = 1_200;
+
+/// Lengths of periods, in months.
+const MONTH: i64 = 1;
+const QUARTER: i64 = 3;
+const YEAR: i64 = 12;
+
 /// The first and the last day with rows in one month or longer period, and the number of its rows or dates.
 pub type DatedMonth = (DayRange, u64);
 
 /// Returns the days from the first to the last that some months cover. The months are in order.
 pub fn days_covered(months: &[DatedMonth]) -> Option<DayRange> {
-    let (first, later) = months.split_first()?;
-    let (last, earlier) = months.split_last()?;
-    let rows = first.0.hull(last.0);
-    if recurs_every(12, months) {
-        return Some(rows.widened(12));
-    } else if recurs_every(3, months) {
-        return Some(rows.widened(3));
-    } else if are_rare_events(months, rows) {
-        return Some(rows.widened(12));
+    let (&(first_days, _), later_months) = months.split_first()?;
+    let (&(last_days, _), earlier_months) = months.split_last()?;
+    let dated = first_days.hull(last_days);
+
+    if recurs_every(YEAR, months) {
+        return Some(dated.widened(YEAR));
+    } else if recurs_every(QUARTER, months) {
+        return Some(dated.widened(QUARTER));
+    } else if are_rare_events(months, dated) {
+        return Some(dated.widened(YEAR));
     }
 
     // A single date stands for its month.
-    let whole = rows.widened(1);
-    if rows.length() == 1 {
-        return Some(whole);
+    let whole_months = dated.widened(MONTH);
+    if dated.length() == 1 {
+        return Some(whole_months);
     }
-    let begins_late = |days: DayRange| is_over_a_third(days.first, days.widened(1).first);
-    let ends_early = |days: DayRange| is_over_a_third(days.last, days.widened(1).last);
-    let lacks_start = begins_late(first.0) && !is_usual(later, begins_late);
-    let lacks_end = ends_early(last.0) && !is_usual(earlier, ends_early);
+
+    let begins_late = |days: DayRange| is_over_a_third(days.first, days.widened(MONTH).first);
+    let ends_early = |days: DayRange| is_over_a_third(days.last, days.widened(MONTH).last);
+    let lacks_start = begins_late(first_days) && !is_usual(later_months, begins_late);
+    let lacks_end = ends_early(last_days) && !is_usual(earlier_months, ends_early);
     Some(DayRange::new(
-        if lacks_start { rows.first } else { whole.first },
-        if lacks_end { rows.last } else { whole.last },
+        if lacks_start { dated.first } else { whole_months.first },
+        if lacks_end { dated.last } else { whole_months.last },
     ))
 }
 
@@ -59,15 +70,15 @@ pub fn recurs_every(count: i64, months: &[DatedMonth]) -> bool {
 /// are covered.
 fn are_rare_events(months: &[DatedMonth], rows: DayRange) -> bool {
     let is_filled = |(days, count): &DatedMonth| {
-        *days == days.widened(1) || (*count >= ROWS_A_MONTH_MIN && days.length() > 7)
+        *days == days.widened(MONTH) || (*count >= ROWS_A_MONTH_MIN && days.length() > 7)
     };
-    let days_of_months: i64 = months.iter().map(|(days, _)| days.widened(1).length()).sum();
-    2 * days_of_months < rows.widened(1).length() && !months.iter().any(is_filled)
+    let days_of_months: i64 = months.iter().map(|(days, _)| days.widened(MONTH).length()).sum();
+    2 * days_of_months < rows.widened(MONTH).length() && !months.iter().any(is_filled)
 }
 
 /// Returns whether over a third of a month lies between one of its days and one of its ends.
 fn is_over_a_third(day: i64, end: i64) -> bool {
-    3 * (day - end).abs() > DayRange::new(day, day).widened(1).length()
+    3 * (day - end).abs() > DayRange::new(day, day).widened(MONTH).length()
 }
 
 /// Returns whether most rows are in months that pass a test. If payments are always made on the 10th,
@@ -90,44 +101,57 @@ pub(crate) fn periods(cells: Cells<'_>) -> Vec<Option<DayRange>> {
 /// Returns the latest months that a column has, in order, each with its number of distinct dates. The
 /// dates are sorted, so only a few in each month are read.
 fn dates_by_month(cells: Cells<'_>) -> Vec<DatedMonth> {
-    const MONTHS_MAX: usize = 1_200;
+    match cells.day_runs() {
+        Some(runs) => months_from_day_runs(runs),
+        None => months_by_searching(cells),
+    }
+}
 
-    if let Some(runs) = cells.day_runs() {
-        let mut months = BTreeMap::<_, DatedMonth>::new();
-        for (codes, day) in runs {
-            let single_day = DayRange::new(day, day);
-            let (days, count) = months.entry(DayRange::month_of(day)).or_insert((single_day, 0));
-            *days = days.hull(single_day);
-            *count += u64::from(codes.end - codes.start);
-        }
-        let skipped = months.len().saturating_sub(MONTHS_MAX);
-        return months.into_values().skip(skipped).collect();
+/// Like [`dates_by_month`], from the codes that each day has.
+fn months_from_day_runs(runs: impl IntoIterator<Item = (Range<u32>, i64)>) -> Vec<DatedMonth> {
+    let mut months = BTreeMap::<_, DatedMonth>::new();
+    for (codes, day) in runs {
+        let single_day = DayRange::new(day, day);
+        let (days, dates) = months.entry(DayRange::month_of(day)).or_insert((single_day, 0));
+        *days = days.hull(single_day);
+        *dates += u64::from(codes.end - codes.start);
     }
 
-    let month_of = |code| Some(period_at(cells, code)?.widened(1));
-    let mut months = Vec::new();
-    let mut end = cells.column.ranked;
-    while months.len() < MONTHS_MAX
-        && let Some(last) = end.checked_sub(1).and_then(|code| period_at(cells, code))
-    {
-        // Binary search for the first date in the month of `last`.
-        let mut candidates = 0..end - 1;
-        while !candidates.is_empty() {
-            let middle = candidates.start.midpoint(candidates.end);
-            candidates = if month_of(middle) == Some(last.widened(1)) {
-                candidates.start..middle
-            } else {
-                middle + 1..candidates.end
-            };
-        }
+    let too_old = months.len().saturating_sub(MONTHS_MAX);
+    months.into_values().skip(too_old).collect()
+}
 
-        let start = candidates.end;
-        let days = period_at(cells, start).map_or(last, |first| first.hull(last));
-        months.push((days, u64::from(end - start)));
-        end = start;
+/// Like [`dates_by_month`], by searching the dictionary from its last date backwards.
+fn months_by_searching(cells: Cells<'_>) -> Vec<DatedMonth> {
+    let mut months = Vec::new();
+    let mut end_code = cells.column.ranked;
+    while months.len() < MONTHS_MAX
+        && let Some(last_code) = end_code.checked_sub(1)
+        && let Some(last) = period_at(cells, last_code)
+    {
+        let first_code = first_code_in_month(cells, last.widened(MONTH), last_code);
+        let days = period_at(cells, first_code).map_or(last, |first| first.hull(last));
+        months.push((days, u64::from(end_code - first_code)));
+        end_code = first_code;
     }
     months.reverse();
     months
+}
+
+/// Finds the first date in a month by binary search, given the last one.
+fn first_code_in_month(cells: Cells<'_>, month: DayRange, last_code: u32) -> u32 {
+    let is_in_month =
+        |code| period_at(cells, code).is_some_and(|days| days.widened(MONTH) == month);
+    let mut candidates = 0..last_code;
+    while !candidates.is_empty() {
+        let middle = candidates.start.midpoint(candidates.end);
+        if is_in_month(middle) {
+            candidates.end = middle;
+        } else {
+            candidates.start = middle + 1;
+        }
+    }
+    candidates.end
 }
 
 fn period_at(cells: Cells<'_>, code: u32) -> Option<DayRange> {
@@ -136,35 +160,38 @@ fn period_at(cells: Cells<'_>, code: u32) -> Option<DayRange> {
 
 /// Returns the whole months of the values with these codes.
 pub(crate) fn months_of(cells: Cells<'_>, codes: &Bits) -> DaySet {
-    let mut chosen = Vec::new();
-    cells.each_period(|run, period| {
+    let mut periods = Vec::new();
+    cells.each_period(|period_codes, period| {
         if let Some(period) = period
-            && codes.count_in(&run) > 0
+            && codes.count_in(&period_codes) > 0
         {
-            chosen.push(period);
+            periods.push(period);
         }
     });
-    chosen.into_iter().collect::<DaySet>().widened(1)
+    periods.into_iter().collect::<DaySet>().widened(MONTH)
 }
 
 /// Returns the days that a filter on a column of periods selects.
 pub(super) fn selected_days(filter: &Filter, cells: Cells<'_>) -> Result<DaySet, Unanswerable> {
     let month_first = cells.column.writing.month_first;
     let operands = filter.operands(Some(cells));
-    let named: DaySet =
+    let named_days: DaySet =
         operands.iter().filter_map(|text| DayRange::parse(text, month_first)).collect();
-    let from = |day| DaySet::from(DayRange::new(day, DayRange::ALL.last));
-    Ok(match (filter.comparison, named.extent()) {
-        (Comparison::Exact | Comparison::In, _) => named,
-        (Comparison::Differs | Comparison::NotIn, _) => named.complement(),
+    let days_from = |day| DaySet::from(DayRange::new(day, DayRange::ALL.last));
+    let days_before = |day| days_from(day).complement();
+
+    Ok(match (filter.comparison, named_days.extent()) {
+        (Comparison::Exact | Comparison::In, _) => named_days,
+        (Comparison::Differs | Comparison::NotIn, _) => named_days.complement(),
         (Comparison::IsNotNull, _) => DayRange::ALL.into(),
-        (Comparison::Greater, Some(period)) => from(period.first),
-        (Comparison::StrictlyGreater, Some(period)) => from(period.last + 1),
-        (Comparison::Less, Some(period)) => from(period.last + 1).complement(),
-        (Comparison::StrictlyLess, Some(period)) => from(period.first).complement(),
+        // `Greater` and `Less` include the period itself.
+        (Comparison::Greater, Some(period)) => days_from(period.first),
+        (Comparison::StrictlyGreater, Some(period)) => days_from(period.last + 1),
+        (Comparison::Less, Some(period)) => days_before(period.last + 1),
+        (Comparison::StrictlyLess, Some(period)) => days_before(period.first),
         _ => {
             let expression_bytes = EXPRESSION_BYTES_MAX / cells.text_bytes().max(1);
-            months_of(cells, &filter.wanted(cells, expression_bytes)?)
+            months_of(cells, &filter.matching_codes_with_limit(cells, expression_bytes)?)
         }
     })
 }
@@ -193,24 +220,28 @@ impl TableFile {
         let scan = self.scan();
         let mut months = dates_by_month(scan.named(column)?);
         for (days, _) in &mut months {
-            *days = days.widened(1);
+            *days = days.widened(MONTH);
         }
 
-        let mut counts: Vec<u64> = months.iter().map(|(_, dates)| *dates).collect();
-        counts.sort_unstable();
-        let median_dates = counts.get(counts.len() / 2).copied().unwrap_or(0);
-        let ordinary: DaySet = months
+        // An ordinary month has at least half the median number of dates.
+        let mut date_counts: Vec<u64> = months.iter().map(|(_, dates)| *dates).collect();
+        date_counts.sort_unstable();
+        let median_dates = date_counts.get(date_counts.len() / 2).copied().unwrap_or(0);
+        let ordinary_months: DaySet = months
             .iter()
             .filter(|(_, dates)| dates * 2 >= median_dates)
             .map(|(month, _)| *month)
             .collect();
 
         // In a list of a few events, a month may be empty by chance.
-        let is_dense = self.rows() as u64 >= months.len() as u64 * ROWS_A_MONTH_MIN
-            || counts.last() == Some(&1);
-        let is_monthly = is_dense && ordinary.ranges().count() * 3 <= months.len();
-        let holes = ordinary.holes().without(&months.iter().map(|(month, _)| *month).collect());
-        scan.finish(Ok(if is_monthly { holes } else { DaySet::default() }))
+        let has_many_rows = self.rows() as u64 >= months.len() as u64 * ROWS_A_MONTH_MIN;
+        let has_one_date_a_month = date_counts.last() == Some(&1);
+        let has_few_gaps = ordinary_months.ranges().count() * 3 <= months.len();
+        let is_monthly = (has_many_rows || has_one_date_a_month) && has_few_gaps;
+
+        let months_with_rows = months.iter().map(|(month, _)| *month).collect();
+        let missing = ordinary_months.holes().without(&months_with_rows);
+        scan.finish(Ok(if is_monthly { missing } else { DaySet::default() }))
     }
 
     /// Returns the rows whose period in a column is among the days for their file. `days` has a set
@@ -218,22 +249,23 @@ impl TableFile {
     pub fn rows_in_days(&self, column: &str, days: &[DaySet]) -> Result<RowSet, QueryError> {
         let scan = self.scan();
         let cells = scan.named(column)?;
-        let periods = periods(cells);
+        let period_of_code = periods(cells);
 
-        let mut found = Bits::none(self.rows());
+        let mut selected = Bits::none(self.rows());
         let mut codes = Vec::new();
-        for (rows, days) in
-            self.part_ranges().into_iter().zip(days).filter(|(_, days)| !days.is_empty())
-        {
+        for (rows, days) in self.part_ranges().into_iter().zip(days) {
+            if days.is_empty() {
+                continue;
+            }
             cells.codes(rows.start as usize..rows.end as usize, &mut codes);
             for (row, code) in rows.zip(&codes) {
-                let period = periods.get(*code as usize).copied().flatten();
+                let period = period_of_code.get(*code as usize).copied().flatten();
                 if period.is_some_and(|period| days.contains(period.anchor())) {
-                    found.insert(row);
+                    selected.insert(row);
                 }
             }
         }
-        scan.finish(Ok(RowSet(found)))
+        scan.finish(Ok(RowSet(selected)))
     }
 }
 

@@ -12,33 +12,38 @@ impl TableFile {
         let cells = scan.named(column)?;
 
         // The values are sorted, so each period has a run of codes.
-        let mut ends = Vec::new();
-        let mut periods = Vec::new();
+        let mut run_ends = Vec::new();
+        let mut rows_by_run = Vec::new();
         cells.each_period(|codes, period| {
-            ends.push(codes.end);
-            periods.push((period, 0_u64));
+            run_ends.push(codes.end);
+            rows_by_run.push((period, 0_u64));
         });
 
         let mut codes = Vec::new();
         for start in (0..self.rows()).step_by(BLOCK) {
             cells.codes(start..self.rows().min(start + BLOCK), &mut codes);
             for code in &codes {
-                if let Some((_, rows)) = periods.get_mut(ends.partition_point(|end| end <= code)) {
+                let run = run_ends.partition_point(|end| end <= code);
+                if let Some((_, rows)) = rows_by_run.get_mut(run) {
                     *rows += 1;
                 }
             }
         }
-
-        let mut dated: Vec<_> =
-            periods.into_iter().filter_map(|(period, rows)| Some((period?, rows))).collect();
-        dated.sort_unstable();
-        dated.dedup_by(|later, earlier| {
-            let is_same = later.0 == earlier.0;
-            if is_same {
-                earlier.1 += later.1;
-            }
-            is_same
-        });
-        scan.finish(Ok(dated))
+        scan.finish(Ok(sum_by_period(rows_by_run)))
     }
+}
+
+/// Sorts the runs that have a period, and adds up the rows of those with the same one.
+fn sum_by_period(rows_by_run: Vec<(Option<DayRange>, u64)>) -> Vec<(DayRange, u64)> {
+    let mut dated: Vec<_> =
+        rows_by_run.into_iter().filter_map(|(period, rows)| Some((period?, rows))).collect();
+    dated.sort_unstable();
+    dated.dedup_by(|(period, rows), (kept_period, kept_rows)| {
+        let is_same_period = period == kept_period;
+        if is_same_period {
+            *kept_rows += *rows;
+        }
+        is_same_period
+    });
+    dated
 }

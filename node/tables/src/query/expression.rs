@@ -21,43 +21,57 @@ pub(super) fn mark(
     cells: Cells<'_>,
     pattern: &str,
     bytes_max: usize,
-    wanted: &mut Bits,
+    matching_codes: &mut Bits,
 ) -> Result<(), Unanswerable> {
-    let build = |bytes_max| RegexBuilder::new(pattern).size_limit(bytes_max).build();
-    let mut is_complete = true;
-    let mut mark_by = |matches: &mut dyn FnMut(&str) -> Option<bool>| {
-        cells.each(0..cells.len(), |code, value| {
-            if !is_complete {
-                return;
-            }
-            match matches(value) {
-                Some(true) => wanted.insert(code),
-                Some(false) => {}
-                None => is_complete = false,
-            }
-        });
-    };
-
-    match build(bytes_max) {
-        Ok(expression) => mark_by(&mut |value| Some(expression.is_match(value))),
+    let is_complete = match compile(pattern, bytes_max) {
+        Ok(expression) => {
+            mark_matching(cells, matching_codes, &mut |value| Some(expression.is_match(value)))
+        }
+        // An automaton takes one step for each byte, however large the expression is.
         Err(regex::Error::CompiledTooBig(_)) => {
-            let config = DFA::config()
-                .minimum_cache_clear_count(Some(RESTARTS_MAX))
-                .unicode_word_boundary(true);
-            let automaton = build(EXPRESSION_BYTES_MAX)
-                .ok()
-                .and_then(|_| DFA::builder().configure(config).build(pattern).ok())
-                .ok_or_else(|| too_complex(pattern))?;
+            let automaton = build_automaton(pattern).ok_or_else(|| too_complex(pattern))?;
             let mut states = automaton.create_cache();
-            mark_by(&mut |value| {
-                let found =
-                    automaton.try_search_fwd(&mut states, &Input::new(value).earliest(true));
-                found.ok().map(|end| end.is_some())
-            });
+            mark_matching(cells, matching_codes, &mut |value| {
+                let input = Input::new(value).earliest(true);
+                let match_end = automaton.try_search_fwd(&mut states, &input).ok()?;
+                Some(match_end.is_some())
+            })
         }
         Err(_) => return Err(invalid(pattern)),
-    }
+    };
     if is_complete { Ok(()) } else { Err(too_complex(pattern)) }
+}
+
+fn compile(pattern: &str, bytes_max: usize) -> Result<regex::Regex, regex::Error> {
+    RegexBuilder::new(pattern).size_limit(bytes_max).build()
+}
+
+/// Returns `None` if the expression is too large even for an automaton.
+fn build_automaton(pattern: &str) -> Option<DFA> {
+    compile(pattern, EXPRESSION_BYTES_MAX).ok()?;
+    let config =
+        DFA::config().minimum_cache_clear_count(Some(RESTARTS_MAX)).unicode_word_boundary(true);
+    DFA::builder().configure(config).build(pattern).ok()
+}
+
+/// Marks the values that match, until `try_match` gives up. Returns whether all were tried.
+fn mark_matching(
+    cells: Cells<'_>,
+    matching_codes: &mut Bits,
+    try_match: &mut dyn FnMut(&str) -> Option<bool>,
+) -> bool {
+    let mut has_given_up = false;
+    cells.each(0..cells.len(), |code, value| {
+        if has_given_up {
+            return;
+        }
+        match try_match(value) {
+            Some(true) => matching_codes.insert(code),
+            Some(false) => {}
+            None => has_given_up = true,
+        }
+    });
+    !has_given_up
 }
 
 fn too_complex(pattern: &str) -> Unanswerable {

@@ -33,8 +33,8 @@ impl Filter {
         }
 
         let list = List::new(&text);
-        let known = cells.map_or_default(|cells| list.texts_in(cells));
-        list.values(&known)
+        let cell_texts = cells.map_or_default(|cells| list.texts_found_in(cells));
+        list.values(&cell_texts)
     }
 }
 
@@ -64,32 +64,35 @@ impl<'a> List<'a> {
     }
 
     /// Returns the entries, and the runs of entries, that a cell has.
-    fn texts_in(&self, cells: Cells<'_>) -> HashSet<&'a str> {
+    fn texts_found_in(&self, cells: Cells<'_>) -> HashSet<&'a str> {
         let entries: Vec<&str> = self.text.split(',').map(str::trim).collect();
         let absent: HashSet<&str> = compare::without_cell(cells, &entries).into_iter().collect();
-        let mut known: HashSet<&str> =
+        let mut cell_texts: HashSet<&str> =
             entries.into_iter().filter(|entry| !absent.contains(entry)).collect();
         if absent.is_empty() {
-            return known;
+            return cell_texts;
         }
 
-        let mut runs = HashSet::new();
+        let mut joined_entries = HashSet::new();
         for first in 0..self.entries.len() {
-            runs.extend((2..=LIST_ENTRIES_JOINED_MAX).map_while(|count| self.joined(first, count)));
+            joined_entries
+                .extend((2..=LIST_ENTRIES_JOINED_MAX).map_while(|count| self.joined(first, count)));
         }
         // Among numbers, `1,5` means 1 or 5 whichever numbers the column happens to have.
         let first_code = if cells.column.kind == Kind::Number { cells.column.ranked } else { 0 };
-        cells.each(first_code..cells.len(), |_, text| known.extend(runs.get(text.trim()).copied()));
-        known
+        cells.each(first_code..cells.len(), |_, text| {
+            cell_texts.extend(joined_entries.get(text.trim()).copied());
+        });
+        cell_texts
     }
 
     /// Returns the values, given the texts that a cell has.
-    fn values(&self, known: &HashSet<&str>) -> Vec<String> {
+    fn values(&self, cell_texts: &HashSet<&str>) -> Vec<String> {
         let mut values = Vec::new();
         let mut first = 0;
         while let Some(entry) = self.joined(first, 1) {
             let (value, count) = self
-                .known_value(first, known)
+                .known_value(first, cell_texts)
                 .or_else(|| self.quoted_value(first))
                 .unwrap_or_else(|| (entry.to_owned(), 1));
             values.push(value);
@@ -100,11 +103,13 @@ impl<'a> List<'a> {
 
     /// Returns the longest cell that begins at an entry, and the number of entries that it covers.
     /// Entries that are all cells by themselves are not joined.
-    fn known_value(&self, first: usize, known: &HashSet<&str>) -> Option<(String, usize)> {
-        let is_cell = |index| self.joined(index, 1).is_some_and(|entry| known.contains(entry));
+    fn known_value(&self, first: usize, cell_texts: &HashSet<&str>) -> Option<(String, usize)> {
+        let is_cell = |index| self.joined(index, 1).is_some_and(|entry| cell_texts.contains(entry));
         for count in (1..=LIST_ENTRIES_JOINED_MAX).rev() {
             let Some(text) = self.joined(first, count) else { continue };
-            if known.contains(text) && (count == 1 || !(first..first + count).all(is_cell)) {
+            // Entries that are all cells by themselves are not joined.
+            let may_join = || count == 1 || !(first..first + count).all(is_cell);
+            if cell_texts.contains(text) && may_join() {
                 return Some((text.to_owned(), count));
             }
         }
@@ -117,12 +122,15 @@ impl<'a> List<'a> {
             return None;
         }
 
+        // The value ends with the first entry after which its quotes are balanced.
         let mut quotes = 0;
-        let others = self.entries.get(first..)?.iter().position(|entry| {
+        let last_offset = self.entries.get(first..)?.iter().position(|entry| {
             quotes += self.text.get(entry.clone()).unwrap_or_default().matches('"').count();
             quotes % 2 == 0
         })?;
-        let inner = self.joined(first, others + 1)?.strip_prefix('"')?.strip_suffix('"')?;
-        Some((inner.trim().replace("\"\"", "\""), others + 1))
+
+        let count = last_offset + 1;
+        let inner = self.joined(first, count)?.strip_prefix('"')?.strip_suffix('"')?;
+        Some((inner.trim().replace("\"\"", "\""), count))
     }
 }

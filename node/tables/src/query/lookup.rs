@@ -11,9 +11,11 @@ impl TableFile {
         let scan = self.scan();
         let cells = scan.named(name)?;
 
-        let facts = self.field(name).map(|field| &field.facts).into_iter();
-        let codes = facts.flat_map(|facts| facts.stated_totals.iter().chain(&facts.likely_totals));
-        let mut codes: Vec<u32> = codes.copied().collect();
+        let mut codes = Vec::<u32>::new();
+        if let Some(field) = self.field(name) {
+            codes.extend(&field.facts.stated_totals);
+            codes.extend(&field.facts.likely_totals);
+        }
         if let Some(measure) = scan.columns().find(|cells| cells.role() == Role::Measure) {
             codes.extend(Detector::new(&scan, measure).unlabelled(cells).into_keys());
         }

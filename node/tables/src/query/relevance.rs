@@ -40,84 +40,99 @@ pub(super) struct Use<'r> {
     is_list: bool,
 }
 
-fn positions<'n>(scan: &Scan<'_>, names: impl Iterator<Item = &'n str>) -> BTreeSet<usize> {
+fn column_indices<'n>(scan: &Scan<'_>, names: impl Iterator<Item = &'n str>) -> BTreeSet<usize> {
     names.filter_map(|name| scan.table.column_index(name)).collect()
+}
+
+/// Returns the columns that a request tests, groups by, aggregates or sorts by.
+fn columns_named_by(request: &Request) -> impl Iterator<Item = &str> {
+    let filtered = request.query.filters.iter().map(|filter| &*filter.column);
+    let tested = request.within.iter().flat_map(|(columns, _)| columns).map(String::as_str);
+    let grouped = request.groups.iter().map(|group| &*group.column);
+    let aggregated = request.aggregates.iter().flat_map(Aggregate::columns);
+    let sorted = request.sort_columns().map(|(name, _)| name.as_str());
+    filtered.chain(tested).chain(grouped).chain(aggregated).chain(sorted)
 }
 
 impl<'r> Use<'r> {
     pub(super) fn of_request(scan: &Scan<'_>, request: &Request, rows: &'r Bits) -> Self {
         let query = &request.query;
         let is_list = !request.is_grouped();
-        let tested = request.within.iter().flat_map(|(columns, _)| columns).map(String::as_str);
-        let filtered = query.filters.iter().map(|filter| &*filter.column).chain(tested);
-        let grouped = request.groups.iter().map(|group| &*group.column);
-        let aggregated = request.aggregates.iter().flat_map(Aggregate::columns);
-        let sorted = request.sort_columns().map(|(name, _)| name.as_str());
-        let mut columns = positions(scan, filtered.chain(grouped).chain(aggregated).chain(sorted));
+        let mut columns = column_indices(scan, columns_named_by(request));
         if is_list {
             // The request is refused later if it names an unknown column.
             columns.extend(scan.table.select_columns(&query.columns).unwrap_or_default());
         }
 
-        let computed = request.aggregates.iter().filter(|aggregate| !is_count(aggregate));
-        let ordered = query.filters.iter().filter(|filter| filter.comparison.is_order());
-        let compared = positions(scan, ordered.map(|filter| &*filter.column));
-        let counted = positions(scan, computed.flat_map(Aggregate::columns));
+        let order_filters = query.filters.iter().filter(|filter| filter.comparison.is_order());
+        let compared = column_indices(scan, order_filters.map(|filter| &*filter.column));
+
+        // Every aggregate but a count reports the odd cells that it leaves out.
+        let calculations = request.aggregates.iter().filter(|aggregate| !is_count(aggregate));
+        let counted = column_indices(scan, calculations.flat_map(Aggregate::columns));
         Self { rows, columns, counted, compared, is_list }
     }
 
     /// Returns the table's warnings about these cells.
     pub(super) fn warnings(&self, scan: &Scan<'_>) -> Vec<Warning> {
-        scan.table.warnings.iter().filter(|warning| self.meets(scan, warning)).cloned().collect()
+        scan.table
+            .warnings
+            .iter()
+            .filter(|warning| self.is_concerned_by(scan, warning))
+            .cloned()
+            .collect()
     }
 
-    fn meets(&self, scan: &Scan<'_>, warning: &Warning) -> bool {
-        if let Some(cells) = warning.column.as_ref().and_then(|name| scan.named(name).ok()) {
-            if warning.is_any_of(&ABOUT_ROWS) {
-                return true;
-            }
-            let is_used = self.columns.contains(&cells.index);
-            return is_used && (!warning.is(WarningCode::OddCells) || self.meets_odd_cells(cells));
-        }
+    fn is_concerned_by(&self, scan: &Scan<'_>, warning: &Warning) -> bool {
+        let Some(cells) = warning.column.as_ref().and_then(|name| scan.named(name).ok()) else {
+            return self.is_concerned_by_general(scan, warning);
+        };
 
+        if warning.is_any_of(&ABOUT_ROWS) {
+            true
+        } else if !self.columns.contains(&cells.index) {
+            false
+        } else if warning.is(WarningCode::OddCells) {
+            self.has_uncounted_odd_cells(cells)
+        } else {
+            true
+        }
+    }
+
+    /// Like [`Self::is_concerned_by`], for a warning that names no column.
+    fn is_concerned_by_general(&self, scan: &Scan<'_>, warning: &Warning) -> bool {
         // One warning stands for all columns after the first few with the same fault.
         let has_own_warning = |cells: &Cells<'_>| {
-            let mut same = scan.table.warnings.iter().filter(|other| other.code == warning.code);
-            same.any(|other| other.column.as_deref() == Some(cells.column.key()))
+            let mut same_fault =
+                scan.table.warnings.iter().filter(|other| other.code == warning.code);
+            same_fault.any(|other| other.column.as_deref() == Some(cells.column.key()))
         };
-        let mut others = self
-            .columns
-            .iter()
-            .filter_map(|index| scan.column(*index))
-            .filter(|cells| !has_own_warning(cells));
+        let used_columns = self.columns.iter().filter_map(|index| scan.column(*index));
+        let mut covered_columns = used_columns.filter(|cells| !has_own_warning(cells));
 
         if warning.is(WarningCode::OddCells) {
-            others.any(|cells| self.meets_odd_cells(cells))
+            covered_columns.any(|cells| self.has_uncounted_odd_cells(cells))
         } else if warning.is_any_of(&READ_AS_TEXT) {
-            others.any(|cells| cells.column.notation.doubt.is_some())
+            covered_columns.any(|cells| cells.column.notation.doubt.is_some())
         } else if warning.is(WarningCode::UnnamedColumns) {
-            others.any(|cells| is_blank(cells.column.name()))
+            covered_columns.any(|cells| is_blank(cells.column.name()))
         } else if warning.is(WarningCode::TotalRow) {
-            u32::try_from(scan.rows.saturating_sub(1)).is_ok_and(|last| self.rows.contains(last))
-                && self.rows.count() > 1
+            let last_row = u32::try_from(scan.rows.saturating_sub(1));
+            last_row.is_ok_and(|row| self.rows.contains(row)) && self.rows.count() > 1
         } else {
             self.is_list || !warning.is_any_of(&ABOUT_LISTS)
         }
     }
 
-    fn meets_odd_cells(&self, cells: Cells<'_>) -> bool {
+    fn has_uncounted_odd_cells(&self, cells: Cells<'_>) -> bool {
         if cells.column.odd == 0 || self.counted.contains(&cells.index) {
             return false;
         }
+        // A comparison has dropped the odd rows, so they are not among the selected ones.
         if self.is_list && self.compared.contains(&cells.index) {
             return true;
         }
-
-        let mut odd = Bits::none(cells.len() as usize);
-        odd.insert_range(cells.column.odd_codes());
-        let mut rows = self.rows.clone();
-        cells.keep_rows(&mut rows, &odd);
-        !rows.is_empty()
+        !super::filter::with_odd_cell(cells, self.rows.clone()).is_empty()
     }
 }
 
@@ -132,7 +147,7 @@ impl TableFile {
     ) -> Result<Vec<Warning>, QueryError> {
         let scan = self.scan();
         let rows = Bits::all(scan.rows);
-        let columns = positions(&scan, columns);
+        let columns = column_indices(&scan, columns);
         let counted = if is_list { BTreeSet::new() } else { columns.clone() };
         let used = Use { rows: &rows, columns, counted, compared: BTreeSet::new(), is_list };
         let warnings = used.warnings(&scan);

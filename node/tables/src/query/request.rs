@@ -100,7 +100,7 @@ impl Period {
 }
 
 /// Splits a grouping parameter into its column and its function. `__groupby` has no function.
-fn split(name: &str) -> Option<(&str, Option<Function>)> {
+fn split_grouping(name: &str) -> Option<(&str, Option<Function>)> {
     let (column, word) = name.rsplit_once("__")?;
     let function =
         Function::named(word).or((word == Function::Per.word()).then_some(Function::Per));
@@ -109,7 +109,7 @@ fn split(name: &str) -> Option<(&str, Option<Function>)> {
 
 /// Returns whether a parameter ends with `__groupby` or with an aggregate function.
 pub fn is_grouping_parameter(name: &str) -> bool {
-    split(name).is_some()
+    split_grouping(name).is_some()
 }
 
 impl From<Query> for Request {
@@ -134,10 +134,11 @@ impl Request {
         let mut row_query = self.query.clone();
         let mut group_query = Query::default();
         if self.is_grouped() {
+            // A real column may have a name that looks like an aggregate.
+            let names_aggregate =
+                |name: &str| is_grouping_parameter(name) && table.column(name).is_none();
             (group_query.filters, row_query.filters) =
-                row_query.filters.into_iter().partition(|filter| {
-                    is_grouping_parameter(&filter.column) && table.column(&filter.column).is_none()
-                });
+                row_query.filters.into_iter().partition(|filter| names_aggregate(&filter.column));
         }
         (row_query, group_query)
     }
@@ -147,45 +148,73 @@ impl Request {
         parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Self, Unanswerable> {
         let mut request = Self::default();
-        let mut others = Vec::new();
+        let mut query_parameters = Vec::new();
         for (name, value) in parameters {
-            let is_flag = ["", "true", "1", "on"].contains(&value);
-            let grouping = match split(name) {
-                Some(grouping) if table.column(name).is_none() => Some(grouping),
-                _ => None,
-            };
-            match grouping {
-                Some((column, Some(Function::Per))) if !value.is_empty() => {
-                    request.aggregates.push(Aggregate::per(column, value));
-                }
-                Some((column, Some(function))) if is_flag => {
-                    request.aggregates.push(Aggregate::new(column, function));
-                }
-                Some((_, Some(_))) => return Err(takes_no_value(name, value)),
-                Some((column, None)) => {
-                    let period = Period::ALL.into_iter().find(|period| period.word() == value);
-                    let ignores_case = value == GroupBy::IGNORE_CASE;
-                    if period.is_none() && !is_flag && !ignores_case {
-                        return Err(no_period(name, value));
+            // The name of a column is a filter, whatever it ends with.
+            if let Some((column, function)) = split_grouping(name)
+                && table.column(name).is_none()
+            {
+                match function {
+                    Some(function) => {
+                        request.aggregates.push(parse_aggregate(name, column, function, value)?);
                     }
-                    request.groups.push(GroupBy { ignores_case, ..GroupBy::new(column, period) });
+                    None => request.groups.push(parse_group_by(name, column, value)?),
                 }
-                None if value.is_empty() && is_unknown_function(table, name) => {
-                    return Err(no_function(name));
-                }
-                // Forms submit their empty fields. Only the tests for missing values need no value.
-                None if value.is_empty() && !name.ends_with("null") && !name.ends_with("blank") => {
-                }
-                None if matches!(name, "_then_sort" | "_then_sort_desc") => {
-                    request.then_sort.push((value.to_owned(), name.ends_with("_desc")));
-                }
-                None => others.push((name, value)),
+                continue;
+            }
+
+            if value.is_empty() && is_unknown_function(table, name) {
+                return Err(no_function(name));
+            }
+            // Forms submit their empty fields. Only the tests for missing values need no value.
+            let tests_for_missing = name.ends_with("null") || name.ends_with("blank");
+            if value.is_empty() && !tests_for_missing {
+                continue;
+            }
+
+            if matches!(name, "_then_sort" | "_then_sort_desc") {
+                let descends = name.ends_with("_desc");
+                request.then_sort.push((value.to_owned(), descends));
+            } else {
+                query_parameters.push((name, value));
             }
         }
 
-        request.query = Query::parse(others)?;
+        request.query = Query::parse(query_parameters)?;
         Ok(request)
     }
+}
+
+/// Returns whether a parameter's value only switches it on.
+fn is_flag(value: &str) -> bool {
+    ["", "true", "1", "on"].contains(&value)
+}
+
+/// Reads a parameter such as `amount__sum`, or `amount__per` with the divisor as its value.
+fn parse_aggregate(
+    name: &str,
+    column: &str,
+    function: Function,
+    value: &str,
+) -> Result<Aggregate, Unanswerable> {
+    if function == Function::Per && !value.is_empty() {
+        Ok(Aggregate::per(column, value))
+    } else if is_flag(value) {
+        Ok(Aggregate::new(column, function))
+    } else {
+        Err(takes_no_value(name, value))
+    }
+}
+
+/// Reads a parameter that ends with `__groupby`.
+fn parse_group_by(name: &str, column: &str, value: &str) -> Result<GroupBy, Unanswerable> {
+    let period = Period::ALL.into_iter().find(|period| period.word() == value);
+    let ignores_case = value == GroupBy::IGNORE_CASE;
+    let is_valid = period.is_some() || ignores_case || is_flag(value);
+    if !is_valid {
+        return Err(no_period(name, value));
+    }
+    Ok(GroupBy { ignores_case, ..GroupBy::new(column, period) })
 }
 
 fn is_unknown_function(table: &Table, name: &str) -> bool {

@@ -77,27 +77,33 @@ pub fn values(tables: &[TableFile], budget_bytes: usize) -> Result<Vec<ColumnVal
                 break;
             }
             let column = cells.column.key().to_owned();
-            let values = names(cells, table.rows());
-            let mut found = ColumnValues { table: index, column, values };
-            found.shrink_to(budget_bytes);
-            if !found.values.is_empty() {
-                columns.push(found);
+            let values = names_by_frequency(cells, table.rows());
+            let mut column_values = ColumnValues { table: index, column, values };
+            column_values.shrink_to(budget_bytes);
+            if !column_values.values.is_empty() {
+                columns.push(column_values);
             }
         }
         scan.finish(Ok(()))?;
     }
 
+    share_budget(&mut columns, budget_bytes);
+    columns.retain(|column| !column.values.is_empty());
+    Ok(columns)
+}
+
+/// Shrinks the columns until they fit a budget together.
+fn share_budget(columns: &mut [ColumnValues], budget_bytes: usize) {
     // The cheapest columns go first, so that what they do not need is shared among the rest.
     let mut by_cost: Vec<&mut ColumnValues> = columns.iter_mut().collect();
     by_cost.sort_by_cached_key(|column| column.cost_bytes());
     let mut bytes_left = budget_bytes;
-    let count = by_cost.len();
-    for (done, column) in by_cost.into_iter().enumerate() {
-        column.shrink_to(bytes_left / (count - done));
+    let column_count = by_cost.len();
+    for (columns_done, column) in by_cost.into_iter().enumerate() {
+        let equal_share = bytes_left / (column_count - columns_done);
+        column.shrink_to(equal_share);
         bytes_left -= column.cost_bytes();
     }
-    columns.retain(|column| !column.values.is_empty());
-    Ok(columns)
 }
 
 /// Returns whether a column has text, and its cells are short on average.
@@ -110,7 +116,7 @@ fn may_have_names(cells: &Cells<'_>) -> bool {
 }
 
 /// Returns the names in a column: the most frequent first, and then the shortest.
-fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
+fn names_by_frequency(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
     let mut counts = vec![0_u32; cells.len() as usize];
     let mut codes = Vec::new();
     for start in (0..rows).step_by(BLOCK) {
@@ -139,23 +145,29 @@ fn names(cells: Cells<'_>, rows: usize) -> Vec<(String, u32)> {
 fn is_name(text: &str) -> bool {
     let digits = text.chars().filter(|c| c.is_numeric()).count();
     let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
-    let longest = text.split(|c: char| !c.is_alphabetic()).map(|run| run.chars().count()).max();
+    let longest_word =
+        text.split(|c: char| !c.is_alphabetic()).map(|run| run.chars().count()).max();
     // `KS-2023-17` is a code and `12 st` an amount, but `Ön` and `Skolgatan 23` are names.
     let has_word = if digits == 0 {
-        longest >= Some(2)
+        longest_word >= Some(2)
     } else {
-        longest >= Some(3) && text.contains(char::is_whitespace)
+        longest_word >= Some(3) && text.contains(char::is_whitespace)
     };
+
+    let is_short = || text.chars().count() <= VALUE_CHARS_MAX && words.count() <= VALUE_WORDS_MAX;
+    let is_date = || digits > 0 && kind::rank(text, Kind::Date, Writing::default()).is_some();
 
     has_word
         && digits <= DIGITS_MAX
-        && text.chars().count() <= VALUE_CHARS_MAX
-        && words.count() <= VALUE_WORDS_MAX
+        && is_short()
         && !text.contains(|c: char| c == '@' || c.is_control())
-        && !text.contains("://")
-        && !text.to_ascii_lowercase().contains("www.")
+        && !has_url(text)
         && !kind::is_missing(text)
-        && (digits == 0 || kind::rank(text, Kind::Date, Writing::default()).is_none())
+        && !is_date()
+}
+
+fn has_url(text: &str) -> bool {
+    text.contains("://") || text.to_ascii_lowercase().contains("www.")
 }
 
 #[cfg(test)]

@@ -120,15 +120,21 @@ impl TableFile {
     /// Returns the rows that a request selects, and their tally.
     pub fn tally(&self, request: &Request) -> Result<(RowSet, Tally), QueryError> {
         let scan = self.scan();
-        let work = || {
-            let rows = RowSet(scan.selected(request)?);
-            let (conditions, scope) = conditions::of_request(&scan, request)?;
-            let mut tally = self.tally_rows(request, &rows, conditions, scope)?;
-            tally.columns.extend(self.listed_columns(request));
-            Ok((rows, tally))
-        };
-        let result = work();
+        let result = self.select_and_tally(&scan, request);
+        // A read fault is reported first, because it may be the cause of an error in `result`.
         scan.finish(Ok(result))?
+    }
+
+    fn select_and_tally(
+        &self,
+        scan: &Scan<'_>,
+        request: &Request,
+    ) -> Result<(RowSet, Tally), QueryError> {
+        let rows = RowSet(scan.selected(request)?);
+        let (conditions, scope) = conditions::of_request(scan, request)?;
+        let mut tally = self.tally_rows(request, &rows, conditions, scope)?;
+        tally.columns.extend(self.listed_columns(request));
+        Ok((rows, tally))
     }
 
     /// Returns the columns whose cells a request returns as they are.
@@ -151,108 +157,96 @@ impl TableFile {
     ) -> Result<Tally, QueryError> {
         let scan = self.scan();
         let parts = self.part_ranges();
-        let first_of =
-            |function| request.aggregates.iter().find(|aggregate| aggregate.function == function);
-        let has_any =
-            |functions: &[Function]| functions.iter().any(|function| first_of(*function).is_some());
-        let summed = first_of(Function::Sum).and_then(|sum| scan.named(&sum.column).ok());
+        let RowSet(selected) = rows;
+        let first_sum =
+            request.aggregates.iter().find(|aggregate| aggregate.function == Function::Sum);
+        let summed = first_sum.and_then(|sum| scan.named(&sum.column).ok());
+        // It only sums ranges of rows, and forms no groups.
         let measure = Measure::new(summed, 0);
 
         conditions.extend(conditions::of_groups(self, request));
         let (unjudged, unjudged_columns) = conditions::unjudged(&scan, &parts, &conditions)?;
-        let unread = unread(&scan, request, &rows.0, &parts);
-        let counts = parts.iter().zip(portions(&measure, &unjudged, &parts)).zip(unread);
-        let files = counts.map(|((part, unjudged), unread)| FileTally {
-            selected: rows.0.count_in(part),
-            unread,
-            unjudged,
-            ..FileTally::default()
-        });
-        let mut files: Vec<_> = files.collect();
+        let unread = count_unread_by_file(&scan, request, selected, &parts);
+        let unjudged_portions = portions_by_file(&measure, &unjudged, &parts);
+        let mut files = new_file_tallies(&parts, selected, unjudged_portions, unread);
 
-        for (kind, repeated) in self.repeats(&scan, &rows.0, &mut files)? {
-            for (file, portion) in files.iter_mut().zip(portions(&measure, &repeated, &parts)) {
+        for (kind, repeated) in self.find_repeats(&scan, selected, &mut files)? {
+            let portions = portions_by_file(&measure, &repeated, &parts);
+            for (file, portion) in files.iter_mut().zip(portions) {
                 if portion.rows > 0 {
                     file.repeats.insert(kind, portion);
                 }
             }
         }
 
-        let other_days = conditions::on_other_days(&scan, &parts, &rows.0, &conditions, &scope)?;
+        let other_days = conditions::on_other_days(&scan, &parts, selected, &conditions, &scope)?;
         for (file, part) in files.iter_mut().zip(&parts) {
             file.has_other_days = other_days.count_in(part) > 0;
-            file.has_last_row_and_more = file.selected > 1 && rows.0.contains(part.end - 1);
         }
-
-        if scan.is_combined() && !scan.has_publishers() {
-            let admitted = conditions::admitted_files(&scan, &parts, &conditions)?;
-            for (file, part) in files.iter_mut().zip(&parts) {
-                file.is_ruled_out = !admitted.contains(part.start);
-            }
-        }
-
-        let keyed =
-            |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
-        let tested =
-            conditions.iter().flat_map(|condition| &condition.columns).map(|(name, _)| name);
-        let used = tested
-            .map(String::as_str)
-            .chain(request.aggregates.iter().flat_map(Aggregate::columns));
-        let is_masked = |name: &&String| {
-            scan.named(name).is_ok_and(|cells| !masked(cells, &unjudged).is_empty())
-        };
-        let masked_columns = unjudged_columns.iter().filter(is_masked).cloned().collect();
+        mark_ruled_out(&mut files, &scan, &parts, &conditions)?;
 
         let tally = Tally {
-            columns: used.filter_map(|name| Some(self.field(name)?.key().to_owned())).collect(),
+            masked_columns: columns_with_masks(&scan, &unjudged_columns, &unjudged),
+            columns: self.used_columns(request, &conditions),
             files,
             scope,
-            groups: request.groups.iter().filter_map(keyed).collect(),
+            groups: self.groups_by_key(request),
             summed: summed.map(|cells| cells.column.key().to_owned()),
             unjudged_columns,
-            masked_columns,
-            has_totals: has_any(&[Function::Sum, Function::Count, Function::Distinct]),
-            has_averages: has_any(&[Function::Avg, Function::Median, Function::Per]),
+            has_totals: uses_any(request, &[Function::Sum, Function::Count, Function::Distinct]),
+            has_averages: uses_any(request, &[Function::Avg, Function::Median, Function::Per]),
             pools_years: false,
         };
         drop(measure);
         scan.finish(Ok(tally))
     }
 
+    /// Returns the keys of the columns that are tested or aggregated.
+    fn used_columns(&self, request: &Request, conditions: &[Condition<'_>]) -> BTreeSet<String> {
+        let tested = conditions.iter().flat_map(|condition| &condition.columns);
+        let aggregated = request.aggregates.iter().flat_map(Aggregate::columns);
+        let names = tested.map(|(name, _)| name.as_str()).chain(aggregated);
+        names.filter_map(|name| Some(self.field(name)?.key().to_owned())).collect()
+    }
+
+    /// Returns a request's groups, with the exact key of each column.
+    fn groups_by_key(&self, request: &Request) -> Vec<GroupBy> {
+        let with_key =
+            |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
+        request.groups.iter().filter_map(with_key).collect()
+    }
+
     /// Returns the rows that repeat another, and marks the files that other publishers repeat.
-    fn repeats(
+    fn find_repeats(
         &self,
         scan: &Scan<'_>,
         rows: &Bits,
         files: &mut [FileTally],
     ) -> Result<BTreeMap<Repeat, Bits>, QueryError> {
-        let mut found = BTreeMap::new();
+        let mut repeats = BTreeMap::new();
         if !scan.is_combined() {
             self.each_copy(rows, |_, copy| {
-                found.entry(Repeat::InFile).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
+                repeats.entry(Repeat::InFile).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             })?;
-            found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
-            return Ok(found);
+            repeats.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
+            return Ok(repeats);
         }
 
         let mut same_key = Bits::default();
-        let mut publishers = Vec::new();
+        let mut publisher_by_file = Vec::new();
         if scan.has_publishers() {
-            if let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1)
-            {
-                same_key = rows.clone();
-                marks.keep_where(&mut same_key, |code| marks.text(code) == "true");
-            }
-            let starts: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
-            publishers = scan.named(PUBLISHER)?.codes_at(&starts);
+            same_key = with_repeated_key(scan, rows);
+            let first_rows: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
+            publisher_by_file = scan.named(PUBLISHER)?.codes_at(&first_rows);
         }
 
+        let file_of = |row| self.part_ends().partition_point(|end| *end <= row);
         self.each_copy(rows, |original, copy| {
-            let [original_file, copy_file] =
-                [original, copy].map(|row| self.part_ends().partition_point(|end| *end <= row));
+            let original_file = file_of(original);
+            let copy_file = file_of(copy);
             let kind = if original_file == copy_file {
                 Repeat::InFile
-            } else if publishers.get(original_file) == publishers.get(copy_file) {
+            } else if publisher_by_file.get(original_file) == publisher_by_file.get(copy_file) {
                 Repeat::AtPublisher
             } else {
                 Repeat::Elsewhere
@@ -262,14 +256,72 @@ impl TableFile {
             }
             // A row that repeats a key is counted only under `Repeat::Key`.
             if !same_key.contains(copy) {
-                found.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
+                repeats.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             }
         })?;
 
-        found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
-        found.insert(Repeat::Key, same_key);
-        Ok(found)
+        repeats.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
+        repeats.insert(Repeat::Key, same_key);
+        Ok(repeats)
     }
+}
+
+fn uses_any(request: &Request, functions: &[Function]) -> bool {
+    request.aggregates.iter().any(|aggregate| functions.contains(&aggregate.function))
+}
+
+fn new_file_tallies(
+    parts: &[Range<u32>],
+    selected: &Bits,
+    unjudged: Vec<Portion>,
+    unread: Vec<u64>,
+) -> Vec<FileTally> {
+    let tallies = parts.iter().zip(unjudged).zip(unread).map(|((part, unjudged), unread)| {
+        let selected_rows = selected.count_in(part);
+        FileTally {
+            selected: selected_rows,
+            unread,
+            unjudged,
+            has_last_row_and_more: selected_rows > 1 && selected.contains(part.end - 1),
+            ..FileTally::default()
+        }
+    });
+    tallies.collect()
+}
+
+/// Marks the files of a multi-file table that a condition on whole files rules out.
+fn mark_ruled_out(
+    files: &mut [FileTally],
+    scan: &Scan<'_>,
+    parts: &[Range<u32>],
+    conditions: &[Condition<'_>],
+) -> Result<(), QueryError> {
+    let is_multi_file = scan.is_combined() && !scan.has_publishers();
+    if is_multi_file {
+        let admitted_first_rows = conditions::admitted_files(scan, parts, conditions)?;
+        for (file, part) in files.iter_mut().zip(parts) {
+            file.is_ruled_out = !admitted_first_rows.contains(part.start);
+        }
+    }
+    Ok(())
+}
+
+/// Returns those of some columns in which one of the rows is masked.
+fn columns_with_masks(scan: &Scan<'_>, names: &BTreeSet<String>, rows: &Bits) -> BTreeSet<String> {
+    let has_mask =
+        |name: &&String| scan.named(name).is_ok_and(|cells| !masked(cells, rows).is_empty());
+    names.iter().filter(has_mask).cloned().collect()
+}
+
+/// Returns those of some rows that a combined table marks as having an earlier row's key.
+fn with_repeated_key(scan: &Scan<'_>, rows: &Bits) -> Bits {
+    // A column with one value is false in all rows.
+    let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1) else {
+        return Bits::default();
+    };
+    let mut marked = rows.clone();
+    marks.keep_where(&mut marked, |code| marks.text(code) == "true");
+    marked
 }
 
 /// Removes the rows with a masked cell. They may differ in what is masked, so they are not known to be copies.
@@ -282,7 +334,7 @@ pub(crate) fn remove_masked(scan: &Scan<'_>, copies: &mut Bits) {
 }
 
 /// Counts and sums some rows in each file.
-fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Portion> {
+fn portions_by_file(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Portion> {
     let mut sums =
         if rows.is_empty() { Vec::new() } else { measure.sums_in(rows, parts) }.into_iter();
     let portion = |part| Portion {
@@ -293,14 +345,21 @@ fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Por
 }
 
 /// Counts in each file the rows that lack a number or a date in a column that is aggregated.
-fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits, parts: &[Range<u32>]) -> Vec<u64> {
+fn count_unread_by_file(
+    scan: &Scan<'_>,
+    request: &Request,
+    rows: &Bits,
+    parts: &[Range<u32>],
+) -> Vec<u64> {
     let mut unread = Bits::none(scan.rows);
-    let computed = request.aggregates.iter().filter(|aggregate| !conditions::is_count(aggregate));
-    let columns: BTreeSet<usize> = computed
+    let calculations =
+        request.aggregates.iter().filter(|aggregate| !conditions::is_count(aggregate));
+    let columns: BTreeSet<usize> = calculations
         .flat_map(Aggregate::columns)
         .filter_map(|name| scan.table.column_index(name))
         .collect();
 
+    // For a whole column of one file, the count is stored.
     let is_whole_column = columns.len() == 1 && parts.len() == 1 && rows.count() == scan.rows;
     for cells in columns.into_iter().filter_map(|index| scan.column(index)) {
         if is_whole_column && let Some(gaps) = cells.gaps() {

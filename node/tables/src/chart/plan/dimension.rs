@@ -34,9 +34,9 @@ impl<'t> Dimension<'t> {
         let column = cells.column;
         let role = column.proposed_role_with(&cells);
         let meaning = column.meaning();
-        let groups =
+        let groups_rows =
             !matches!(role, ColumnRole::Measure | ColumnRole::Coordinate | ColumnRole::Other);
-        if !groups && !restricts_sums(column) {
+        if !groups_rows && !restricts_sums(column) {
             return None;
         }
 
@@ -61,16 +61,9 @@ impl<'t> Dimension<'t> {
 
     /// Returns whether it has no names, but case numbers or numbers that could not be read.
     pub(super) fn has_unread_numbers(&self) -> bool {
-        let is_number = |text: &str| {
-            let digits = text.trim().trim_start_matches('-');
-            let count = |test: fn(char) -> bool| text.matches(test).count();
-            let is_case_number = || {
-                count(char::is_numeric) > count(char::is_alphabetic).max(5)
-                    && self.column.ranked > 20
-            };
-            digits.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
-                || is_case_number()
-        };
+        let has_many_values = self.column.ranked > 20;
+        let is_number =
+            |text: &str| looks_like_number(text) || (has_many_values && is_case_number(text));
 
         self.is_text()
             && self.column.meaning().role.is_none()
@@ -99,11 +92,13 @@ impl<'t> Dimension<'t> {
         }
         let counts = Counts::new(self.cells, rows);
         let sums = measure.sums(self.cells, rows).unwrap_or_default();
-        let size = |code: &u32| sums.get(*code as usize).map_or(0.0, |sum| sum.abs());
-        [&self.stated_totals, &self.likely_totals].into_iter().find_map(|totals| {
-            let common = totals.iter().copied().filter(|code| counts.of(*code) * 2 > counts.most);
-            common.max_by(|one, other| size(one).total_cmp(&size(other)))
-        })
+        let magnitude = |code: &u32| sums.get(*code as usize).map_or(0.0, |sum| sum.abs());
+        let has_enough_rows = |code: &u32| counts.of(*code) * 2 > counts.most;
+        let greatest_of = |totals: &[u32]| {
+            let candidates = totals.iter().copied().filter(has_enough_rows);
+            candidates.max_by(|one, other| magnitude(one).total_cmp(&magnitude(other)))
+        };
+        greatest_of(&self.stated_totals).or_else(|| greatest_of(&self.likely_totals))
     }
 
     /// Chooses the value to fix it at: a total, the latest period, or else the first of the values
@@ -121,12 +116,7 @@ impl<'t> Dimension<'t> {
         }
         let counts = Counts::new(cells, &rows);
 
-        // Dates, numbers and labels that begin with a year sort by time, so the highest code is the
-        // latest.
-        if self.is_time
-            && (matches!(self.column.kind(), Kind::Date | Kind::Number)
-                || cells.count(1, |text| leading_year(text).is_none()) == 0)
-        {
+        if self.is_time && self.sorts_by_time() {
             return counts.codes().filter(|code| *code < self.column.ranked).max();
         }
 
@@ -140,6 +130,23 @@ impl<'t> Dimension<'t> {
         });
         chosen
     }
+
+    /// Dates, numbers and labels that begin with a year sort by time, so the highest code is the
+    /// latest.
+    fn sorts_by_time(&self) -> bool {
+        matches!(self.column.kind(), Kind::Date | Kind::Number)
+            || self.cells.count(1, |text| leading_year(text).is_none()) == 0
+    }
+}
+
+fn looks_like_number(text: &str) -> bool {
+    let unsigned = text.trim().trim_start_matches('-');
+    unsigned.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
+}
+
+/// Returns whether a text has many digits and few letters, as `KS 2023/1234` has.
+fn is_case_number(text: &str) -> bool {
+    text.matches(char::is_numeric).count() > text.matches(char::is_alphabetic).count().max(5)
 }
 
 /// Returns whether the stated meaning of a column limits how its rows may be added.

@@ -21,11 +21,11 @@ pub(crate) fn measures<'t>(scan: &'t Scan<'t>, columns: usize) -> Vec<Cells<'t>>
     };
     let mut measures: Vec<_> = scan.columns().take(columns).filter(is_measure).collect();
 
-    let most = measures.iter().map(|cells| cells.column.ranked).max().unwrap_or_default();
+    let values_max = measures.iter().map(|cells| cells.column.ranked).max().unwrap_or_default();
     measures.sort_by_key(|cells| {
         let column = cells.column;
         // A number that describes a name, as an industry describes a factory, repeats with that name.
-        let varies = column.ranked > most / 2;
+        let varies = column.ranked > values_max / 2;
         Reverse((
             may_be_summed(*cells, scan.table.status),
             column.is_named_amount(),
@@ -59,12 +59,14 @@ fn may_be_label(cells: Cells<'_>) -> bool {
             |(least, greatest): (f64, f64)| least >= 1500.0 && (1900.0..2100.0).contains(&greatest);
         cells.range().is_some_and(is_within) && cells.are_whole()
     };
-    is_blank(column.name())
-        || (!column.is_named_quantity()
-            && (column.number_kind().is_identifier()
-                || may_be_key()
-                || may_be_years()
-                || is_numbering(cells)))
+    let looks_like_label = || {
+        column.number_kind().is_identifier()
+            || may_be_key()
+            || may_be_years()
+            || is_numbering(cells)
+    };
+
+    is_blank(column.name()) || (!column.is_named_quantity() && looks_like_label())
 }
 
 /// Returns whether a column has every whole number from 0 or 1 up to its greatest, as zones,

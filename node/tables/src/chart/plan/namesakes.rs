@@ -9,6 +9,7 @@ use crate::chart::summary::How;
 use crate::limits::TOTALS_SEARCHED_MAX;
 use crate::query::group::numbering::Key;
 use crate::schema::ColumnRole;
+use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::kind::Kind;
 
@@ -20,51 +21,65 @@ pub(super) struct Namesakes<'t> {
     name_of: BTreeMap<u32, u32>,
 }
 
+impl<'t> Namesakes<'t> {
+    /// Returns `None` unless each code has one name among the rows.
+    fn new(
+        names: Cells<'t>,
+        codes: Cells<'t>,
+        rows: &Bits,
+        planner: &Planner<'t, '_>,
+    ) -> Option<Self> {
+        let pairs = planner.measure.group_sums(rows, &[Key::new(codes), Key::new(names)])?;
+        let name_of: BTreeMap<u32, u32> = pairs.iter().map(|pair| pair.classes.into()).collect();
+        (name_of.len() == pairs.len()).then_some(Self { names, codes, name_of })
+    }
+}
+
+/// Returns whether a column may have the codes that some names stand for.
+fn may_have_codes_of(
+    candidate: &Dimension<'_>,
+    names: Cells<'_>,
+    dimensions: &[Dimension<'_>],
+) -> bool {
+    let codes = candidate.cells;
+    let is_code = candidate.role == ColumnRole::Code
+        || codes.column.kind() == Kind::Code
+        || codes.column.mentions("kod code");
+    let has_slightly_more_values =
+        (names.column.ranked + 1..=names.column.ranked * 2).contains(&codes.column.ranked);
+
+    // A closer column of text with as many values is more likely to name these codes.
+    let names_them_better = |rival: &Dimension<'_>| {
+        rival.is_text()
+            && rival.cells.index != codes.index
+            && rival.column.ranked == codes.column.ranked
+            && rival.cells.index.abs_diff(codes.index) <= names.index.abs_diff(codes.index)
+    };
+
+    is_code
+        && has_slightly_more_values
+        && !dimensions.iter().any(names_them_better)
+        && codes.len() <= TOTALS_SEARCHED_MAX
+}
+
 impl<'t> Plan<'t> {
     /// Groups the rows by code, if some of its bars or lines would join rows with different codes.
     pub(super) fn separate_namesakes(mut self, planner: &Planner<'t, '_>) -> Self {
-        let named = if self.axis.is_none() { Some(&mut self.along) } else { self.by.as_mut() };
-        let Some(named) =
-            named.filter(|cells| cells.column.kind() == Kind::Text && planner.how != How::Each)
-        else {
+        let bars_or_lines =
+            if self.axis.is_none() { Some(&mut self.along) } else { self.by.as_mut() };
+        let Some(bars_or_lines) = bars_or_lines else { return self };
+        let names = *bars_or_lines;
+        if names.column.kind() != Kind::Text || planner.how == How::Each {
             return self;
-        };
-        let names = *named;
+        }
 
-        let has_closer_names = |codes: Cells<'t>| {
-            planner.dimensions.iter().any(|rival| {
-                rival.is_text()
-                    && rival.cells.index != codes.index
-                    && rival.column.ranked == codes.column.ranked
-                    && rival.cells.index.abs_diff(codes.index) <= names.index.abs_diff(codes.index)
-            })
-        };
-        // A code that stands for a name has about as many values, and no closer column of names.
-        let is_candidate = |other: &&Dimension<'t>| {
-            let is_code = other.role == ColumnRole::Code
-                || other.column.kind() == Kind::Code
-                || other.column.mentions("kod code");
-            is_code
-                && (names.column.ranked + 1..=names.column.ranked * 2)
-                    .contains(&other.column.ranked)
-                && !has_closer_names(other.cells)
-                && other.cells.len() <= TOTALS_SEARCHED_MAX
-        };
-
-        self.namesakes = planner.dimensions.iter().filter(is_candidate).find_map(|other| {
-            let keys = [Key::new(other.cells), Key::new(names)];
-            let pairs = planner.measure.group(&self.rows, &keys, false)?;
-            let name_of: BTreeMap<u32, u32> =
-                pairs.iter().map(|pair| pair.classes.into()).collect();
-            (name_of.len() == pairs.len()).then_some(Namesakes {
-                names,
-                codes: other.cells,
-                name_of,
-            })
-        });
-
+        self.namesakes = planner
+            .dimensions
+            .iter()
+            .filter(|codes| may_have_codes_of(codes, names, &planner.dimensions))
+            .find_map(|codes| Namesakes::new(names, codes.cells, &self.rows, planner));
         if let Some(namesakes) = &self.namesakes {
-            *named = namesakes.codes;
+            *bars_or_lines = namesakes.codes;
         }
         self
     }
@@ -85,17 +100,12 @@ impl<'t> Plan<'t> {
 
     /// Returns the name of a bar or a line, with its code if another has the same name.
     pub(crate) fn label(&self, cells: Cells<'_>, code: u32) -> String {
-        let own = cells.text(code);
-        let found =
-            self.namesakes_of(cells).and_then(|found| Some((found, *found.name_of.get(&code)?)));
-        match found {
-            None => own.into_owned(),
-            Some((found, name))
-                if found.name_of.values().filter(|other| **other == name).count() > 1 =>
-            {
-                format!("{} ({own})", found.names.text(name).trim())
-            }
-            Some((found, name)) => found.names.text(name).into_owned(),
-        }
+        let value = cells.text(code);
+        let Some(namesakes) = self.namesakes_of(cells) else { return value.into_owned() };
+        let Some(&name_code) = namesakes.name_of.get(&code) else { return value.into_owned() };
+
+        let name = namesakes.names.text(name_code);
+        let is_shared = namesakes.name_of.values().filter(|other| **other == name_code).count() > 1;
+        if is_shared { format!("{} ({value})", name.trim()) } else { name.into_owned() }
     }
 }

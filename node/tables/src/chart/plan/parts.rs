@@ -30,46 +30,67 @@ impl Planner<'_, '_> {
         }
 
         let groups_max = self.measure.groups_max;
-        let unchecked = (!self.is_statistics()).then(BTreeSet::new);
-
-        // A part is named by the first columns that tell the rows of a point apart.
-        let mut keys = vec![position, line];
-        let mut distinct = points.len();
+        let if_too_many = (!self.is_statistics()).then(BTreeSet::new);
         let row_count = rows.count();
-        for dimension in self.dimensions.iter().filter(|one| !one.is_time) {
-            // A row number names no part that another period could have.
-            if distinct == row_count || Counts::new(dimension.cells, &plan.rows).most < 2 {
-                continue;
-            }
-            keys.push(Key::new(dimension.cells));
-            match count_groups(rows, &keys, groups_max) {
-                Some(count) if count > distinct => distinct = count,
-                Some(_) => keys.truncate(keys.len() - 1),
-                None => return unchecked,
-            }
-        }
-        if distinct < row_count {
+
+        let mut keys = vec![position, line];
+        let Some(groups) = self.add_keys_of_parts(&mut keys, plan, rows, points.len()) else {
+            return if_too_many;
+        };
+        let has_one_row_per_part = groups >= row_count;
+        if !has_one_row_per_part {
             return Some(BTreeSet::new());
         }
 
+        // Without the position, the keys name a part in all periods.
         keys.remove(0);
-        let Some([firsts, lasts]) = ends_of_parts(rows, position, &keys, groups_max) else {
-            return unchecked;
+        let Some([first_points, last_points]) = ends_of_parts(rows, position, &keys, groups_max)
+        else {
+            return if_too_many;
         };
 
         // Unless a schema says that the table is statistics, most parts must be in most periods.
-        let periods = points.iter().map(|point| point.classes[0]).collect::<BTreeSet<_>>().len();
-        if !self.is_statistics() && firsts.len().saturating_mul(periods) / 3 > row_count / 2 {
+        let periods = points.iter().map(Group::first_class).collect::<BTreeSet<_>>().len();
+        let is_sparse = first_points.len().saturating_mul(periods) / 3 > row_count / 2;
+        if !self.is_statistics() && is_sparse {
             return Some(BTreeSet::new());
         }
 
         let lacks_part = |point: &&Group| {
             let [place, line] = point.classes;
-            let begun = firsts.partition_point(|first| *first <= (line, place));
-            let ended = lasts.partition_point(|last| *last < (line, place));
-            begun > ended + point.rows as usize
+            let parts_begun = first_points.partition_point(|first| *first <= (line, place));
+            let parts_ended = last_points.partition_point(|last| *last < (line, place));
+            parts_begun > parts_ended + point.rows as usize
         };
         Some(points.iter().filter(lacks_part).map(|point| point.classes).collect())
+    }
+
+    /// Adds the first columns that tell the rows of a point apart, which name its parts. Returns
+    /// the number of groups that the keys then form, unless those are too many.
+    fn add_keys_of_parts<'k>(
+        &'k self,
+        keys: &mut Vec<Key<'k>>,
+        plan: &Plan<'_>,
+        rows: &Bits,
+        points: usize,
+    ) -> Option<usize> {
+        let row_count = rows.count();
+        let mut groups = points;
+        for dimension in self.dimensions.iter().filter(|dimension| !dimension.is_time) {
+            // A row number names no part that another period could have.
+            if groups == row_count || Counts::new(dimension.cells, &plan.rows).most < 2 {
+                continue;
+            }
+
+            keys.push(Key::new(dimension.cells));
+            let groups_with_key = count_groups(rows, keys, self.measure.groups_max)?;
+            if groups_with_key > groups {
+                groups = groups_with_key;
+            } else {
+                keys.pop();
+            }
+        }
+        Some(groups)
     }
 }
 
@@ -81,22 +102,25 @@ fn ends_of_parts(
     keys: &[Key<'_>],
     groups_max: usize,
 ) -> Option<[Vec<(u32, u32)>; 2]> {
-    let mut ends = Vec::new();
+    let mut extent_by_part = Vec::new();
     let mut places = Vec::new();
-    let parts = Numbering::new(rows, keys, groups_max, |block, positions, ids, count| {
-        ends.resize(count, (u32::MAX, 0));
-        position.read(block, positions, &mut places);
-        for (id, place) in ids.iter().zip(&places) {
-            if let Some((first, last)) = ends.get_mut(*id as usize) {
-                *first = *place.min(first);
-                *last = *place.max(last);
+    let parts =
+        Numbering::new(rows, keys, groups_max, |block, positions, part_ids, part_count| {
+            extent_by_part.resize(part_count, (u32::MAX, 0));
+            position.read(block, positions, &mut places);
+            for (id, place) in part_ids.iter().zip(&places) {
+                if let Some((first, last)) = extent_by_part.get_mut(*id as usize) {
+                    *first = *place.min(first);
+                    *last = *place.max(last);
+                }
             }
-        }
-    })?;
+        })?;
 
     let lines = parts.into_classes().into_iter().next()?;
-    let points =
-        lines.into_iter().zip(ends).map(|(line, (first, last))| ((line, first), (line, last)));
+    let points = lines
+        .into_iter()
+        .zip(extent_by_part)
+        .map(|(line, (first, last))| ((line, first), (line, last)));
     let (mut firsts, mut lasts): (Vec<_>, Vec<_>) = points.unzip();
     firsts.sort_unstable();
     lasts.sort_unstable();

@@ -72,35 +72,75 @@ impl<'t, 'p> Selection<'t, 'p> {
             is_narrowed: false,
         };
 
-        for (cells, code) in &planner.only {
-            if selection.has_value(*cells, *code) {
-                selection.fix_at(*cells, *code)?;
-            } else {
-                // The reader's filter on this column takes the place of the publisher's value.
-                selection.fix(planner.named(Some(cells.column.key()))?)?;
-            }
-        }
-
-        match planner.how {
-            How::Count => {
-                selection.choose_lines();
-                selection.fix_all(Self::marks, |dimension, _| dimension.names_snapshots)?;
-            }
-            How::Each => selection.single_out_cells()?,
-            How::Sum | How::Mean | How::Median => selection.guard_arithmetic()?,
-        }
+        selection.apply_publishers_values()?;
+        selection.narrow_for_operation()?;
 
         // A slice that lacks most of the axis comes from a list of events, not from statistics.
         let may_be_events = planner.how == How::Each && planner.chooses_axis();
-        let covered = Counts::new(along.cells, &selection.rows).used;
-        (!may_be_events || covered * 4 >= counts.used * selection.quarters_needed)
-            .then_some(selection)
+        let remaining_values = Counts::new(along.cells, &selection.rows).used;
+        let covers_axis = remaining_values * 4 >= counts.used * selection.quarters_needed;
+        (covers_axis || !may_be_events).then_some(selection)
+    }
+
+    /// Fixes the columns that the publisher has fixed.
+    fn apply_publishers_values(&mut self) -> Option<()> {
+        let planner = self.planner;
+        for (cells, code) in &planner.only {
+            if self.has_value(*cells, *code) {
+                self.fix_at(*cells, *code)?;
+            } else {
+                // The reader's filter on this column takes the place of the publisher's value.
+                self.fix(planner.named(Some(cells.column.key()))?)?;
+            }
+        }
+        Some(())
+    }
+
+    fn narrow_for_operation(&mut self) -> Option<()> {
+        match self.planner.how {
+            How::Count => {
+                self.choose_lines();
+                self.fix_where_rows_differ(Self::marks, |dimension, _| dimension.names_snapshots)
+            }
+            How::Each => self.single_out_cells(),
+            How::Sum | How::Mean | How::Median => self.guard_arithmetic(),
+        }
     }
 
     pub(super) fn into_plan(mut self) -> Option<Plan<'t>> {
         let along = self.along;
-        let planner = self.planner;
-        if !self.is_line && planner.how != How::Count {
+        self.leave_out_drawn_totals();
+        self.record_shared_values();
+
+        let counts = Counts::new(along.cells, &self.rows);
+        let axis = match self.steps_max(&counts) {
+            _ if !self.is_line => None,
+            None => Some(self.take_exact_axis(&counts)?),
+            steps_max => Some(self.planner.axis(along, &counts, steps_max)?),
+        };
+
+        Some(Plan {
+            joins_others: self.may_join_small_lines(),
+            warnings: self.warnings(axis.as_ref())?,
+            is_narrowed: self.is_narrowed,
+            constants: self.constants(),
+            namesakes: None,
+            latest: self.fixed_at_latest_period(),
+            along: along.cells,
+            axis,
+            is_time: along.is_time,
+            by: self.by.map(|by| by.cells),
+            mixed_periods: self.mixed_periods(),
+            rows: self.rows,
+            only: self.only,
+            totals: self.totals,
+        })
+    }
+
+    /// Leaves out the stated totals that would be bars or lines beside their parts.
+    fn leave_out_drawn_totals(&mut self) {
+        let along = self.along;
+        if !self.is_line && self.planner.how != How::Count {
             let totals = along.totals(&self.rows);
             // Totals are left out only if at least two other bars remain.
             if Counts::new(along.cells, &self.rows).used >= totals.len() + 2 {
@@ -108,7 +148,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             }
         }
 
-        if planner.wish.by.is_none()
+        if self.planner.wish.by.is_none()
             && let Some(by) = self.by
         {
             let totals = by.totals(&self.rows);
@@ -117,47 +157,31 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.leave_out(by.cells, &totals);
             }
         }
+    }
 
-        self.name_constants();
-        let counts = Counts::new(along.cells, &self.rows);
-        let axis = match self.steps_max(&counts) {
-            _ if !self.is_line => None,
-            None => Some(self.take_exact_axis(&counts)?),
-            steps_max => Some(planner.axis(along, &counts, steps_max)?),
+    /// Returns whether the smaller lines may be added into one.
+    fn may_join_small_lines(&self) -> bool {
+        let has_totals = |by: &Dimension<'t>| {
+            let detector = self.planner.detector.as_ref();
+            detector.is_some_and(|detector| detector.finds_any(by.cells, &self.rows))
         };
+        match (self.planner.how, self.by) {
+            (How::Count, _) => true,
+            (How::Sum, Some(by)) => {
+                by.is_addable && !by.is_contents && !by.is_time && !has_totals(by)
+            }
+            _ => false,
+        }
+    }
 
-        let is_addable = |by: &Dimension<'t>| {
-            by.is_addable
-                && !by.is_contents
-                && !by.is_time
-                && !planner
-                    .detector
-                    .as_ref()
-                    .is_some_and(|detector| detector.finds_any(by.cells, &self.rows))
+    /// Returns the time columns that are fixed, unless the publisher has chosen their value.
+    fn fixed_at_latest_period(&self) -> Vec<Cells<'t>> {
+        let planner = self.planner;
+        let follows_latest = |cells: &Cells<'_>| {
+            planner.named(Some(cells.column.key())).is_some_and(|dimension| dimension.is_time)
+                && planner.only.iter().all(|(chosen, _)| chosen.index != cells.index)
         };
-        let joins_others = planner.how == How::Count
-            || (planner.how == How::Sum && self.by.is_some_and(is_addable));
-        let is_latest = |cells: &Cells<'_>| {
-            planner.named(Some(cells.column.key())).is_some_and(|other| other.is_time)
-                && planner.only.iter().all(|(other, _)| other.index != cells.index)
-        };
-
-        Some(Plan {
-            warnings: self.warnings(axis.as_ref())?,
-            is_narrowed: self.is_narrowed,
-            constants: self.constants(),
-            namesakes: None,
-            latest: self.only.iter().map(|(cells, _)| *cells).filter(is_latest).collect(),
-            along: along.cells,
-            axis,
-            is_time: along.is_time,
-            by: self.by.map(|by| by.cells),
-            joins_others,
-            mixed_periods: self.mixed_periods(),
-            rows: self.rows,
-            only: self.only,
-            totals: self.totals,
-        })
+        self.only.iter().map(|(cells, _)| *cells).filter(follows_latest).collect()
     }
 
     /// Returns the categories that have one value in the whole table, and are not named already.
@@ -168,7 +192,7 @@ impl<'t, 'p> Selection<'t, 'p> {
                 && Counts::new(other.cells, &self.rows).of(0) == self.rows.count()
                 && self.only.iter().all(|(fixed, _)| fixed.index != other.cells.index)
         };
-        self.others()
+        self.other_dimensions()
             .into_iter()
             .filter(is_constant)
             .map(|other| (other.cells, 0))
@@ -185,8 +209,8 @@ impl<'t, 'p> Selection<'t, 'p> {
             How::Mean => Function::Avg,
             How::Median => Function::Median,
         };
-        let joined = axis.map(|axis| axis.steps).filter(|steps| steps.is_coarser);
-        let period = joined.and_then(|steps| steps.step.period());
+        let joined_steps = axis.map(|axis| axis.steps).filter(|steps| steps.is_coarser);
+        let period = joined_steps.and_then(|steps| steps.step.period());
 
         let mut request = Request::default();
         request.groups.push(GroupBy::new(self.along.column.key(), period));
@@ -217,7 +241,7 @@ impl<'t, 'p> Selection<'t, 'p> {
     }
 
     /// Returns the dimensions that are neither the axis nor the lines.
-    fn others(&self) -> Vec<&'p Dimension<'t>> {
+    fn other_dimensions(&self) -> Vec<&'p Dimension<'t>> {
         let shown = [Some(self.along.cells.index), self.by.map(|by| by.cells.index)];
         self.planner
             .dimensions
@@ -264,18 +288,20 @@ impl<'t, 'p> Selection<'t, 'p> {
     }
 
     /// Fixes each wanted dimension in which the rows of some group differ.
-    fn fix_all(
+    fn fix_where_rows_differ(
         &mut self,
-        group: fn(&Self) -> Groups<'t>,
+        group_rows: fn(&Self) -> Groups<'t>,
         is_wanted: impl Fn(&Dimension<'t>, &Bits) -> bool,
     ) -> Option<()> {
-        let mut others = self.others();
+        let mut others = self.other_dimensions();
         // The latest month is sought within the latest year.
         others.sort_by_key(|dimension| dimension.is_time && !has_dates_or_years(dimension.cells));
+
+        // The groups are built when they are first needed, and again after the rows have changed.
         let mut groups = None;
         for dimension in others {
             if is_wanted(dimension, &self.rows)
-                && groups.get_or_insert_with(|| group(self)).differ_in(dimension.cells)
+                && groups.get_or_insert_with(|| group_rows(self)).differ_in(dimension.cells)
             {
                 self.fix(dimension)?;
                 groups = None;
@@ -287,10 +313,11 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Fixes the columns that state what is measured, so that one chart has one unit.
     fn fix_contents(&mut self) -> Option<()> {
         let shows_contents = self.along.is_contents || self.by.is_some_and(|by| by.is_contents);
-        let all = |this: &Self| this.groups([None, None]);
-        self.fix_all(if shows_contents { Self::bars_or_lines } else { all }, |one, _| {
-            one.is_contents
-        })
+        let one_group = |this: &Self| this.groups([None, None]);
+        self.fix_where_rows_differ(
+            if shows_contents { Self::bars_or_lines } else { one_group },
+            |dimension, _| dimension.is_contents,
+        )
     }
 
     /// Removes the rows with some values, which are in ascending order.
@@ -306,44 +333,55 @@ impl<'t, 'p> Selection<'t, 'p> {
     /// Narrows the rows until each mark is one cell; `None` if no columns tell them apart.
     fn single_out_cells(&mut self) -> Option<()> {
         let measure = &self.planner.measure;
-        self.fix_all(Self::marks, |dimension, rows| dimension.main_total(rows, measure).is_some())?;
+        self.fix_where_rows_differ(Self::marks, |dimension, rows| {
+            dimension.main_total(rows, measure).is_some()
+        })?;
         self.fix_contents()?;
-        self.fix_all(Self::marks, |dimension, _| dimension.is_time)?;
+        self.fix_where_rows_differ(Self::marks, |dimension, _| dimension.is_time)?;
 
+        // Each round takes the column that best separates the rows of a mark.
         loop {
             let marks = self.marks();
-            let count = marks.count()?;
-            if count == marks.rows() {
+            let mark_count = marks.count()?;
+            if mark_count == marks.rows() {
                 self.separate_subjects();
                 return Some(());
             }
 
-            let others = self
-                .others()
-                .into_iter()
-                .filter(|dimension| dimension.role != ColumnRole::Identifier);
-            let mut others: Vec<_> = others.collect();
-            // A column with too many groups ends the search, so the likeliest goes first.
-            others.sort_by_key(|dimension| Reverse(dimension.cells.len()));
-            let splits = others
-                .into_iter()
-                .map(|dimension| Some((marks.count_with(dimension.cells)?, dimension)));
-            let (split, best) = splits
-                .collect::<Option<Vec<_>>>()?
-                .into_iter()
-                .filter(|(split, _)| *split > count)
-                .max_by_key(|(split, dimension)| {
-                    (*split, dimension.is_text(), Reverse(dimension.cells.index))
-                })?;
-
+            let (marks_after_split, best) = self.best_split(&marks, mark_count)?;
             let fits_as_lines = !best.column.meaning().never_added
                 || best.column.ranked as usize <= CHART_LINES_MAX;
-            if split == marks.rows() && self.chooses_lines() && fits_as_lines {
+            let separates_all_rows = marks_after_split == marks.rows();
+            if separates_all_rows && self.chooses_lines() && fits_as_lines {
                 self.by = Some(best);
             } else {
                 self.fix(best)?;
             }
         }
+    }
+
+    /// Returns the column that divides the marks into the most groups, after the number of those.
+    /// Returns `None` if no column divides them, or if one gives too many groups to count.
+    fn best_split(
+        &self,
+        marks: &Groups<'t>,
+        mark_count: usize,
+    ) -> Option<(usize, &'p Dimension<'t>)> {
+        let mut candidates = self.other_dimensions();
+        candidates.retain(|dimension| dimension.role != ColumnRole::Identifier);
+        // A column with too many groups ends the search, so the likeliest goes first.
+        candidates.sort_by_key(|dimension| Reverse(dimension.cells.len()));
+
+        let mut splits = Vec::new();
+        for dimension in candidates {
+            let groups = marks.count_with(dimension.cells)?;
+            if groups > mark_count {
+                splits.push((groups, dimension));
+            }
+        }
+        splits.into_iter().max_by_key(|(groups, dimension)| {
+            (*groups, dimension.is_text(), Reverse(dimension.cells.index))
+        })
     }
 
     /// Gives each subject its own line if the dates are irregular. Samples from different beaches
@@ -355,7 +393,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let counts = Counts::new(self.along.cells, &self.rows);
         self.exact_axis = self.take_exact_axis(&counts).map(|axis| (axis, counts.used));
         if self.exact_axis.as_ref().is_some_and(|(axis, used)| axis.is_irregular(*used)) {
-            self.by = self.others().into_iter().find(|dimension| {
+            self.by = self.other_dimensions().into_iter().find(|dimension| {
                 let is_key = dimension.cells.index < self.planner.measure_index;
                 is_key
                     && dimension.is_text()
@@ -367,41 +405,58 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     /// Keeps stated totals, overlapping categories and periods out of each other's sums and averages.
     fn guard_arithmetic(&mut self) -> Option<()> {
-        let planner = self.planner;
         self.fix_contents()?;
+        self.separate_totals_from_parts()?;
+        self.choose_lines();
+        self.fix_overlapping_categories()?;
+        self.fix_periods_that_must_not_be_added()
+    }
 
-        for dimension in self.others() {
+    /// Selects the total of a column for a sum, or else leaves its stated totals out.
+    fn separate_totals_from_parts(&mut self) -> Option<()> {
+        let planner = self.planner;
+        for dimension in self.other_dimensions() {
             let totals = dimension.totals(&self.rows);
             let groups = || if dimension.is_time { self.marks() } else { self.bars_or_lines() };
             if totals.is_empty() || !groups().differ_in(dimension.cells) {
                 continue;
             }
-            let main = dimension.main_total(&self.rows, &planner.measure);
-            match main.filter(|main| planner.how == How::Sum && totals.contains(main)) {
-                Some(total) => self.fix_at(dimension.cells, total)?,
-                None => self.leave_out(dimension.cells, &totals),
+
+            match dimension.main_total(&self.rows, &planner.measure) {
+                Some(total) if planner.how == How::Sum && totals.contains(&total) => {
+                    self.fix_at(dimension.cells, total)?;
+                }
+                _ => self.leave_out(dimension.cells, &totals),
             }
         }
+        Some(())
+    }
 
-        self.choose_lines();
-        self.fix_all(Self::bars_or_lines, |one, _| {
-            let is_addable = match planner.chooser {
-                Chooser::Nobody => one.is_addable,
-                Chooser::Publisher | Chooser::Reader => !one.column.meaning().never_added,
+    fn fix_overlapping_categories(&mut self) -> Option<()> {
+        let chooser = self.planner.chooser;
+        self.fix_where_rows_differ(Self::bars_or_lines, |dimension, _| {
+            let is_addable = match chooser {
+                Chooser::Nobody => dimension.is_addable,
+                Chooser::Publisher | Chooser::Reader => !dimension.column.meaning().never_added,
             };
-            !is_addable && !one.is_time
-        })?;
+            !is_addable && !dimension.is_time
+        })
+    }
 
+    fn fix_periods_that_must_not_be_added(&mut self) -> Option<()> {
+        let planner = self.planner;
         // A publisher who chose a sum of a column that must not be summed saw its latest period.
         let may_select_period = match planner.summing {
             Some(Summing::Never) => planner.chooser == Chooser::Publisher,
             stated => stated.is_some(),
         };
-        self.fix_all(Self::marks, |one, rows| {
-            one.is_time
-                && (one.column.meaning().never_added
-                    || (may_select_period
-                        && keeps_periods_apart(planner, &Counts::new(one.cells, rows))))
+
+        self.fix_where_rows_differ(Self::marks, |dimension, rows| {
+            let must_stay_apart = || {
+                may_select_period
+                    && keeps_periods_apart(planner, &Counts::new(dimension.cells, rows))
+            };
+            dimension.is_time && (dimension.column.meaning().never_added || must_stay_apart())
         })
     }
 
@@ -410,8 +465,10 @@ impl<'t, 'p> Selection<'t, 'p> {
         if !self.chooses_lines() {
             return;
         }
-        let categories =
-            self.others().into_iter().filter(|dimension| dimension.role == ColumnRole::Category);
+        let categories = self
+            .other_dimensions()
+            .into_iter()
+            .filter(|dimension| dimension.role == ColumnRole::Category);
         let mut counted =
             categories.map(|dimension| (dimension, Counts::new(dimension.cells, &self.rows)));
         let Some((first, counts)) = counted.find(|(_, counts)| counts.used > 1) else { return };
@@ -424,13 +481,13 @@ impl<'t, 'p> Selection<'t, 'p> {
     fn steps_max(&self, counts: &Counts) -> Option<usize> {
         let planner = self.planner;
         let has_payments = self.has_daily_payments();
-        let is_forbidden = planner.how == How::Each
+        let must_not_join_periods = planner.how == How::Each
             || self.along.names_snapshots
             || (planner.how == How::Sum && self.along.column.meaning().never_added)
             || (keeps_periods_apart(planner, counts) && !has_payments);
         let has_events =
             matches!(planner.how, How::Sum | How::Count) && (has_payments || !counts.is_even());
-        (!is_forbidden).then_some(if has_events { EVENT_STEPS_MAX } else { STEPS_MAX })
+        (!must_not_join_periods).then_some(if has_events { EVENT_STEPS_MAX } else { STEPS_MAX })
     }
 
     /// Returns whether the rows look like a ledger, even if each day has equally many.
@@ -445,13 +502,12 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     /// Returns the first time column in which the rows differ, unless the chart shows the time.
     fn mixed_periods(&self) -> Option<Cells<'t>> {
-        if (self.along.is_time && has_dates_or_years(self.along.cells))
-            || self.by.is_some_and(|by| by.is_time)
-        {
+        let has_time_axis = self.along.is_time && has_dates_or_years(self.along.cells);
+        if has_time_axis || self.by.is_some_and(|by| by.is_time) {
             return None;
         }
         let times = self
-            .others()
+            .other_dimensions()
             .into_iter()
             .filter(|dimension| dimension.is_time)
             .map(|dimension| dimension.cells);
@@ -461,14 +517,16 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     /// Records the period, the contents and the only line if all rows agree on them, because the
     /// numbers cannot be understood without them.
-    fn name_constants(&mut self) {
+    fn record_shared_values(&mut self) {
         let mut has_period = self.along.is_time;
         for dimension in &self.planner.dimensions {
             let is_fixed = self.only.iter().any(|(fixed, _)| fixed.index == dimension.cells.index);
             let is_only_line = self.by.is_some_and(|by| by.cells.index == dimension.cells.index);
+            // Only the first time column is named, and none if the axis shows the time.
             let is_period = dimension.is_time && !has_period;
             has_period |= is_period && is_fixed;
-            if is_fixed || !(dimension.is_contents || is_only_line || is_period) {
+            let explains_numbers = dimension.is_contents || is_only_line || is_period;
+            if is_fixed || !explains_numbers {
                 continue;
             }
 

@@ -65,7 +65,8 @@ impl Verdict {
             if is_land(written) { Self::Ambiguous } else { Self::Swapped }
         } else if is_land(written) {
             // Much of the Americas is in Antarctica when it is turned.
-            if written.1 < -60.0 && is_land(turned) { Self::Ambiguous } else { Self::Right }
+            let (_, latitude) = written;
+            if latitude < -60.0 && is_land(turned) { Self::Ambiguous } else { Self::Right }
         } else if is_near_land(turned) && (is_in_europe(turned) || !is_valid(written)) {
             if is_near_land(written) { Self::Ambiguous } else { Self::Swapped }
         } else if is_near_land(written) {
@@ -88,7 +89,7 @@ impl Bulk {
     /// Takes the middle half of the positions, and widens it by three times its size.
     fn of(positions: impl Iterator<Item = Position>) -> Option<Self> {
         let (mut xs, mut ys): (Vec<f64>, Vec<f64>) = positions.unzip();
-        let range = |values: &mut [f64]| {
+        let widened_middle_half = |values: &mut [f64]| {
             values.sort_unstable_by(f64::total_cmp);
             let quarter = values.len() / 4;
             let low = values.get(quarter)?;
@@ -96,8 +97,8 @@ impl Bulk {
             let margin = 3.0 * (high - low) + MARGIN;
             Some((low - margin, high + margin))
         };
-        let (west, east) = range(&mut xs)?;
-        let (south, north) = range(&mut ys)?;
+        let (west, east) = widened_middle_half(&mut xs)?;
+        let (south, north) = widened_middle_half(&mut ys)?;
         Some(Self { least: (west, south), greatest: (east, north), rows: xs.len() })
     }
 
@@ -165,56 +166,64 @@ impl Survey {
     pub(super) fn of(mut pairs: Vec<Position>, is_other_grid: bool) -> Self {
         pairs.retain(|pair| !is_placeholder(*pair));
         let verdicts: Vec<Verdict> = pairs.iter().copied().map(Verdict::of).collect();
-        let with = |wanted: Verdict| {
+        let pairs_judged = |wanted: Verdict| {
             let judged = pairs.iter().zip(&verdicts);
             judged.filter(move |(_, verdict)| **verdict == wanted).map(|(pair, _)| *pair)
         };
 
-        let [right, swapped, offshore] =
-            [Verdict::Right, Verdict::Swapped, Verdict::Offshore].map(|kind| with(kind).count());
-        let is_wet = |pair: &&Position| !is_land(**pair) && !is_around_sweden(**pair);
-        let is_at_sea = offshore > 0 && pairs.iter().filter(is_wet).count() * 2 > pairs.len();
+        let [right, swapped, offshore] = [Verdict::Right, Verdict::Swapped, Verdict::Offshore]
+            .map(|kind| pairs_judged(kind).count());
+        let is_in_open_sea = |pair: &&Position| !is_land(**pair) && !is_around_sweden(**pair);
+        let is_at_sea =
+            offshore > 0 && pairs.iter().filter(is_in_open_sea).count() * 2 > pairs.len();
         // A repair explains the file if it puts at least 80 % of the pairs on land.
-        let explains = |repair: &fn(Position) -> Position| {
+        let explains_file = |repair: &fn(Position) -> Position| {
             pairs.iter().filter(|pair| is_land(repair(**pair))).count() * 10 >= pairs.len() * 8
         };
 
         let (habit, bulk) = if swapped > right && swapped >= offshore {
-            (Habit::Swapped, Bulk::of(with(Verdict::Swapped).map(turn)))
-        } else if is_at_sea && let Some(repair) = REPAIRS.into_iter().find(explains) {
+            (Habit::Swapped, Bulk::of(pairs_judged(Verdict::Swapped).map(turn)))
+        } else if is_at_sea && let Some(repair) = REPAIRS.into_iter().find(explains_file) {
             (Habit::Mistaken(repair), Bulk::of(pairs.iter().copied().map(repair)))
         } else if offshore > (right + swapped).max(1) && !is_other_grid {
-            (Habit::Marine, Bulk::of(with(Verdict::Offshore).filter(|pair| is_valid(*pair))))
+            (
+                Habit::Marine,
+                Bulk::of(pairs_judged(Verdict::Offshore).filter(|pair| is_valid(*pair))),
+            )
         } else {
-            (Habit::Ordinary, Bulk::of(with(Verdict::Right)))
+            (Habit::Ordinary, Bulk::of(pairs_judged(Verdict::Right)))
         };
         Self { habit, bulk, is_other_grid }
     }
 
-    fn has(&self, position: Position) -> bool {
+    fn bulk_contains(&self, position: Position) -> bool {
         self.bulk.is_some_and(|bulk| bulk.contains(position))
     }
 
     /// Decides one row.
     pub(super) fn place(&self, written: Position) -> Outcome {
         let (x, y) = written;
-        let is_whole = is_same(x, x.round()) && is_same(y, y.round());
-        if x.hypot(y) < 0.01 || (self.is_other_grid && is_whole) {
+        let is_at_origin = x.hypot(y) < 0.01;
+        // In a file of metres, small whole numbers only look like degrees.
+        let is_stray_grid_value =
+            self.is_other_grid && is_same(x, x.round()) && is_same(y, y.round());
+        if is_at_origin || is_stray_grid_value {
             return IMPLAUSIBLE;
         }
         if matches!(self.habit, Habit::Ordinary) && self.bulk.is_some_and(|bulk| bulk.is_band()) {
             return IMPLAUSIBLE;
         }
         if let Habit::Mistaken(repair) = self.habit {
-            let repaired = repair(written);
-            if !is_same(repaired.0, x) || !is_same(repaired.1, y) {
+            // Only a row that the file's mistake cannot have affected is trusted.
+            let (repaired_x, repaired_y) = repair(written);
+            if !is_same(repaired_x, x) || !is_same(repaired_y, y) {
                 return IMPLAUSIBLE;
             }
         }
 
         if is_placeholder(written) {
             self.place_placeholder(written)
-        } else if self.has(written) {
+        } else if self.bulk_contains(written) {
             self.place_within(written)
         } else {
             self.place_outside(written)
@@ -237,13 +246,16 @@ impl Survey {
 
     /// Decides a row that lies within the bulk as it is written.
     fn place_within(&self, written: Position) -> Outcome {
-        let has_lost_sign =
-            || mirrors(written).into_iter().any(|mirror| self.has(mirror) && is_land(mirror));
+        let has_lost_sign = || {
+            mirrors(written).into_iter().any(|mirror| self.bulk_contains(mirror) && is_land(mirror))
+        };
         match (self.habit, Verdict::of(written)) {
             (Habit::Marine, _) | (_, Verdict::Right | Verdict::Ambiguous) => {
                 Outcome::AsWritten(written)
             }
-            (_, Verdict::Swapped) if self.has(turn(written)) => Outcome::Turned(turn(written)),
+            (_, Verdict::Swapped) if self.bulk_contains(turn(written)) => {
+                Outcome::Turned(turn(written))
+            }
             (_, Verdict::Offshore) if !has_lost_sign() => Outcome::AsWritten(written),
             _ => IMPLAUSIBLE,
         }
@@ -253,19 +265,20 @@ impl Survey {
     fn place_outside(&self, written: Position) -> Outcome {
         let turned = turn(written);
         let verdict = Verdict::of(written);
-        let local = self.bulk.filter(Bulk::is_local);
+        let local_bulk = self.bulk.filter(Bulk::is_local);
         let is_swapped_file = matches!(self.habit, Habit::Swapped);
         // A bulk as large as a continent contains many turned positions by chance.
-        if self.has(turned) && (local.is_some() || is_swapped_file || verdict != Verdict::Right) {
+        let turning_is_credible =
+            local_bulk.is_some() || is_swapped_file || verdict != Verdict::Right;
+        if self.bulk_contains(turned) && turning_is_credible {
             return Outcome::Turned(turned);
         }
 
         let is_stray = |position: Position| {
             let is_far = self.bulk.is_some_and(|bulk| bulk.is_far_from(position));
-            (is_far && !is_in_sweden(position))
-                || local.is_some_and(|bulk| {
-                    mirrors(position).iter().any(|mirror| bulk.contains(*mirror))
-                })
+            let has_lost_sign = local_bulk
+                .is_some_and(|bulk| mirrors(position).iter().any(|mirror| bulk.contains(*mirror)));
+            (is_far && !is_in_sweden(position)) || has_lost_sign
         };
         match verdict {
             Verdict::Right if is_in_sweden(written) => Outcome::AsWritten(written),

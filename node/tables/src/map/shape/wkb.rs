@@ -2,6 +2,15 @@
 
 use super::{Shape, Vertex};
 
+/// The geometry type codes.
+const POINT: u32 = 1;
+const LINE_STRING: u32 = 2;
+const POLYGON: u32 = 3;
+const MULTI_POINT: u32 = 4;
+const MULTI_LINE_STRING: u32 = 5;
+const MULTI_POLYGON: u32 = 6;
+const GEOMETRY_COLLECTION: u32 = 7;
+
 pub(super) struct Writer {
     pub(super) bytes: Vec<u8>,
     pub(super) has_heights: bool,
@@ -9,18 +18,29 @@ pub(super) struct Writer {
 
 impl Writer {
     pub(super) fn shape(&mut self, shape: &Shape) {
-        // The numbers are the geometry type codes of WKB.
         match shape {
-            Shape::Point(it) => self.begin(1).vertex(it),
-            Shape::LineString(it) => self.begin(2).list(it, Self::vertex),
-            Shape::Polygon(it) => self.polygon(it),
-            Shape::MultiPoint(all) => self.begin(4).list(all, |to, it| to.begin(1).vertex(it)),
-            Shape::MultiLineString(all) => {
-                self.begin(5).list(all, |to, it| to.begin(2).list(it, Self::vertex));
+            Shape::Point(vertex) => self.point(vertex),
+            Shape::LineString(line) => self.line_string(line),
+            Shape::Polygon(rings) => self.polygon(rings),
+            Shape::MultiPoint(vertices) => self.begin(MULTI_POINT).list(vertices, Self::point),
+            Shape::MultiLineString(lines) => {
+                self.begin(MULTI_LINE_STRING).list(lines, |writer, line| writer.line_string(line));
             }
-            Shape::MultiPolygon(all) => self.begin(6).list(all, |to, it| to.polygon(it)),
-            Shape::GeometryCollection(all) => self.begin(7).list(all, Self::shape),
+            Shape::MultiPolygon(polygons) => {
+                self.begin(MULTI_POLYGON).list(polygons, |writer, rings| writer.polygon(rings));
+            }
+            Shape::GeometryCollection(parts) => {
+                self.begin(GEOMETRY_COLLECTION).list(parts, Self::shape);
+            }
         }
+    }
+
+    fn point(&mut self, vertex: &Vertex) {
+        self.begin(POINT).vertex(vertex);
+    }
+
+    fn line_string(&mut self, line: &[Vertex]) {
+        self.begin(LINE_STRING).list(line, Self::vertex);
     }
 
     fn begin(&mut self, kind: u32) -> &mut Self {
@@ -30,7 +50,7 @@ impl Writer {
     }
 
     fn polygon(&mut self, rings: &[Vec<Vertex>]) {
-        self.begin(3).list(rings, |to, ring| to.list(ring, Self::vertex));
+        self.begin(POLYGON).list(rings, |writer, ring| writer.list(ring, Self::vertex));
     }
 
     fn list<T>(&mut self, items: &[T], write: fn(&mut Self, &T)) {

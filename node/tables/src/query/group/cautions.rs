@@ -34,12 +34,12 @@ pub(super) struct Checks<'s> {
     rows: usize,
 }
 
-const fn adds(accumulator: &Accumulator<'_>) -> bool {
+const fn is_additive(accumulator: &Accumulator<'_>) -> bool {
     matches!(accumulator.aggregate.function, Function::Sum | Function::Avg | Function::Per)
 }
 
-fn uses_all(accumulator: &Accumulator<'_>) -> bool {
-    adds(accumulator) || accumulator.aggregate.function == Function::Median
+fn is_sum_or_average(accumulator: &Accumulator<'_>) -> bool {
+    is_additive(accumulator) || accumulator.aggregate.function == Function::Median
 }
 
 /// Returns the column whose aggregate a total would distort most, and how it is computed.
@@ -78,7 +78,7 @@ fn warns_of_totals(warnings: &[Warning], input: Input<'_>) -> bool {
 }
 
 /// Returns the warning that rows with different values in a column were added.
-fn about_mixed(key: &str) -> Warning {
+fn mixed_categories_warning(key: &str) -> Warning {
     Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key)
 }
 
@@ -91,6 +91,15 @@ fn codes_of_files(scan: &Scan<'_>, cells: Cells<'_>, rows: &Bits) -> BTreeSet<u3
     cells.codes_at(&starts).into_iter().collect()
 }
 
+/// Returns the column with the period of each file, if some rows are of several periods.
+fn spanned_periods<'s>(scan: &'s Scan<'s>, rows: &Bits) -> Option<Input<'s>> {
+    let cells = scan.snapshot_column().or_else(|| scan.files_as_periods())?;
+    if codes_of_files(scan, cells, rows).len() <= 1 {
+        return None;
+    }
+    Some(Input { field: cells.field()?, cells })
+}
+
 impl<'s> Checks<'s> {
     pub(super) fn new(
         scan: &'s Scan<'s>,
@@ -98,41 +107,43 @@ impl<'s> Checks<'s> {
         levels: &[Level<'_>],
         rows: &Bits,
     ) -> Self {
-        let periods = scan.snapshot_column().or_else(|| scan.files_as_periods());
-        let spanned = if let Some(cells) = periods
-            && codes_of_files(scan, cells, rows).len() > 1
-        {
-            cells.field().map(|field| Input { field, cells })
-        } else {
-            None
-        };
+        let spanned = spanned_periods(scan, rows);
         let mut checks = Self { scan, spreads: Vec::new(), spanned, rows: 0 };
 
-        let is_key = |input: &Input<'_>| {
-            levels
-                .iter()
-                .any(|level| level.period.is_none() && level.input.field.key() == input.field.key())
-        };
-
-        // In memory, the facts about a column take a pass over its values.
-        let may_matter = |cells: &Cells<'_>| {
-            let matters = |accumulator| {
-                checks.stays_in_period(accumulator) || checks.keeps_apart(accumulator, cells.column)
-            };
-            accumulators.iter().any(matters) || checks.is_spanned(*cells)
-        };
-        let inputs = scan.columns().filter(may_matter);
-        let inputs = inputs.filter_map(|cells| Some(Input { field: cells.field()?, cells }));
-        let watched = inputs.filter(|input| {
-            input.field.distinct() > 1
-                && accumulators.iter().any(|accumulator| checks.must_not_span(accumulator, *input))
-                && !is_key(input)
-        });
-
-        let spreads =
-            watched.take(CHART_FIXED_MAX).map(|input| (input, Spread::new(input.cells))).collect();
-        checks.spreads = spreads;
+        // `may_matter` comes first, because in memory a column's facts take a pass over its values.
+        checks.spreads = scan
+            .columns()
+            .filter(|cells| checks.may_matter(*cells, accumulators))
+            .filter_map(|cells| Some(Input { field: cells.field()?, cells }))
+            .filter(|input| checks.needs_watching(*input, accumulators, levels))
+            .take(CHART_FIXED_MAX)
+            .map(|input| (input, Spread::new(input.cells)))
+            .collect();
         checks
+    }
+
+    /// A cheap first test for [`Self::needs_watching`], which reads no facts of the column.
+    fn may_matter(&self, cells: Cells<'_>, accumulators: &[Accumulator<'_>]) -> bool {
+        let matters_to = |accumulator| {
+            self.sums_only_within_period(accumulator) || self.keeps_apart(accumulator, cells.column)
+        };
+        accumulators.iter().any(matters_to) || self.is_spanned_period(cells)
+    }
+
+    /// Returns whether a group may have several values of a column, and an aggregate then misleads.
+    fn needs_watching(
+        &self,
+        input: Input<'_>,
+        accumulators: &[Accumulator<'_>],
+        levels: &[Level<'_>],
+    ) -> bool {
+        let groups_by_value = |level: &Level<'_>| {
+            level.period.is_none() && level.input.field.key() == input.field.key()
+        };
+
+        input.field.distinct() > 1
+            && accumulators.iter().any(|accumulator| self.must_not_span(accumulator, input))
+            && !levels.iter().any(groups_by_value)
     }
 
     /// Returns over which rows the column of a sum may be summed, if that is stated.
@@ -140,24 +151,24 @@ impl<'s> Checks<'s> {
         accumulator.input?.field.column.meaning().stated_summing(self.scan.table.status)
     }
 
-    fn stays_in_period(&self, accumulator: &Accumulator<'_>) -> bool {
+    fn sums_only_within_period(&self, accumulator: &Accumulator<'_>) -> bool {
         accumulator.aggregate.function == Function::Sum
             && self.summing(accumulator) == Some(Summing::WithinPeriods)
     }
 
     fn keeps_apart(&self, accumulator: &Accumulator<'_>, column: &Column) -> bool {
-        uses_all(accumulator)
+        is_sum_or_average(accumulator)
             && accumulator.input.is_some_and(|measure| {
                 is_kept_apart(self.scan.table, column, &measure.field.column)
             })
     }
 
-    fn is_spanned(&self, cells: Cells<'_>) -> bool {
+    fn is_spanned_period(&self, cells: Cells<'_>) -> bool {
         self.spanned.is_some_and(|periods| periods.cells.index == cells.index)
     }
 
     fn has_periods(&self, input: Input<'_>) -> bool {
-        input.field.facts.is_time || self.is_spanned(input.cells)
+        input.field.facts.is_time || self.is_spanned_period(input.cells)
     }
 
     /// Returns whether an aggregate misleads if it has rows with different values in a column.
@@ -165,7 +176,7 @@ impl<'s> Checks<'s> {
         if input.field.names_snapshots() {
             return matches!(accumulator.aggregate.function, Function::Sum | Function::Count);
         }
-        (self.has_periods(input) && self.stays_in_period(accumulator))
+        (self.has_periods(input) && self.sums_only_within_period(accumulator))
             || self.keeps_apart(accumulator, &input.field.column)
     }
 
@@ -177,15 +188,19 @@ impl<'s> Checks<'s> {
         levels: &[Level<'_>],
         warnings: &[Warning],
     ) -> bool {
-        let is_apart = |level: &Level<'_>| {
-            self.must_not_span(accumulator, level.input) || warns_of_totals(warnings, level.input)
-        };
         if self.spanned.is_some_and(|periods| self.must_not_span(accumulator, periods)) {
             return false;
         }
+
+        let has_groups = !levels.is_empty();
+        let forbids_adding_groups = |level: &Level<'_>| {
+            self.must_not_span(accumulator, level.input) || warns_of_totals(warnings, level.input)
+        };
         match accumulator.aggregate.function {
-            Function::Count => !levels.is_empty(),
-            Function::Sum | Function::Per => !levels.is_empty() && !levels.iter().any(is_apart),
+            Function::Count => has_groups,
+            Function::Sum | Function::Per => {
+                has_groups && !levels.iter().any(forbids_adding_groups)
+            }
             _ => false,
         }
     }
@@ -199,12 +214,12 @@ impl<'s> Checks<'s> {
         &mut self,
         block: &Range<usize>,
         positions: &[u32],
-        ids: &[u32],
-        groups: usize,
+        group_ids: &[u32],
+        group_count: usize,
     ) {
-        self.rows += ids.len();
+        self.rows += group_ids.len();
         for (_, spread) in &mut self.spreads {
-            spread.add(block.clone(), positions, ids, groups);
+            spread.add(block.clone(), positions, group_ids, group_count);
         }
     }
 
@@ -214,15 +229,11 @@ impl<'s> Checks<'s> {
         merging: &Merging,
         rows: &Bits,
     ) -> Vec<Warning> {
-        let mixed = self
-            .spreads
-            .iter()
-            .filter(|(_, spread)| spread.is_mixed_after(&merging.targets, merging.groups));
-        let (snapshots, mixed): (Vec<Input<'_>>, Vec<_>) =
-            mixed.map(|(input, _)| *input).partition(|input| input.field.names_snapshots());
+        let (mixed_snapshots, mixed_columns): (Vec<Input<'_>>, Vec<_>) =
+            self.columns_mixed_in_a_group(merging).partition(|input| input.field.names_snapshots());
 
-        let mut warnings = Vec::new();
-        warnings.extend(snapshots.iter().map(|periods| self.about_snapshots(*periods, rows)));
+        let mut warnings: Vec<Warning> =
+            mixed_snapshots.iter().map(|periods| self.snapshot_warning(*periods, rows)).collect();
         if !self.scan.table.is_whole() {
             warnings.push(Warning::from_code(WarningCode::PartialTable, partial()));
         }
@@ -231,18 +242,23 @@ impl<'s> Checks<'s> {
             warnings.extend(detector.warnings(self.scan.columns(), rows, calculation));
         }
 
-        for input in &mixed {
-            let is_apart = accumulators
+        for input in &mixed_columns {
+            let must_stay_apart = accumulators
                 .iter()
                 .any(|accumulator| self.keeps_apart(accumulator, &input.field.column));
-            if is_apart && !warns_of_totals(&warnings, *input) {
-                warnings.push(about_mixed(input.field.key()));
+            if must_stay_apart && !warns_of_totals(&warnings, *input) {
+                warnings.push(mixed_categories_warning(input.field.key()));
             }
         }
 
-        let time = mixed.iter().find(|input| snapshots.is_empty() && self.has_periods(**input));
+        // A warning about snapshots already covers sums over periods.
+        let mixed_periods = if mixed_snapshots.is_empty() {
+            mixed_columns.iter().find(|input| self.has_periods(**input))
+        } else {
+            None
+        };
         for accumulator in accumulators {
-            for (code, message) in self.about(accumulator, time, rows) {
+            for (code, message) in self.aggregate_doubts(accumulator, mixed_periods, rows) {
                 let warning =
                     Warning::from_code(code, message).about(&accumulator.aggregate.column);
                 if !warnings.contains(&warning) {
@@ -253,71 +269,100 @@ impl<'s> Checks<'s> {
         warnings
     }
 
+    /// Returns the watched columns of which some group has several values.
+    fn columns_mixed_in_a_group(&self, merging: &Merging) -> impl Iterator<Item = Input<'s>> {
+        self.spreads
+            .iter()
+            .filter(|(_, spread)| spread.is_mixed_after(&merging.targets, merging.groups))
+            .map(|(input, _)| *input)
+    }
+
     /// Returns the warning that snapshots were added up, with a filter for the latest of them.
-    fn about_snapshots(&self, periods: Input<'_>, rows: &Bits) -> Warning {
+    fn snapshot_warning(&self, periods: Input<'_>, rows: &Bits) -> Warning {
         let key = periods.field.key();
         let codes = codes_of_files(self.scan, periods.cells, rows);
-        let latest = codes.range(..periods.field.column.ranked).next_back().map(|code| Remedy {
+        let latest_code = codes.range(..periods.field.column.ranked).next_back();
+        let only_latest = latest_code.map(|code| Remedy {
             parameter: format!("{key}__exact"),
             value: periods.cells.text(*code).into_owned(),
         });
         let mut warning = Warning::from_code(WarningCode::SumOverPeriods, over_snapshots(key));
-        warning.remedies.extend(latest);
+        warning.remedies.extend(only_latest);
         warning.about(key)
     }
 
-    /// Returns the warnings about one aggregate. `time` has several periods within some group.
-    fn about(
+    /// Returns the warnings about one aggregate. `mixed_periods` has several periods in some group.
+    fn aggregate_doubts(
         &self,
         accumulator: &Accumulator<'_>,
-        time: Option<&Input<'_>>,
+        mixed_periods: Option<&Input<'_>>,
         rows: &Bits,
     ) -> Vec<(WarningCode, Sentence)> {
-        let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
+        let Some(input) = accumulator.input else { return Vec::new() };
         let function = accumulator.aggregate.function;
-        let name = excerpt(field.key());
+        let name = excerpt(input.field.key());
 
-        let mut found = Vec::new();
+        let mut doubts = Vec::new();
         if matches!(function, Function::Sum | Function::Per) {
             match self.summing(accumulator) {
-                None => found.push((WarningCode::SumUnconfirmed, unconfirmed(&name))),
+                None => doubts.push((WarningCode::SumUnconfirmed, unconfirmed(&name))),
                 Some(Summing::Never) => {
-                    found.push((WarningCode::SumNotAllowed, not_allowed(&name)));
+                    doubts.push((WarningCode::SumNotAllowed, not_allowed(&name)));
                 }
                 Some(_) => {}
             }
         }
-        if let Some(time) = time
-            && self.stays_in_period(accumulator)
+        if let Some(periods) = mixed_periods
+            && self.sums_only_within_period(accumulator)
         {
-            found.push((WarningCode::SumOverPeriods, over_periods(&name, time.field.key())));
+            doubts.push((WarningCode::SumOverPeriods, over_periods(&name, periods.field.key())));
         }
 
+        for message in self.explain_left_out_rows(accumulator, input, rows) {
+            doubts.push((WarningCode::CellsLeftOut, message));
+        }
+
+        let adds_numbers = is_additive(accumulator) && function != Function::Per;
+        let is_exact = input.field.value_type().scale().is_some();
+        if adds_numbers && !is_exact {
+            doubts.push((WarningCode::Approximate, approximate(&name)));
+        }
+        doubts
+    }
+
+    /// Explains why an aggregate has not included some of its rows.
+    fn explain_left_out_rows(
+        &self,
+        accumulator: &Accumulator<'_>,
+        input: Input<'_>,
+        rows: &Bits,
+    ) -> Vec<Sentence> {
         let left_out = self.rows - accumulator.included();
-        let is_counted = matches!(function, Function::Count | Function::Distinct);
-        if left_out > 0 && !is_counted && field.column.kind.has_ranks() {
-            let totals = self.uncounted_totals(field.key(), rows).min(left_out);
-            if totals > 0 {
-                found.push((WarningCode::CellsLeftOut, totals_left_out(totals)));
-            }
-            if left_out > totals {
-                let count = left_out - totals;
-                let message = match &accumulator.aggregate.divisor {
-                    Some(divisor) => pairs_left_out(&name, divisor, count, self.rows),
-                    None => cells_left_out(&name, count, self.rows),
-                };
-                found.push((WarningCode::CellsLeftOut, message));
-            }
+        let is_count =
+            matches!(accumulator.aggregate.function, Function::Count | Function::Distinct);
+        if left_out == 0 || is_count || !input.field.column.kind.has_ranks() {
+            return Vec::new();
         }
 
-        if adds(accumulator) && function != Function::Per && field.value_type().scale().is_none() {
-            found.push((WarningCode::Approximate, approximate(&name)));
+        let mut messages = Vec::new();
+        let total_rows = self.count_total_rows(input.field.key(), rows).min(left_out);
+        if total_rows > 0 {
+            messages.push(totals_left_out(total_rows));
         }
-        found
+
+        let unreadable = left_out - total_rows;
+        if unreadable > 0 {
+            let name = excerpt(input.field.key());
+            messages.push(match &accumulator.aggregate.divisor {
+                Some(divisor) => pairs_left_out(&name, divisor, unreadable, self.rows),
+                None => cells_left_out(&name, unreadable, self.rows),
+            });
+        }
+        messages
     }
 
     /// Counts the rows of a combined table whose number in a column is the total of their file's rows.
-    fn uncounted_totals(&self, key: &str, rows: &Bits) -> usize {
+    fn count_total_rows(&self, key: &str, rows: &Bits) -> usize {
         if !self.scan.has_publishers() {
             return 0;
         }
@@ -325,7 +370,7 @@ impl<'s> Checks<'s> {
             Filter::parse(&format!("{DEVIATIONS}__contains"), &format!("{key}: total-row"));
         let query = Query { filters: vec![filter], ..Query::default() };
         // A table without the column of deviations has no such rows.
-        self.scan.filter(&query, rows.clone(), false).map_or(0, |rows| rows.count())
+        self.scan.keep_matching(&query, rows.clone()).map_or(0, |rows| rows.count())
     }
 }
 

@@ -25,6 +25,7 @@ impl Listed {
 
     /// Adds codes, each after its group, and counts them in `counts`.
     pub(super) fn add(&mut self, counts: &mut [u32], codes: impl Iterator<Item = (u32, u32)>) {
+        // Beyond the limit the request fails in `merged`, so nothing more needs to be held.
         if self.held > self.held_max {
             return;
         }
@@ -44,12 +45,12 @@ impl Listed {
 
     /// Returns the codes of each row of the result.
     fn merged(self, merging: &Merging) -> Result<Vec<Vec<u32>>, Unanswerable> {
-        let most = self.held_max;
-        if self.held > most {
+        let values_max = self.held_max;
+        if self.held > values_max {
             return Err(Unanswerable(Refusal::with_hint(
                 sentence!(
-                    "Beräkningen omfattar fler än {most} värden.",
-                    "a median or distinct count covers more than {most} values"
+                    "Beräkningen omfattar fler än {values_max} värden.",
+                    "a median or distinct count covers more than {values_max} values"
                 ),
                 say("Filtrera raderna, eller använd SQL.", "filter the rows, or use SQL"),
             )));
@@ -57,9 +58,9 @@ impl Listed {
 
         let mut merged = vec![Vec::new(); merging.groups];
         for (mut codes, target) in self.groups.into_iter().zip(&merging.targets) {
-            if let Some(all) = merged.get_mut(*target as usize) {
-                codes.append(all);
-                *all = codes;
+            if let Some(target_codes) = merged.get_mut(*target as usize) {
+                codes.append(target_codes);
+                *target_codes = codes;
             }
         }
         Ok(merged)
@@ -71,17 +72,26 @@ impl Listed {
         input: Input<'_>,
         merging: &Merging,
     ) -> Result<Vec<Option<(Amount, Amount)>>, Unanswerable> {
-        let middles: Vec<_> = self.merged(merging)?.into_iter().map(middle).collect();
-        let mut codes: Vec<u32> = middles.iter().flatten().flatten().copied().collect();
-        let used = renumber(&mut codes, input.cells.len());
-        let amounts = input
-            .cells
-            .map(&used, |_, text| input.field.column.amount(text, input.field.value_type()));
+        let middle_codes: Vec<Option<[u32; 2]>> =
+            self.merged(merging)?.into_iter().map(middle).collect();
 
-        let mut amounts = codes.iter().map(|code| *amounts.get(*code as usize)?);
-        Ok(middles
+        // Each distinct code is read once, and `indices` points into the results.
+        let mut indices: Vec<u32> = middle_codes.iter().flatten().flatten().copied().collect();
+        let distinct_codes = renumber(&mut indices, input.cells.len());
+        let Input { field, cells } = input;
+        let distinct_amounts =
+            cells.map(&distinct_codes, |_, text| field.column.amount(text, field.value_type()));
+
+        // Every group that has codes takes the next two amounts.
+        let mut amounts = indices.iter().map(|index| *distinct_amounts.get(*index as usize)?);
+        let mut next_pair = || {
+            let lower = amounts.next()?;
+            let upper = amounts.next()?;
+            lower.zip(upper)
+        };
+        Ok(middle_codes
             .iter()
-            .map(|pair| pair.and_then(|_| amounts.next()?.zip(amounts.next()?)))
+            .map(|codes| if codes.is_some() { next_pair() } else { None })
             .collect())
     }
 
@@ -91,24 +101,25 @@ impl Listed {
         input: Input<'_>,
         merging: &Merging,
     ) -> Result<Vec<Option<i128>>, Unanswerable> {
-        let groups = self.merged(merging)?;
-        let state = RandomState::default();
-        let mut used = groups.concat();
-        used.sort_unstable();
-        used.dedup();
-        let hashes = input
-            .cells
-            .map(&used, |code, text| key::hash(&state, &input.field.column, code, text, false));
+        let codes_by_group = self.merged(merging)?;
+        let mut used_codes = codes_by_group.concat();
+        used_codes.sort_unstable();
+        used_codes.dedup();
 
-        let count = |codes: Vec<u32>| {
-            let mut group_hashes: Vec<u64> = codes
-                .iter()
-                .filter_map(|code| hashes.get(used.binary_search(code).ok()?).copied())
-                .collect();
+        // Several spellings of one value have different codes, but the same hash.
+        let hasher = RandomState::default();
+        let ignores_case = false;
+        let hashes = input.cells.map(&used_codes, |code, text| {
+            key::hash(&hasher, &input.field.column, code, text, ignores_case)
+        });
+        let hash_of = |code: &u32| hashes.get(used_codes.binary_search(code).ok()?).copied();
+
+        let count_distinct = |codes: Vec<u32>| {
+            let mut group_hashes: Vec<u64> = codes.iter().filter_map(hash_of).collect();
             group_hashes.sort_unstable();
             group_hashes.chunk_by(u64::eq).count().try_into().ok()
         };
-        Ok(groups.into_iter().map(count).collect())
+        Ok(codes_by_group.into_iter().map(count_distinct).collect())
     }
 }
 

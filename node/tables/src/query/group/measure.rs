@@ -35,6 +35,13 @@ pub(crate) struct Group {
     pub(crate) median: Option<f64>,
 }
 
+impl Group {
+    /// Returns its class in the first key.
+    pub(crate) const fn first_class(&self) -> u32 {
+        self.classes[0]
+    }
+}
+
 impl<'s> Measure<'s> {
     pub(crate) const fn new(cells: Option<Cells<'s>>, groups_max: usize) -> Self {
         Self { cells, groups_max, empty: OnceCell::new() }
@@ -57,83 +64,113 @@ impl<'s> Measure<'s> {
         keys: &[Key<'_>],
         wants_medians: bool,
     ) -> Option<Vec<Group>> {
-        let ranked = self.cells.map_or(0, |cells| cells.column.ranked);
-        let median_cells = if wants_medians { self.cells } else { None };
         let mut sums = self.start_sum()?;
-
+        let mut medians = if wants_medians { self.cells.map(Medians::new) } else { None };
         let mut groups = Vec::new();
-        let mut codes = Vec::new();
-        let mut codes_by_group = Vec::new();
-        let numbering =
-            Numbering::new(rows, keys, self.groups_max, |block, positions, ids, count| {
-                sums.add(block.clone(), positions, ids, count);
-                groups.resize(count, Group::default());
-                codes_by_group.resize(if wants_medians { count } else { 0 }, Vec::new());
-                for id in ids {
-                    if let Some(group) = groups.get_mut(*id as usize) {
-                        group.rows += 1;
-                    }
-                }
 
-                let Some(cells) = median_cells else { return };
-                cells.codes_in(block, positions, &mut codes);
-                for (id, code) in ids.iter().map(|id| *id as usize).zip(&codes) {
-                    if *code < ranked
-                        && let Some(group_codes) = codes_by_group.get_mut(id)
-                    {
-                        group_codes.push(*code);
-                    }
-                }
-            })?;
-
-        for (key, classes) in numbering.into_classes().into_iter().enumerate() {
-            for (group, class) in groups.iter_mut().zip(classes) {
-                if let Some(slot) = group.classes.get_mut(key) {
-                    *slot = class;
+        let add_block = |block: Range<usize>, positions: &[u32], group_ids: &[u32], group_count| {
+            sums.add(block.clone(), positions, group_ids, group_count);
+            groups.resize(group_count, Group::default());
+            for id in group_ids {
+                if let Some(group) = groups.get_mut(*id as usize) {
+                    group.rows += 1;
                 }
             }
-        }
+            if let Some(medians) = &mut medians {
+                medians.add(block, positions, group_ids, group_count);
+            }
+        };
+        let numbering = Numbering::new(rows, keys, self.groups_max, add_block)?;
+        assign_classes(&mut groups, numbering);
 
-        let mut by_code = Vec::new();
-        if let Some(cells) = median_cells {
-            let number =
-                |text: &str| cells.column.parse(text, cells.column.writing).unwrap_or(f64::NAN);
-            cells.each(0..ranked, |_, text| by_code.push(number(text)));
-        }
-
+        let mut medians = medians.map_or_default(Medians::finish).into_iter();
         let mut totals = sums.sums().into_iter();
-        let mut medians = codes_by_group.into_iter().map(|codes| median(codes, &by_code));
         for (group, numbers) in groups.iter_mut().zip(sums.counts()) {
             group.numbers = *numbers;
+            // Without a column of numbers, each row counts as one.
             group.sum = totals.next().unwrap_or_else(|| f64::from(*numbers));
             group.median = medians.next().flatten();
         }
         Some(groups)
     }
 
+    /// Like [`Self::group`], without medians.
+    pub(crate) fn group_sums(&self, rows: &Bits, keys: &[Key<'_>]) -> Option<Vec<Group>> {
+        self.group(rows, keys, false)
+    }
+
     /// Returns the sum of some rows in each of consecutive ranges.
     pub(crate) fn sums_in(&self, rows: &Bits, ranges: &[Range<u32>]) -> Vec<f64> {
         let Some(mut sums) = self.start_sum() else { return Vec::new() };
         rows.each_block(BLOCK, |block, positions| {
-            let range_of = |position: &u32| {
+            let range_index_of = |position: &u32| {
                 let row = block.start + *position as usize;
-                let before = ranges.partition_point(|range| range.end as usize <= row);
-                u32::try_from(before).unwrap_or(u32::MAX)
+                let ranges_before = ranges.partition_point(|range| range.end as usize <= row);
+                u32::try_from(ranges_before).unwrap_or(u32::MAX)
             };
-            let ids: Vec<u32> = positions.iter().map(range_of).collect();
-            sums.add(block, positions, &ids, ranges.len());
+            let range_indices: Vec<u32> = positions.iter().map(range_index_of).collect();
+            sums.add(block, positions, &range_indices, ranges.len());
         });
         sums.sums()
     }
 
     /// Returns the sum for each value of a column, or `None` if the rows have too many values.
     pub(crate) fn sums(&self, cells: Cells<'_>, rows: &Bits) -> Option<Vec<f64>> {
-        let groups = self.group(rows, &[Key::new(cells)], false)?;
+        let groups = self.group_sums(rows, &[Key::new(cells)])?;
         let mut sums = vec![0.0; cells.len() as usize];
         for Group { classes: [code, _], sum, .. } in groups {
             *sums.get_mut(code as usize)? = sum;
         }
         Some(sums)
+    }
+}
+
+/// Gives each group its class in each key.
+fn assign_classes(groups: &mut [Group], numbering: Numbering) {
+    for (key_index, classes) in numbering.into_classes().into_iter().enumerate() {
+        for (group, class) in groups.iter_mut().zip(classes) {
+            if let Some(slot) = group.classes.get_mut(key_index) {
+                *slot = class;
+            }
+        }
+    }
+}
+
+/// The codes of each group's numbers, from which its median is found.
+struct Medians<'s> {
+    cells: Cells<'s>,
+    codes_by_group: Vec<Vec<u32>>,
+    /// A buffer for the codes of one block.
+    block_codes: Vec<u32>,
+}
+
+impl<'s> Medians<'s> {
+    const fn new(cells: Cells<'s>) -> Self {
+        Self { cells, codes_by_group: Vec::new(), block_codes: Vec::new() }
+    }
+
+    fn add(&mut self, block: Range<usize>, positions: &[u32], group_ids: &[u32], groups: usize) {
+        let ranked = self.cells.column.ranked;
+        self.codes_by_group.resize(groups, Vec::new());
+        self.cells.codes_in(block, positions, &mut self.block_codes);
+
+        let codes_by_group = self.codes_by_group.as_mut_slice();
+        for (id, code) in group_ids.iter().zip(&self.block_codes) {
+            let is_number = *code < ranked;
+            if is_number && let Some(group_codes) = codes_by_group.get_mut(*id as usize) {
+                group_codes.push(*code);
+            }
+        }
+    }
+
+    /// Returns the median of each group.
+    fn finish(self) -> Vec<Option<f64>> {
+        let column = self.cells.column;
+        let mut numbers = Vec::new();
+        self.cells.each(0..column.ranked, |_, text| {
+            numbers.push(column.parse(text, column.writing).unwrap_or(f64::NAN));
+        });
+        self.codes_by_group.into_iter().map(|codes| median(codes, &numbers)).collect()
     }
 }
 

@@ -59,43 +59,50 @@ impl<'s> Key<'s> {
     pub(crate) fn read(&self, block: Range<usize>, positions: &[u32], classes: &mut Vec<u32>) {
         if self.width <= 1 {
             classes.clear();
-            return classes.resize(positions.len(), 0);
+            classes.resize(positions.len(), 0);
+            return;
         }
 
+        // The codes are read into `classes`, and then replaced in place.
         self.cells.codes_in(block, positions, classes);
         match self.classes {
             Classes::Codes => {}
-            Classes::Listed(list) => {
+            Classes::Listed(class_of_code) => {
                 for code in classes {
-                    *code = list.get(*code as usize).copied().unwrap_or_default();
+                    *code = class_of_code.get(*code as usize).copied().unwrap_or_default();
                 }
             }
-            Classes::Runs { firsts, near, shift } => {
-                let first_of = |class: u32| firsts.get(class as usize).copied();
-                let class_of = |code: u32| {
-                    let mut class =
-                        near.get(code.wrapping_shr(shift) as usize).copied().unwrap_or_default();
-                    while firsts.get(class as usize + 1).is_some_and(|next| *next <= code) {
-                        class += 1;
-                    }
-                    class
-                };
+            Classes::Runs { firsts, near, shift } => classify_by_runs(classes, firsts, near, shift),
+        }
+    }
+}
 
-                // Neighbouring rows often share a class, so a whole chunk is tested before each
-                // code.
-                for codes in classes.chunks_mut(RUN_ROWS) {
-                    let class = codes.first().copied().map_or(0, class_of);
-                    let run = first_of(class).unwrap_or(0)..first_of(class + 1).unwrap_or(u32::MAX);
-                    let is_one_class = codes.last().is_some_and(|last| run.contains(last))
-                        && codes.iter().fold(true, |all, code| all & run.contains(code));
-                    if is_one_class {
-                        codes.fill(class);
-                    } else {
-                        for code in codes {
-                            *code = class_of(*code);
-                        }
-                    }
-                }
+/// Replaces codes with their classes. The other arguments are the fields of [`Classes::Runs`].
+fn classify_by_runs(codes: &mut [u32], first_codes: &[u32], nearby_classes: &[u32], shift: u32) {
+    let first_code_of = |class: u32| first_codes.get(class as usize).copied();
+    // A coarse table gives a class at or before the right one, and the search continues from there.
+    let class_of = |code: u32| {
+        let coarse_index = code.wrapping_shr(shift) as usize;
+        let mut class = nearby_classes.get(coarse_index).copied().unwrap_or_default();
+        while first_codes.get(class as usize + 1).is_some_and(|next| *next <= code) {
+            class += 1;
+        }
+        class
+    };
+
+    // Neighbouring rows often share a class, so a whole chunk is tested before each code.
+    for chunk in codes.chunks_mut(RUN_ROWS) {
+        let class = chunk.first().copied().map_or(0, class_of);
+        let class_codes =
+            first_code_of(class).unwrap_or(0)..first_code_of(class + 1).unwrap_or(u32::MAX);
+        // Without an early exit, the fold is vectorised.
+        let is_one_class = chunk.last().is_some_and(|last| class_codes.contains(last))
+            && chunk.iter().fold(true, |all, code| all & class_codes.contains(code));
+        if is_one_class {
+            chunk.fill(class);
+        } else {
+            for code in chunk {
+                *code = class_of(*code);
             }
         }
     }
@@ -112,42 +119,61 @@ struct Split {
 }
 
 impl Split {
+    /// Makes the empty splits of some keys. A split is indexed directly if its table is small.
+    fn one_for_each(keys: &[Key<'_>]) -> Vec<Self> {
+        let mut combinations = 1_usize;
+        let splits = keys.iter().enumerate().map(|(depth, key)| {
+            combinations = combinations.saturating_mul(key.width);
+            // Later keys get less room, since there can be many.
+            let room = if depth < 2 { DIRECT_MAX } else { DIRECT_MAX / 16 };
+            let direct_slots = if combinations <= room { combinations } else { 0 };
+            Self { direct: vec![0; direct_slots], ..Self::default() }
+        });
+        splits.collect()
+    }
+
     /// Replaces the group of each row with its subgroup.
-    fn refine(&mut self, ids: &mut [u32], classes: &[u32], width: usize) {
-        for (ids, classes) in ids.chunks_mut(RUN_ROWS).zip(classes.chunks(RUN_ROWS)) {
+    fn refine(&mut self, group_ids: &mut [u32], classes: &[u32], width: usize) {
+        for (group_ids, classes) in group_ids.chunks_mut(RUN_ROWS).zip(classes.chunks(RUN_ROWS)) {
+            // In a sorted table, a whole chunk often has one group and one class.
             if let Some(class) = common(classes)
-                && let Some(id) = common(ids)
+                && let Some(id) = common(group_ids)
             {
-                ids.fill(self.subgroup(id, class, width));
+                group_ids.fill(self.subgroup(id, class, width));
                 continue;
             }
-            let known = self.look_up(ids, classes, width);
-            for (id, class) in ids.iter_mut().zip(classes).skip(known) {
+
+            let refined_rows = self.refine_known(group_ids, classes, width);
+            for (id, class) in group_ids.iter_mut().zip(classes).skip(refined_rows) {
                 *id = self.subgroup(*id, *class, width);
             }
         }
     }
 
     /// Refines the rows up to the first one whose subgroup is not in `direct`, and counts them.
-    fn look_up(&self, ids: &mut [u32], classes: &[u32], width: usize) -> usize {
+    fn refine_known(&self, group_ids: &mut [u32], classes: &[u32], width: usize) -> usize {
         let direct = self.direct.as_slice();
-        for (row, (id, class)) in ids.iter_mut().zip(classes).enumerate() {
+        for (row, (id, class)) in group_ids.iter_mut().zip(classes).enumerate() {
             // A product of two 32-bit numbers does not wrap.
-            let slot = direct.get((*id as usize).wrapping_mul(width).wrapping_add(*class as usize));
-            let Some(subgroup) = slot.and_then(|slot| slot.checked_sub(1)) else { return row };
+            let index = (*id as usize).wrapping_mul(width).wrapping_add(*class as usize);
+            // A slot has its subgroup's number plus one, or zero if there is none yet.
+            let subgroup = direct.get(index).and_then(|slot| slot.checked_sub(1));
+            let Some(subgroup) = subgroup else { return row };
             *id = subgroup;
         }
-        ids.len()
+        group_ids.len()
     }
 
     /// Returns the number of a group's subgroup, which is added if it is new.
-    fn subgroup(&mut self, id: u32, class: u32, width: usize) -> u32 {
-        let slot = match self.direct.get_mut(id as usize * width + class as usize) {
+    fn subgroup(&mut self, parent: u32, class: u32, width: usize) -> u32 {
+        let slot = match self.direct.get_mut(parent as usize * width + class as usize) {
             Some(slot) => slot,
-            None => self.hashed.entry((id, class)).or_default(),
+            None => self.hashed.entry((parent, class)).or_default(),
         };
+
+        // A slot has its subgroup's number plus one, or zero if there is none yet.
         if *slot == 0 {
-            self.groups.push((id, class));
+            self.groups.push((parent, class));
             *slot = u32::try_from(self.groups.len()).unwrap_or(u32::MAX);
         }
         *slot - 1
@@ -169,49 +195,46 @@ impl Numbering {
         groups_max: usize,
         mut visit: impl FnMut(Range<usize>, &[u32], &[u32], usize),
     ) -> Option<Self> {
-        let mut bound = 1_usize;
-        let splits = keys.iter().enumerate().map(|(depth, key)| {
-            bound = bound.saturating_mul(key.width);
-            // Later keys get less room, since there can be many.
-            let room = if depth < 2 { DIRECT_MAX } else { DIRECT_MAX / 16 };
-            Split { direct: vec![0; if bound <= room { bound } else { 0 }], ..Split::default() }
-        });
-        let mut splits: Vec<Split> = splits.collect();
+        let mut splits = Split::one_for_each(keys);
 
-        let mut ids = Vec::new();
+        let mut group_ids = Vec::new();
         let mut classes = Vec::new();
-        let mut count = usize::from(keys.is_empty());
+        // Without keys, all rows are one group.
+        let mut group_count = usize::from(keys.is_empty());
         rows.each_block(BLOCK, |block, positions| {
-            ids.clear();
-            ids.resize(positions.len(), 0);
+            // All rows begin in one group, which each key splits further.
+            group_ids.clear();
+            group_ids.resize(positions.len(), 0);
             for (key, split) in keys.iter().zip(&mut splits) {
-                if count <= groups_max {
+                if group_count <= groups_max {
                     key.read(block.clone(), positions, &mut classes);
-                    split.refine(&mut ids, &classes, key.width);
-                    count = count.max(split.groups.len());
+                    split.refine(&mut group_ids, &classes, key.width);
+                    group_count = group_count.max(split.groups.len());
                 }
             }
-            if count <= groups_max {
-                visit(block, positions, &ids, count);
+            if group_count <= groups_max {
+                visit(block, positions, &group_ids, group_count);
             }
         });
-        (count <= groups_max).then_some(Self { count, splits })
+        (group_count <= groups_max).then_some(Self { count: group_count, splits })
     }
 
     /// Returns the class of each group, for each key.
     pub(crate) fn into_classes(self) -> Vec<Vec<u32>> {
-        let mut ids: Vec<u32> = (0..).take(self.count).collect();
-        let classes = self.splits.into_iter().rev().map(|split| {
-            let step = |id: &mut u32| {
-                let class;
-                (*id, class) = split.groups.get(*id as usize).copied().unwrap_or_default();
+        // Each group is followed from the last key to the first, through its parents.
+        let mut ancestors: Vec<u32> = (0..).take(self.count).collect();
+        let mut classes_by_key = Vec::new();
+        for split in self.splits.into_iter().rev() {
+            let classes = ancestors.iter_mut().map(|ancestor| {
+                let (parent, class) =
+                    split.groups.get(*ancestor as usize).copied().unwrap_or_default();
+                *ancestor = parent;
                 class
-            };
-            ids.iter_mut().map(step).collect()
-        });
-        let mut classes: Vec<Vec<u32>> = classes.collect();
-        classes.reverse();
-        classes
+            });
+            classes_by_key.push(classes.collect());
+        }
+        classes_by_key.reverse();
+        classes_by_key
     }
 }
 
@@ -219,25 +242,28 @@ impl Numbering {
 /// memory.
 pub(crate) fn count_groups(rows: &Bits, keys: &[Key<'_>], groups_max: usize) -> Option<usize> {
     // If the possible combinations are few enough, each gets a bit, and no groups are built.
-    let bound = keys.iter().map(|key| key.width).fold(1, usize::saturating_mul);
-    if bound > BITS_MAX.min(rows.count().saturating_mul(BITS_PER_ROW_MAX)) {
-        return Some(Numbering::new(rows, keys, groups_max, |_, _, _, _| {})?.count);
+    let combinations = keys.iter().map(|key| key.width).fold(1, usize::saturating_mul);
+    let bits_max = BITS_MAX.min(rows.count().saturating_mul(BITS_PER_ROW_MAX));
+    if combinations > bits_max {
+        let numbering = Numbering::new(rows, keys, groups_max, |_, _, _, _| {})?;
+        return Some(numbering.count);
     }
 
-    let mut seen = Bits::none(bound);
-    let mut ids = Vec::new();
+    let mut seen = Bits::none(combinations);
+    let mut group_ids = Vec::new();
     let mut classes = Vec::new();
     rows.each_block(BLOCK, |block, positions| {
-        ids.clear();
-        ids.resize(positions.len(), 0_u32);
+        // A row's classes are the digits of its group's number, and each key's width is a base.
+        group_ids.clear();
+        group_ids.resize(positions.len(), 0_u32);
         for key in keys {
             key.read(block.clone(), positions, &mut classes);
             let width = u32::try_from(key.width).unwrap_or_default();
-            for (id, class) in ids.iter_mut().zip(&classes) {
+            for (id, class) in group_ids.iter_mut().zip(&classes) {
                 *id = id.wrapping_mul(width).wrapping_add(*class);
             }
         }
-        for id in &ids {
+        for id in &group_ids {
             seen.insert(*id);
         }
     });
@@ -261,14 +287,14 @@ impl<'s> Spread<'s> {
         &mut self,
         block: Range<usize>,
         positions: &[u32],
-        ids: &[u32],
+        group_ids: &[u32],
         groups: usize,
     ) {
         if !self.is_mixed {
             let mut codes = Vec::new();
             self.cells.codes_in(block, positions, &mut codes);
             self.firsts.resize(groups, None);
-            self.is_mixed = differ(&mut self.firsts, ids.iter().copied().zip(codes));
+            self.is_mixed = has_mixed_group(&mut self.firsts, group_ids.iter().copied().zip(codes));
         }
     }
 
@@ -276,12 +302,15 @@ impl<'s> Spread<'s> {
     pub(super) fn is_mixed_after(&self, targets: &[u32], groups: usize) -> bool {
         let merged = targets.iter().zip(&self.firsts);
         let merged = merged.filter_map(|(target, first)| Some((*target, (*first)?)));
-        self.is_mixed || differ(&mut vec![None; groups], merged)
+        self.is_mixed || has_mixed_group(&mut vec![None; groups], merged)
     }
 }
 
 /// Records the first code of each group, and returns whether a group has another code too.
-fn differ(firsts: &mut [Option<u32>], mut cells: impl Iterator<Item = (u32, u32)>) -> bool {
+fn has_mixed_group(
+    firsts: &mut [Option<u32>],
+    mut cells: impl Iterator<Item = (u32, u32)>,
+) -> bool {
     cells.any(|(id, code)| {
         firsts.get_mut(id as usize).is_some_and(|first| *first.get_or_insert(code) != code)
     })

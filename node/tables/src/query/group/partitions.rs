@@ -10,7 +10,7 @@ use std::collections::HashSet;
 
 use foldhash::fast::RandomState;
 
-use super::{Grouped, groups_max, key, levels, run};
+use super::{Grouped, Level, groups_max, key, levels, run};
 use crate::model::table::Table;
 use crate::query::Request;
 use crate::store::Unanswerable;
@@ -32,91 +32,106 @@ pub(crate) fn group<'s>(
     select: impl Fn(&Table) -> Result<(Vec<u32>, usize), Unanswerable>,
 ) -> Result<Option<(Grouped, usize)>, Unanswerable> {
     let levels = levels(scan, request)?;
-    let state = RandomState::default();
-    let bound = levels
-        .iter()
-        .map(|level| level.key().width)
-        .fold(1, usize::saturating_mul)
-        .min(rows.count());
-    let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
+    let partitions = count_partitions(&levels, request, rows);
     if !(2..=PARTITIONS_MAX).contains(&partitions) || scan.rows > ROWS_MAX {
         return Ok(None);
     }
 
     // The warnings must be about all rows.
-    let whole = run(scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
+    let ungrouped = run(scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
 
-    let keys = || levels.iter().enumerate().filter(|(_, level)| level.period.is_none());
-    let row_hashes =
-        hashes(&state, scan.rows, keys().map(|(_, level)| (level.input.cells, level.ignores_case)));
-    let group_where = |test: &dyn Fn(u32) -> bool| {
-        let mut selected = Bits::none(scan.rows);
-        (0..)
-            .zip(&row_hashes)
-            .filter(|(_, hash)| test(**hash))
-            .for_each(|(row, _)| selected.insert(row));
-        selected.intersect(rows);
-        run(scan, request, &selected)
+    let hasher = RandomState::default();
+    let row_hashes = hash_groups(&hasher, scan.rows, &levels, |_, level| Some(level.input.cells));
+    let group_rows_where = |hash_is_wanted: &dyn Fn(u32) -> bool| {
+        run(scan, request, &rows_by_hash(&row_hashes, rows, hash_is_wanted))
     };
 
+    // Each partition is grouped alone, and nominates the groups that would be on its own pages.
     let mut nominees = HashSet::with_hasher(RandomState::default());
-    let mut total = 0;
+    let mut total_groups = 0;
     for partition in 0..partitions as u64 {
-        let table =
-            group_where(&|hash| (u64::from(hash) * partitions as u64) >> 32 == partition)?.table;
-        let (chosen, count) = select(&table)?;
-        let groups = Scan::in_memory(&table);
-        let group_hashes = hashes(
-            &state,
-            table.rows,
-            keys().filter_map(|(at, level)| Some((groups.column(at)?, level.ignores_case))),
-        );
-        nominees
-            .extend(chosen.into_iter().filter_map(|row| group_hashes.get(row as usize).copied()));
-        total += count;
+        let is_in_partition = |hash| (u64::from(hash) * partitions as u64) >> 32 == partition;
+        let result = group_rows_where(&is_in_partition)?.table;
+        let (nominated_rows, group_count) = select(&result)?;
+
+        let result_scan = Scan::in_memory(&result);
+        let group_hashes =
+            hash_groups(&hasher, result.rows, &levels, |index, _| result_scan.column(index));
+        let hash_of = |row: u32| group_hashes.get(row as usize).copied();
+        nominees.extend(nominated_rows.into_iter().filter_map(hash_of));
+        total_groups += group_count;
         if nominees.len() > groups_max(request) {
             return Ok(None);
         }
     }
 
-    let mut grouped = group_where(&|hash| nominees.contains(&hash))?;
-    for (field, overall) in grouped.fields.iter_mut().skip(levels.len()).zip(&whole.fields) {
-        field.cells_left_out = overall.cells_left_out;
-    }
-    for (field, cell) in &mut grouped.totals {
-        let overall = whole
-            .fields
-            .iter()
-            .zip(whole.table.row(0))
-            .find(|(whole_field, _)| whole_field.key() == field.key());
-        if let Some((whole_field, sum)) = overall {
-            *field = whole_field.clone();
-            sum.clone_into(cell);
-        }
-    }
-    Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
+    let nominated = group_rows_where(&|hash| nominees.contains(&hash))?;
+    Ok(Some((with_overall_figures(nominated, ungrouped, levels.len()), total_groups)))
 }
 
-/// Hashes the group of each row. Each key has a flag for whether its letter case is ignored.
-fn hashes<'s>(
-    state: &RandomState,
+/// Returns how many partitions are needed for each to have about half the groups that fit in
+/// memory.
+fn count_partitions(levels: &[Level<'_>], request: &Request, rows: &Bits) -> usize {
+    let combinations = levels.iter().map(|level| level.key().width).fold(1, usize::saturating_mul);
+    let groups_per_partition = (groups_max(request) / 2).max(1);
+    combinations.min(rows.count()).div_ceil(groups_per_partition)
+}
+
+/// Returns those of some rows whose hash passes a test.
+fn rows_by_hash(row_hashes: &[u32], rows: &Bits, is_wanted: &dyn Fn(u32) -> bool) -> Bits {
+    let mut selected = Bits::none(row_hashes.len());
+    for (row, hash) in (0..).zip(row_hashes) {
+        if is_wanted(*hash) {
+            selected.insert(row);
+        }
+    }
+    selected.intersect(rows);
+    selected
+}
+
+/// Gives a result of some groups the totals, the counts and the warnings of all rows.
+fn with_overall_figures(mut partial: Grouped, overall: Grouped, key_columns: usize) -> Grouped {
+    let aggregate_fields = partial.fields.iter_mut().skip(key_columns);
+    for (field, overall_field) in aggregate_fields.zip(&overall.fields) {
+        field.cells_left_out = overall_field.cells_left_out;
+    }
+
+    for (field, total) in &mut partial.totals {
+        let mut overall_cells = overall.fields.iter().zip(overall.table.row(0));
+        if let Some((overall_field, overall_total)) =
+            overall_cells.find(|(overall_field, _)| overall_field.key() == field.key())
+        {
+            *field = overall_field.clone();
+            overall_total.clone_into(total);
+        }
+    }
+    Grouped { cautions: overall.cautions, ..partial }
+}
+
+/// Hashes the group of each row. `cells_of` returns the column of a level, given its index. Levels
+/// that group by a period are left out.
+fn hash_groups<'l, 's>(
+    hasher: &RandomState,
     rows: usize,
-    keys: impl Iterator<Item = (Cells<'s>, bool)>,
+    levels: &[Level<'l>],
+    cells_of: impl Fn(usize, &Level<'l>) -> Option<Cells<'s>>,
 ) -> Vec<u32> {
-    let mut hashes = vec![0_u32; rows];
+    let mut row_hashes = vec![0_u32; rows];
     let mut codes = Vec::new();
-    for (cells, ignores_case) in keys {
-        let mut values = Vec::with_capacity(cells.len() as usize);
+    for (index, level) in levels.iter().enumerate().filter(|(_, level)| level.period.is_none()) {
+        let Some(cells) = cells_of(index, level) else { continue };
+        let mut value_hashes = Vec::with_capacity(cells.len() as usize);
         cells.each(0..cells.len(), |code, text| {
-            values.push((key::hash(state, cells.column, code, text, ignores_case) >> 32) as u32);
+            let hash = key::hash(hasher, cells.column, code, text, level.ignores_case);
+            value_hashes.push((hash >> 32) as u32);
         });
 
-        for (block, start) in hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
-            cells.codes(start..start + block.len(), &mut codes);
+        for (block, first_row) in row_hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
+            cells.codes(first_row..first_row + block.len(), &mut codes);
             for (hash, code) in block.iter_mut().zip(&codes) {
-                *hash = hash.rotate_left(5) ^ values.get(*code as usize).unwrap_or(&0);
+                *hash = hash.rotate_left(5) ^ value_hashes.get(*code as usize).unwrap_or(&0);
             }
         }
     }
-    hashes
+    row_hashes
 }

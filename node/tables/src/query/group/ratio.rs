@@ -27,30 +27,31 @@ impl<'s> Ratio<'s> {
         &mut self,
         block: &Range<usize>,
         positions: &[u32],
-        ids: &[u32],
-        groups: usize,
+        group_ids: &[u32],
+        group_count: usize,
     ) {
-        let mut is_complete = vec![true; positions.len()];
+        let mut has_both_numbers = vec![true; positions.len()];
         let mut codes = Vec::new();
         for Input { field, cells } in self.inputs {
             cells.codes_in(block.clone(), positions, &mut codes);
-            for (is_complete, code) in is_complete.iter_mut().zip(&codes) {
-                *is_complete &= *code < field.column.ranked;
+            for (has_both, code) in has_both_numbers.iter_mut().zip(&codes) {
+                let is_number = *code < field.column.ranked;
+                *has_both &= is_number;
             }
         }
 
-        let complete = |items: &[u32]| -> Vec<u32> {
+        let keep_complete_rows = |items: &[u32]| -> Vec<u32> {
             items
                 .iter()
-                .zip(&is_complete)
+                .zip(&has_both_numbers)
                 .filter(|(_, is_kept)| **is_kept)
                 .map(|(item, _)| *item)
                 .collect()
         };
-        let positions = complete(positions);
-        let ids = complete(ids);
+        let positions = keep_complete_rows(positions);
+        let group_ids = keep_complete_rows(group_ids);
         for sum in &mut self.sums {
-            sum.add(block.clone(), &positions, &ids, groups);
+            sum.add(block.clone(), &positions, &group_ids, group_count);
         }
     }
 

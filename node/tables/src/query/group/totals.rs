@@ -42,7 +42,7 @@ pub(crate) struct Detector<'s> {
 }
 
 /// The totals in one column, among some rows.
-struct Found<'s> {
+struct ColumnTotals<'s> {
     cells: Cells<'s>,
     /// Their codes, in ascending order.
     codes: Vec<u32>,
@@ -77,50 +77,54 @@ impl<'s> Detector<'s> {
         let mut found = Vec::new();
         let mut warnings = Vec::new();
         for cells in columns.filter(|cells| self.may_have_totals(*cells)).take(CHART_FIXED_MAX) {
-            match self.among(cells, rows) {
+            match self.find_totals(cells, rows) {
                 Some(totals) => found.push(totals),
                 None if calculation == Calculation::Sum => {
-                    warnings.extend(self.about_hidden_level(cells, rows));
+                    warnings.extend(self.hidden_level_warning(cells, rows));
                 }
                 None => {}
             }
-            found.extend(self.blanks_among(cells, rows));
+            found.extend(self.find_blank_totals(cells, rows));
         }
 
         // A code and a name may mark the same rows, and one warning is then enough.
         found.sort_by_key(|totals| totals.evidence);
         let mut reported: Vec<&Bits> = Vec::new();
         for totals in &found {
-            if !reported.iter().any(|rows| is_subset(&totals.rows, rows)) {
+            let is_reported = reported.iter().any(|reported| is_subset(&totals.rows, reported));
+            if !is_reported {
                 reported.push(&totals.rows);
-                warnings.push(self.about(totals, rows, calculation));
+                warnings.push(self.totals_warning(totals, rows, calculation));
             }
         }
         if warnings.is_empty() && rows.count() > 1 {
-            warnings.extend(self.about_sum_row(rows, calculation));
+            warnings.extend(self.sum_row_warning(rows, calculation));
         }
         warnings
     }
 
     /// Returns whether some rows have both a total and another value in a column.
     pub(crate) fn finds_any(&self, cells: Cells<'s>, rows: &Bits) -> bool {
-        self.among(cells, rows).is_some()
+        self.find_totals(cells, rows).is_some()
     }
 
     /// Returns the values of a column that the numbers of the whole table show to be totals.
     pub(crate) fn unlabelled(&self, cells: Cells<'s>) -> Parts {
-        if !self.is_compared(cells) {
+        if !self.has_comparable_sums(cells) {
             return Parts::new();
         }
 
-        let all = Bits::all(self.scan.rows);
+        // Short codes, such as those of counties, are totals only if their amounts are large
+        // enough.
+        let all_rows = Bits::all(self.scan.rows);
         let mut totals = unlabelled::by_level(cells);
-        let codes: Vec<u32> = totals.keys().copied().collect();
-        if !self.reaches(LABELLED_SHARE, &rows_with(cells, &codes, &all), &all) {
+        let parent_codes: Vec<u32> = totals.keys().copied().collect();
+        let parent_rows = rows_with(cells, &parent_codes, &all_rows);
+        if !self.amounts_to_share(LABELLED_SHARE, &parent_rows, &all_rows) {
             totals.clear();
         }
 
-        for (code, parts) in unlabelled::by_arithmetic(cells, &all, &self.measure) {
+        for (code, parts) in unlabelled::by_arithmetic(cells, &all_rows, &self.measure) {
             totals.entry(code).or_default().extend(parts);
         }
         totals.retain(|code, _| {
@@ -131,34 +135,41 @@ impl<'s> Detector<'s> {
 
     /// Finds the totals that have an empty cell in a column, as a county's row has in the column of
     /// municipalities. They are few, and add up to the other rows, or to twice that with a grand total.
-    fn blanks_among(&self, cells: Cells<'s>, rows: &Bits) -> Option<Found<'s>> {
-        let codes = if self.is_compared(cells) { cells.blanks() } else { Vec::new() };
-        let selected = rows_with(cells, &codes, rows);
-        if selected.is_empty() || selected.count() == rows.count() {
+    fn find_blank_totals(&self, cells: Cells<'s>, rows: &Bits) -> Option<ColumnTotals<'s>> {
+        let blank_codes = if self.has_comparable_sums(cells) { cells.blanks() } else { Vec::new() };
+        let selected_blanks = rows_with(cells, &blank_codes, rows);
+        if selected_blanks.is_empty() || selected_blanks.count() == rows.count() {
             return None;
         }
 
-        let mut others = Bits::all(self.scan.rows);
-        let blanks = rows_with(cells, &codes, &others);
-        let labelled = [cells.stated_totals(), cells.named_like_totals()].concat();
-        others.subtract(&rows_with(cells, &labelled, &others));
-        others.subtract(&blanks);
-
-        let ratio = self.size(&blanks) / self.size(&others);
-        let adds_up = [1.0, 2.0].iter().any(|levels| (ratio / levels - 1.0_f64).abs() < TOLERANCE);
-        // A single such row is found by its amount.
-        let are_few = (2..=others.count() / 2).contains(&blanks.count());
-        (adds_up && are_few).then(|| Found {
+        self.blanks_add_up(cells, &blank_codes).then(|| ColumnTotals {
             cells,
-            codes,
-            rows: selected,
+            codes: blank_codes,
+            rows: selected_blanks,
             evidence: Evidence::Blanks,
             parts: Parts::new(),
         })
     }
 
+    /// Returns whether the table's rows with an empty cell are few, and add up to its ordinary
+    /// rows.
+    fn blanks_add_up(&self, cells: Cells<'_>, blank_codes: &[u32]) -> bool {
+        let mut ordinary = Bits::all(self.scan.rows);
+        let blanks = rows_with(cells, blank_codes, &ordinary);
+        let labelled_codes = [cells.stated_totals(), cells.named_like_totals()].concat();
+        ordinary.subtract(&rows_with(cells, &labelled_codes, &ordinary));
+        ordinary.subtract(&blanks);
+
+        // With a grand total beside the subtotals, they add up to twice the ordinary rows.
+        let ratio = self.magnitude(&blanks) / self.magnitude(&ordinary);
+        let adds_up = [1.0, 2.0].iter().any(|levels| (ratio / levels - 1.0_f64).abs() < TOLERANCE);
+        // A single such row is found by its amount.
+        let are_few = (2..=ordinary.count() / 2).contains(&blanks.count());
+        adds_up && are_few
+    }
+
     /// Returns whether the sums of a column's values are compared with each other.
-    fn is_compared(&self, cells: Cells<'_>) -> bool {
+    fn has_comparable_sums(&self, cells: Cells<'_>) -> bool {
         matches!(cells.column.kind, Kind::Text | Kind::Code)
             && (3..=COMPARED_MAX).contains(&cells.len())
             && self.scan.rows <= HANDMADE_ROWS_MAX
@@ -166,93 +177,99 @@ impl<'s> Detector<'s> {
     }
 
     fn may_have_totals(&self, cells: Cells<'_>) -> bool {
-        self.is_compared(cells)
+        self.has_comparable_sums(cells)
             || !cells.stated_totals().is_empty()
             || !cells.named_like_totals().is_empty()
     }
 
     /// Finds the totals in a column, if the rows have one and a value that may be part of it.
-    fn among(&self, cells: Cells<'s>, rows: &Bits) -> Option<Found<'s>> {
-        let mut stated = cells.stated_totals();
-        let mut named = cells.named_like_totals();
+    fn find_totals(&self, cells: Cells<'s>, rows: &Bits) -> Option<ColumnTotals<'s>> {
+        let mut by_statement = cells.stated_totals();
+        let mut named_like_totals = cells.named_like_totals();
         let parts = self.unlabelled(cells);
         let mut by_numbers: Vec<u32> = parts.keys().copied().collect();
-        if stated.is_empty() && named.is_empty() && by_numbers.is_empty() {
+        if by_statement.is_empty() && named_like_totals.is_empty() && by_numbers.is_empty() {
             return None;
         }
 
-        let seen = values_in(cells, rows);
-        if seen.count() < 2 {
+        let selected_codes = codes_in_rows(cells, rows);
+        if selected_codes.count() < 2 {
             return None;
         }
+        let is_selected = |code: &u32| selected_codes.contains(*code);
 
-        let meets_part = |code: &u32| {
-            parts
-                .get(code)
-                .is_none_or(|own_parts| own_parts.iter().any(|part| seen.contains(*part)))
-        };
-        named.retain(|code| {
-            !stated.contains(code) && !cells.column.denies_total(&cells.text(*code))
+        named_like_totals.retain(|code| {
+            !by_statement.contains(code) && !cells.column.denies_total(&cells.text(*code))
         });
-        let mut labelled = Vec::new();
-        if named.iter().any(|code| seen.contains(*code)) {
-            labelled = self.labelled(cells, &named, rows);
-        }
-        for codes in [&mut stated, &mut labelled, &mut by_numbers] {
-            codes.retain(|code| seen.contains(*code) && meets_part(code));
+        let mut by_label = Vec::new();
+        if named_like_totals.iter().any(is_selected) {
+            by_label = self.confirm_labels(cells, &named_like_totals, rows);
         }
 
-        let kinds = [
-            (Evidence::Stated, stated),
-            (Evidence::Label, labelled),
-            (Evidence::Numbers, by_numbers),
-        ];
+        // A total is counted twice only together with one of its parts, if those are known.
+        let has_selected_part =
+            |code: &u32| parts.get(code).is_none_or(|parts| parts.iter().any(is_selected));
+        for codes in [&mut by_statement, &mut by_label, &mut by_numbers] {
+            codes.retain(|code| is_selected(code) && has_selected_part(code));
+        }
 
-        // The kinds are listed from the strongest evidence to the weakest.
-        let evidence = kinds.iter().find(|(_, codes)| !codes.is_empty())?.0;
-        let codes: BTreeSet<u32> = kinds.into_iter().flat_map(|(_, codes)| codes).collect();
+        let evidence = if !by_statement.is_empty() {
+            Evidence::Stated
+        } else if !by_label.is_empty() {
+            Evidence::Label
+        } else if !by_numbers.is_empty() {
+            Evidence::Numbers
+        } else {
+            return None;
+        };
+        let codes: BTreeSet<u32> =
+            [by_statement, by_label, by_numbers].into_iter().flatten().collect();
         let codes = Vec::from_iter(codes);
-        Some(Found { cells, rows: rows_with(cells, &codes, rows), codes, evidence, parts })
+        Some(ColumnTotals { cells, rows: rows_with(cells, &codes, rows), codes, evidence, parts })
     }
 
     /// Returns whether some rows amount to a share of the other rows among `all`. In a combined
     /// table, it is enough that they do so within one file.
-    fn reaches(&self, share: f64, totals: &Bits, all: &Bits) -> bool {
-        if totals.is_empty() {
+    fn amounts_to_share(&self, share: f64, total_rows: &Bits, all: &Bits) -> bool {
+        if total_rows.is_empty() {
             return false;
         }
 
-        let mut others = all.clone();
-        others.subtract(totals);
-        let totals = self.sizes_by_file(totals);
-        let others = self.sizes_by_file(&others);
-        let reaches_overall = totals.iter().sum::<f64>() >= others.iter().sum::<f64>() * share;
-        let mut by_file = totals.iter().zip(&others);
-        reaches_overall
-            || by_file.any(|(totals, others)| *others > 0.0 && *totals >= others * share)
+        let mut other_rows = all.clone();
+        other_rows.subtract(total_rows);
+        let totals_by_file = self.magnitudes_by_file(total_rows);
+        let others_by_file = self.magnitudes_by_file(&other_rows);
+
+        let does_overall =
+            totals_by_file.iter().sum::<f64>() >= others_by_file.iter().sum::<f64>() * share;
+        let does_in_one_file = totals_by_file
+            .iter()
+            .zip(&others_by_file)
+            .any(|(totals, others)| *others > 0.0 && *totals >= others * share);
+        does_overall || does_in_one_file
     }
 
     /// Returns the rows of each file. Only a combined table has several.
-    fn files(&self) -> Vec<Range<u32>> {
+    fn file_ranges(&self) -> Vec<Range<u32>> {
         let ends = self.scan.part_ends().iter().copied().chain([u32::MAX]);
         let starts = [0].into_iter().chain(ends.clone());
         starts.zip(ends).map(|(start, end)| start..end).collect()
     }
 
     /// Returns the magnitude of the sum of some rows in each file.
-    fn sizes_by_file(&self, rows: &Bits) -> Vec<f64> {
-        self.measure.sums_in(rows, &self.files()).into_iter().map(f64::abs).collect()
+    fn magnitudes_by_file(&self, rows: &Bits) -> Vec<f64> {
+        self.measure.sums_in(rows, &self.file_ranges()).into_iter().map(f64::abs).collect()
     }
 
     /// Returns the magnitude of the sum of some rows.
-    fn size(&self, rows: &Bits) -> f64 {
-        let groups = self.measure.group(rows, &[], false).unwrap_or_default();
+    fn magnitude(&self, rows: &Bits) -> f64 {
+        let groups = self.measure.group_sums(rows, &[]).unwrap_or_default();
         groups.first().map_or(0.0, |all| all.sum.abs())
     }
 }
 
 /// Returns the codes of the values that some rows have.
-fn values_in(cells: Cells<'_>, rows: &Bits) -> Bits {
+fn codes_in_rows(cells: Cells<'_>, rows: &Bits) -> Bits {
     let mut seen = Bits::none(cells.len() as usize);
     cells.each_code(rows, |code| seen.insert(code));
     seen

@@ -59,6 +59,18 @@ impl<'a> Condition<'a> {
     pub fn reading(column: &str, needs: Needs) -> Self {
         Self::new(vec![(column.to_owned(), needs)], Box::new(Ok))
     }
+
+    /// Returns its column and what it needs there, if it tests just one.
+    fn only_column(&self) -> Option<(&str, Needs)> {
+        let [(column, needs)] = self.columns.as_slice() else { return None };
+        Some((column, *needs))
+    }
+
+    /// Keeps the rows that pass it.
+    fn keep_passing(&self, rows: Bits) -> Result<Bits, QueryError> {
+        let RowSet(passing) = (self.test)(RowSet(rows))?;
+        Ok(passing)
+    }
 }
 
 /// The days and the publishers that a query asks for, whether or not the table has their rows.
@@ -98,69 +110,90 @@ pub(super) fn of_request<'a>(
     scan: &'a Scan<'_>,
     request: &'a Request,
 ) -> Result<(Vec<Condition<'a>>, Scope), Unanswerable> {
-    use Comparison::{Differs, Exact, In, NotIn};
-    let (Query { filters, search, .. }, _) = request.split_filters(scan.table);
-    let test = |query: Query| -> RowTest<'a> {
-        Box::new(move |rows| Ok(RowSet(scan.filter(&query, rows.0, false)?)))
+    let (row_query, _) = request.split_filters(scan.table);
+    let test_of = |query: Query| -> RowTest<'a> {
+        Box::new(move |RowSet(rows)| Ok(RowSet(scan.keep_matching(&query, rows)?)))
     };
 
     let mut conditions = Vec::new();
     let mut scope = Scope::default();
-    for filter in filters {
+    for filter in row_query.filters {
         let cells = scan.named(&filter.column)?;
-        let key = cells.column.key();
-        if cells.field().is_some_and(Field::is_time) {
-            scope.limit_days(key, &coverage::selected_days(&filter, cells)?);
-        }
-        if key == PUBLISHER && matches!(filter.comparison, Exact | In | Differs | NotIn) {
-            let names = filter.operands(Some(cells));
-            scope.limit_publishers(names, matches!(filter.comparison, Exact | In));
-        }
+        narrow_scope(&mut scope, &filter, cells)?;
 
-        let columns = vec![(key.to_owned(), needs(&filter, cells))];
-        let query = Query { filters: vec![filter], ..Query::default() };
-        conditions.push(Condition::new(columns, test(query)));
+        let columns = vec![(cells.column.key().to_owned(), needs_of_filter(&filter, cells))];
+        let only_filter = Query { filters: vec![filter], ..Query::default() };
+        conditions.push(Condition::new(columns, test_of(only_filter)));
     }
 
-    let searched = searched_columns(scan, &search)?;
-    conditions.push(Condition::new(searched, test(Query { search, ..Query::default() })));
-    if let Some((columns, within)) = &request.within {
-        let keep = move |mut rows: RowSet| {
-            rows.intersect(within);
-            Ok(rows)
-        };
-        let columns = columns.iter().map(|column| (column.clone(), Needs::Value));
-        conditions.push(Condition::new(columns.collect(), Box::new(keep)));
+    let searched = searched_columns(scan, &row_query.search)?;
+    let only_search = Query { search: row_query.search, ..Query::default() };
+    conditions.push(Condition::new(searched, test_of(only_search)));
+
+    if let Some((columns, allowed_rows)) = &request.within {
+        conditions.push(of_row_set(columns, allowed_rows));
     }
     Ok((conditions, scope))
+}
+
+/// Adds the days or the publishers that a filter asks for, if it is on such a column.
+fn narrow_scope(scope: &mut Scope, filter: &Filter, cells: Cells<'_>) -> Result<(), Unanswerable> {
+    use Comparison::{Differs, Exact, In, NotIn};
+
+    let key = cells.column.key();
+    if cells.field().is_some_and(Field::is_time) {
+        scope.limit_days(key, &coverage::selected_days(filter, cells)?);
+    }
+    if key == PUBLISHER && matches!(filter.comparison, Exact | In | Differs | NotIn) {
+        let are_wanted = matches!(filter.comparison, Exact | In);
+        scope.limit_publishers(filter.operands(Some(cells)), are_wanted);
+    }
+    Ok(())
+}
+
+/// Describes a limit to some rows, which were chosen by their cells in some columns.
+fn of_row_set<'a>(columns: &[String], allowed_rows: &'a RowSet) -> Condition<'a> {
+    let keep_allowed = move |mut rows: RowSet| {
+        rows.intersect(allowed_rows);
+        Ok(rows)
+    };
+    let columns = columns.iter().map(|column| (column.clone(), Needs::Value));
+    Condition::new(columns.collect(), Box::new(keep_allowed))
 }
 
 /// Returns the columns in which a search might have found more: those with masked cells, and those of a
 /// combined table in which it finds something, because a file may lack them.
 fn searched_columns(scan: &Scan<'_>, search: &str) -> Result<Vec<(String, Needs)>, Unanswerable> {
-    let Some(word) = search.split_whitespace().max_by_key(|word| word.len()) else {
+    let Some(longest_word) =
+        search.split_whitespace().max_by_key(|longest_word| longest_word.len())
+    else {
         return Ok(Vec::new());
     };
-    let with_masks = scan.columns().filter(|cells| mask_codes(*cells).is_some() && word != MASK);
-    let mut found: Vec<_> =
+
+    // A masked cell may hide the word.
+    let with_masks =
+        scan.columns().filter(|cells| mask_codes(*cells).is_some() && longest_word != MASK);
+    let mut columns: Vec<_> =
         with_masks.map(|cells| (cells.column.key().to_owned(), Needs::Unmasked)).collect();
 
     if !scan.is_combined() {
-        return Ok(found);
+        return Ok(columns);
     }
+
+    // A file that lacks a column might have matched where other files do.
     let is_text_with_gaps =
         |cells: &Cells<'_>| cells.column.kind == Kind::Text && cells.column.ranked < cells.len();
     for cells in scan.columns().filter(is_text_with_gaps) {
         let filter = Filter {
             column: cells.column.key().to_owned(),
             comparison: Comparison::Contains,
-            value: word.to_owned(),
+            value: longest_word.to_owned(),
         };
-        if !filter.wanted(cells, 0)?.is_empty() {
-            found.push((filter.column, Needs::Column));
+        if !filter.matching_codes(cells)?.is_empty() {
+            columns.push((filter.column, Needs::Column));
         }
     }
-    Ok(found)
+    Ok(columns)
 }
 
 /// Returns the rows that pass all conditions but those on days, of the publishers that have no
@@ -172,30 +205,45 @@ pub(super) fn on_other_days(
     conditions: &[Condition<'_>],
     scope: &Scope,
 ) -> Result<Bits, QueryError> {
-    let mut rows = Bits::none(scan.rows);
     if scope.days.is_empty() || !scan.has_publishers() {
-        return Ok(rows);
+        return Ok(Bits::none(scan.rows));
     }
 
-    let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
-    let publishers = scan.named(PUBLISHER)?.codes_at(&starts);
-    let files = || parts.iter().zip(&publishers);
-    let with_selected_rows: BTreeSet<_> = files()
-        .filter(|(part, _)| selected.count_in(part) > 0)
-        .map(|(_, publisher)| publisher)
-        .collect();
-    for (part, _) in files().filter(|(_, publisher)| !with_selected_rows.contains(publisher)) {
-        rows.insert_range(part.clone());
-    }
-
+    let mut rows = rows_of_unselected_publishers(scan, parts, selected)?;
     for condition in conditions {
         let is_on_days =
-            matches!(&*condition.columns, [(column, _)] if scope.days.contains_key(column));
+            condition.only_column().is_some_and(|(column, _)| scope.days.contains_key(column));
         if !is_on_days && !rows.is_empty() {
-            rows = (condition.test)(RowSet(rows))?.0;
+            rows = condition.keep_passing(rows)?;
         }
     }
     Ok(rows)
+}
+
+/// Returns all rows of the publishers that have no selected row.
+fn rows_of_unselected_publishers(
+    scan: &Scan<'_>,
+    parts: &[Range<u32>],
+    selected: &Bits,
+) -> Result<Bits, QueryError> {
+    let publishers = scan.named(PUBLISHER)?.codes_at(&first_rows(parts));
+    let files = || parts.iter().zip(&publishers);
+    let selected_publishers: BTreeSet<_> = files()
+        .filter(|(part, _)| selected.count_in(part) > 0)
+        .map(|(_, publisher)| publisher)
+        .collect();
+
+    let mut rows = Bits::none(scan.rows);
+    for (part, publisher) in files() {
+        if !selected_publishers.contains(publisher) {
+            rows.insert_range(part.clone());
+        }
+    }
+    Ok(rows)
+}
+
+fn first_rows(parts: &[Range<u32>]) -> Vec<u32> {
+    parts.iter().map(|part| part.start).collect()
 }
 
 /// Returns the first row of each file that the conditions on whole files admit. Those test the file's
@@ -205,22 +253,24 @@ pub(super) fn admitted_files(
     parts: &[Range<u32>],
     conditions: &[Condition<'_>],
 ) -> Result<Bits, QueryError> {
-    let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
-    let mut rows = Bits::of(scan.rows, &starts);
-    let labels = scan.snapshot_column().filter(|cells| cells.column.kind == Kind::Text);
-    let names_files =
-        |key: &str| key == FILE || labels.is_some_and(|cells| cells.column.key() == key);
+    // The first row of a file stands for all of it.
+    let mut rows = Bits::of(scan.rows, &first_rows(parts));
+    let snapshot_labels = scan.snapshot_column().filter(|cells| cells.column.kind == Kind::Text);
+    let identifies_files =
+        |key: &str| key == FILE || snapshot_labels.is_some_and(|cells| cells.column.key() == key);
 
     for condition in conditions {
-        if matches!(&*condition.columns, [(key, needs)] if *needs != Needs::Column && names_files(key))
+        if let Some((key, needs)) = condition.only_column()
+            && needs != Needs::Column
+            && identifies_files(key)
         {
-            rows = (condition.test)(RowSet(rows))?.0;
+            rows = condition.keep_passing(rows)?;
         }
     }
     Ok(rows)
 }
 
-fn needs(filter: &Filter, cells: Cells<'_>) -> Needs {
+fn needs_of_filter(filter: &Filter, cells: Cells<'_>) -> Needs {
     use Comparison::{Differs, Exact, In, IsNotNull, IsNull, NotIn};
     let operands = filter.operands(Some(cells));
     let names_odd_cells = || !operands.iter().any(|text| compare::has_type_of(cells.column, text));
@@ -244,16 +294,16 @@ pub(super) fn of_groups<'a>(table: &TableFile, request: &Request) -> Vec<Conditi
         Condition::reading(field.key(), needs)
     });
 
-    let counted = request
+    let counts = request
         .aggregates
         .iter()
         .filter(|aggregate| is_count(aggregate) && !aggregate.column.is_empty());
-    let counted = counted.map(|aggregate| {
+    let counts = counts.map(|aggregate| {
         let needs =
             if aggregate.function == Function::Distinct { Needs::Unmasked } else { Needs::Column };
         Condition::reading(&aggregate.column, needs)
     });
-    grouped.chain(counted).collect()
+    grouped.chain(counts).collect()
 }
 
 /// Keeps the rows whose cell is empty or odd.
@@ -272,9 +322,12 @@ fn mask_codes(cells: Cells<'_>) -> Option<Bits> {
     let mut codes = Bits::none(cells.len() as usize);
     if cells.column.kind == Kind::Text || cells.column.kind == Kind::Code {
         let filter = Filter::parse(&format!("{}__exact", cells.column.key()), MASK);
-        codes = filter.wanted(cells, 0).ok()?;
+        codes = filter.matching_codes(cells).ok()?;
     }
-    cells.each(cells.column.odd_codes().end..cells.len(), |code, text| {
+
+    // In a typed column, a mask counts as a blank cell.
+    let blank_codes = cells.column.odd_codes().end..cells.len();
+    cells.each(blank_codes, |code, text| {
         if text.trim() == MASK {
             codes.insert(code);
         }
@@ -291,7 +344,7 @@ pub(crate) fn masked(cells: Cells<'_>, rows: &Bits) -> Bits {
 }
 
 /// Returns the rows that lack what a condition needs of a column.
-fn lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> Bits {
+fn rows_lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> Bits {
     let Ok(cells) = scan.named(name) else { return Bits::default() };
     let all = Bits::all(scan.rows);
     let is_typed = cells.column.kind == Kind::Number || cells.field().is_some_and(Field::is_time);
@@ -314,12 +367,14 @@ fn without_column(scan: &Scan<'_>, parts: &[Range<u32>], cells: Cells<'_>) -> Bi
         return Bits::default();
     }
 
-    let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
     let is_empty = |code: &u32| *code >= cells.column.odd_codes().end;
     let mut rows = Bits::none(scan.rows);
     let mut codes = Vec::new();
-    for (part, _) in parts.iter().zip(cells.codes_at(&starts)).filter(|(_, first)| is_empty(first))
-    {
+    for (part, first_code) in parts.iter().zip(cells.codes_at(&first_rows(parts))) {
+        // A file with a value in its first row need not be read.
+        if !is_empty(&first_code) {
+            continue;
+        }
         cells.codes(part.start as usize..part.end as usize, &mut codes);
         if codes.iter().all(is_empty) {
             rows.insert_range(part.clone());
@@ -335,37 +390,55 @@ pub(super) fn unjudged(
     parts: &[Range<u32>],
     conditions: &[Condition<'_>],
 ) -> Result<(Bits, BTreeSet<String>), QueryError> {
-    let used: BTreeSet<_> = conditions.iter().flat_map(|condition| &condition.columns).collect();
-    let gaps = used.into_iter().map(|column| (column, lacking(scan, parts, &column.0, column.1)));
-    let gaps: BTreeMap<_, _> = gaps.filter(|(_, rows)| !rows.is_empty()).collect();
-
-    let mut rows = Bits::none(scan.rows);
-    for lacking in gaps.values() {
-        rows.union(lacking);
+    let gaps = find_gaps(scan, parts, conditions);
+    let mut unjudged = Bits::none(scan.rows);
+    for gap_rows in gaps.values() {
+        unjudged.union(gap_rows);
     }
 
     // A row stays if each condition either passes it or cannot judge it.
     for condition in conditions {
-        let mut judged = rows.clone();
-        for lacking in condition.columns.iter().filter_map(|column| gaps.get(column)) {
-            judged.subtract(lacking);
+        let mut judged = unjudged.clone();
+        for gap_rows in condition.columns.iter().filter_map(|column| gaps.get(column)) {
+            judged.subtract(gap_rows);
         }
         if !judged.is_empty() {
-            rows.subtract(&judged);
-            rows.union(&(condition.test)(RowSet(judged))?.0);
+            unjudged.subtract(&judged);
+            unjudged.union(&condition.keep_passing(judged)?);
         }
     }
 
     // A total that is recognised has no date, but it belongs in no sum either.
-    if scan.has_publishers() && !rows.is_empty() {
+    if scan.has_publishers() && !unjudged.is_empty() {
         let filters = vec![Filter::parse(&format!("{DEVIATIONS}__notcontains"), ": total-row")];
-        rows = scan.filter(&Query { filters, ..Query::default() }, rows, false)?;
+        unjudged = scan.keep_matching(&Query { filters, ..Query::default() }, unjudged)?;
     }
 
-    let columns = gaps.into_iter().filter_map(|((name, _), mut lacking)| {
-        lacking.intersect(&rows);
-        (!lacking.is_empty()).then(|| name.clone())
-    });
-    let columns = columns.collect();
-    Ok((rows, columns))
+    let mut columns_with_gaps = BTreeSet::new();
+    for ((name, _), mut gap_rows) in gaps {
+        gap_rows.intersect(&unjudged);
+        if !gap_rows.is_empty() {
+            columns_with_gaps.insert(name.clone());
+        }
+    }
+    Ok((unjudged, columns_with_gaps))
+}
+
+/// Returns, for each need that conditions have of a column, the rows that lack it, if any do.
+fn find_gaps<'c>(
+    scan: &Scan<'_>,
+    parts: &[Range<u32>],
+    conditions: &'c [Condition<'_>],
+) -> BTreeMap<&'c (String, Needs), Bits> {
+    let requirements: BTreeSet<_> =
+        conditions.iter().flat_map(|condition| &condition.columns).collect();
+
+    let mut gaps = BTreeMap::new();
+    for requirement @ (name, needs) in requirements {
+        let rows = rows_lacking(scan, parts, name, *needs);
+        if !rows.is_empty() {
+            gaps.insert(requirement, rows);
+        }
+    }
+    gaps
 }

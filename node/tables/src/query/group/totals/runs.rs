@@ -41,31 +41,33 @@ impl Detector<'_> {
             return runs;
         }
 
-        let blocks = self.blocks(cells, candidates);
-        let below_parts = subtotals(blocks.iter());
-        let above_parts = subtotals(blocks.iter().rev());
+        let blocks = self.split_at_candidates(cells, candidates);
+        let below_parts = find_subtotals(blocks.iter());
+        let above_parts = find_subtotals(blocks.iter().rev());
         for (code, run) in below_parts.into_iter().chain(above_parts) {
             runs.entry(code).or_default().push(run);
         }
 
-        let mut counts = BTreeMap::<u32, usize>::new();
+        // A value is a subtotal only if most of its rows are.
+        let mut rows_by_code = BTreeMap::<u32, usize>::new();
         for code in blocks.iter().filter_map(|block| block.code) {
-            *counts.entry(code).or_default() += 1;
+            *rows_by_code.entry(code).or_default() += 1;
         }
         runs.retain(|code, code_runs| {
-            let rows: BTreeSet<u32> = code_runs.iter().map(|run| run.row).collect();
-            counts.get(code).is_some_and(|count| rows.len() * 2 > *count)
+            let subtotal_rows: BTreeSet<u32> = code_runs.iter().map(|run| run.row).collect();
+            rows_by_code.get(code).is_some_and(|rows| subtotal_rows.len() * 2 > *rows)
         });
         runs
     }
 
     /// Divides the table at the candidates. Blocks whose sum is zero are left out.
-    fn blocks(&self, cells: Cells<'_>, candidates: &Bits) -> Vec<Block> {
-        let rows: Vec<u32> = candidates.iter_from(0).collect();
+    fn split_at_candidates(&self, cells: Cells<'_>, candidates: &Bits) -> Vec<Block> {
+        let labelled_rows: Vec<u32> = candidates.iter_from(0).collect();
         let mut ranges = Vec::new();
         let mut codes = Vec::new();
         let mut start = 0;
-        for (row, code) in rows.iter().copied().zip(cells.codes_at(&rows)) {
+        // Each labelled row is a block with a code, and the rows before it are one without.
+        for (row, code) in labelled_rows.iter().copied().zip(cells.codes_at(&labelled_rows)) {
             ranges.extend([start..row, row..row + 1]);
             codes.extend([None, Some(code)]);
             start = row + 1;
@@ -81,42 +83,46 @@ impl Detector<'_> {
 }
 
 /// Finds the labelled rows that are the sum of the blocks before them, each with its value.
-fn subtotals<'b>(blocks: impl Iterator<Item = &'b Block>) -> Vec<(u32, Run)> {
-    let mut found = Vec::new();
-    let mut open: Vec<Block> = Vec::new();
+fn find_subtotals<'b>(blocks: impl Iterator<Item = &'b Block>) -> Vec<(u32, Run)> {
+    let mut subtotals = Vec::new();
+    let mut unsummed: Vec<Block> = Vec::new();
     for block in blocks {
-        let Some(code) = block.code else {
-            open.push(block.clone());
-            continue;
-        };
-        let Some(count) = count_parts(block.sum, &open) else {
-            open.push(block.clone());
-            continue;
-        };
+        if let Some(code) = block.code
+            && let Some(part_count) = count_parts(block.sum, &unsummed)
+        {
+            let part_blocks = unsummed.drain(unsummed.len() - part_count..);
+            let parts = part_blocks.map(|part| part.rows).reduce(hull).unwrap_or_default();
 
-        let parts = open.drain(open.len() - count..).map(|part| part.rows).reduce(span);
-        let parts = parts.unwrap_or_default();
-        let rows = span(parts.clone(), block.rows.clone());
-        open.push(Block { rows, sum: block.sum, code: None });
-        found.push((code, Run { row: block.rows.start, parts }));
+            // A subtotal and its parts become one block, which may be a part of a later total.
+            let rows = hull(parts.clone(), block.rows.clone());
+            unsummed.push(Block { rows, sum: block.sum, code: None });
+            subtotals.push((code, Run { row: block.rows.start, parts }));
+        } else {
+            unsummed.push(block.clone());
+        }
     }
-    found
+    subtotals
 }
 
 /// Returns how many of the last blocks add up to a sum.
-fn count_parts(sum: f64, open: &[Block]) -> Option<usize> {
+fn count_parts(sum: f64, earlier: &[Block]) -> Option<usize> {
     let mut running_sum = 0.0;
     let mut ordinary_rows = 0;
-    let others = open.iter().rev().take(BLOCKS_MAX).position(|block| {
+    for (block, count) in earlier.iter().rev().zip(1..=BLOCKS_MAX) {
         running_sum += block.sum;
-        ordinary_rows += if block.code.is_none() { block.rows.len() } else { 0 };
+        if block.code.is_none() {
+            ordinary_rows += block.rows.len();
+        }
+
         // Two payments in a row are often alike, above all to one supplier.
         let tolerance = if ordinary_rows > 1 { TOLERANCE } else { f64::EPSILON };
-        ordinary_rows > 0 && (sum - running_sum).abs() <= sum.abs() * tolerance
-    })?;
-    Some(others + 1)
+        if ordinary_rows > 0 && (sum - running_sum).abs() <= sum.abs() * tolerance {
+            return Some(count);
+        }
+    }
+    None
 }
 
-fn span(one: Range<u32>, other: Range<u32>) -> Range<u32> {
+fn hull(one: Range<u32>, other: Range<u32>) -> Range<u32> {
     one.start.min(other.start)..one.end.max(other.end)
 }

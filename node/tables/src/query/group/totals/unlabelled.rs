@@ -28,57 +28,81 @@ fn is_same(one: f64, other: f64) -> bool {
 
 /// Returns the values whose numbers are the sum of all others, or of those next to them.
 pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>) -> Parts {
-    let groups = measure.group(rows, &[Key::new(cells)], false).unwrap_or_default();
-    let mut sums: Vec<(u32, f64)> = groups
-        .iter()
-        .filter(|group| group.sum != 0.0)
-        .map(|group| (group.classes[0], group.sum))
-        .collect();
-    let (grand_total, count) = sums
-        .iter()
-        .fold((0.0, 0.0), |(grand_total, count), &(_, sum)| (grand_total + sum, count + 1.0));
+    let mut groups = measure.group_sums(rows, &[Key::new(cells)]).unwrap_or_default();
+    groups.retain(|group| group.sum != 0.0);
+    let mut sums: Vec<(u32, f64)> =
+        groups.iter().map(|group| (group.first_class(), group.sum)).collect();
+
+    let overall = Overall::of(&sums);
     let has_decimals = sums.iter().any(|(_, sum)| sum.fract() != 0.0);
-    if count < 4.0 || (grand_total.abs() < count * PART_MIN && !has_decimals) {
+    let are_small_integers = overall.sum.abs() < overall.count * PART_MIN && !has_decimals;
+    if overall.count < 4.0 || are_small_integers {
         return Parts::new();
     }
 
     // A subtotal may follow its parts or precede them, so both directions are tried.
-    let after_parts = subtotals(&sums);
+    let after_parts = find_subtotals(&sums);
     sums.reverse();
-    let whole = sums.iter().enumerate().filter(|(place, (_, sum))| {
-        let is_at_end = *place == 0 || place + 1 == sums.len();
-        let is_large = sum.abs() >= CERTAIN_MIN;
-        // Each part may have been rounded.
-        let is_near = is_large
-            && is_at_end
-            && (grand_total - 2.0 * sum).abs() <= (count / 2.0).min(sum.abs() / 1e3);
-        (is_near || is_same(2.0 * sum, grand_total)) && (is_at_end || is_large)
-    });
+    let subtotals = after_parts.or_else(|| find_subtotals(&sums));
+    let mut totals = subtotals.unwrap_or_else(|| find_grand_totals(&sums, overall));
 
-    let others =
-        |total: u32| sums.iter().map(|(code, _)| *code).filter(|code| *code != total).collect();
-    let mut totals = after_parts
-        .or_else(|| subtotals(&sums))
-        .unwrap_or_else(|| whole.map(|(_, &(code, _))| (code, others(code))).collect());
-
-    let is_ordinary = |group: &&Group| group.sum != 0.0 && !totals.contains_key(&group.classes[0]);
-    let ordinary: Vec<&Group> = groups.iter().filter(is_ordinary).collect();
-    let has_whole = totals.values().any(|parts| parts.len() + 1 == sums.len());
-    if !has_whole
-        && let Some(code) = with_remainder(&ordinary)
+    let ordinary: Vec<&Group> =
+        groups.iter().filter(|group| !totals.contains_key(&group.first_class())).collect();
+    let has_grand_total = totals.values().any(|parts| parts.len() + 1 == sums.len());
+    if !has_grand_total
+        && let Some(code) = total_with_remainder(&ordinary)
         && !is_company(&cells.text(code))
     {
-        totals.insert(code, others(code));
+        totals.insert(code, all_codes_except(code, &sums));
     }
     totals
 }
 
+/// The sum and the number of all values, with any totals among them.
+#[derive(Clone, Copy)]
+struct Overall {
+    sum: f64,
+    count: f64,
+}
+
+impl Overall {
+    fn of(sums: &[(u32, f64)]) -> Self {
+        let empty = Self { sum: 0.0, count: 0.0 };
+        sums.iter().fold(empty, |all, (_, sum)| Self { sum: all.sum + sum, count: all.count + 1.0 })
+    }
+}
+
+/// Finds the values that are the sum of all others, and so half of the overall sum.
+fn find_grand_totals(sums: &[(u32, f64)], overall: Overall) -> Parts {
+    let mut totals = Parts::new();
+    for (position, &(code, sum)) in sums.iter().enumerate() {
+        let is_first_or_last = position == 0 || position + 1 == sums.len();
+        let is_large = sum.abs() >= CERTAIN_MIN;
+        let is_exact = is_same(2.0 * sum, overall.sum);
+        // Each part may have been rounded.
+        let rounding = (overall.count / 2.0).min(sum.abs() / 1e3);
+        let is_near = (overall.sum - 2.0 * sum).abs() <= rounding;
+
+        // An exact match needs one more sign of a total, and a near one needs both.
+        let is_total = (is_exact && (is_first_or_last || is_large))
+            || (is_near && is_first_or_last && is_large);
+        if is_total {
+            totals.insert(code, all_codes_except(code, sums));
+        }
+    }
+    totals
+}
+
+fn all_codes_except(total: u32, sums: &[(u32, f64)]) -> BTreeSet<u32> {
+    sums.iter().map(|(code, _)| *code).filter(|code| *code != total).collect()
+}
+
 /// Finds a first or last value that is within a few percent of all others together. A country's row
 /// often includes cases whose municipality is unknown.
-fn with_remainder(groups: &[&Group]) -> Option<u32> {
+fn total_with_remainder(groups: &[&Group]) -> Option<u32> {
     let ends = [groups.split_first()?, groups.split_last()?];
     let (total, _) = ends.into_iter().find(|(total, parts)| is_near_sum(total, parts))?;
-    Some(total.classes[0])
+    Some(total.first_class())
 }
 
 fn is_near_sum(total: &Group, parts: &[&Group]) -> bool {
@@ -97,70 +121,90 @@ fn is_near_sum(total: &Group, parts: &[&Group]) -> bool {
     // Two large values among small ones are often alike.
     let is_largest = parts.iter().all(|part| part.sum.abs() <= total.sum.abs() * 0.75);
     // A ledger's main category is large because it has many rows. A total has as many as its parts.
-    let has_few_rows =
-        parts.iter().filter(|part| part.rows * 2 > total.rows).count() * 2 > parts.len();
+    let parts_with_many_rows = parts.iter().filter(|part| part.rows * 2 > total.rows).count();
+    let has_few_rows = parts_with_many_rows * 2 > parts.len();
     is_near && is_largest && has_few_rows
 }
 
 /// Finds the sums of the values before them, if there are several and they cover most values.
-fn subtotals(sums: &[(u32, f64)]) -> Option<Parts> {
-    let mut open = Vec::<(u32, f64)>::new();
+fn find_subtotals(sums: &[(u32, f64)]) -> Option<Parts> {
+    let precision = precision_of(sums);
+    let mut unsummed = Vec::<(u32, f64)>::new();
     let mut totals = Parts::new();
     let mut with_several_parts = 0;
 
-    let is_multiple =
-        |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));
-    let last_digit = [1.0, 0.1, 0.01].into_iter().find(is_multiple).unwrap_or(0.0);
-
-    for (code, sum) in sums {
-        let mut running_sum = 0.0;
-        let mut rounding = last_digit / 2.0;
-        let parts = open.iter().rev().take(PARTS_MAX).position(|(_, part)| {
-            running_sum += part;
-            rounding += last_digit / 2.0;
-            // Each of several parts may have been rounded.
-            is_same(*sum, running_sum)
-                || (rounding > last_digit
-                    && (sum - running_sum).abs() <= rounding.min(sum.abs() / CERTAIN_MIN))
-        });
-
-        if let Some(more) = parts {
-            let mut below = BTreeSet::new();
-            for (part, _) in open.drain(open.len() - more - 1..) {
-                below.insert(part);
-                below.extend(totals.get(&part).into_iter().flatten());
+    for &(code, sum) in sums {
+        if let Some(part_count) = count_parts(sum, &unsummed, precision) {
+            let mut descendants = BTreeSet::new();
+            for (part, _) in unsummed.drain(unsummed.len() - part_count..) {
+                descendants.insert(part);
+                descendants.extend(totals.get(&part).into_iter().flatten());
             }
-            with_several_parts += usize::from(more > 0);
-            totals.insert(*code, below);
+            with_several_parts += usize::from(part_count > 1);
+            totals.insert(code, descendants);
         }
-        open.push((*code, *sum));
+        unsummed.push((code, sum));
     }
 
-    let uncovered = open.iter().filter(|(code, _)| !totals.contains_key(code)).count();
+    let uncovered = unsummed.iter().filter(|(code, _)| !totals.contains_key(code)).count();
     let most_have_several_parts = with_several_parts > 1 && with_several_parts * 2 >= totals.len();
     let cover_most_values = uncovered * 4 <= sums.len();
     (most_have_several_parts && cover_most_values).then_some(totals)
 }
 
+/// Returns the unit of the last digit of some sums, or zero if they have over two decimals.
+fn precision_of(sums: &[(u32, f64)]) -> f64 {
+    let divides_all =
+        |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));
+    [1.0, 0.1, 0.01].into_iter().find(divides_all).unwrap_or(0.0)
+}
+
+/// Returns how many of the last values add up to a sum.
+fn count_parts(sum: f64, earlier: &[(u32, f64)], precision: f64) -> Option<usize> {
+    // The sum and each of several parts may have been rounded by half a unit.
+    let mut rounding = precision / 2.0;
+    let mut running_sum = 0.0;
+    for ((_, part), count) in earlier.iter().rev().zip(1..=PARTS_MAX) {
+        running_sum += part;
+        rounding += precision / 2.0;
+
+        let may_be_rounded = rounding > precision;
+        let is_near = (sum - running_sum).abs() <= rounding.min(sum.abs() / CERTAIN_MIN);
+        if is_same(sum, running_sum) || (may_be_rounded && is_near) {
+            return Some(count);
+        }
+    }
+    None
+}
+
 /// Returns the values whose codes begin those of others, as a county's begins its municipalities'.
 pub(super) fn by_level(cells: Cells<'_>) -> Parts {
-    let mut coded = Vec::new();
+    const PARENT_DIGITS: usize = 2;
+    const CHILD_DIGITS: usize = 4;
+
+    // Values look like `01 Stockholms län` and `0114 Upplands Väsby`, but not like `10 år`.
+    let mut parents = Vec::new();
+    let mut children = Vec::new();
     cells.each(0..cells.column.ranked, |code, text| {
         let (digits, name) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
-        if matches!(digits.len(), 2 | 4)
-            && digits.bytes().all(|byte| byte.is_ascii_digit())
-            && !name.starts_with(char::is_lowercase)
+        let level = match digits.len() {
+            PARENT_DIGITS => &mut parents,
+            CHILD_DIGITS => &mut children,
+            _ => return,
+        };
+        if digits.bytes().all(|byte| byte.is_ascii_digit()) && !name.starts_with(char::is_lowercase)
         {
-            coded.push((code, digits.to_owned()));
+            level.push((code, digits.to_owned()));
         }
     });
 
-    let below = |parent: &str| -> BTreeSet<u32> {
-        let children =
-            coded.iter().filter(|(_, digits)| digits.len() == 4 && digits.starts_with(parent));
-        children.map(|(code, _)| *code).collect()
+    let children_of = |parent_digits: &str| -> BTreeSet<u32> {
+        let matching = children.iter().filter(|(_, digits)| digits.starts_with(parent_digits));
+        matching.map(|(code, _)| *code).collect()
     };
-    let parents = coded.iter().filter(|(_, digits)| digits.len() == 2);
-    let parents = parents.map(|(code, digits)| (*code, below(digits)));
-    parents.filter(|(_, parts)| !parts.is_empty()).collect()
+    parents
+        .iter()
+        .map(|(code, digits)| (*code, children_of(digits)))
+        .filter(|(_, parts)| !parts.is_empty())
+        .collect()
 }
