@@ -82,17 +82,21 @@ impl Contract {
             return Vec::new();
         }
 
-        let pairs = structure::pair_tables(&self.tables, &edition.tables);
-        let mut deviations = structure::check_tables(&self.tables, edition, &pairs);
+        let history_indices = structure::pair_tables(&self.tables, &edition.tables);
+        let mut deviations = structure::check_tables(&self.tables, edition, &history_indices);
         if edition.tables.is_empty() {
             deviations.extend(self.tables.first().and_then(|main| rows::check_count(main, 0)));
         }
 
-        for (table, pair) in edition.tables.iter().zip(pairs) {
-            let Some(known) = pair.and_then(|index| self.tables.get(index)) else { continue };
+        for (table, history_index) in edition.tables.iter().zip(history_indices) {
+            let Some(known) = history_index.and_then(|index| self.tables.get(index)) else {
+                continue;
+            };
             let mut of_table = structure::check(known, table);
             of_table.extend(rows::check(known, table, self.habits));
             of_table.extend(cells::check(known, table));
+
+            // With several tables, each message must say which one it is about.
             if edition.tables.len() > 1 {
                 for Deviation { message, .. } in &mut of_table {
                     let prefixed = |text: &str| format!("{}: {text}", table.source);
@@ -119,16 +123,16 @@ impl Contract {
             return;
         }
 
-        let pairs = structure::pair_tables(&self.tables, &edition.tables);
-        let mut before = core::mem::take(&mut self.tables);
-        for (table, pair) in edition.tables.iter().zip(pairs) {
-            let known = pair.and_then(|index| before.get_mut(index));
-            let mut known = known.map_or_default(core::mem::take);
+        let history_indices = structure::pair_tables(&self.tables, &edition.tables);
+        let mut old_histories = core::mem::take(&mut self.tables);
+        for (table, history_index) in edition.tables.iter().zip(history_indices) {
+            let history = history_index.and_then(|index| old_histories.get_mut(index));
+            let mut history = history.map_or_default(core::mem::take);
             if approval == Approval::Reviewed {
-                self.habits.learn(&known, table);
+                self.habits.learn(&history, table);
             }
-            known.learn(table, approval);
-            self.tables.push(known);
+            history.learn(table, approval);
+            self.tables.push(history);
         }
     }
 
@@ -141,9 +145,11 @@ impl Contract {
     /// Learns only the nested fields of an edition that it has otherwise learnt from.
     #[doc(hidden)]
     pub fn learn_nested_fields(&mut self, edition: &Profile) {
-        let pairs = structure::pair_tables(&self.tables, &edition.tables);
-        for (table, pair) in edition.tables.iter().zip(pairs) {
-            let Some(known) = pair.and_then(|index| self.tables.get_mut(index)) else { continue };
+        let history_indices = structure::pair_tables(&self.tables, &edition.tables);
+        for (table, history_index) in edition.tables.iter().zip(history_indices) {
+            let Some(known) = history_index.and_then(|index| self.tables.get_mut(index)) else {
+                continue;
+            };
             for old in &mut known.columns {
                 if let Some(new) = table.columns.iter().find(|new| new.name == old.name) {
                     old.learn_nested(new);

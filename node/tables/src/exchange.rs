@@ -75,7 +75,8 @@ pub(crate) fn import_json(json: &Value) -> Result<Imported, Refusal> {
         // Schemas without a source are applied in order, but a dialect needs one.
         let lacks_source =
             is_list && schema.source.is_empty() && schema.dialect != Dialect::default();
-        if lacks_source || !(schema.source.is_empty() || sources.insert(schema.source.clone())) {
+        let repeats_source = !schema.source.is_empty() && !sources.insert(schema.source.clone());
+        if lacks_source || repeats_source {
             return Err(unclear_source(&schema.source));
         }
         tables.push(schema);
@@ -119,7 +120,7 @@ impl Described {
         if !names.is_empty() {
             let source = names.join("/");
             if !schema.source.is_empty() && schema.source != source {
-                report.overridden(&self.place, extension::SOURCE, &excerpt(&source));
+                report.note_overridden(&self.place, extension::SOURCE, &excerpt(&source));
             }
             schema.source = source;
         }
@@ -163,6 +164,11 @@ fn tables(list: &[Value]) -> Result<Vec<Object<'_>>, Refusal> {
 
 /// Checks that the columns have distinct names, and that the key and the chart use them.
 fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal> {
+    check_distinct_names(schema, object)?;
+    check_referenced_names(schema, object)
+}
+
+fn check_distinct_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal> {
     let mut names = BTreeSet::new();
     let mut headers = BTreeSet::new();
     for column in &schema.columns {
@@ -189,16 +195,23 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
         }
     }
 
-    let mut used: Vec<_> = schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
+    Ok(())
+}
+
+fn check_referenced_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal> {
+    let names: BTreeSet<&String> = schema.columns.iter().map(|column| &column.name).collect();
+    let mut references: Vec<_> =
+        schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
     if let ChartChoice::Chosen(chart) = &schema.chart {
         let columns = [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by);
         let plain_columns = columns
             .chain(chart.only.keys())
             .filter(|name| !crate::chart::may_be_derived(name, schema));
-        used.extend(plain_columns.map(|name| (extension::CHART, name)));
+        references.extend(plain_columns.map(|name| (extension::CHART, name)));
     }
 
-    let Some((property, name)) = used.into_iter().find(|(_, name)| !names.contains(name)) else {
+    let Some((property, name)) = references.into_iter().find(|(_, name)| !names.contains(name))
+    else {
         return Ok(());
     };
 

@@ -249,13 +249,16 @@ impl Definition {
 pub fn iri_key(iri: &str) -> String {
     let iri = iri.trim();
     let is_scheme = |scheme: &str| !scheme.contains(['/', '?', '#']);
-    let rest = match iri.split_once("://") {
+    let without_scheme = match iri.split_once("://") {
         Some((scheme, rest)) if is_scheme(scheme) => rest,
         _ => iri,
     };
-    let (host, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let had_scheme = without_scheme.len() < iri.len();
+    let host_end = without_scheme.find(['/', '?', '#']).unwrap_or(without_scheme.len());
+    let (host, path) = without_scheme.split_at(host_end);
+
     // An IRI such as `urn:x:Name` has no host, and its case matters.
-    let has_host = rest.len() < iri.len() || !host.contains(':');
-    let host = if has_host { host.to_lowercase() } else { host.to_owned() };
+    let is_host = had_scheme || !host.contains(':');
+    let host = if is_host { host.to_lowercase() } else { host.to_owned() };
     format!("{}{}", host.strip_prefix("www.").unwrap_or(&host), path.trim_end_matches('/'))
 }

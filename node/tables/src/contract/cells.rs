@@ -32,38 +32,41 @@ type Pair<'a> = (&'a ColumnHistory, &'a ColumnProfile);
 
 pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
     let pairs = known.pair_columns(table);
-    let mut found = Vec::from_iter(check_encoding(&pairs));
+    let mut deviations = Vec::from_iter(check_encoding(&pairs));
     for column in &table.columns {
         if !column.contacts.is_empty() {
             let old = pairs.iter().find(|(_, new)| new.name == column.name).map(|(old, _)| *old);
-            found.extend(check_contacts(old, column));
+            deviations.extend(check_contacts(old, column));
         }
     }
 
     // The first few rows of a new year are not a fair sample.
-    let fewer = table.rows.min(known.rows());
-    let more = table.rows.max(known.rows());
-    let has_similar_size = more <= 3 * fewer;
-    if table.rows == 0 || (table.rows < CELLS_MIN && fewer * 2 < more) {
-        return found;
+    let fewer_rows = table.rows.min(known.rows());
+    let more_rows = table.rows.max(known.rows());
+    let has_similar_size = more_rows <= 3 * fewer_rows;
+    let is_small_remnant = table.rows < CELLS_MIN && fewer_rows * 2 < more_rows;
+    if table.rows == 0 || is_small_remnant {
+        return deviations;
     }
 
     for (old, new) in &pairs {
-        found.extend(check_fill(old, new, table.rows, fewer).or_else(|| check_variety(old, new)));
+        deviations.extend(
+            check_fill(old, new, table.rows, fewer_rows).or_else(|| check_variety(old, new)),
+        );
         if new.is_identifier {
             continue;
         }
-        found.extend(
+        deviations.extend(
             check_magnitude(old, new)
                 .or_else(|| check_sign(old, new))
                 .or_else(|| if has_similar_size { check_highs(old, new) } else { None }),
         );
     }
 
-    if fewer >= CELLS_MIN / 2 {
-        found.extend(check_swaps(&pairs));
+    if fewer_rows >= CELLS_MIN / 2 {
+        deviations.extend(check_swaps(&pairs));
     }
-    found
+    deviations
 }
 
 fn check_contacts(old: Option<&ColumnHistory>, new: &ColumnProfile) -> Option<Deviation> {
@@ -100,11 +103,16 @@ fn check_fill(
 ) -> Option<Deviation> {
     let usual = old.lowest_fill();
     let fill = share(new.filled, rows);
-    let is_halved = old.is_well_filled() && fill <= usual / 2.0 && fewest_rows >= CELLS_MIN;
+    let has_enough_rows = fewest_rows >= CELLS_MIN;
+    let is_halved = has_enough_rows && old.is_well_filled() && fill <= usual / 2.0;
+
     // A sum is wrong long before half of its numbers are gone.
-    let has_gaps =
-        old.amounts >= 2 * CELLS_MIN && usual >= 1.0 && fill <= 0.75 && fewest_rows >= CELLS_MIN;
-    let is_emptied = new.filled == 0 && usual >= share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
+    let was_full_of_numbers = old.amounts >= 2 * CELLS_MIN && usual >= 1.0;
+    let has_gaps = has_enough_rows && was_full_of_numbers && fill <= 0.75;
+
+    // A column that had only a few values may lose them by chance.
+    let significant_fill = share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
+    let is_emptied = new.filled == 0 && usual >= significant_fill;
 
     let name = &new.name;
     let usual = percent(usual);
@@ -158,14 +166,15 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
     }
 
     let median = new.size?;
-    let is_small = old.amounts.min(new.amounts) < CELLS_MIN;
+    let sample_size = old.amounts.min(new.amounts);
     // One or two numbers among zeros and blanks are no measure of the column.
-    if old.amounts.min(new.amounts) < 3 && (new.amounts < new.filled || !old.is_well_filled()) {
+    let has_zeros_or_blanks = new.amounts < new.filled || !old.is_well_filled();
+    if sample_size < 3 && has_zeros_or_blanks {
         return None;
     }
 
-    let factor =
-        if is_small || !old.is_well_filled() { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
+    let is_weak_sample = sample_size < CELLS_MIN || !old.is_well_filled();
+    let factor = if is_weak_sample { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
     let name = &new.name;
     let usual = *old.medians.first()?;
     let message = if new.kind == Some(Kind::Geometry) {
@@ -180,13 +189,13 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
              system and order."
         )
     } else if old.medians.iter().all(|earlier| median > earlier * factor) {
-        let times = rounded(median / usual);
+        let times = round_to_one_digit(median / usual);
         sentence!(
             "Talen i ”{name}” är ungefär {times} gånger större än vanligt.",
             "The numbers in “{name}” are about {times} times larger than usual."
         )
     } else if old.medians.iter().all(|earlier| median < earlier / factor) {
-        let times = rounded(usual / median);
+        let times = round_to_one_digit(usual / median);
         sentence!(
             "Talen i ”{name}” är ungefär {times} gånger mindre än vanligt.",
             "The numbers in “{name}” are about {times} times smaller than usual."
@@ -202,7 +211,7 @@ fn check_highs(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let (usual, record) = old.highs?;
     let (high, _) = new.highs?;
     let name = &new.name;
-    let times = rounded(high / usual);
+    let times = round_to_one_digit(high / usual);
     (high > usual * MAGNITUDE_FACTOR && high > record).then(|| {
         Rule::Magnitudes.broken(sentence!(
             "Minst {HIGH_RANK} tal i ”{name}” är ungefär {times} gånger större än de största brukar vara.",
@@ -212,45 +221,36 @@ fn check_highs(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
 }
 
 /// Rounds a factor to one significant digit.
-fn rounded(factor: f64) -> String {
+fn round_to_one_digit(factor: f64) -> String {
     let step = 10_f64.powf(factor.log10().floor());
     format!("{:.0}", (factor / step).round() * step)
 }
 
 /// Returns how alike two columns are: up to 1 for their values, and up to 1 for their sizes.
-fn likeness(old: &ColumnHistory, new: &ColumnProfile) -> f64 {
+fn resemblance(old: &ColumnHistory, new: &ColumnProfile) -> f64 {
     let sizes = old.size.zip(new.size).map(|(old, new)| old.min(new) / old.max(new));
     f64::from(old.values.overlap(&new.values).similarity()) + sizes.unwrap_or_default()
 }
 
 /// Finds two columns that seem to have exchanged their values.
 fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
-    let filled = pairs.iter().filter(|(old, new)| old.is_well_filled() && new.is_sampled);
-    let scored = filled.map(|(old, new)| (*old, *new, likeness(old, new) + SWAP_MARGIN));
-    let changed: Vec<_> = scored.filter(|(.., bar)| *bar < 2.0).take(SWAP_CANDIDATES_MAX).collect();
+    let changed: Vec<SwapCandidate<'_>> = pairs
+        .iter()
+        .filter(|(old, new)| old.is_well_filled() && new.is_sampled)
+        .map(|&(old, new)| SwapCandidate {
+            old,
+            new,
+            resemblance_min: resemblance(old, new) + SWAP_MARGIN,
+        })
+        .filter(|candidate| candidate.resemblance_min < RESEMBLANCE_MAX)
+        .take(SWAP_CANDIDATES_MAX)
+        .collect();
 
-    // Sizes alone can cross by chance, so the evidence must be clear in values or in sizes.
-    let has_moved = |from: &ColumnHistory, own: &ColumnHistory, new: &ColumnProfile, bar: f64| {
-        let values = |old: &ColumnHistory| old.values.overlap(&new.values);
-        let overlap = values(from);
-        let has_values = overlap.similarity() > 0.6
-            && overlap.similarity() > values(own).similarity()
-            && (new.amounts == 0 || overlap.sampled >= CELLS_MIN);
-        let is_resized = |size: f64| {
-            let sizes = || own.medians.iter().chain(&own.size);
-            sizes().all(|usual| size > usual * 2.0) || sizes().all(|usual| size < usual / 2.0)
-        };
-        likeness(from, new) > bar
-            && (has_values || (new.filled >= CELLS_MIN && new.size.is_some_and(is_resized)))
-    };
-
-    for (index, (first_old, first_new, first_bar)) in changed.iter().enumerate() {
-        for (second_old, second_new, second_bar) in changed.iter().skip(index + 1) {
-            if has_moved(second_old, first_old, first_new, *first_bar)
-                && has_moved(first_old, second_old, second_new, *second_bar)
-            {
-                let first = &first_new.name;
-                let second = &second_new.name;
+    for (index, one) in changed.iter().enumerate() {
+        for other in changed.iter().skip(index + 1) {
+            if one.has_values_of(other.old) && other.has_values_of(one.old) {
+                let first = &one.new.name;
+                let second = &other.new.name;
                 return Some(Rule::Swaps.broken(sentence!(
                     "Kolumnerna ”{first}” och ”{second}” verkar ha bytt värden med varandra.",
                     "The columns “{first}” and “{second}” seem to have exchanged their values."
@@ -259,4 +259,36 @@ fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
         }
     }
     None
+}
+
+/// The [`resemblance`] of two equal columns.
+const RESEMBLANCE_MAX: f64 = 2.0;
+
+/// A column that has changed enough to have swapped its values with another.
+struct SwapCandidate<'a> {
+    old: &'a ColumnHistory,
+    new: &'a ColumnProfile,
+    /// The resemblance to another column's past above which its values may come from there.
+    resemblance_min: f64,
+}
+
+impl SwapCandidate<'_> {
+    /// Returns whether it now has the values that another column had.
+    fn has_values_of(&self, other: &ColumnHistory) -> bool {
+        let Self { old, new, resemblance_min } = *self;
+        let with_other = other.values.overlap(&new.values);
+        let shares_values = with_other.similarity() > 0.6
+            && with_other.similarity() > old.values.overlap(&new.values).similarity()
+            && (new.amounts == 0 || with_other.sampled >= CELLS_MIN);
+
+        let is_unusual_size = |size: f64| {
+            let usual_sizes = || old.medians.iter().chain(&old.size);
+            usual_sizes().all(|usual| size > usual * 2.0)
+                || usual_sizes().all(|usual| size < usual / 2.0)
+        };
+        let is_resized = new.filled >= CELLS_MIN && new.size.is_some_and(is_unusual_size);
+
+        // Sizes alone can cross by chance, so the evidence must be clear in values or in sizes.
+        resemblance(other, new) > resemblance_min && (shares_values || is_resized)
+    }
 }

@@ -53,11 +53,7 @@ impl Contract {
             return None;
         }
 
-        let period = match &last.period {
-            Some(old) if is_restart && !is_dated_restart => period_of(old, table, false),
-            Some(old) => period_of(old, table, is_restart),
-            None => None,
-        };
+        let period = last.period.as_ref().and_then(|old| period_of(old, table, is_dated_restart));
         // A window that moves on has no periods to keep.
         if period.is_none() && !is_restart {
             return None;
@@ -75,10 +71,11 @@ fn months_around(day: i64, months: i64) -> DayRange {
 fn has_dropped_a_year(known: &TableHistory, table: &TableProfile) -> bool {
     let old = known.editions.first().and_then(|last| last.period.as_ref());
     let Some((old, new)) = old.zip(table.period.as_ref()) else { return false };
-    new.early - old.early >= YEAR_DAYS_MIN
-        && new.early <= old.late
-        && old.late - old.early > 366
-        && table.rows < known.rows()
+
+    let begins_a_year_later = new.early - old.early >= YEAR_DAYS_MIN;
+    let overlaps_old = new.early <= old.late;
+    let had_several_years = old.late - old.early > 366;
+    begins_a_year_later && overlaps_old && had_several_years && table.rows < known.rows()
 }
 
 /// Returns whether a table that has been collecting rows has few now, and none of the old ones.
@@ -104,26 +101,35 @@ fn is_emptied_for_next_period(known: &TableHistory, table: &TableProfile) -> boo
 }
 
 fn period_of(old: &Period, next: &TableProfile, is_restart: bool) -> Option<DayRange> {
-    let is_within = |months| months_around(old.early, months) == months_around(old.late, months);
-    let span = old.late - old.early;
+    let is_within_months =
+        |months| months_around(old.early, months) == months_around(old.late, months);
+    let span_days = old.late - old.early;
     let next_middle = next.period.as_ref().map(|period| period.middle);
 
     // A column of years is measured by their first days.
-    let is_year_column = span == 0 && months_around(old.middle, 12).first == old.middle;
+    let is_year_column = span_days == 0 && months_around(old.middle, 12).first == old.middle;
     let months = if is_year_column && next_middle.is_none_or(|day| day - old.middle >= 365) {
         12
-    } else if span <= MONTH_DAYS_MAX {
+    } else if span_days <= MONTH_DAYS_MAX {
         1
-    } else if is_within(3) {
+    } else if is_within_months(3) {
         3
-    } else if is_within(12) || is_restart {
+    } else if is_within_months(12) || is_restart {
         12
     } else {
-        // A financial year ends shortly after its last decile, and before the next edition's dates.
-        let end = DayRange::month_of(old.last).min(DayRange::month_of(next_middle?) - 1);
-        let end = end.min(DayRange::month_of(old.late + MONTH_DAYS_MAX));
-        let year = DayRange::of_months(end - 11, 12);
-        return (span >= YEAR_DAYS_MIN && year.first <= old.early).then_some(year);
+        return financial_year(old, next_middle?);
     };
     Some(months_around(old.middle, months))
+}
+
+/// Returns the twelve months that an edition fills, given the median date of the next one.
+fn financial_year(old: &Period, next_middle: i64) -> Option<DayRange> {
+    // A financial year ends shortly after its last decile, and before the next edition's dates.
+    let last_month = DayRange::month_of(old.last)
+        .min(DayRange::month_of(next_middle) - 1)
+        .min(DayRange::month_of(old.late + MONTH_DAYS_MAX));
+    let year = DayRange::of_months(last_month - 11, 12);
+
+    let fills_year = old.late - old.early >= YEAR_DAYS_MIN && year.first <= old.early;
+    fills_year.then_some(year)
 }

@@ -137,11 +137,11 @@ impl TableHistory {
         }
 
         let is_reviewed = approval != Approval::Automatic;
-        let known: BTreeMap<_, _> =
+        let history_by_name: BTreeMap<_, _> =
             self.pair_columns(table).into_iter().map(|(old, new)| (&new.name, old)).collect();
         let mut columns = Vec::new();
         for new in &table.columns {
-            let mut column = known.get(&new.name).copied().cloned().unwrap_or_default();
+            let mut column = history_by_name.get(&new.name).copied().cloned().unwrap_or_default();
             column.learn(new, table.rows, is_reviewed);
             columns.push(column);
         }

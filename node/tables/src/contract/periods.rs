@@ -65,7 +65,10 @@ pub(super) fn day_text(day: i64) -> String {
 }
 
 /// Returns the periods of the last edition and of a new one, if the same column has both.
-fn pair<'a>(known: &'a TableHistory, table: &'a TableProfile) -> Option<(&'a Period, &'a Period)> {
+fn old_and_new_period<'a>(
+    known: &'a TableHistory,
+    table: &'a TableProfile,
+) -> Option<(&'a Period, &'a Period)> {
     let periods = known.editions.first()?.period.as_ref().zip(table.period.as_ref());
     periods.filter(|(old, new)| old.column == new.column)
 }
@@ -91,38 +94,57 @@ impl Restart {
 /// Finds that a table has dropped the rows of the last month or year, and begun the next.
 pub(super) fn restart(known: &TableHistory, table: &TableProfile) -> Option<Restart> {
     let last = known.editions.first().filter(|last| table.rows * 2 < last.rows)?;
-    let year = |day: i64| year_month_day(day).0;
-    let month = |day: i64| year_month_day(day).1;
-
-    if let (Some(old), Some(new)) = (&last.period, &table.period) {
-        let months = |day: i64| 12 * year(day) + month(day);
-        if months(old.early) == months(old.late) && months(new.middle) == months(old.middle) + 1 {
-            return Some(Restart::Monthly);
+    match (&last.period, &table.period) {
+        (Some(old), Some(new)) => {
+            restart_by_dates(old, new, || table.sketch.intersects(&last.sketch))
         }
-        let is_new_year = year(new.middle) > year(old.middle) && month(new.middle) <= 3;
-        // The end of the old ledger has such dates too, but its rows are not new.
-        let has_late_entries = month(new.middle) == 12
-            && year(new.late) > year(new.middle)
-            && !table.sketch.intersects(&last.sketch);
-        let is_next = (is_new_year || has_late_entries) && new.middle >= old.late - LATE_ENTRY_DAYS;
-        return is_next.then_some(Restart::Yearly);
+        _ => restart_by_calendar(known, table.day),
+    }
+}
+
+fn year_of(day: i64) -> i64 {
+    year_month_day(day).0
+}
+
+/// Returns the month of a day, from 1 to 12.
+fn month_in_year(day: i64) -> i64 {
+    year_month_day(day).1
+}
+
+fn restart_by_dates(old: &Period, new: &Period, shares_rows: impl Fn() -> bool) -> Option<Restart> {
+    let month_number = |day: i64| 12 * year_of(day) + month_in_year(day);
+    let was_one_month = month_number(old.early) == month_number(old.late);
+    if was_one_month && month_number(new.middle) == month_number(old.middle) + 1 {
+        return Some(Restart::Monthly);
     }
 
-    // Without dates, as in an empty table, the evidence is the calendar and the growth before.
-    let counts: Vec<usize> =
+    let is_new_year = year_of(new.middle) > year_of(old.middle) && month_in_year(new.middle) <= 3;
+    // The end of the old ledger has such dates too, but its rows are not new.
+    let has_late_entries = month_in_year(new.middle) == 12
+        && year_of(new.late) > year_of(new.middle)
+        && !shares_rows();
+    let follows_old = new.middle >= old.late - LATE_ENTRY_DAYS;
+    ((is_new_year || has_late_entries) && follows_old).then_some(Restart::Yearly)
+}
+
+/// Without dates, as in an empty table, the evidence is the calendar and the growth before.
+fn restart_by_calendar(known: &TableHistory, today: i64) -> Option<Restart> {
+    // The newest edition is first.
+    let row_counts: Vec<usize> =
         known.editions.iter().take(RECENT).map(|edition| edition.rows).collect();
-    let has_grown = counts.len() > 2
-        && counts.is_sorted_by(|later, earlier| later >= earlier)
-        && counts.first() > counts.last();
-    let restart = known.editions.iter().find(|edition| edition.is_restart);
-    let is_due =
-        month(table.day) == 1 && restart.is_none_or(|last| year(last.day) < year(table.day));
+    let has_grown = row_counts.len() > 2
+        && row_counts.is_sorted_by(|later, earlier| later >= earlier)
+        && row_counts.first() > row_counts.last();
+
+    let last_restart = known.editions.iter().find(|edition| edition.is_restart);
+    let is_due = month_in_year(today) == 1
+        && last_restart.is_none_or(|last| year_of(last.day) < year_of(today));
     (has_grown && is_due).then_some(Restart::Yearly)
 }
 
 /// Finds that a later period has taken the place of the published one, as April's file does March's.
 pub(super) fn check_replacement(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
-    let (old, new) = pair(known, table)?;
+    let (old, new) = old_and_new_period(known, table)?;
     let is_replaced = new.early > old.late
         && new.middle - old.middle >= PERIOD_DAYS_MIN
         // A young ledger can grow tenfold and still have its first rows.
@@ -140,17 +162,20 @@ pub(super) fn check_replacement(known: &TableHistory, table: &TableProfile) -> O
 
 /// Finds that the newest date has gone back, in a table where that is not just a deleted row.
 pub(super) fn check_newest(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
-    let (old, new) = pair(known, table).filter(|(old, new)| new.last < old.last)?;
+    let (old, new) = old_and_new_period(known, table).filter(|(old, new)| new.last < old.last)?;
     let periods = known.editions.iter().take(RECENT).filter_map(|edition| edition.period.as_ref());
-    let newest: Vec<i64> = periods.map(|period| period.last).collect();
-    let is_behind_series = newest.len() > 3
-        && newest.get(2).is_some_and(|day| new.last < *day)
-        && newest.is_sorted_by(|later, earlier| later > earlier);
+    // This has the newest date of each recent edition, the last edition first.
+    let newest_dates: Vec<i64> = periods.map(|period| period.last).collect();
+
+    let has_moved_steadily =
+        newest_dates.len() > 3 && newest_dates.is_sorted_by(|later, earlier| later > earlier);
+    let is_behind_series =
+        has_moved_steadily && newest_dates.get(2).is_some_and(|day| new.last < *day);
     let is_far_back = new.last < old.late && new.middle < old.middle;
     // A mistyped date that is corrected leaves the table no older than the edition before.
     let is_correction =
-        table.rows >= known.rows() && newest.get(1).is_some_and(|day| new.last > *day);
-    if !(is_behind_series || is_far_back) || is_correction {
+        table.rows >= known.rows() && newest_dates.get(1).is_some_and(|day| new.last > *day);
+    if is_correction || !(is_behind_series || is_far_back) {
         return None;
     }
 

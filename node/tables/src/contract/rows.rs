@@ -71,31 +71,31 @@ const DAMAGE: [(WarningCode, &str, &str); 8] = [
 ];
 
 pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) -> Vec<Deviation> {
-    let mut found = Vec::new();
+    let mut deviations = Vec::new();
     match periods::restart(known, table) {
         Some(restart) if habits.restart == Some(restart) => {}
         Some(restart) if table.period.is_some() => {
             let before = known.rows();
             let after = table.rows;
             let (swedish, english) = restart.words();
-            found.push(Rule::Rows.broken(sentence!(
+            deviations.push(Rule::Rows.broken(sentence!(
                 "Tabellen börjar om för {swedish}, med {after} rader i stället för {before}.",
                 "The table starts again for {english}, with {after} rows instead of {before}."
             )));
         }
         _ => {
-            found.extend(check_count(known, table.rows));
+            deviations.extend(check_count(known, table.rows));
             if !habits.replaces_periods {
-                found.extend(periods::check_replacement(known, table));
+                deviations.extend(periods::check_replacement(known, table));
             }
             let has_returned = || if habits.may_return { None } else { check_return(known, table) };
-            found.extend(periods::check_newest(known, table).or_else(has_returned));
+            deviations.extend(periods::check_newest(known, table).or_else(has_returned));
         }
     }
 
-    found.extend(check_repeats(known, table));
-    found.extend(check_ending(known, table).or_else(|| check_warnings(known, table)));
-    found
+    deviations.extend(check_repeats(known, table));
+    deviations.extend(check_ending(known, table).or_else(|| check_warnings(known, table)));
+    deviations
 }
 
 /// Returns the fewest rows that the next edition may have.
@@ -106,26 +106,9 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
         return 0;
     }
 
-    let last = known.rows();
-    let mut falls = Vec::new();
-    let mut largest_rise = 0_f32;
-    for (later, earlier) in known.editions.iter().zip(known.editions.iter().skip(1)) {
-        if later.rows >= earlier.rows {
-            largest_rise = largest_rise.max(share(later.rows - earlier.rows, later.rows));
-        } else if !later.is_restart {
-            falls.push(share(earlier.rows - later.rows, earlier.rows));
-        }
-    }
-
-    falls.sort_by(|one, other| other.total_cmp(one));
-    let fall = |rank: usize| falls.get(rank).copied().unwrap_or_default();
-    let least = if known.editions.len() < SETTLED_EDITIONS { DEFAULT_FALL } else { FALL_MIN };
-    // Growth and a single accepted fall say little about the next fall.
-    let by_any_change = (SWING_FACTOR * largest_rise.max(fall(0))).clamp(least, DEFAULT_FALL);
-    let mut allowed = by_any_change.max(SWING_FACTOR * fall(1));
-    if last <= SHORT_LIST_ROWS && !falls.is_empty() {
-        allowed = allowed.max(0.5);
-    }
+    let last_rows = known.rows();
+    let changes = RowChanges::of(known);
+    let allowed_fall = changes.allowed_fall(known);
 
     #[expect(
         clippy::cast_precision_loss,
@@ -133,16 +116,57 @@ pub(super) fn rows_min(known: &TableHistory) -> usize {
         clippy::cast_sign_loss,
         reason = "the bound is approximate and not negative"
     )]
-    let lost_max = (allowed * last as f32) as usize;
+    let lost_max = (allowed_fall * last_rows as f32) as usize;
 
-    let by_share = last.saturating_sub(lost_max.max(FEW_ROWS));
-    let is_volatile = fall(1) > DEFAULT_FALL;
-    let floor = if is_volatile { last / 10 } else { peak(known) / 2 };
-    by_share.max(floor + 1).min(last)
+    let by_share = last_rows.saturating_sub(lost_max.max(FEW_ROWS));
+    let is_volatile = changes.second_largest_fall() > DEFAULT_FALL;
+    let floor = if is_volatile { last_rows / 10 } else { peak_rows(known) / 2 };
+    by_share.max(floor + 1).min(last_rows)
+}
+
+/// How the number of rows has changed from one edition to the next, as shares.
+struct RowChanges {
+    /// The largest first. Restarts are left out.
+    falls: Vec<f32>,
+    largest_rise: f32,
+}
+
+impl RowChanges {
+    fn of(known: &TableHistory) -> Self {
+        let mut falls = Vec::new();
+        let mut largest_rise = 0_f32;
+        for (later, earlier) in known.editions.iter().zip(known.editions.iter().skip(1)) {
+            if later.rows >= earlier.rows {
+                largest_rise = largest_rise.max(share(later.rows - earlier.rows, later.rows));
+            } else if !later.is_restart {
+                falls.push(share(earlier.rows - later.rows, earlier.rows));
+            }
+        }
+        falls.sort_by(|one, other| other.total_cmp(one));
+        Self { falls, largest_rise }
+    }
+
+    fn second_largest_fall(&self) -> f32 {
+        self.falls.get(1).copied().unwrap_or_default()
+    }
+
+    /// Returns the share of its rows that the table may lose in its next edition.
+    fn allowed_fall(&self, known: &TableHistory) -> f32 {
+        let is_settled = known.editions.len() >= SETTLED_EDITIONS;
+        let fall_min = if is_settled { FALL_MIN } else { DEFAULT_FALL };
+
+        // Growth and a single accepted fall say little about the next fall, so they are capped.
+        let largest_change = self.largest_rise.max(self.falls.first().copied().unwrap_or_default());
+        let by_any_change = (SWING_FACTOR * largest_change).clamp(fall_min, DEFAULT_FALL);
+        let allowed = by_any_change.max(SWING_FACTOR * self.second_largest_fall());
+
+        let is_changing_short_list = known.rows() <= SHORT_LIST_ROWS && !self.falls.is_empty();
+        if is_changing_short_list { allowed.max(0.5) } else { allowed }
+    }
 }
 
 /// Returns the number of rows when the table last grew or was reviewed, so that small falls add up.
-fn peak(known: &TableHistory) -> usize {
+fn peak_rows(known: &TableHistory) -> usize {
     let steps = known.editions.iter().zip(known.editions.iter().skip(1));
     let falling = steps.take_while(|(later, earlier)| {
         later.rows <= earlier.rows && !later.is_reviewed && !later.is_restart
@@ -152,11 +176,13 @@ fn peak(known: &TableHistory) -> usize {
 
 pub(super) fn check_count(known: &TableHistory, rows: usize) -> Option<Deviation> {
     let before = known.rows();
-    let peak = peak(known);
+    let peak = peak_rows(known);
     if rows >= rows_min(known) {
         return None;
     }
-    Some(Rule::Rows.broken(if rows <= peak / 2 && rows > before / 2 {
+
+    let is_gradual = rows <= peak / 2 && rows > before / 2;
+    Some(Rule::Rows.broken(if is_gradual {
         sentence!(
             "Antalet rader har steg för steg minskat från {peak} till {rows}.",
             "The number of rows has dropped step by step from {peak} to {rows}."
@@ -216,11 +242,12 @@ fn resembled_edition<'a>(
         return None;
     }
 
-    let from_recent = recent.iter().map(|edition| overlap(edition).differing).min()?;
+    let differing_from_recent = recent.iter().map(|edition| overlap(edition).differing).min()?;
     let closest =
         old.iter().min_by_key(|edition| (!is_same(edition), overlap(edition).differing))?;
-    let from_old = overlap(closest);
-    let is_closer = from_old.similarity() > 0.5 && 2 * from_old.differing + FEW_ROWS <= from_recent;
+    let with_closest = overlap(closest);
+    let is_closer = with_closest.similarity() > 0.5
+        && 2 * with_closest.differing + FEW_ROWS <= differing_from_recent;
     (is_same(closest) || is_closer).then_some(closest)
 }
 
@@ -230,12 +257,12 @@ fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation>
     // The minimum is `true` only if all of these editions ended with a newline.
     let had_newline = endings.min() == Some(true) && !known.earlier_files.has_open_ending;
     // The last column has always been full, and now lacks only its last cell.
-    let is_short = table.is_last_cell_empty
+    let lacks_last_cell = table.is_last_cell_empty
         && known.columns.last().is_some_and(|column| column.lowest_fill() >= 1.0)
         && table.columns.last().is_some_and(|column| column.filled + 1 == table.rows);
     let row = table.rows;
     let seems_cut_off =
-        table.ends_with_newline == Some(false) && row > 0 && (had_newline || is_short);
+        table.ends_with_newline == Some(false) && row > 0 && (had_newline || lacks_last_cell);
     seems_cut_off.then(|| {
         Rule::Damage.broken(sentence!(
             "Filen kan vara avklippt: den sista raden, nummer {row}, slutar inte som den brukar.",

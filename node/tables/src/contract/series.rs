@@ -45,20 +45,22 @@ impl Contract {
 
     /// Takes over the headings and the wording of the next file, if one of the `others` has them.
     pub fn follow_series(&mut self, edition: &Profile, others: &[&Self]) {
-        let accepted = || others.iter().flat_map(|other| &other.tables);
-        let pairs = structure::pair_tables(&self.tables, &edition.tables);
-        for (table, pair) in edition.tables.iter().zip(pairs) {
-            let Some(known) = pair.and_then(|index| self.tables.get_mut(index)) else { continue };
-            if accepted().any(|other| other.wording == table.wording) {
+        let accepted_tables = || others.iter().flat_map(|other| &other.tables);
+        let history_indices = structure::pair_tables(&self.tables, &edition.tables);
+        for (table, history_index) in edition.tables.iter().zip(history_indices) {
+            let Some(known) = history_index.and_then(|index| self.tables.get_mut(index)) else {
+                continue;
+            };
+            if accepted_tables().any(|other| other.wording == table.wording) {
                 known.wording = table.wording;
             }
 
             let has_headings =
                 |history: &TableHistory| structure::check_columns(history, table).is_empty();
             if !has_headings(known) {
-                match accepted().find(|other| has_headings(other)) {
+                match accepted_tables().find(|other| has_headings(other)) {
                     Some(earlier) => known.return_to(earlier),
-                    None => known.take_back_columns(table, &accepted().collect::<Vec<_>>()),
+                    None => known.take_back_columns(table, &accepted_tables().collect::<Vec<_>>()),
                 }
             }
 
@@ -158,14 +160,20 @@ impl Contract {
 impl TableHistory {
     /// Renames each missing column to the new heading that has the same name in the table.
     fn follow_headings(&mut self, table: &TableProfile, renamed: &[(String, String)]) {
-        let key = |heading: &str| column_key(name_in_table(heading, renamed));
-        let known: BTreeSet<_> = self.columns.iter().map(|old| fold_name(&old.name)).collect();
-        let present: BTreeSet<_> = table.columns.iter().map(|new| fold_name(&new.name)).collect();
-        let new = table.columns.iter().filter(|new| !known.contains(&fold_name(&new.name)));
-        let mut new: BTreeMap<_, _> = new.map(|new| (key(&new.name), &new.name)).collect();
+        let table_key = |heading: &str| column_key(name_in_table(heading, renamed));
+        let known_names: BTreeSet<_> =
+            self.columns.iter().map(|old| fold_name(&old.name)).collect();
+        let present_names: BTreeSet<_> =
+            table.columns.iter().map(|new| fold_name(&new.name)).collect();
+        let new_columns =
+            table.columns.iter().filter(|new| !known_names.contains(&fold_name(&new.name)));
+        let mut new_headings: BTreeMap<_, _> =
+            new_columns.map(|new| (table_key(&new.name), &new.name)).collect();
 
-        for old in self.columns.iter_mut().filter(|old| !present.contains(&fold_name(&old.name))) {
-            if let Some(heading) = new.remove(&key(&old.name)) {
+        for old in
+            self.columns.iter_mut().filter(|old| !present_names.contains(&fold_name(&old.name)))
+        {
+            if let Some(heading) = new_headings.remove(&table_key(&old.name)) {
                 old.name.clone_from(heading);
             }
         }
@@ -186,17 +194,19 @@ impl TableHistory {
     /// missing column that the earlier file lacks too, as when a misspelt heading is corrected again.
     fn take_back_columns(&mut self, table: &TableProfile, accepted: &[&Self]) {
         for new in table.columns.iter().take(RETURNING_COLUMNS_MAX) {
-            let earlier =
-                || accepted.iter().find_map(|history| Some((history, history.column(&new.name)?)));
-            if self.columns.iter().all(|old| fold_name(&old.name) != fold_name(&new.name))
-                && let Some((earlier, column)) = earlier()
-            {
-                let replaced = structure::absent_columns(self, table)
-                    .find(|old| old.kind == column.kind && earlier.column(&old.name).is_none())
-                    .map(|old| old.name.clone());
-                self.columns.retain(|old| Some(&old.name) != replaced.as_ref());
-                self.columns.push(column.clone());
+            if self.columns.iter().any(|old| fold_name(&old.name) == fold_name(&new.name)) {
+                continue;
             }
+            let in_earlier_file =
+                accepted.iter().find_map(|file| Some((file, file.column(&new.name)?)));
+            let Some((earlier_file, returning)) = in_earlier_file else { continue };
+
+            // It replaces a missing column that the earlier file lacks too, such as a misspelt one.
+            let replaced_name = structure::absent_columns(self, table)
+                .find(|old| old.kind == returning.kind && earlier_file.column(&old.name).is_none())
+                .map(|old| old.name.clone());
+            self.columns.retain(|old| Some(&old.name) != replaced_name.as_ref());
+            self.columns.push(returning.clone());
         }
     }
 
@@ -210,13 +220,14 @@ impl TableHistory {
 fn check_size(rows: usize, mut sizes: Vec<usize>) -> Option<Deviation> {
     sizes.sort_unstable();
     let smallest = *sizes.first()?;
-    let small = *sizes.get(sizes.len() / 10)?;
+    let first_decile = *sizes.get(sizes.len() / 10)?;
     let usual = *sizes.get(sizes.len() / 2)?;
     let percent_min =
         if sizes.len() < SETTLED_FILES { YOUNG_SIZE_PERCENT_MIN } else { SIZE_PERCENT_MIN };
     let is_far_below =
         |size: usize| rows * 100 < size * percent_min && (rows == 0 || rows + FEW_ROWS < size);
-    let is_known = sizes.iter().any(|size| !is_far_below(*size) && rows * 2 <= size * 3);
+    let resembles_accepted_file =
+        sizes.iter().any(|size| !is_far_below(*size) && rows * 2 <= size * 3);
 
     // Half a month that is not sorted by date has rows on all its days.
     let is_new_low = sizes.len() >= SETTLED_FILES
@@ -224,7 +235,8 @@ fn check_size(rows: usize, mut sizes: Vec<usize>) -> Option<Deviation> {
         && rows * 100 < smallest * SMALLEST_PERCENT_MIN
         && rows + STEADY_ROWS_MIN < smallest;
 
-    (is_far_below(small) && !is_known || is_new_low).then(|| {
+    let is_unusually_small = is_far_below(first_decile) && !resembles_accepted_file;
+    (is_unusually_small || is_new_low).then(|| {
         Rule::Rows.broken(sentence!(
             "Antalet rader har minskat till {rows}, från omkring {usual} i seriens andra filer.",
             "The number of rows has dropped to {rows}, from about {usual} in the other files of its series."

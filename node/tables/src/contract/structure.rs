@@ -24,17 +24,18 @@ pub(super) fn pair_tables(known: &[TableHistory], tables: &[TableProfile]) -> Ve
         Some(index)
     };
 
+    // Tables are matched by name, then by their columns, and last in order.
     let mut pairs = Vec::new();
     for table in tables {
         pairs.push(take_first(&|old| old.source == table.source));
     }
-    for (pair, table) in pairs.iter_mut().zip(tables) {
-        if pair.is_none() {
-            *pair = take_first(&|old| has_same_columns(old, table));
+    for (history_index, table) in pairs.iter_mut().zip(tables) {
+        if history_index.is_none() {
+            *history_index = take_first(&|old| has_same_columns(old, table));
         }
     }
-    for pair in pairs.iter_mut().filter(|pair| pair.is_none()) {
-        *pair = take_first(&|_| true);
+    for history_index in pairs.iter_mut().filter(|history_index| history_index.is_none()) {
+        *history_index = take_first(&|_| true);
     }
     pairs
 }
@@ -53,6 +54,8 @@ fn is_next_period(known: &[TableHistory], table: &TableProfile) -> bool {
             && check(old, table).is_empty()
             && cells::check(old, table).is_empty()
     });
+
+    // It takes two earlier sheets to show a series.
     earlier.nth(1).is_some()
 }
 
@@ -64,8 +67,9 @@ pub(super) fn check_tables(
 ) -> Vec<Deviation> {
     let mut deviations = Vec::new();
     let tables = edition.tables.iter().zip(pairs);
-    let new: Vec<_> =
-        tables.filter(|(table, pair)| pair.is_none() && !is_next_period(known, table)).collect();
+    let new: Vec<_> = tables
+        .filter(|(table, history_index)| history_index.is_none() && !is_next_period(known, table))
+        .collect();
     if !new.is_empty() {
         let names = list(new.iter().map(|(table, _)| &*table.source));
         deviations.push(Rule::NewColumns.broken(sentence!(
@@ -83,34 +87,21 @@ pub(super) fn check_tables(
 
 pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
     let mut deviations = check_columns(known, table);
-    let is_changed = !deviations.is_empty() || absent_columns(known, table).next().is_some();
-
-    let mut unchanged = BTreeSet::new();
+    let mut sound_columns = BTreeSet::new();
     for (old, new) in known.pair_columns(table) {
         if let Some(deviation) = check_type(old, new).or_else(|| check_unit(old, new)) {
             deviations.push(deviation);
         } else {
-            unchanged.insert(&new.name);
+            sound_columns.insert(&new.name);
         }
     }
 
     // The reader also reports the differences above as misfits.
+    let has_differences = !deviations.is_empty() || absent_columns(known, table).next().is_some();
     let is_explained = |warning: &Warning| {
-        (is_changed || !deviations.is_empty())
-            && warning.column.as_ref().is_none_or(|name| !unchanged.contains(name))
+        has_differences && warning.column.as_ref().is_none_or(|name| !sound_columns.contains(name))
     };
-    let accepted = known.editions.iter().find(|edition| edition.rows > 0);
-    let misfit = table.warnings.iter().rfind(|warning| {
-        warning.is(WarningCode::SchemaMisfit)
-            && table.rows > 0
-            && !is_explained(warning)
-            && accepted.is_none_or(|last| !last.warnings.contains(&warning_hash(warning)))
-    });
-
-    deviations.extend(misfit.map(|Warning { message, .. }| {
-        let swedish = mask_identity_numbers(&message.swedish);
-        Rule::Types.broken(say(swedish, mask_identity_numbers(&message.english)))
-    }));
+    deviations.extend(check_misfit(known, table, is_explained));
 
     deviations.extend(check_nested(known, table));
     if known.wording != table.wording {
@@ -120,6 +111,30 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         )));
     }
     deviations
+}
+
+/// Finds a new way in which a table does not fit its schema.
+fn check_misfit(
+    known: &TableHistory,
+    table: &TableProfile,
+    is_explained: impl Fn(&Warning) -> bool,
+) -> Option<Deviation> {
+    if table.rows == 0 {
+        return None;
+    }
+
+    let last_with_rows = known.editions.iter().find(|edition| edition.rows > 0);
+    let is_accepted = |warning: &Warning| {
+        last_with_rows.is_some_and(|last| last.warnings.contains(&warning_hash(warning)))
+    };
+    let Warning { message, .. } = table.warnings.iter().rfind(|warning| {
+        warning.is(WarningCode::SchemaMisfit) && !is_explained(warning) && !is_accepted(warning)
+    })?;
+
+    // The reader's message may quote a cell.
+    let masked =
+        say(mask_identity_numbers(&message.swedish), mask_identity_numbers(&message.english));
+    Some(Rule::Types.broken(masked))
 }
 
 /// Finds the new fields inside the cells of known columns.
@@ -155,38 +170,56 @@ pub(super) fn absent_columns<'a>(
     known.columns.iter().filter(move |old| !present.contains(&fold_name(&old.name)))
 }
 
-/// Finds missing and new columns. In a table with a column for each period, the next period's numbers
-/// are expected, and may take the place of an old period.
+/// The names of the columns that a table has lost and gained.
+struct ColumnChanges<'a> {
+    missing: Vec<&'a str>,
+    new: Vec<&'a str>,
+}
+
+impl<'a> ColumnChanges<'a> {
+    /// In a table with a column for each period, the next period's numbers are expected, and may
+    /// take the place of an old period.
+    fn between(known: &'a TableHistory, table: &'a TableProfile) -> Self {
+        let series_of = |name| Dated::parse(name).map(|dated| (dated.subject, dated.form));
+        let mut series_lengths = BTreeMap::<_, usize>::new();
+        for series in known.columns.iter().filter_map(|old| series_of(&old.name)) {
+            *series_lengths.entry(series).or_default() += 1;
+        }
+
+        // It takes two dated columns to show a series, or one if the schema is confirmed.
+        let length_min = if table.status == Status::Confirmed { 1 } else { 2 };
+        let known_names: BTreeSet<_> =
+            known.columns.iter().map(|old| fold_name(&old.name)).collect();
+        let mut added_periods = BTreeMap::<_, usize>::new();
+        let mut new = Vec::new();
+        for column in
+            table.columns.iter().filter(|column| !known_names.contains(&fold_name(&column.name)))
+        {
+            if let Some(series) = series_of(&column.name)
+                && series_lengths.get(&series) >= Some(&length_min)
+                && column.kind != Some(Kind::Text)
+            {
+                *added_periods.entry(series).or_default() += 1;
+            } else {
+                new.push(column.name.as_str());
+            }
+        }
+
+        // Each added period may take the place of an old one in its series.
+        let mut missing = Vec::new();
+        for old in absent_columns(known, table).filter(|old| !old.is_optional_in(table)) {
+            match series_of(&old.name).and_then(|series| added_periods.get_mut(&series)) {
+                Some(added) if *added > 0 => *added -= 1,
+                _ => missing.push(old.name.as_str()),
+            }
+        }
+        Self { missing, new }
+    }
+}
+
+/// Finds missing and new columns.
 pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
-    let series_of = |name| Dated::parse(name).map(|dated| (dated.subject, dated.form));
-    let mut lengths = BTreeMap::<_, usize>::new();
-    for series in known.columns.iter().filter_map(|old| series_of(&old.name)) {
-        *lengths.entry(series).or_default() += 1;
-    }
-
-    // It takes two dated columns to show a series, or one if the schema is confirmed.
-    let length_min = if table.status == Status::Confirmed { 1 } else { 2 };
-    let names: BTreeSet<_> = known.columns.iter().map(|old| fold_name(&old.name)).collect();
-    let mut added_periods = BTreeMap::<_, usize>::new();
-    let mut new = Vec::new();
-    for column in table.columns.iter().filter(|column| !names.contains(&fold_name(&column.name))) {
-        let series = series_of(&column.name).filter(|series| {
-            lengths.get(series) >= Some(&length_min) && column.kind != Some(Kind::Text)
-        });
-        match series {
-            Some(series) => *added_periods.entry(series).or_default() += 1,
-            None => new.push(column.name.as_str()),
-        }
-    }
-
-    let mut missing = Vec::new();
-    for old in absent_columns(known, table).filter(|old| !old.is_optional_in(table)) {
-        match series_of(&old.name).and_then(|series| added_periods.get_mut(&series)) {
-            Some(added) if *added > 0 => *added -= 1,
-            _ => missing.push(old.name.as_str()),
-        }
-    }
-
+    let ColumnChanges { missing, new } = ColumnChanges::between(known, table);
     let mut deviations = Vec::new();
     if !missing.is_empty() {
         let names = list(missing.iter().copied());
@@ -209,9 +242,9 @@ pub(super) fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<D
 fn check_type(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
     let (before, after) = old.kind.zip(new.kind)?;
     // Text and codes can look like anything, and a few cells say little about a type.
-    let is_open =
+    let may_be_same_type =
         matches!((before, after), (Kind::Text | Kind::Code, _) | (Kind::Number, Kind::Code));
-    if before == after || is_open || !old.is_well_filled() {
+    if before == after || may_be_same_type || !old.is_well_filled() {
         return None;
     }
     let name = &new.name;

@@ -16,16 +16,16 @@ impl Contract {
 
     #[expect(clippy::too_many_lines, reason = "it is a table of texts")]
     fn term(&self, rule: Rule, main: &TableHistory) -> Sentence {
-        let names = |is_meant: fn(&ColumnHistory) -> bool| {
+        let names_where = |is_meant: fn(&ColumnHistory) -> bool| {
             let meant = main.columns.iter().filter(|column| is_meant(column));
             let names = list(meant.map(|column| &*column.name));
             if names.is_empty() { names } else { format!(" ({names})") }
         };
 
-        let all = names(|_| true);
-        let contacts = names(|column| !column.contacts.is_empty());
-        let filled = names(ColumnHistory::is_well_filled);
-        let numbers = names(|column| !column.medians.is_empty());
+        let all = names_where(|_| true);
+        let contacts = names_where(|column| !column.contacts.is_empty());
+        let filled = names_where(ColumnHistory::is_well_filled);
+        let numbers = names_where(|column| !column.medians.is_empty());
         let rows = rows::rows_min(main);
         let repeats = percent(rows::repeats_max(main));
 

@@ -22,7 +22,7 @@ pub(super) fn tables(root: &Object<'_>, report: &mut Report) -> Result<Vec<Descr
         return Ok(vec![table(&[root], report)?]);
     }
     extension::refuse_unknown(root, "dela:", &[])?;
-    report.unknown(root, &[TABLE, INHERITED]);
+    report.note_unknown(root, &[TABLE, INHERITED]);
     let tables = super::tables(root.list("tables")?)?;
     tables.iter().map(|one| table(&[one, root], report)).collect()
 }
@@ -31,33 +31,33 @@ pub(super) fn tables(root: &Object<'_>, report: &mut Report) -> Result<Vec<Descr
 fn table(scopes: &[&Object<'_>], report: &mut Report) -> Result<Described, Refusal> {
     let object = scopes.first().expect("the table is its own first scope");
     extension::refuse_unknown(object, "dela:", &[])?;
-    report.unknown(object, &[TABLE, INHERITED]);
+    report.note_unknown(object, &[TABLE, INHERITED]);
 
-    let owner = report.inherit(scopes, "tableSchema")?.unwrap_or(object);
-    let missing = || {
+    let owner = report.find_owner(scopes, "tableSchema")?.unwrap_or(object);
+    let no_schema = || {
         object.expected(
             "tableSchema",
             "en beskrivning där ”columns” ingår",
             "an object with “columns”",
         )
     };
-    let mut description = owner.child("tableSchema")?.ok_or_else(missing)?;
-    description.place.clone_from(&object.place);
-    report.unknown(&description, &[&["columns", "primaryKey"], INHERITED]);
+    let mut table_schema = owner.child("tableSchema")?.ok_or_else(no_schema)?;
+    table_schema.place.clone_from(&object.place);
+    report.note_unknown(&table_schema, &[&["columns", "primaryKey"], INHERITED]);
 
-    let mut schema = extension::read_table(&description)?;
-    let key = description.texts("primaryKey")?.unwrap_or_default();
+    let mut schema = extension::read_table(&table_schema)?;
+    let key = table_schema.texts("primaryKey")?.unwrap_or_default();
     schema.primary_key = key.into_iter().map(decode_name).collect();
-    for column in description.columns("columns")? {
+    for column in table_schema.columns("columns")? {
         if column.flag("virtual")? == Some(true) {
-            report.property(&column, "virtual");
+            report.note_ignored(&column, "virtual");
         } else {
-            let scopes = [&[&column, &description], scopes].concat();
+            let scopes = [&[&column, &table_schema], scopes].concat();
             schema.columns.push(read_column(&column, &scopes, report)?);
         }
     }
 
-    if let Some(owner) = report.inherit(scopes, "dialect")?
+    if let Some(owner) = report.find_owner(scopes, "dialect")?
         && let Some(dialect) = owner.child("dialect")?
     {
         read_dialect(&dialect, &mut schema.dialect, report)?;
@@ -75,12 +75,12 @@ fn read_dialect(
 ) -> Result<(), Refusal> {
     const OWN: &[&str] = &["encoding", "headerRowCount", "skipRows", "skipColumns", "trim"];
     extension::refuse_unknown(object, "dela:", &[])?;
-    report.unknown(object, &[dialect::SHARED, OWN]);
+    report.note_unknown(object, &[dialect::SHARED, OWN]);
     if object.count("skipColumns")?.is_some_and(|count| count > 0) {
-        report.property(object, "skipColumns");
+        report.note_ignored(object, "skipColumns");
     }
     if object.get("trim").is_some_and(|trim| trim != false && trim != "false") {
-        report.property(object, "trim");
+        report.note_ignored(object, "trim");
     }
     dialect::apply_encoding(object, dialect, report)?;
     dialect::apply(object, dialect, report)?;
@@ -92,41 +92,48 @@ fn read_column(
     scopes: &[&Object<'_>],
     report: &mut Report,
 ) -> Result<ColumnSchema, Refusal> {
-    report.unknown(object, &[&["name", "titles", "virtual"], INHERITED]);
+    report.note_unknown(object, &[&["name", "titles", "virtual"], INHERITED]);
     let mut field = Field { column: extension::read_column(object)?, report };
 
-    let titles = natural_texts(object.get("titles"));
-    if let Some(title) = titles.first().map(|title| column_key(title)) {
-        if field.column.header.replace(title.clone()).is_some_and(|header| header != title) {
-            field.report.overridden(&object.place, "dela:header", "titles");
-        }
-        if titles.iter().any(|other| column_key(other) != title) {
-            let note = say(
-                "bara den första av ”titles” jämförs med filens rubrik",
-                "only the first of “titles” is compared with the header of the file",
-            );
-            field.report.note(&object.place, &note);
-        }
-    }
+    read_header(object, &mut field);
 
     let name = object.text("name")?.map(decode_name).or_else(|| field.column.header.clone());
     field.set_name(object, name.as_deref())?;
 
-    let first = |keys: [&str; 3]| {
+    let first_text_of = |keys: [&str; 3]| {
         keys.iter()
             .find_map(|key| natural_texts(object.get(key)).first().map(|text| (*text).to_owned()))
     };
-    field.column.title =
-        first(["dc:title", "dcterms:title", "rdfs:label"]).or_else(|| field.column.header.clone());
-    field.column.description = first(["dc:description", "dcterms:description", "rdfs:comment"]);
+    field.column.title = first_text_of(["dc:title", "dcterms:title", "rdfs:label"])
+        .or_else(|| field.column.header.clone());
+    field.column.description =
+        first_text_of(["dc:description", "dcterms:description", "rdfs:comment"]);
 
-    if let Some(owner) = field.report.inherit(scopes, "datatype")? {
+    if let Some(owner) = field.report.find_owner(scopes, "datatype")? {
         read_datatype(owner, &mut field)?;
     }
-    if let Some(owner) = field.report.inherit(scopes, "null")? {
+    if let Some(owner) = field.report.find_owner(scopes, "null")? {
         field.set_missing(&owner.texts("null")?.unwrap_or_default());
     }
     Ok(field.column)
+}
+
+/// Takes the first of `titles` as the column's header in the file.
+fn read_header(object: &Object<'_>, field: &mut Field<'_>) {
+    let titles = natural_texts(object.get("titles"));
+    let Some(title) = titles.first().map(|title| column_key(title)) else { return };
+
+    let stated_header = field.column.header.replace(title.clone());
+    if stated_header.is_some_and(|header| header != title) {
+        field.report.note_overridden(&object.place, "dela:header", "titles");
+    }
+    if titles.iter().any(|other| column_key(other) != title) {
+        let note = say(
+            "bara den första av ”titles” jämförs med filens rubrik",
+            "only the first of “titles” is compared with the header of the file",
+        );
+        field.report.note(&object.place, &note);
+    }
 }
 
 fn read_datatype(owner: &Object<'_>, field: &mut Field<'_>) -> Result<(), Refusal> {
@@ -134,20 +141,22 @@ fn read_datatype(owner: &Object<'_>, field: &mut Field<'_>) -> Result<(), Refusa
         "en datatyp i CSVW, som string, decimal, integer, date eller boolean",
         "a CSVW datatype such as string, decimal, integer, date or boolean",
     );
-    let base =
+    let type_in =
         |object: &Object<'_>, key| object.convert(key, valid, |name| datatype(name.as_str()?));
+
+    // A datatype is either a name, or an object with a base and a format.
     let Ok(Some(object)) = owner.child("datatype") else {
-        field.set_type(owner, "datatype", base(owner, "datatype")?.unwrap_or(Type::Any));
+        field.set_type(owner, "datatype", type_in(owner, "datatype")?.unwrap_or(Type::Any));
         return Ok(());
     };
 
-    field.report.unknown(&object, &[&["base", "format"]]);
-    field.set_type(&object, "base", base(&object, "base")?.unwrap_or(Type::String));
+    field.report.note_unknown(&object, &[&["base", "format"]]);
+    field.set_type(&object, "base", type_in(&object, "base")?.unwrap_or(Type::String));
     match (field.column.kind, object.get("format")) {
         (_, None) => {}
         (Some(Kind::Number), Some(Value::Object(_))) => {
             if let Some(format) = object.child("format")? {
-                field.report.unknown(&format, &[&["decimalChar", "groupChar"]]);
+                field.report.note_unknown(&format, &[&["decimalChar", "groupChar"]]);
                 field.set_marks(&format)?;
             }
         }
@@ -163,7 +172,7 @@ fn read_datatype(owner: &Object<'_>, field: &mut Field<'_>) -> Result<(), Refusa
                 field.check_booleans(&object, "format", &[word], value);
             }
         }
-        _ => field.report.property(&object, "format"),
+        _ => field.report.note_ignored(&object, "format"),
     }
     Ok(())
 }
@@ -214,11 +223,19 @@ fn percent_decode(text: &str) -> String {
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
     for part in parts {
-        let escape = part.split_at_checked(2).filter(|(hex, _)| !hex.starts_with('+'));
-        let escape = escape.and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
-        let (byte, rest) = escape.unwrap_or((b'%', part));
+        // A percent sign without two hexadecimal digits stands for itself.
+        let (byte, rest) = split_hex_byte(part).unwrap_or((b'%', part));
         bytes.push(byte);
         bytes.extend(rest.bytes());
     }
     String::from_utf8(bytes).unwrap_or_else(|_| text.to_owned())
+}
+
+fn split_hex_byte(text: &str) -> Option<(u8, &str)> {
+    let (hex, rest) = text.split_at_checked(2)?;
+    // `from_str_radix` would accept a sign.
+    if hex.starts_with('+') {
+        return None;
+    }
+    Some((u8::from_str_radix(hex, 16).ok()?, rest))
 }

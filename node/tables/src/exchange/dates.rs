@@ -20,22 +20,27 @@ static DATE_TIME: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Returns the `strptime` pattern of a valid date, if it is a day or a moment written in digits.
 pub(super) fn pattern_of(value: &str, month_first: bool) -> Option<String> {
-    let parts = DATE_TIME.captures(value)?;
-    let day = parts.get(1)?.as_str();
-    if day.split(['-', '/', '.']).any(|part| part == "0000") {
+    let groups = DATE_TIME.captures(value)?;
+    let [date, time_separator, seconds, fraction, zone] =
+        [1, 2, 3, 4, 5].map(|group| groups.get(group));
+    let date = date?.as_str();
+    if date.split(['-', '/', '.']).any(|part| part == "0000") {
         return None;
     }
-    let mut marks = day.match_indices(['-', '/', '.']);
-    let mut pattern = match marks.next().zip(marks.next()) {
-        None => "%Y%m%d".to_owned(),
-        Some(((4, first), (_, second))) => format!("%Y{first}%m{second}%d"),
-        Some(((_, first), (_, second))) if month_first => format!("%m{first}%d{second}%Y"),
-        Some(((_, first), (_, second))) => format!("%d{first}%m{second}%Y"),
+
+    let mut marks = date.match_indices(['-', '/', '.']);
+    let mut pattern = match (marks.next(), marks.next()) {
+        (Some((4, first)), Some((_, second))) => format!("%Y{first}%m{second}%d"),
+        (Some((_, first)), Some((_, second))) if month_first => format!("%m{first}%d{second}%Y"),
+        (Some((_, first)), Some((_, second))) => format!("%d{first}%m{second}%Y"),
+        _ => "%Y%m%d".to_owned(),
     };
-    if let Some(mark) = parts.get(2) {
-        pattern.extend([mark.as_str(), "%H:%M"]);
-        let optional = [(3, ":%S"), (4, ".%f"), (5, "%z")].into_iter();
-        pattern.extend(optional.filter_map(|(group, text)| parts.get(group).map(|_| text)));
+
+    if let Some(separator) = time_separator {
+        pattern.extend([separator.as_str(), "%H:%M"]);
+        pattern.extend(seconds.map(|_| ":%S"));
+        pattern.extend(fraction.map(|_| ".%f"));
+        pattern.extend(zone.map(|_| "%z"));
     }
     Some(pattern)
 }

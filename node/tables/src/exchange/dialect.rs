@@ -42,7 +42,7 @@ pub(super) fn delimiter(text: &str) -> Option<char> {
 }
 
 /// Sets one property, and reports if `dela:dialect` had another value.
-fn set<T: PartialEq>(
+fn set_property<T: PartialEq>(
     slot: &mut Option<T>,
     value: T,
     object: &Object<'_>,
@@ -50,7 +50,7 @@ fn set<T: PartialEq>(
     report: &mut Report,
 ) {
     if slot.as_ref().is_some_and(|before| *before != value) {
-        report.overridden(&object.place, DIALECT, key);
+        report.note_overridden(&object.place, DIALECT, key);
     }
     *slot = Some(value);
 }
@@ -62,8 +62,8 @@ pub(super) fn apply_encoding(
     report: &mut Report,
 ) -> Result<(), Refusal> {
     match object.text("encoding")?.map(encoding) {
-        Some(Some(name)) => set(&mut dialect.encoding, name, object, "encoding", report),
-        Some(None) => report.unsupported(object, "encoding", INFERRED),
+        Some(Some(name)) => set_property(&mut dialect.encoding, name, object, "encoding", report),
+        Some(None) => report.note_unsupported(object, "encoding", INFERRED),
         None => {}
     }
     Ok(())
@@ -76,29 +76,29 @@ pub(super) fn apply(
     report: &mut Report,
 ) -> Result<(), Refusal> {
     match object.text("delimiter")?.map(delimiter) {
-        Some(Some(mark)) => set(&mut dialect.delimiter, mark, object, "delimiter", report),
-        Some(None) => report.unsupported(object, "delimiter", INFERRED),
+        Some(Some(mark)) => set_property(&mut dialect.delimiter, mark, object, "delimiter", report),
+        Some(None) => report.note_unsupported(object, "delimiter", INFERRED),
         None => {}
     }
 
     if object.text("quoteChar")?.is_some_and(|mark| mark != "\"") {
-        report.unsupported(object, "quoteChar", KEPT);
+        report.note_unsupported(object, "quoteChar", KEPT);
     }
 
     let escapes = &mut dialect.backslash_escapes;
     match (object.text("escapeChar")?, object.flag("doubleQuote")?) {
-        (Some("\\"), _) => set(escapes, true, object, "escapeChar", report),
-        (Some(_), _) => report.unsupported(object, "escapeChar", KEPT),
-        (None, Some(doubles)) => set(escapes, !doubles, object, "doubleQuote", report),
+        (Some("\\"), _) => set_property(escapes, true, object, "escapeChar", report),
+        (Some(_), _) => report.note_unsupported(object, "escapeChar", KEPT),
+        (None, Some(doubles)) => set_property(escapes, !doubles, object, "doubleQuote", report),
         (None, None) => {}
     }
 
     if object.flag("skipInitialSpace")? == Some(true) {
-        report.unsupported(object, "skipInitialSpace", INFERRED);
+        report.note_unsupported(object, "skipInitialSpace", INFERRED);
     }
     for key in ["lineTerminator", "lineTerminators"] {
         if object.texts(key)?.iter().flatten().any(|end| !["\n", "\r\n", "\r"].contains(end)) {
-            report.unsupported(object, key, KEPT);
+            report.note_unsupported(object, key, KEPT);
         }
     }
     Ok(())
@@ -111,7 +111,8 @@ pub(super) fn apply_header_rows(
     report: &mut Report,
 ) -> Result<(), Refusal> {
     let comments = object.rows("commentRows")?.unwrap_or_default();
-    let next_after = |row: usize| {
+    // The comment rows are sorted, so one pass skips a whole run of them.
+    let next_non_comment = |row: usize| {
         comments.iter().fold(row + 1, |next, comment| next + usize::from(*comment == next))
     };
 
@@ -121,19 +122,21 @@ pub(super) fn apply_header_rows(
         // The header follows the comments, whose number is not known here.
         _ if comments.is_empty() && object.has("commentChar") => return Ok(()),
         (None, None) if comments.is_empty() => return Ok(()),
-        (_, None) => vec![next_after(0)],
+        (_, None) => vec![next_non_comment(0)],
     };
 
-    let last = header.last().copied().unwrap_or(0);
-    let first_row = next_after(last);
+    let last_header_row = header.last().copied().unwrap_or(0);
+    let first_row = next_non_comment(last_header_row);
     if comments.iter().any(|row| *row > first_row) {
         let instead = (
             "bara rader ovanför tabellens data hoppas över",
             "only rows above the data are skipped",
         );
-        report.unsupported(object, "commentRows", instead);
+        report.note_unsupported(object, "commentRows", instead);
     }
-    set_rows(object, dialect, header, Some(first_row).filter(|row| *row > last + 1), report);
+
+    let follows_comments = first_row > last_header_row + 1;
+    set_rows(object, dialect, header, follows_comments.then_some(first_row), report);
     Ok(())
 }
 
@@ -143,20 +146,20 @@ pub(super) fn apply_row_counts(
     dialect: &mut Dialect,
     report: &mut Report,
 ) -> Result<(), Refusal> {
-    let count = object.count("headerRowCount")?.or(object.flag("header")?.map(usize::from));
+    let header_rows = object.count("headerRowCount")?.or(object.flag("header")?.map(usize::from));
     let skipped = object.count("skipRows")?;
-    if count.is_none() && skipped.is_none() {
+    if header_rows.is_none() && skipped.is_none() {
         return Ok(());
     }
-    let count = count.unwrap_or(1);
+    let header_rows = header_rows.unwrap_or(1);
     let skipped = skipped.unwrap_or(0);
-    if count > HEAD_ROWS {
+    if header_rows > HEAD_ROWS {
         let swedish = format!("högst {HEAD_ROWS} rader");
         let english = format!("at most {HEAD_ROWS} rows");
         return Err(object.expected("headerRowCount", &swedish, &english));
     }
-    let header = (skipped + 1..=skipped + count).collect();
-    let first_row = (count == 0 && skipped > 0).then_some(skipped + 1);
+    let header = (skipped + 1..=skipped + header_rows).collect();
+    let first_row = (header_rows == 0 && skipped > 0).then_some(skipped + 1);
     set_rows(object, dialect, header, first_row, report);
     Ok(())
 }
@@ -173,8 +176,8 @@ fn set_rows(
         dialect.unit_row = None;
         dialect.first_row = None;
     }
-    set(&mut dialect.header_rows, header, object, "header", report);
+    set_property(&mut dialect.header_rows, header, object, "header", report);
     if let Some(row) = first_row {
-        set(&mut dialect.first_row, row, object, "commentRows", report);
+        set_property(&mut dialect.first_row, row, object, "commentRows", report);
     }
 }

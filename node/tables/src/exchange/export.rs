@@ -31,7 +31,10 @@ pub fn export(table: &Table) -> Value {
 /// Returns the same Table Schema as [`export`] for a stored table, without loading it.
 pub fn export_stored(file: &TableFile) -> Result<Value, QueryError> {
     let scan = file.scan();
-    let written = document(file.schema(), scan.columns().map(|cells| Cow::Owned(examples(cells))));
+    let written = document(
+        file.schema(),
+        scan.columns().map(|cells| Cow::Owned(representative_values(cells))),
+    );
     scan.finish(Ok(written))
 }
 
@@ -45,7 +48,7 @@ fn document<'a>(schema: &TableSchema, columns: impl Iterator<Item = Cow<'a, Colu
 
 /// Returns a column without rows, with enough of its values to describe them all: the first ones,
 /// then one of each shape. Values have the same shape if they differ only in their digits.
-fn examples(cells: Cells<'_>) -> Column {
+fn representative_values(cells: Cells<'_>) -> Column {
     const ALL_BELOW: u32 = 64 * 1024;
     const BYTES_MAX: usize = 8 * 1024 * 1024;
 
@@ -55,12 +58,15 @@ fn examples(cells: Cells<'_>) -> Column {
     let mut shapes = HashSet::with_hasher(foldhash::fast::RandomState::default());
     let mut shape = Vec::new();
 
-    let is_described = column.kind.has_ranks() || column.notation.doubt.is_some();
-    cells.each(0..if is_described { cells.len() } else { 0 }, |code, text| {
+    // The values of a plain text column do not affect its description.
+    let depends_on_values = column.kind.has_ranks() || column.notation.doubt.is_some();
+    let codes_to_read = if depends_on_values { cells.len() } else { 0 };
+    cells.each(0..codes_to_read, |code, text| {
         shape.clear();
         shape.extend(text.bytes().map(|byte| if byte.is_ascii_digit() { b'9' } else { byte }));
-        let is_needed =
-            code < ALL_BELOW || code >= column.odd_codes().end || !shapes.contains(&shape);
+
+        let is_missing_marker = code >= column.odd_codes().end;
+        let is_needed = code < ALL_BELOW || is_missing_marker || !shapes.contains(&shape);
         if is_needed && !column.odd_codes().contains(&code) && values.text.len() < BYTES_MAX {
             shapes.insert(shape.clone());
             values.add(text);
@@ -76,9 +82,9 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
     let standard = match schema.kind {
         None => Some(properties([("type", json!("any"))])),
         Some(Kind::Text) => Some(properties([("type", json!("string"))])),
-        Some(Kind::Number) => numbers(column, &values),
-        Some(Kind::Date) => dates(&values, column.writing.month_first),
-        Some(Kind::Boolean) => Some(booleans(&values)),
+        Some(Kind::Number) => describe_numbers(column, &values),
+        Some(Kind::Date) => describe_dates(&values, column.writing.month_first),
+        Some(Kind::Boolean) => Some(describe_booleans(&values)),
         // Well-known text has no standard type, and `geojson` rejects shapes that a map can draw.
         Some(Kind::Code | Kind::Geometry) => None,
     };
@@ -94,9 +100,13 @@ fn field(column: &Column, mut schema: ColumnSchema) -> Map<String, Value> {
     // Nothing is stated twice, so that an edit leaves no contradiction behind.
     if let Some(standard) = standard {
         schema.kind = None;
-        schema.decimal_comma.take_if(|_| standard.contains_key("decimalChar"));
+        if standard.contains_key("decimalChar") {
+            schema.decimal_comma = None;
+        }
         let format = standard.get("format").and_then(Value::as_str);
-        schema.month_first.take_if(|_| format.and_then(dates::month_first).is_some());
+        if format.and_then(dates::month_first).is_some() {
+            schema.month_first = None;
+        }
         written.extend(standard);
     }
 
@@ -132,7 +142,7 @@ fn ambiguous_mark(column: &Column, values: &[&str]) -> Option<bool> {
 }
 
 /// Describes numbers. They are exported with a decimal point, but percentages are kept as written.
-fn numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
+fn describe_numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
     let plain = |value: &str| column.plain_number(value);
     if !column.notation.is_percent {
         let is_whole = |value: &&str| plain(value).is_some_and(|plain| !plain.contains(['.', 'e']));
@@ -140,11 +150,11 @@ fn numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
         return Some(properties([("type", json!(if is_integer { "integer" } else { "number" }))]));
     }
     let mark = if column.writing.decimal_comma { "," } else { "." };
-    let is_standard = |value: &&str| {
-        let bare = trim(value).trim_start_matches('+').trim_end_matches('%').trim_end();
-        plain(value).is_some_and(|plain| plain.replace('.', mark) == bare)
+    let has_only_decimal_mark = |value: &&str| {
+        let digits = trim(value).trim_start_matches('+').trim_end_matches('%').trim_end();
+        plain(value).is_some_and(|plain| plain.replace('.', mark) == digits)
     };
-    values.iter().all(is_standard).then(|| {
+    values.iter().all(has_only_decimal_mark).then(|| {
         properties([
             ("type", json!("number")),
             ("bareNumber", json!(false)),
@@ -154,25 +164,23 @@ fn numbers(column: &Column, values: &[&str]) -> Option<Map<String, Value>> {
 }
 
 /// Describes dates, if all have the same pattern.
-fn dates(values: &[&str], month_first: bool) -> Option<Map<String, Value>> {
+fn describe_dates(values: &[&str], month_first: bool) -> Option<Map<String, Value>> {
     let first = values.first()?;
     if values.iter().copied().all(dates::is_year_month) {
         return Some(properties([("type", json!("yearmonth"))]));
     }
     let pattern = dates::pattern_of(first, month_first)?;
-    let has_time = pattern.contains("%H");
-    values
-        .iter()
-        .all(|value| dates::pattern_of(value, month_first).as_ref() == Some(&pattern))
-        .then(|| {
-            properties([
-                ("type", json!(if has_time { "datetime" } else { "date" })),
-                ("format", json!(pattern)),
-            ])
-        })
+    let has_pattern =
+        |value: &&str| dates::pattern_of(value, month_first).as_ref() == Some(&pattern);
+    if !values.iter().all(has_pattern) {
+        return None;
+    }
+
+    let type_name = if pattern.contains("%H") { "datetime" } else { "date" };
+    Some(properties([("type", json!(type_name)), ("format", json!(pattern))]))
 }
 
-fn booleans(values: &[&str]) -> Map<String, Value> {
+fn describe_booleans(values: &[&str]) -> Map<String, Value> {
     let words = values.iter().flat_map(|value| [*value, value.trim_start()]);
     let (yes, no): (BTreeSet<&str>, BTreeSet<&str>) =
         words.partition(|word| field::boolean(word) == Some(true));

@@ -62,12 +62,12 @@ impl Field<'_> {
             }
             Type::Supported(kind) => kind,
             Type::Unsupported => {
-                self.report.unsupported(object, key, READ_AS_TEXT);
+                self.report.note_unsupported(object, key, READ_AS_TEXT);
                 Kind::Text
             }
         };
         if self.column.kind.replace(kind).is_some_and(|before| before != kind) {
-            self.report.overridden(&object.place, KIND, key);
+            self.report.note_overridden(&object.place, KIND, key);
         }
     }
 
@@ -94,15 +94,16 @@ impl Field<'_> {
         {
             let Some(mark) = mark else { continue };
             if !self.settle_as(Kind::Number) {
-                self.report.property(object, key);
+                self.report.note_ignored(object, key);
             } else if mark == "," || mark == "." {
                 // A point between thousands implies a decimal comma, and the other way round.
-                let comma = (mark == ",") == is_decimal;
-                if self.column.decimal_comma.replace(comma) == Some(!comma) {
-                    self.report.overridden(&object.place, DECIMAL_CHAR, key);
+                let decimal_comma = (mark == ",") == is_decimal;
+                let stated_before = self.column.decimal_comma.replace(decimal_comma);
+                if stated_before.is_some_and(|before| before != decimal_comma) {
+                    self.report.note_overridden(&object.place, DECIMAL_CHAR, key);
                 }
             } else if is_decimal || !["", "'", "’"].contains(&mark.trim()) {
-                self.report.unsupported(object, key, inferred);
+                self.report.note_unsupported(object, key, inferred);
             }
         }
         Ok(())
@@ -114,12 +115,13 @@ impl Field<'_> {
             self.column.kind = None;
             self.set_type(object, "format", Type::Year);
         } else if !dates::is_supported(pattern) {
-            self.report.unsupported(object, "format", READ_AS_TEXT);
+            self.report.note_unsupported(object, "format", READ_AS_TEXT);
             self.column.kind = Some(Kind::Text);
-        } else if let Some(month_first) = dates::month_first(pattern)
-            && self.column.month_first.replace(month_first) == Some(!month_first)
-        {
-            self.report.overridden(&object.place, DATE_ORDER, "format");
+        } else if let Some(month_first) = dates::month_first(pattern) {
+            let stated_before = self.column.month_first.replace(month_first);
+            if stated_before.is_some_and(|before| before != month_first) {
+                self.report.note_overridden(&object.place, DATE_ORDER, "format");
+            }
         }
     }
 
@@ -132,17 +134,17 @@ impl Field<'_> {
         value: bool,
     ) {
         let is_known = |word: &&&str| boolean(word) == Some(value);
-        let known = words.iter().filter(is_known).count();
-        if known == words.len() || self.column.kind != Some(Kind::Boolean) {
+        let known_words = words.iter().filter(is_known).count();
+        if known_words == words.len() || self.column.kind != Some(Kind::Boolean) {
             return;
         }
-        if known == 0 {
-            self.report.unsupported(object, key, READ_AS_TEXT);
+        if known_words == 0 {
+            self.report.note_unsupported(object, key, READ_AS_TEXT);
             self.column.kind = Some(Kind::Text);
         } else {
             let swedish = "bara ord som ja, nej, true och false läses";
             let english = "only words such as yes, no, true and false are read";
-            self.report.unsupported(object, key, (swedish, english));
+            self.report.note_unsupported(object, key, (swedish, english));
         }
     }
 

@@ -76,24 +76,24 @@ pub(super) fn package(root: &Object<'_>, report: &mut Report) -> Result<Vec<Desc
 pub(super) fn table(object: &Object<'_>, report: &mut Report) -> Result<Described, Refusal> {
     let is_resource = !object.has("fields");
     let dialect = object.child("dialect")?;
-    let csv = match &dialect {
+    let csv_dialect = match &dialect {
         Some(dialect) => dialect.child("csv")?,
         None => None,
     };
-    let null = dialect.iter().chain(&csv).find(|dialect| dialect.has("nullSequence"));
+    let null_owner = dialect.iter().chain(&csv_dialect).find(|dialect| dialect.has("nullSequence"));
 
     let schema = if is_resource {
         extension::refuse_unknown(object, "dela:", &[])?;
         match object.child("schema")? {
             Some(mut schema) => {
                 schema.place.clone_from(&object.place);
-                read_schema(&schema, null, report)?
+                read_schema(&schema, null_owner, report)?
             }
             None if dialect.is_some() => TableSchema::default(),
             None => return Err(object.expected("fields", "en lista med fält", "a list of fields")),
         }
     } else {
-        read_schema(object, null, report)?
+        read_schema(object, null_owner, report)?
     };
 
     let mut table = Described::new(object, schema);
@@ -138,34 +138,37 @@ fn read_dialect(
 
     for object in &objects {
         extension::refuse_unknown(object, "dela:", &[])?;
-        report.unknown(object, &[dialect::SHARED, OWN, FORMATS]);
+        report.note_unknown(object, &[dialect::SHARED, OWN, FORMATS]);
         dialect::apply_encoding(object, &mut table.schema.dialect, report)?;
         dialect::apply(object, &mut table.schema.dialect, report)?;
         dialect::apply_header_rows(object, &mut table.schema.dialect, report)?;
 
-        for key in ["sheetName", "sheet", "sheetNumber", "property"] {
-            match object.get(key) {
-                Some(Value::String(name)) if table.part.is_empty() => table.part.clone_from(name),
-                Some(Value::String(name)) => table.part = format!("{}/{name}", table.part),
-                Some(number) if number != 1 => {
-                    let swedish = "bladets namn i ”sheetName”";
-                    return Err(object.expected(
-                        key,
-                        swedish,
-                        "the name of the sheet in “sheetName”",
-                    ));
-                }
-                _ => {}
+        read_part_name(object, &mut table.part)?;
+    }
+    Ok(())
+}
+
+/// Appends the sheet or JSON list that a dialect names to the name of a table's part.
+fn read_part_name(dialect: &Object<'_>, part: &mut String) -> Result<(), Refusal> {
+    for key in ["sheetName", "sheet", "sheetNumber", "property"] {
+        match dialect.get(key) {
+            Some(Value::String(name)) if part.is_empty() => part.clone_from(name),
+            Some(Value::String(name)) => *part = format!("{part}/{name}"),
+            // Sheets are known by their names, so only the first can be given by its number.
+            Some(number) if number != 1 => {
+                let swedish = "bladets namn i ”sheetName”";
+                return Err(dialect.expected(key, swedish, "the name of the sheet in “sheetName”"));
             }
+            _ => {}
         }
     }
     Ok(())
 }
 
-/// Reads a Table Schema. `null` is its dialect, if that has a `nullSequence`.
+/// Reads a Table Schema. `null_owner` is its dialect, if that has a `nullSequence`.
 fn read_schema(
     object: &Object<'_>,
-    null: Option<&Object<'_>>,
+    null_owner: Option<&Object<'_>>,
     report: &mut Report,
 ) -> Result<TableSchema, Refusal> {
     let own = [
@@ -177,18 +180,19 @@ fn read_schema(
         "encoding",
         "resources",
     ];
-    report.unknown(object, &[DESCRIPTIVE, &own]);
+    report.note_unknown(object, &[DESCRIPTIVE, &own]);
 
     let mut schema = extension::read_table(object)?;
     let key = object.texts("primaryKey")?.unwrap_or_default();
     schema.primary_key = key.into_iter().map(column_key).collect();
 
-    let shared = missing_values(object)?;
-    let shared = shared.iter().find(|value| !crate::text::kind::is_missing(value));
+    // A field's own list replaces the table's, which may lose an unusual marker by mistake.
+    let table_markers = missing_values(object)?;
+    let unusual_marker = table_markers.iter().find(|value| !crate::text::kind::is_missing(value));
     for field in object.columns("fields")? {
-        let owner = report.inherit(&[&field, object], "missingValues")?;
+        let owner = report.find_owner(&[&field, object], "missingValues")?;
         let mut missing = owner.map(missing_values).transpose()?.unwrap_or_default();
-        if shared.is_some_and(|value| !missing.contains(value)) {
+        if unusual_marker.is_some_and(|value| !missing.contains(value)) {
             let note = say(
                 "fältets egna ”missingValues” gäller i stället för tabellens",
                 "its own “missingValues” replace those of the table",
@@ -196,8 +200,8 @@ fn read_schema(
             report.note(&field.place, &note);
         }
 
-        if let Some(dialect) = null {
-            report.inherit(&[&field, dialect], "nullSequence")?;
+        if let Some(dialect) = null_owner {
+            report.find_owner(&[&field, dialect], "nullSequence")?;
             missing.extend(dialect.text("nullSequence")?);
         }
         schema.columns.push(read_field(&field, &missing, report)?);
@@ -230,7 +234,7 @@ fn read_field(
         "falseValues",
         "missingValues",
     ];
-    report.unknown(object, &[DESCRIPTIVE, OWN]);
+    report.note_unknown(object, &[DESCRIPTIVE, OWN]);
 
     let mut field = Field { column: extension::read_column(object)?, report };
     let is_exported = field.column.header.is_some();
@@ -249,19 +253,7 @@ fn read_field(
     };
     field.column.decimal_comma = field.column.decimal_comma.or(by_type);
 
-    match object.text("format")?.map(|format| format.trim_start_matches("fmt:")) {
-        None | Some("default" | "any") => {}
-        Some(pattern) if pattern.contains('%') && field.settle_as(Kind::Date) => {
-            field.set_date_pattern(object, pattern);
-        }
-        // Many schemas have a pattern such as `DD/MM/YYYY`, although the standard does not allow
-        // it.
-        Some(pattern) if is_spelt_out(pattern) && field.settle_as(Kind::Date) => {
-            let pattern = pattern.replace('Y', "y").replace('D', "d");
-            field.set_date_pattern(object, &dates::from_unicode(&pattern));
-        }
-        Some(_) => field.report.property(object, "format"),
-    }
+    apply_format(object, &mut field)?;
 
     for (key, value) in [("trueValues", true), ("falseValues", false)] {
         if let Some(words) = object.texts(key)? {
@@ -274,10 +266,28 @@ fn read_field(
     if object.flag("bareNumber")? == Some(false) && !is_exported {
         let instead =
             ("av text vid talen läses bara %", "of the text around a number, only % is read");
-        field.report.unsupported(object, "bareNumber", instead);
+        field.report.note_unsupported(object, "bareNumber", instead);
     }
     field.set_missing(missing);
     Ok(field.column)
+}
+
+/// Applies the property `format`. Only patterns of dates are supported.
+fn apply_format(object: &Object<'_>, field: &mut Field<'_>) -> Result<(), Refusal> {
+    match object.text("format")?.map(|format| format.trim_start_matches("fmt:")) {
+        None | Some("default" | "any") => {}
+        Some(pattern) if pattern.contains('%') && field.settle_as(Kind::Date) => {
+            field.set_date_pattern(object, pattern);
+        }
+        // Many schemas have a pattern such as `DD/MM/YYYY`, although the standard does not allow
+        // it.
+        Some(pattern) if is_spelt_out(pattern) && field.settle_as(Kind::Date) => {
+            let pattern = pattern.replace('Y', "y").replace('D', "d");
+            field.set_date_pattern(object, &dates::from_unicode(&pattern));
+        }
+        Some(_) => field.report.note_ignored(object, "format"),
+    }
+    Ok(())
 }
 
 fn is_spelt_out(pattern: &str) -> bool {

@@ -34,7 +34,12 @@ impl Report {
     }
 
     /// Reports a value that is valid but not supported, and what happens instead.
-    pub(super) fn unsupported(&mut self, object: &Object<'_>, key: &str, instead: (&str, &str)) {
+    pub(super) fn note_unsupported(
+        &mut self,
+        object: &Object<'_>,
+        key: &str,
+        instead: (&str, &str),
+    ) {
         let value = object.get(key).map_or_default(|value| excerpt(&value.to_string()));
         let note = say(
             format!("”{key}”: {value} stöds inte; {}", instead.0),
@@ -44,7 +49,7 @@ impl Report {
     }
 
     /// Reports a `dela:` property that a standard property contradicts.
-    pub(super) fn overridden(&mut self, place: &Sentence, key: &str, by: &str) {
+    pub(super) fn note_overridden(&mut self, place: &Sentence, key: &str, by: &str) {
         let note = sentence!(
             "”{key}” används inte, eftersom ”{by}” går före",
             "“{key}” is ignored, because “{by}” takes precedence"
@@ -54,15 +59,15 @@ impl Report {
 
     /// Reports the properties of an object that are not among the known ones. Names with a prefix,
     /// such as `dc:source`, are annotations and do not affect the data.
-    pub(super) fn unknown(&mut self, object: &Object<'_>, known: &[&[&str]]) {
+    pub(super) fn note_unknown(&mut self, object: &Object<'_>, known: &[&[&str]]) {
         let is_known = |key: &str| known.iter().any(|keys| keys.contains(&key));
         for key in object.keys().filter(|key| !key.contains([':', '@', '$']) && !is_known(key)) {
-            self.property(object, key);
+            self.note_ignored(object, key);
         }
     }
 
     /// Reports a property that is not applied, unless it is absent or empty.
-    pub(super) fn property(&mut self, object: &Object<'_>, key: &str) {
+    pub(super) fn note_ignored(&mut self, object: &Object<'_>, key: &str) {
         let is_empty = |value: &Value| {
             value.as_array().is_some_and(Vec::is_empty)
                 || value.as_object().is_some_and(serde_json::Map::is_empty)
@@ -82,7 +87,7 @@ impl Report {
 
     /// Returns the first of some objects that has a property, and counts an inherited value
     /// towards the limit. The objects are ordered from the innermost.
-    pub(super) fn inherit<'o, 'a>(
+    pub(super) fn find_owner<'o, 'a>(
         &mut self,
         objects: &[&'o Object<'a>],
         key: &str,
@@ -91,7 +96,9 @@ impl Report {
         let found = values.find_map(|(depth, object)| Some((depth, *object, object.get(key)?)));
         let Some((depth, object, value)) = found else { return Ok(None) };
 
-        if depth > 0 {
+        // An inherited value is copied to every column, which could make a small file very large.
+        let is_inherited = depth > 0;
+        if is_inherited {
             self.inherited_bytes += value.to_string().len();
         }
         if self.inherited_bytes > SCHEMA_INHERITED_BYTES_MAX {

@@ -8,6 +8,7 @@ use super::mapping::name_key;
 use super::patterns::{Pattern, pieces};
 use super::{Definition, ValueAliases};
 use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, SCHEMA_BYTES_MAX};
+use crate::model::table::Table;
 use crate::model::table::fold_name;
 use crate::read::read_cells;
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
@@ -38,34 +39,44 @@ struct Layout {
 impl Layout {
     fn from_header(header: &[&str]) -> Option<Self> {
         let keys: Vec<String> = header.iter().map(|name| name_key(name)).collect();
-        let find = |list: &str| keys.iter().position(|key| list.split(' ').any(|word| word == key));
-        let pattern = find(PATTERN);
-        let mut value = find(VALUE);
-        let from = pattern.or_else(|| find(FROM)).or_else(|| value.take())?;
-        let (column, to) = match (find(COLUMN), find(TO), value) {
+        let position_of =
+            |names: &str| keys.iter().position(|key| names.split(' ').any(|name| name == key));
+
+        // A column named `value` has the aliases if no other does, and else the replacements.
+        let pattern = position_of(PATTERN);
+        let mut value = position_of(VALUE);
+        let from = pattern.or_else(|| position_of(FROM)).or_else(|| value.take())?;
+
+        let (column, to) = match (position_of(COLUMN), position_of(TO), value) {
             (Some(column), to, value) => (column, to.or(value)),
+            // In `name,alias,value`, the name is that of a column.
             (None, Some(name), Some(value)) => (name, Some(value)),
+            // In `alias,name`, the aliases are those of columns.
             (None, to, value) => (to.or(value)?, None),
         };
-        let resource = find("resource");
+        let resource = position_of("resource");
         Some(Self { column, from, to, resource, has_patterns: pattern.is_some(), has_header: true })
     }
 
     /// Finds the column whose cells name terms, in a file of two or three columns.
     fn from_cells(rows: &[Vec<&str>], is_term: impl Fn(&str) -> bool) -> Option<Self> {
-        let width =
-            rows.iter().filter_map(|row| row.iter().rposition(|cell| !cell.is_empty())).max()? + 1;
-        let names_term = |row: &Vec<&str>, at: usize| row.get(at).is_some_and(|cell| is_term(cell));
-        let count = |at: usize| rows.iter().filter(|row| names_term(row, at)).count();
+        let last_filled = |row: &Vec<&str>| row.iter().rposition(|cell| !cell.is_empty());
+        let width = rows.iter().filter_map(last_filled).max()? + 1;
+        let names_term =
+            |row: &Vec<&str>, index: usize| row.get(index).is_some_and(|cell| is_term(cell));
+        let terms_in = |index: usize| rows.iter().filter(|row| names_term(row, index)).count();
+
         let (column, from, to) = match width {
-            2 if count(0) > count(1) => (0, 1, None),
-            2 if count(1) > 0 => (1, 0, None),
-            3 if count(0) > 0 => (0, 1, Some(2)),
+            // The columns are `column,alias`, `alias,column` or `column,alias,value`.
+            2 if terms_in(0) > terms_in(1) => (0, 1, None),
+            2 if terms_in(1) > 0 => (1, 0, None),
+            3 if terms_in(0) > 0 => (0, 1, Some(2)),
             _ => return None,
         };
-        let first = rows.first()?;
-        let has_header =
-            !names_term(first, column) && first.get(column).is_some_and(|cell| !cell.is_empty());
+
+        let first_row = rows.first()?;
+        let has_header = !names_term(first_row, column)
+            && first_row.get(column).is_some_and(|cell| !cell.is_empty());
         Some(Self { column, from, to, resource: None, has_patterns: false, has_header })
     }
 }
@@ -118,7 +129,7 @@ impl Skip {
 struct Reader<'d> {
     definition: &'d mut Definition,
     /// The term that each name and alias stands for.
-    owners: BTreeMap<String, usize>,
+    term_by_name: BTreeMap<String, usize>,
     /// The value that each spelling stands for, by term.
     values: BTreeMap<(Option<usize>, String), String>,
     patterns: usize,
@@ -140,40 +151,38 @@ pub(super) fn add(
     }
 
     let tables = read_cells(bytes).map_err(|error| refuse(error.0.message))?;
-    let rows = tables.first().into_iter().flat_map(|table| {
-        (0..table.rows()).map(|row| table.row(row).take(16).map(str::trim).collect::<Vec<_>>())
-    });
-    let rows: Vec<Vec<&str>> = rows.filter(|row| row.iter().any(|cell| !cell.is_empty())).collect();
+    let rows = tables.first().map_or_default(filled_rows);
 
     let mut reader = Reader::new(definition);
     let layout = rows.first().and_then(|header| Layout::from_header(header));
-    let layout = layout.or_else(|| Layout::from_cells(&rows, |name| reader.term(name).is_some()));
+    let layout =
+        layout.or_else(|| Layout::from_cells(&rows, |name| reader.find_term(name).is_some()));
     let layout = layout.ok_or_else(|| {
         refuse(say("Dess kolumner känns inte igen.", "its columns are not recognised"))
     })?;
 
     let mut skipped: BTreeMap<Skip, Vec<String>> = BTreeMap::new();
     for row in rows.iter().skip(layout.has_header.into()) {
-        let cell = |at: usize| row.get(at).copied().unwrap_or_default();
-        let column = cell(layout.column);
-        let from = cell(layout.from);
-        let term = reader.term(column);
-        let added = match layout.to.map(cell) {
-            _ if from.is_empty() => Ok(()),
-            _ if layout.resource.is_some_and(|at| !cell(at).is_empty()) => Err(Skip::OneFile),
-            None => term.ok_or(Skip::NoColumn).and_then(|term| reader.add_name(term, from)),
-            Some(_) if term.is_none() && !["", "*"].contains(&column) => Err(Skip::NoColumn),
-            Some(to) if is_pattern(from, to, layout.has_patterns) => {
-                reader.add_pattern(term, from, to)
-            }
-            Some(to) => reader.add_spelling(term, from, to),
-        };
-        if let Err(why) = added {
-            let shown = if why == Skip::NoColumn && !column.is_empty() { column } else { from };
-            skipped.entry(why).or_default().push(excerpt(shown));
-        }
+        let Err(why) = reader.add_row(row, &layout) else { continue };
+        let column = cell_at(row, layout.column);
+        let is_column_at_fault = why == Skip::NoColumn && !column.is_empty();
+        let culprit = if is_column_at_fault { column } else { cell_at(row, layout.from) };
+        skipped.entry(why).or_default().push(excerpt(culprit));
     }
     Ok(skipped.iter().map(|(why, texts)| why.warning(texts)).collect())
+}
+
+/// Returns the first cells of each row that has any, trimmed.
+fn filled_rows(table: &Table) -> Vec<Vec<&str>> {
+    const COLUMNS_MAX: usize = 16;
+    (0..table.rows())
+        .map(|row| table.row(row).take(COLUMNS_MAX).map(str::trim).collect::<Vec<_>>())
+        .filter(|cells| cells.iter().any(|cell| !cell.is_empty()))
+        .collect()
+}
+
+fn cell_at<'t>(row: &[&'t str], index: usize) -> &'t str {
+    row.get(index).copied().unwrap_or_default()
 }
 
 /// Returns whether an alias is a regular expression. A point or a question mark does not make one,
@@ -188,33 +197,64 @@ fn is_pattern(from: &str, to: &str, has_patterns: bool) -> bool {
 
 impl<'d> Reader<'d> {
     fn new(definition: &'d mut Definition) -> Self {
-        let mut owners = BTreeMap::new();
-        let mut values = BTreeMap::new();
+        // Names go first, so that a term's name wins over another term's alias.
+        let mut term_by_name = BTreeMap::new();
         let terms = || definition.columns.iter().enumerate();
-        let aliases = terms().flat_map(|(at, term)| {
-            term.title.iter().chain(&term.aliases).map(move |alias| (at, alias))
-        });
-        for (index, name) in terms().map(|(at, term)| (at, &term.name)).chain(aliases) {
-            owners.entry(name_key(name)).or_insert(index);
+        for (index, term) in terms() {
+            term_by_name.entry(name_key(&term.name)).or_insert(index);
+        }
+        for (index, term) in terms() {
+            for alias in term.title.iter().chain(&term.aliases) {
+                term_by_name.entry(name_key(alias)).or_insert(index);
+            }
         }
 
-        let of_terms = terms().map(|(at, term)| (Some(at), &term.value_aliases));
-        for (term, aliases) in of_terms.chain([(None, &definition.value_aliases)]) {
+        // Aliases without a term apply to all columns.
+        let mut values = BTreeMap::new();
+        let term_aliases = terms().map(|(index, term)| (Some(index), &term.value_aliases));
+        for (term, aliases) in term_aliases.chain([(None, &definition.value_aliases)]) {
             for (value, spellings) in &aliases.spellings {
                 for spelling in spellings {
                     values.insert((term, fold_name(spelling)), value.clone());
                 }
             }
         }
-        Self { definition, owners, values, patterns: 0 }
+        Self { definition, term_by_name, values, patterns: 0 }
     }
 
-    fn term(&self, name: &str) -> Option<usize> {
+    /// Adds the alias in one row of the file.
+    fn add_row(&mut self, row: &[&str], layout: &Layout) -> Result<(), Skip> {
+        let column = cell_at(row, layout.column);
+        let alias = cell_at(row, layout.from);
+        if alias.is_empty() {
+            return Ok(());
+        }
+        if layout.resource.is_some_and(|index| !cell_at(row, index).is_empty()) {
+            return Err(Skip::OneFile);
+        }
+
+        // Without a column of replacements, the aliases are names of columns.
+        let term = self.find_term(column);
+        let Some(replacement) = layout.to.map(|index| cell_at(row, index)) else {
+            return self.add_name(term.ok_or(Skip::NoColumn)?, alias);
+        };
+
+        let means_all_columns = ["", "*"].contains(&column);
+        if term.is_none() && !means_all_columns {
+            Err(Skip::NoColumn)
+        } else if is_pattern(alias, replacement, layout.has_patterns) {
+            self.add_pattern(term, alias, replacement)
+        } else {
+            self.add_spelling(term, alias, replacement)
+        }
+    }
+
+    fn find_term(&self, name: &str) -> Option<usize> {
         let exact = self.definition.columns.iter().position(|term| term.name == name);
         if exact.is_some() || name.is_empty() {
             return exact;
         }
-        self.owners.get(&name_key(name)).copied()
+        self.term_by_name.get(&name_key(name)).copied()
     }
 
     fn aliases(&mut self, term: Option<usize>) -> &mut ValueAliases {
@@ -225,10 +265,10 @@ impl<'d> Reader<'d> {
     }
 
     fn add_name(&mut self, index: usize, alias: &str) -> Result<(), Skip> {
-        match self.owners.get(&name_key(alias)) {
+        match self.term_by_name.get(&name_key(alias)) {
             Some(owner) if *owner != index => return Err(Skip::Conflict),
             Some(_) => return Ok(()),
-            None => self.owners.insert(name_key(alias), index),
+            None => self.term_by_name.insert(name_key(alias), index),
         };
         self.definition
             .columns
@@ -249,24 +289,38 @@ impl<'d> Reader<'d> {
         Ok(())
     }
 
-    fn add_pattern(&mut self, term: Option<usize>, from: &str, to: &str) -> Result<(), Skip> {
-        let mut to = to.to_owned();
-        for group in 0..10 {
-            for form in [format!("${group}"), format!("${{{group}}}"), format!("\\g<{group}>")] {
-                to = to.replace(&form, &format!("\\{group}"));
-            }
-        }
+    fn add_pattern(
+        &mut self,
+        term: Option<usize>,
+        pattern: &str,
+        replacement: &str,
+    ) -> Result<(), Skip> {
+        let replacement = with_backslash_groups(replacement);
+
         // A pattern beyond the limits is kept without being compiled, and then refused.
         self.patterns += 1;
-        if self.patterns <= 2 * PATTERNS_MAX && from.len() <= PATTERN_BYTES_MAX {
-            let groups = Pattern::new(from, true).ok_or(Skip::Pattern)?.groups();
-            if pieces(&to).iter().any(|(group, _)| *group > Some(groups)) {
+        if self.patterns <= 2 * PATTERNS_MAX && pattern.len() <= PATTERN_BYTES_MAX {
+            let groups = Pattern::new(pattern, true).ok_or(Skip::Pattern)?.groups();
+            let names_missing_group =
+                pieces(&replacement).iter().any(|(group, _)| *group > Some(groups));
+            if names_missing_group {
                 return Err(Skip::Pattern);
             }
         }
-        self.aliases(term).patterns.push((from.to_owned(), to));
+        self.aliases(term).patterns.push((pattern.to_owned(), replacement));
         Ok(())
     }
+}
+
+/// Rewrites `$1`, `${1}` and `\g<1>` as `\1`.
+fn with_backslash_groups(replacement: &str) -> String {
+    let mut replacement = replacement.to_owned();
+    for group in 0..10 {
+        for form in [format!("${group}"), format!("${{{group}}}"), format!("\\g<{group}>")] {
+            replacement = replacement.replace(&form, &format!("\\{group}"));
+        }
+    }
+    replacement
 }
 
 fn refusal(number: usize, why: &Sentence) -> Refusal {

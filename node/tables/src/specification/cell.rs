@@ -55,7 +55,7 @@ impl Fault {
     }
 
     pub(super) fn message(self, term: &Term) -> Sentence {
-        let with = |swedish: &str, english: &str, detail: &str| {
+        let with_detail = |swedish: &str, english: &str, detail: &str| {
             say(
                 format!("{swedish}: {}.", excerpt(detail)),
                 format!("{english}: {}.", excerpt(detail)),
@@ -97,17 +97,17 @@ impl Fault {
                 "Värdet är inte en geometri i GeoJSON eller WKT.",
                 "The value is not a geometry in GeoJSON or WKT.",
             ),
-            Self::NotAllowed => with(
+            Self::NotAllowed => with_detail(
                 "Värdet är inte något av de tillåtna",
                 "The value is not one of those allowed",
                 &term.allowed.join(", "),
             ),
-            Self::OutOfRange => with(
+            Self::OutOfRange => with_detail(
                 "Värdet ligger utanför gränserna",
                 "The value is outside the limits",
                 &describe_range(&term.constraints),
             ),
-            Self::WrongLength => with(
+            Self::WrongLength => with_detail(
                 "Värdet har inte rätt antal tecken",
                 "The value has the wrong number of characters",
                 &describe_length(&term.constraints),
@@ -140,10 +140,11 @@ fn wrong_format(term: &Term) -> Sentence {
         _ => ("ett värde", "a value"),
     };
     let pattern = term.constraints.pattern.as_deref().map(excerpt);
-    let rest = |words: &str| pattern.as_ref().map_or_default(|it| format!(" {words} {it}"));
+    let pattern_clause =
+        |intro: &str| pattern.as_ref().map_or_default(|pattern| format!(" {intro} {pattern}"));
     say(
-        format!("Här väntas {swedish}{}.", rest("som följer mönstret")),
-        format!("The cell must be {english}{}.", rest("that matches the pattern")),
+        format!("Här väntas {swedish}{}.", pattern_clause("som följer mönstret")),
+        format!("The cell must be {english}{}.", pattern_clause("that matches the pattern")),
     )
 }
 
@@ -154,11 +155,13 @@ fn describe_range(limits: &Constraints) -> String {
         ("≤", &limits.maximum),
         ("<", &limits.exclusive_maximum),
     ];
-    let stated = bounds.iter().filter_map(|(sign, it)| Some(format!("{sign} {}", it.as_ref()?)));
+    let stated: Vec<String> = bounds
+        .iter()
+        .filter_map(|(sign, bound)| Some(format!("{sign} {}", bound.as_ref()?)))
+        .collect();
+
     // Without stated bounds, the fault is an exponent too large for exact sums.
-    Some(stated.collect::<Vec<_>>().join(", "))
-        .filter(|text| !text.is_empty())
-        .unwrap_or_else(|| "1e-29–1e29".to_owned())
+    if stated.is_empty() { "1e-29–1e29".to_owned() } else { stated.join(", ") }
 }
 
 fn describe_length(limits: &Constraints) -> String {
@@ -180,18 +183,53 @@ pub(super) struct Style {
     pub(super) is_money: bool,
 }
 
+/// The ranks that a term's values must lie between.
+struct Bounds {
+    minimum: Option<f64>,
+    maximum: Option<f64>,
+    exclusive_minimum: Option<f64>,
+    exclusive_maximum: Option<f64>,
+}
+
+impl Bounds {
+    fn of(term: &Term) -> Self {
+        let limits = &term.constraints;
+        let rank_of = |bound: &Option<String>| rank(bound.as_ref()?, term.kind, Writing::default());
+        Self {
+            minimum: rank_of(&limits.minimum),
+            maximum: rank_of(&limits.maximum),
+            exclusive_minimum: rank_of(&limits.exclusive_minimum),
+            exclusive_maximum: rank_of(&limits.exclusive_maximum),
+        }
+    }
+
+    fn has_any(&self) -> bool {
+        self.minimum
+            .or(self.maximum)
+            .or(self.exclusive_minimum)
+            .or(self.exclusive_maximum)
+            .is_some()
+    }
+
+    fn exclude(&self, rank: f64) -> bool {
+        self.minimum.is_some_and(|bound| rank < bound)
+            || self.maximum.is_some_and(|bound| rank > bound)
+            || self.exclusive_minimum.is_some_and(|bound| rank <= bound)
+            || self.exclusive_maximum.is_some_and(|bound| rank >= bound)
+    }
+}
+
 /// Checks the cells of one column.
 pub(super) struct Checker<'a, 'd> {
     term: &'d Term,
     source: &'a Column,
     pub(super) style: Style,
     pub(super) expected: Expected,
-    own: Spellings<'d>,
+    spellings: Spellings<'d>,
     shared: &'a mut Spellings<'d>,
     budget: &'a mut Budget,
     pattern: Option<Pattern>,
-    /// The minimum and the maximum, then the exclusive ones.
-    bounds: [Option<f64>; 4],
+    bounds: Bounds,
     is_unit_accepted: bool,
     /// Whether a time of day was left out of some date.
     pub(super) has_dropped_time: bool,
@@ -204,22 +242,16 @@ impl<'a, 'd> Checker<'a, 'd> {
         shared: &'a mut Spellings<'d>,
         budget: &'a mut Budget,
     ) -> Self {
-        let limits = &term.constraints;
-        let bounds = [
-            &limits.minimum,
-            &limits.maximum,
-            &limits.exclusive_minimum,
-            &limits.exclusive_maximum,
-        ];
-
-        let pattern = limits.pattern.as_ref().and_then(|pattern| Pattern::new(pattern, false));
-        budget.has_skipped |= pattern.is_none() && limits.pattern.is_some();
+        let stated_pattern = term.constraints.pattern.as_ref();
+        let ignores_case = false;
+        let pattern = stated_pattern.and_then(|pattern| Pattern::new(pattern, ignores_case));
+        budget.has_skipped |= stated_pattern.is_some() && pattern.is_none();
         let expected = Expected::of(term);
 
         Self {
             is_unit_accepted: style.unit.as_ref().is_none_or(|unit| expected.accepts(unit)),
-            own: Spellings::of_term(term, budget),
-            bounds: bounds.map(|bound| rank(bound.as_ref()?, term.kind, Writing::default())),
+            spellings: Spellings::of_term(term, budget),
+            bounds: Bounds::of(term),
             has_dropped_time: false,
             term,
             source,
@@ -241,95 +273,107 @@ impl<'a, 'd> Checker<'a, 'd> {
             return Ok(Cow::Borrowed(MASK));
         }
 
-        let text = self.resolve(clean(cell));
+        let text = self.apply_aliases(clean(cell));
         if text.is_empty() {
             return if self.term.is_required { Err(Fault::Required) } else { Ok(text) };
         }
 
-        let value = match self.term.kind {
-            Kind::Number => Cow::Owned(self.number(&text)?),
-            Kind::Date => {
-                let (date, lost) = notation::date(&text, self.style.month_first, self.term.format)?;
-                self.has_dropped_time |= lost;
-                Cow::Owned(date)
-            }
-            Kind::Boolean => {
-                let rank = rank(&text, Kind::Boolean, Writing::default());
-                Cow::Borrowed(if rank.ok_or(Fault::NotABoolean)? > 0.0 { "true" } else { "false" })
-            }
-            Kind::Geometry if !is_geometry(&text) => return Err(Fault::NotAGeometry),
-            _ if !has_format(&text, self.term.format) => return Err(Fault::WrongFormat),
-            _ => text,
-        };
-
-        let value = if self.own.allows(&value) {
+        let value = self.canonical_form(text)?;
+        let value = if self.spellings.allows(&value) {
             value
         } else {
-            Cow::Borrowed(self.own.allowed_form(&value).ok_or(Fault::NotAllowed)?)
+            Cow::Borrowed(self.spellings.allowed_form(&value).ok_or(Fault::NotAllowed)?)
         };
-        self.check_constraints(&value).map(|()| value)
+        self.check_constraints(&value)?;
+        Ok(value)
+    }
+
+    /// Checks a text against the term's type, and returns it in the notation of that type.
+    fn canonical_form<'t>(&mut self, text: Cow<'t, str>) -> Result<Cow<'t, str>, Fault> {
+        match self.term.kind {
+            Kind::Number => Ok(Cow::Owned(self.canonical_number(&text)?)),
+            Kind::Date => {
+                let (date, has_dropped_time) =
+                    notation::date(&text, self.style.month_first, self.term.format)?;
+                self.has_dropped_time |= has_dropped_time;
+                Ok(Cow::Owned(date))
+            }
+            Kind::Boolean => {
+                let rank =
+                    rank(&text, Kind::Boolean, Writing::default()).ok_or(Fault::NotABoolean)?;
+                Ok(Cow::Borrowed(if rank > 0.0 { "true" } else { "false" }))
+            }
+            Kind::Geometry if !is_geometry(&text) => Err(Fault::NotAGeometry),
+            _ if !has_format(&text, self.term.format) => Err(Fault::WrongFormat),
+            _ => Ok(text),
+        }
     }
 
     /// Applies missing values and aliases.
-    fn resolve<'t>(&mut self, text: &'t str) -> Cow<'t, str>
+    fn apply_aliases<'t>(&mut self, text: &'t str) -> Cow<'t, str>
     where
         'd: 't,
     {
         let term = self.term;
-        if text.is_empty()
-            || self.source.missing_values.contains(text)
-            || term.missing_values.binary_search_by(|marker| marker.as_str().cmp(text)).is_ok()
-        {
+        let is_stated_missing = || {
+            self.source.missing_values.contains(text)
+                || term.missing_values.binary_search_by(|marker| marker.as_str().cmp(text)).is_ok()
+        };
+        if text.is_empty() || is_stated_missing() {
             return Cow::Borrowed("");
         }
-        let found = self.own.find(text, self.budget);
-        if let Some(value) = found.or_else(|| self.shared.find(text, self.budget)) {
+
+        let term_value = self.spellings.find(text, self.budget);
+        if let Some(value) = term_value.or_else(|| self.shared.find(text, self.budget)) {
             return value;
         }
-        let is_typed = term.kind != Kind::Text || term.format != Format::Any;
-        // The error of a formula is not a missing value, but a mistake.
-        let is_blank =
-            (is_typed || !term.allowed.is_empty()) && is_missing(text) && !text.starts_with('#');
+
+        // Free text keeps markers such as `..`. A formula's error is a mistake, not a missing
+        // value.
+        let is_free_text =
+            term.kind == Kind::Text && term.format == Format::Any && term.allowed.is_empty();
+        let is_formula_error = text.starts_with('#');
+        let is_blank = !is_free_text && is_missing(text) && !is_formula_error;
         Cow::Borrowed(if is_blank { "" } else { text })
     }
 
-    fn number(&self, text: &str) -> Result<String, Fault> {
+    fn canonical_number(&self, text: &str) -> Result<String, Fault> {
         if self.style.is_coordinate {
             return notation::coordinate(text, self.style.decimal_comma);
         }
 
-        let own = self.style.unit.as_deref().or(self.term.unit.as_deref());
-        let signed =
+        // An accountant's sign may stand outside the unit or inside it.
+        let with_plain_sign =
             |text| if self.style.is_money { with_leading_minus(text) } else { text.into() };
-        let text = signed(text);
-        let (bare, unit) = units::split_cell(&text, own);
-        let bare = &*signed(bare);
-        let plain = notation::number(bare, self.style.decimal_comma, self.term.decimal_comma)?;
+        let column_unit = self.style.unit.as_deref().or(self.term.unit.as_deref());
+        let text = with_plain_sign(text);
+        let (digits, cell_unit) = units::split_cell(&text, column_unit);
+        let digits = &*with_plain_sign(digits);
+        let number = notation::number(digits, self.style.decimal_comma, self.term.decimal_comma)?;
 
         // Without a stated unit, 50 % could be 50 or 0.5, and 5 EUR could stand among kronor.
-        let is_accepted = |unit| self.expected.accepts(unit) && !self.expected.is_unchecked(unit);
-        if !unit.map_or(self.is_unit_accepted, is_accepted) {
+        let is_unit_accepted = match cell_unit {
+            Some(unit) => self.expected.accepts(unit) && !self.expected.is_unchecked(unit),
+            None => self.is_unit_accepted,
+        };
+        if !is_unit_accepted {
             return Err(Fault::OtherUnit);
         }
-        match (self.term.format, bare.as_bytes()) {
-            (Format::Integer, _) if plain.contains('.') => Err(Fault::NotAnInteger),
-            (Format::Integer, [b'0', b'0'..=b'9', _, ..]) => Err(Fault::LeadingZero),
-            _ => Ok(plain),
+
+        let looks_like_code = matches!(digits.as_bytes(), [b'0', b'0'..=b'9', _, ..]);
+        match self.term.format {
+            Format::Integer if number.contains('.') => Err(Fault::NotAnInteger),
+            Format::Integer if looks_like_code => Err(Fault::LeadingZero),
+            _ => Ok(number),
         }
     }
 
     fn check_constraints(&mut self, value: &str) -> Result<(), Fault> {
-        if self.bounds.iter().any(Option::is_some)
+        if self.bounds.has_any()
             && let Some(rank) = rank(value, self.term.kind, Writing::default())
+            && self.bounds.exclude(rank)
         {
-            let [least, most, above, below] = self.bounds;
-            if least.is_some_and(|bound| rank < bound)
-                || most.is_some_and(|bound| rank > bound)
-                || above.is_some_and(|bound| rank <= bound)
-                || below.is_some_and(|bound| rank >= bound)
-            {
-                return Err(Fault::OutOfRange);
-            }
+            return Err(Fault::OutOfRange);
         }
 
         let limits = &self.term.constraints;
@@ -350,14 +394,14 @@ fn has_format(text: &str, format: Format) -> bool {
         Format::Integer => text
             .splitn(2, ['-', ' '])
             .all(|digits| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())),
-        Format::Uri => text.split_once(':').is_some_and(|(scheme, rest)| {
-            scheme.len() > 1
-                && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-".contains(&byte))
-                && !rest.is_empty()
-                && (rest.starts_with("//") || is_one_word())
+        Format::Uri => text.split_once(':').is_some_and(|(scheme, address)| {
+            is_uri_scheme(scheme)
+                && !address.is_empty()
+                && (address.starts_with("//") || is_one_word())
         }),
         Format::Email => text.split_once('@').is_some_and(|(name, host)| {
-            !name.is_empty() && host.contains('.') && !host.contains('@') && is_one_word()
+            let is_host = host.contains('.') && !host.contains('@');
+            !name.is_empty() && is_host && is_one_word()
         }),
         Format::Uuid => {
             text.split('-').map(str::len).eq([8, 4, 4, 4, 12])
@@ -366,4 +410,8 @@ fn has_format(text: &str, format: Format) -> bool {
         Format::Point => super::coordinates::centre(text).is_some(),
         Format::Any | Format::Day | Format::Moment | Format::Month => true,
     }
+}
+
+fn is_uri_scheme(text: &str) -> bool {
+    text.len() > 1 && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-".contains(&byte))
 }

@@ -19,7 +19,7 @@ use crate::model::table::Table;
 use crate::query::tally::remove_masked;
 use crate::schema::{ColumnRole, Meaning, Status, Summing};
 use crate::store::bits::Bits;
-use crate::store::scan::Cells;
+use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::days::DayRange;
 use crate::text::kind::{Kind, is_missing};
@@ -58,7 +58,7 @@ impl Source<'_, '_> {
 }
 
 /// The state of conforming one table.
-struct Work<'d, 'f> {
+struct Conformer<'d, 'f> {
     file: &'f TableFile,
     marks: Marks,
     shared: Spellings<'d>,
@@ -102,78 +102,56 @@ impl Definition {
 
         let mapping = self.mapping(table.schema());
         let scan = table.scan();
-        let source = |term| {
-            self.source(term, mapping.column(&term.name).and_then(|key| scan.named(key).ok()))
-        };
-        let sources: Vec<Source<'_, '_>> = self.columns.iter().map(source).collect();
-        let stated = table.fields().iter().filter_map(|field| field.column.notation.month_first);
-        let orders = sources.iter().map(|source| source.order).chain(stated.map(Order::Known));
+        let cells_of = |term: &Term| scan.named(mapping.column(&term.name)?).ok();
+        let sources: Vec<Source<'_, '_>> =
+            self.columns.iter().map(|term| self.source(term, cells_of(term))).collect();
 
-        let mut budget = Budget::new();
-        let mut work = Work {
-            file: table,
-            marks: Marks::new(rows),
-            shared: Spellings::new(&[], &self.value_aliases, &mut budget),
-            budget,
-            totals: totals::rows(table, &scan, &sources),
-            order: orders.fold(Order::Open, Order::and),
-            warnings: Vec::new(),
-            assumed_unit: None,
-        };
-        let built: Option<Vec<Column>> = sources.iter().map(|source| work.column(source)).collect();
-        let mut built = built.ok_or_else(too_large)?;
+        let mut conformer = Conformer::new(self, table, &scan, &sources);
+        let mut part_columns = Vec::new();
+        for source in &sources {
+            part_columns.push(conformer.conform_column(source).ok_or_else(too_large)?);
+        }
 
         if sources.iter().any(Source::is_measure) {
             let left_out = mapping.unmatched.iter().filter_map(|name| scan.named(name).ok());
-            work.warnings.extend(context::doubts(table.outline(), left_out, work.assumed_unit));
+            let doubts = context::doubts(table.outline(), left_out, conformer.assumed_unit);
+            conformer.warnings.extend(doubts);
         }
 
-        let mut report = Report { rows: rows as u64, ..Report::default() };
-        let mut copies = Bits::none(rows);
-        table.each_copy(&Bits::all(rows), |_, copy| copies.insert(copy))?;
-        remove_masked(&scan, &mut copies);
-        report.identical_rows = copies.count() as u64;
+        let mut report = Report {
+            rows: rows as u64,
+            identical_rows: count_identical_rows(table, &scan)?,
+            missing_required: missing_required(&sources),
+            period: self.period(&part_columns),
+            warnings: kept_warnings(table),
+            ..Report::default()
+        };
 
-        let mut placed = Vec::new();
-        if let Some((north, east)) = self.coordinates() {
-            let geometry = scan.columns().find(|cells| cells.column.kind == Kind::Geometry);
-            let source_of = |name| sources.iter().find(|source| source.term.name == name);
-            let axes = source_of(north).zip(source_of(east));
-            let mut pairs = axes.map_or_default(|axes| pairs(axes, geometry, rows));
-            add_replaced(&mut pairs, (north, east), &built);
-            placed = work.locate(north, &pairs, &mut report)?;
+        let mut map_columns = Vec::new();
+        if let Some(axes @ (north, _)) = self.coordinates() {
+            let mut coordinates = coordinates_in_file(axes, &sources, &scan);
+            add_aliased_coordinates(&mut coordinates, axes, &part_columns);
+            map_columns = conformer.locate(north, &coordinates, &mut report)?;
         }
+        report.warnings.extend(conformer.warnings);
+        report.warnings.extend(self.repeated_key_warning(&part_columns, rows));
 
-        let is_missing =
-            |source: &&Source<'_, '_>| source.term.is_required && source.cells.is_none();
-        report.missing_required =
-            sources.iter().filter(is_missing).map(|source| source.term.name.clone()).collect();
-        report.period = self.period(&built);
-        let inherited = table.outline().warnings().iter();
-        report.warnings =
-            inherited.filter(|warning| warning.is_any_of(&KEPT_WARNINGS)).cloned().collect();
-        report.warnings.extend(work.warnings.into_iter().chain(self.repeated_keys(&built, rows)));
+        let (deviations, deviation_codes) =
+            conformer.marks.finish(&mut report).ok_or_else(too_large)?;
+        let deviations_term = added_term(columns::DEVIATIONS, Kind::Text, ColumnRole::Other);
+        part_columns.push(row_numbers(rows).ok_or_else(too_large)?);
+        part_columns.push(build(&deviations_term, deviations, deviation_codes));
+        part_columns.extend(map_columns);
 
-        let (values, codes) = work.marks.finish(&mut report).ok_or_else(too_large)?;
-        built.push(row_numbers(rows).ok_or_else(too_large)?);
-        built.push(build(
-            &added(columns::DEVIATIONS, Kind::Text, ColumnRole::Other),
-            values,
-            codes,
-        ));
-        built.extend(placed);
         scan.finish(Ok(()))?;
         report.mapping = mapping;
-        Ok(Conformed {
-            part: self.part(built, rows, table.outline().is_cut),
-            report,
-            assumed_unit: work.assumed_unit,
-        })
+        let part = self.assemble_part(part_columns, rows, table.outline().is_cut);
+        Ok(Conformed { part, report, assumed_unit: conformer.assumed_unit })
     }
 
     fn source<'d, 's>(&self, term: &'d Term, cells: Option<Cells<'s>>) -> Source<'d, 's> {
         let is_coordinate =
-            self.coordinates().is_some_and(|it| term.name == it.0 || term.name == it.1);
+            self.coordinates().is_some_and(|(north, east)| term.name == north || term.name == east);
         let order = match cells {
             Some(cells) if term.kind == Kind::Date => Order::of(cells),
             _ => Order::Open,
@@ -181,7 +159,7 @@ impl Definition {
         Source { term, cells, is_coordinate, order }
     }
 
-    fn part(&self, columns: Vec<Column>, rows: usize, is_cut: bool) -> Table {
+    fn assemble_part(&self, columns: Vec<Column>, rows: usize, is_cut: bool) -> Table {
         // A specification that says nothing of sums neither allows nor forbids them.
         let states_sums = |term: &Term| {
             term.meaning.summing != Summing::Never || term.meaning.role == Some(ColumnRole::Measure)
@@ -195,40 +173,32 @@ impl Definition {
     pub(super) fn period(&self, built: &[Column]) -> Option<(String, String)> {
         let (date, _) = self.event_columns()?;
         let column = built.iter().find(|column| column.key == date)?;
-        let days = |code| DayRange::parse(column.values.text(code), false);
-        Some(days(0)?.hull(days(column.ranked.checked_sub(1)?)?).iso_days().into())
+        let days_of = |code| DayRange::parse_day_first(column.values.text(code));
+        let earliest = days_of(0)?;
+        let latest = days_of(column.ranked.checked_sub(1)?)?;
+        Some(earliest.hull(latest).iso_days().into())
     }
 
     /// Returns a warning if rows repeat a key. An empty or placeholder key is not compared.
-    fn repeated_keys(&self, built: &[Column], rows: usize) -> Option<Warning> {
-        let key: Vec<&Column> =
-            built.iter().filter(|column| self.key.contains(&column.key)).collect();
+    fn repeated_key_warning(&self, columns: &[Column], rows: usize) -> Option<Warning> {
+        let key_columns: Vec<&Column> =
+            columns.iter().filter(|column| self.key.contains(&column.key)).collect();
         // A column with as many distinct values as rows already makes the key unique.
-        if key.is_empty() || key.iter().any(|column| column.ranked as usize == rows) {
+        if key_columns.is_empty() || key_columns.iter().any(|column| column.ranked as usize == rows)
+        {
             return None;
         }
 
-        let has_key = |row: &usize| key.iter().all(|column| !is_missing(column.value(*row)));
-        let mut groups: Vec<(usize, usize)> =
-            (0..rows).filter(has_key).map(|row| (row, 0)).collect();
-        // Each key column splits the groups further, so rows end in one group only if their keys
-        // are equal.
-        for column in &key {
-            let mut ids = HashMap::new();
-            for (row, group) in &mut groups {
-                let next = ids.len();
-                *group = *ids.entry((*group, column.code(*row))).or_insert(next);
-            }
-        }
-
+        let groups = group_rows_by_key(&key_columns, rows);
         let mut seen = HashSet::new();
         let mut repeated = groups.iter().filter(|(_, group)| !seen.insert(*group));
         let (row, _) = repeated.next()?;
         let count = repeated.count() + 1;
 
         let names = excerpt(&self.key.join(", "));
-        let example =
-            excerpt(&key.iter().map(|column| column.value(*row)).collect::<Vec<_>>().join(", "));
+        let example = excerpt(
+            &key_columns.iter().map(|column| column.value(*row)).collect::<Vec<_>>().join(", "),
+        );
         let message = sentence!(
             "Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”.",
             "The key “{names}” is repeated in {count} of the rows, such as “{example}”."
@@ -237,86 +207,194 @@ impl Definition {
     }
 }
 
-impl<'d> Work<'d, '_> {
-    /// Conforms one column. Returns `None` if its text is too long to store.
-    fn column(&mut self, source: &Source<'d, '_>) -> Option<Column> {
-        let term = source.term;
-        let rows = self.file.rows();
-        let mut values = Values::default();
-        values.add("");
-        let Some(cells) = source.cells else {
-            if term.is_required && rows > 0 {
-                let fault = Fault::MissingColumn;
-                let index = self.marks.begin(&term.name, fault.code(), fault.message(term));
-                (0..rows).for_each(|row| self.marks.mark(index, row, || None));
-            }
-            return Some(empty(term, rows));
-        };
+/// Returns each row that has a whole key, with a number that only equal keys share.
+fn group_rows_by_key(key_columns: &[&Column], rows: usize) -> Vec<(usize, usize)> {
+    let has_key = |row: &usize| key_columns.iter().all(|column| !is_missing(column.value(*row)));
+    let mut groups: Vec<(usize, usize)> = (0..rows).filter(has_key).map(|row| (row, 0)).collect();
 
-        let style = self.style(source, cells);
-        let blank = blank(term);
+    // All rows begin in one group, which each column splits further.
+    for column in key_columns {
+        let mut subgroups = HashMap::new();
+        for (row, group) in &mut groups {
+            let unused_number = subgroups.len();
+            *group = *subgroups.entry((*group, column.code(*row))).or_insert(unused_number);
+        }
+    }
+    groups
+}
+
+fn count_identical_rows(table: &TableFile, scan: &Scan<'_>) -> Result<u64, QueryError> {
+    let mut copies = Bits::none(table.rows());
+    table.each_copy(&Bits::all(table.rows()), |_, copy| copies.insert(copy))?;
+    remove_masked(scan, &mut copies);
+    Ok(copies.count() as u64)
+}
+
+fn missing_required(sources: &[Source<'_, '_>]) -> Vec<String> {
+    let missing = sources.iter().filter(|source| source.term.is_required && source.cells.is_none());
+    missing.map(|source| source.term.name.clone()).collect()
+}
+
+fn kept_warnings(table: &TableFile) -> Vec<Warning> {
+    let warnings = table.outline().warnings().iter();
+    warnings.filter(|warning| warning.is_any_of(&KEPT_WARNINGS)).cloned().collect()
+}
+
+/// The faults that also give a warning about the whole column.
+const FAULTS_WITH_WARNINGS: [(Fault, WarningCode); 3] = [
+    (Fault::AmbiguousNumber, WarningCode::AmbiguousNumber),
+    (Fault::AmbiguousDate, WarningCode::AmbiguousDate),
+    (Fault::OtherUnit, WarningCode::OtherUnit),
+];
+
+/// The code of the empty value in a column that is being built.
+const EMPTY_CODE: u32 = 0;
+
+/// A column's distinct cells after they have been checked.
+struct CheckedValues {
+    /// The conformed texts. The first is empty.
+    values: Values,
+    /// For each code in the file, the code among `values` and the fault.
+    results: Vec<(u32, Option<Fault>)>,
+    /// Whether all texts could be stored.
+    fits: bool,
+}
+
+/// Checks each distinct cell once. `target` is the conformed column, without cells.
+fn check_values(cells: Cells<'_>, checker: &mut Checker<'_, '_>, target: &Column) -> CheckedValues {
+    let mut values = Values::default();
+    values.add("");
+    let mut results = Vec::with_capacity(cells.len() as usize);
+    let mut fits = true;
+
+    cells.each(0..cells.len(), |_, cell| {
+        let (text, fault) = match checker.check(cell) {
+            Ok(text) => (text, None),
+            Err(Fault::Required) => ("".into(), Some(Fault::Required)),
+            Err(fault) => {
+                let has_other_unit = fault == Fault::OtherUnit;
+                let unit = if has_other_unit { checker.style.unit.as_deref() } else { None };
+                (mark_unreadable(clean(cell), unit, target).into(), Some(fault))
+            }
+        };
+        let code = if text.is_empty() { Some(EMPTY_CODE) } else { values.add(&text) };
+        fits &= code.is_some();
+        results.push((code.unwrap_or(EMPTY_CODE), fault));
+    });
+    CheckedValues { values, results, fits }
+}
+
+impl<'d, 'f> Conformer<'d, 'f> {
+    fn new(
+        definition: &'d Definition,
+        file: &'f TableFile,
+        scan: &Scan<'_>,
+        sources: &[Source<'_, '_>],
+    ) -> Self {
+        let stated_orders =
+            file.fields().iter().filter_map(|field| field.column.notation.month_first);
+        let date_orders =
+            sources.iter().map(|source| source.order).chain(stated_orders.map(Order::Known));
+
+        let mut budget = Budget::new();
+        Self {
+            file,
+            marks: Marks::new(file.rows()),
+            shared: Spellings::new(&[], &definition.value_aliases, &mut budget),
+            budget,
+            totals: totals::rows(file, scan, sources),
+            order: date_orders.fold(Order::Open, Order::and),
+            warnings: Vec::new(),
+            assumed_unit: None,
+        }
+    }
+    /// Conforms one column. Returns `None` if its text is too long to store.
+    fn conform_column(&mut self, source: &Source<'d, '_>) -> Option<Column> {
+        let term = source.term;
+        let Some(cells) = source.cells else { return Some(self.absent_column(term)) };
+
+        let style = self.column_style(source, cells);
+        let target = blank(term);
         let mut checker =
             Checker::new((term, cells.column), style, &mut self.shared, &mut self.budget);
-        let mut results = Vec::with_capacity(cells.len() as usize);
-        let mut fits = true;
-        cells.each(0..cells.len(), |_, cell| {
-            let (text, fault) = match checker.check(cell) {
-                Ok(text) => (text, None),
-                Err(Fault::Required) => ("".into(), Some(Fault::Required)),
-                Err(fault) => {
-                    let has_other_unit = fault == Fault::OtherUnit;
-                    let unit = if has_other_unit { checker.style.unit.as_deref() } else { None };
-                    (unreadable(clean(cell), unit, &blank).into(), Some(fault))
-                }
-            };
-            let code = if text.is_empty() { Some(0) } else { values.add(&text) };
-            fits &= code.is_some();
-            results.push((code.unwrap_or(0), fault));
-        });
+        let mut checked = check_values(cells, &mut checker, &target);
 
-        self.warnings.extend(doubts(term, &checker));
+        self.warnings.extend(column_doubts(term, &checker));
         if core::mem::take(&mut self.budget.has_skipped) {
+            let message = patterns_not_applied(term);
             self.warnings.push(
-                Warning::from_code(WarningCode::PatternsNotApplied, skipped(term))
-                    .about(&term.name),
+                Warning::from_code(WarningCode::PatternsNotApplied, message).about(&term.name),
             );
         }
 
-        let mut codes = Vec::new();
-        cells.codes(0..rows, &mut codes);
-        let mut begun = BTreeMap::new();
-        let mut totals = self.totals.iter().peekable();
-        for (row, code) in codes.iter_mut().enumerate() {
-            let old = *code;
-            let (new, mut fault) = results.get(*code as usize).copied().unwrap_or_default();
-            *code = new;
-            // In a total row, the amount is made unreadable so that sums skip it, and other faults
-            // are ignored.
-            if totals.next_if(|total| **total == row).is_some() {
-                fault = (source.is_measure() && new != 0).then_some(Fault::TotalRow);
-                if fault.is_some() {
-                    *code = values.add(&unreadable(clean(&cells.text(old)), None, &blank))?;
-                }
-            }
-            if let Some(fault) = fault {
-                let begin = || self.marks.begin(&term.name, fault.code(), fault.message(term));
-                let index = *begun.entry(fault).or_insert_with(begin);
-                self.marks.mark(index, row, || Some(cells.text(old).into_owned()));
-            }
-        }
-
-        for (fault, code) in [
-            (Fault::AmbiguousNumber, WarningCode::AmbiguousNumber),
-            (Fault::AmbiguousDate, WarningCode::AmbiguousDate),
-            (Fault::OtherUnit, WarningCode::OtherUnit),
-        ] {
-            let warning = begun.contains_key(&fault).then(|| about_column(term, fault, code));
-            self.warnings.extend(warning);
-        }
-        fits.then(|| build(term, values, codes))
+        let codes = self.conform_rows(source, cells, &mut checked, &target)?;
+        checked.fits.then(|| build(term, checked.values, codes))
     }
 
-    fn style(&mut self, source: &Source<'_, '_>, cells: Cells<'_>) -> Style {
+    /// Returns an empty column for a term that the file lacks, and marks all rows if it is
+    /// required.
+    fn absent_column(&mut self, term: &Term) -> Column {
+        let rows = self.file.rows();
+        if term.is_required && rows > 0 {
+            let fault = Fault::MissingColumn;
+            let deviation = self.marks.begin(&term.name, fault.code(), fault.message(term));
+            (0..rows).for_each(|row| self.marks.mark(deviation, row, || None));
+        }
+        empty(term, rows)
+    }
+
+    /// Marks the rows that deviate, and returns the code of each row among the checked values.
+    fn conform_rows(
+        &mut self,
+        source: &Source<'d, '_>,
+        cells: Cells<'_>,
+        checked: &mut CheckedValues,
+        target: &Column,
+    ) -> Option<Vec<u32>> {
+        let term = source.term;
+        let CheckedValues { values, results, .. } = checked;
+        let results = results.as_slice();
+        let mut codes = Vec::new();
+        cells.codes(0..self.file.rows(), &mut codes);
+
+        let mut deviation_by_fault = BTreeMap::new();
+        let mut total_rows = self.totals.iter().peekable();
+        for (row, code) in codes.iter_mut().enumerate() {
+            let file_code = *code;
+            let (new_code, mut fault) =
+                results.get(file_code as usize).copied().unwrap_or_default();
+            *code = new_code;
+
+            // In a total row, the amount is made unreadable so that sums skip it, and other faults
+            // are ignored.
+            if total_rows.next_if(|total| **total == row).is_some() {
+                fault = None;
+                if source.is_measure() && new_code != EMPTY_CODE {
+                    fault = Some(Fault::TotalRow);
+                    *code = values.add(&mark_unreadable(
+                        clean(&cells.text(file_code)),
+                        None,
+                        target,
+                    ))?;
+                }
+            }
+
+            if let Some(fault) = fault {
+                let begin = || self.marks.begin(&term.name, fault.code(), fault.message(term));
+                let deviation = *deviation_by_fault.entry(fault).or_insert_with(begin);
+                self.marks.mark(deviation, row, || Some(cells.text(file_code).into_owned()));
+            }
+        }
+
+        for (fault, code) in FAULTS_WITH_WARNINGS {
+            if deviation_by_fault.contains_key(&fault) {
+                self.warnings.push(fault_warning(term, fault, code));
+            }
+        }
+        Some(codes)
+    }
+
+    fn column_style(&mut self, source: &Source<'_, '_>, cells: Cells<'_>) -> Style {
         let term = source.term;
         let month_first = source.order.settle(self.order, term);
         let mut style =
@@ -324,21 +402,23 @@ impl<'d> Work<'d, '_> {
         if term.kind == Kind::Number {
             style.decimal_comma = notation::decimal_comma(cells, term);
         }
-        if source.is_measure() {
-            let is_money = match units::Expected::of(term).unit() {
-                Some(unit) => unit.ends_with("kr"),
+        if !source.is_measure() {
+            return style;
+        }
 
-                None => ["belopp", "kostnad", "amount"]
-                    .iter()
-                    .any(|word| term.name.to_lowercase().contains(word)),
-            };
-            style.unit = units::of_column(cells.column, self.file.outline(), is_money);
-            style.is_money = is_money || blank(term).is_money();
-            if style.is_money && style.unit.is_none() {
-                self.assumed_unit = self
-                    .assumed_unit
-                    .or(units::money(units::Expected::of(term).unit().unwrap_or("kr")));
-            }
+        let expected = units::Expected::of(term);
+        let expects_money = match expected.unit() {
+            Some(unit) => unit.ends_with("kr"),
+            None => ["belopp", "kostnad", "amount"]
+                .iter()
+                .any(|word| term.name.to_lowercase().contains(word)),
+        };
+        style.unit = units::of_column(cells.column, self.file.outline(), expects_money);
+        style.is_money = expects_money || blank(term).is_money();
+
+        if style.is_money && style.unit.is_none() {
+            let default_unit = units::money(expected.unit().unwrap_or("kr"));
+            self.assumed_unit = self.assumed_unit.or(default_unit);
         }
         style
     }
@@ -347,94 +427,130 @@ impl<'d> Work<'d, '_> {
     fn locate(
         &mut self,
         name: &str,
-        pairs: &[Written],
+        coordinates: &[Written],
         report: &mut Report,
     ) -> Result<Vec<Column>, QueryError> {
-        let located = locate_stated(pairs);
-        let mut begun = BTreeMap::new();
-        for (row, (flag, &(north, east, _))) in located.flags.iter().zip(pairs).enumerate() {
+        let located = locate_stated(coordinates);
+        let or_dash =
+            |number: Option<f64>| number.map_or_else(|| "–".to_owned(), |value| value.to_string());
+
+        let mut deviation_by_flag = BTreeMap::new();
+        for (row, (flag, &(north, east, _))) in located.flags.iter().zip(coordinates).enumerate() {
             let Some(flag) = flag else { continue };
             let begin = || self.marks.begin(name, flag.code(), flag.message());
-            let index = *begun.entry(flag.code()).or_insert_with(begin);
-            let shown = |number: Option<f64>| {
-                number.map_or_else(|| "–".to_owned(), |value| value.to_string())
-            };
-            self.marks.mark(index, row, || Some(format!("{}, {}", shown(north), shown(east))));
+            let deviation = *deviation_by_flag.entry(flag.code()).or_insert_with(begin);
+            self.marks
+                .mark(deviation, row, || Some(format!("{}, {}", or_dash(north), or_dash(east))));
         }
 
-        let column = |(name, is_north): (&str, bool)| {
-            let mut values = Values::default();
-            values.add("");
-            let code = |position: &Option<(f64, f64)>| {
-                let Some((east, north)) = position else { return Some(0) };
-                // Seven decimals are a centimetre, and hide how platforms differ in rounding.
-                let text = format!("{:.7}", if is_north { north } else { east });
-                values.add(text.trim_end_matches('0').trim_end_matches('.'))
-            };
-            let codes = located.positions.iter().map(code).collect::<Option<_>>()?;
-            Some(build(&added(name, Kind::Number, ColumnRole::Coordinate), values, codes))
-        };
-
-        let both = [(columns::LATITUDE, true), (columns::LONGITUDE, false)];
-        let both: Option<Vec<Column>> = both.into_iter().map(column).collect();
+        let positions = || located.positions.iter();
+        let latitudes = positions().map(|position| position.map(|(_, north)| north));
+        let longitudes = positions().map(|position| position.map(|(east, _)| east));
         report.coordinates = Some(located.summary);
-        both.ok_or_else(too_large)
+        Ok(vec![
+            degrees_column(columns::LATITUDE, latitudes).ok_or_else(too_large)?,
+            degrees_column(columns::LONGITUDE, longitudes).ok_or_else(too_large)?,
+        ])
     }
 }
 
+/// Makes one of the map's columns. Returns `None` if its text is too long to store.
+fn degrees_column(name: &str, degrees: impl Iterator<Item = Option<f64>>) -> Option<Column> {
+    let mut values = Values::default();
+    values.add("");
+    let code_of = |degrees: Option<f64>| {
+        let Some(degrees) = degrees else { return Some(EMPTY_CODE) };
+        // Seven decimals are a centimetre, and hide how platforms differ in rounding.
+        let text = format!("{degrees:.7}");
+        values.add(text.trim_end_matches('0').trim_end_matches('.'))
+    };
+    let codes = degrees.map(code_of).collect::<Option<_>>()?;
+    Some(build(&added_term(name, Kind::Number, ColumnRole::Coordinate), values, codes))
+}
+
 /// Returns the coordinates of each row as they are written, even if they are outside the limits
-/// of their terms. A file without the terms is located by its own `geometry`, if it has one.
-fn pairs(
-    (north, east): (&Source<'_, '_>, &Source<'_, '_>),
-    geometry: Option<Cells<'_>>,
-    rows: usize,
+/// of their terms. A file without the terms is located by its own geometry, if it has one.
+fn coordinates_in_file(
+    (north_name, east_name): (&str, &str),
+    sources: &[Source<'_, '_>],
+    scan: &Scan<'_>,
 ) -> Vec<Written> {
-    let shapes = if north.cells.or(east.cells).is_none() {
+    let source_of = |name| sources.iter().find(|source| source.term.name == name);
+    let (Some(north), Some(east)) = (source_of(north_name), source_of(east_name)) else {
+        return Vec::new();
+    };
+    let geometry = scan.columns().find(|cells| cells.column.kind == Kind::Geometry);
+
+    let shapes = if north.cells.is_none() && east.cells.is_none() {
         geometry
-    } else if north.term.name == east.term.name {
+    } else if north_name == east_name {
+        // The specification locates its rows by one column of geometries.
         north.cells
     } else {
         None
     };
-    if let Some(cells) = shapes {
-        let crs = cells.column.crs();
-        let centres = by_row(cells, rows, |text| {
-            let (north, east) = coordinates::centre(text)?;
-            Some((Some(north), Some(east), Crs::of_geometry(text).or(crs)))
-        });
-        return centres.into_iter().map(Option::unwrap_or_default).collect();
+    match shapes {
+        Some(shapes) => centres_of(shapes, scan.rows),
+        None => coordinate_pairs(north, east, geometry, scan.rows),
     }
+}
 
-    let numbers = |source: &Source<'_, '_>| {
-        let Some(cells) = source.cells else { return vec![None; rows] };
-        let mark = notation::decimal_comma(cells, source.term);
-        by_row(cells, rows, |text| {
-            let is_stated = cells.column.missing_values.contains(text)
-                || source.term.missing_values.iter().any(|marker| marker == text);
-            if is_stated {
-                return None;
-            }
-            notation::coordinate(text, mark).ok()?.parse().ok()
-        })
-    };
+fn centres_of(shapes: Cells<'_>, rows: usize) -> Vec<Written> {
+    let column_crs = shapes.column.crs();
+    let centres = by_row(shapes, rows, |text| {
+        let (north, east) = coordinates::centre(text)?;
+        Some((Some(north), Some(east), Crs::of_geometry(text).or(column_crs)))
+    });
+    centres.into_iter().map(Option::unwrap_or_default).collect()
+}
 
-    let crs = north.cells.into_iter().chain(east.cells).find_map(|cells| cells.column.crs());
-    // Attributes beside a geometry are either degrees, or in the geometry's system.
-    let of_file =
+fn coordinate_pairs(
+    north: &Source<'_, '_>,
+    east: &Source<'_, '_>,
+    geometry: Option<Cells<'_>>,
+    rows: usize,
+) -> Vec<Written> {
+    let stated_crs = north.cells.into_iter().chain(east.cells).find_map(|cells| cells.column.crs());
+    let geometry_crs =
         geometry.and_then(|cells| cells.column.crs().or_else(|| Crs::of_geometry(&cells.text(0))));
-    let stated =
-        |y: Option<f64>| crs.or(of_file.filter(|system| *system != Crs::WGS84 && y > Some(180.0)));
-    numbers(north).into_iter().zip(numbers(east)).map(|(y, x)| (y, x, stated(y))).collect()
+
+    // Attributes beside a geometry are either degrees, or in the geometry's system.
+    let crs_of = |northing: Option<f64>| {
+        let is_projected = northing > Some(180.0);
+        stated_crs.or(geometry_crs.filter(|crs| is_projected && *crs != Crs::WGS84))
+    };
+    let pairs = read_axis(north, rows).into_iter().zip(read_axis(east, rows));
+    pairs.map(|(northing, easting)| (northing, easting, crs_of(northing))).collect()
+}
+
+/// Returns each row's number in one column of coordinates.
+fn read_axis(source: &Source<'_, '_>, rows: usize) -> Vec<Option<f64>> {
+    let Some(cells) = source.cells else { return vec![None; rows] };
+    let decimal_comma = notation::decimal_comma(cells, source.term);
+    by_row(cells, rows, |text| {
+        let is_stated_missing = cells.column.missing_values.contains(text)
+            || source.term.missing_values.iter().any(|marker| marker == text);
+        if is_stated_missing {
+            return None;
+        }
+        notation::coordinate(text, decimal_comma).ok()?.parse().ok()
+    })
 }
 
 /// Fills in the coordinates that are numbers only after an alias has replaced them.
-fn add_replaced(pairs: &mut [Written], names: (&str, &str), built: &[Column]) {
-    let named =
-        |name| built.iter().find(|column| column.key == name && column.kind == Kind::Number);
-    let Some((north, east)) = named(names.0).zip(named(names.1)) else { return };
-    for (row, pair) in pairs.iter_mut().enumerate() {
-        pair.0 = pair.0.or_else(|| north.number(north.code(row)));
-        pair.1 = pair.1.or_else(|| east.number(east.code(row)));
+fn add_aliased_coordinates(
+    coordinates: &mut [Written],
+    (north_name, east_name): (&str, &str),
+    conformed: &[Column],
+) {
+    let numbers_named =
+        |name| conformed.iter().find(|column| column.key == name && column.kind == Kind::Number);
+    let (Some(north), Some(east)) = (numbers_named(north_name), numbers_named(east_name)) else {
+        return;
+    };
+    for (row, (northing, easting, _)) in coordinates.iter_mut().enumerate() {
+        *northing = northing.or_else(|| north.number(north.code(row)));
+        *easting = easting.or_else(|| east.number(east.code(row)));
     }
 }
 
@@ -453,19 +569,19 @@ pub(super) fn by_row<T: Copy>(
 
 /// Returns the text of a deviating cell in a form that its column does not read as a value: as it
 /// is if possible, else with its unit or a question mark.
-pub(super) fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
-    let is_value =
+pub(super) fn mark_unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
+    let reads_as_value =
         |text: &str| column.kind.has_ranks() && !column.is_odd(text) && !is_missing(text);
-    let is_bare = crate::text::number::is_number(text) && !text.ends_with('%');
+    let lacks_unit = crate::text::number::is_number(text) && !text.ends_with('%');
     let text = match unit {
-        Some(unit) if is_bare => format!("{text} {unit}"),
+        Some(unit) if lacks_unit => format!("{text} {unit}"),
         _ => text.to_owned(),
     };
-    if is_value(&text) { format!("{text} (?)") } else { text }
+    if reads_as_value(&text) { format!("{text} (?)") } else { text }
 }
 
 /// Returns the warnings about a column whose cells may all be valid.
-fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
+fn column_doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
     let name = excerpt(&term.name);
     let mut doubts = Vec::new();
     if checker.has_dropped_time {
@@ -486,7 +602,7 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
     doubts
 }
 
-fn about_column(term: &Term, fault: Fault, code: WarningCode) -> Warning {
+fn fault_warning(term: &Term, fault: Fault, code: WarningCode) -> Warning {
     let name = excerpt(&term.name);
     let Sentence { swedish, english } = fault.message(term);
     let message = sentence!(
@@ -496,7 +612,7 @@ fn about_column(term: &Term, fault: Fault, code: WarningCode) -> Warning {
     Warning::from_code(code, message).about(&term.name)
 }
 
-fn skipped(term: &Term) -> Sentence {
+fn patterns_not_applied(term: &Term) -> Sentence {
     let name = excerpt(&term.name);
     sentence!(
         "Specifikationens mönster kunde inte prövas på alla värden i kolumnen ”{name}”.",
@@ -518,15 +634,15 @@ pub(super) fn too_large() -> QueryError {
 fn row_numbers(rows: usize) -> Option<Column> {
     let mut values = Values::default();
     let codes = (1..=rows).map(|row| values.add(&row.to_string())).collect::<Option<Vec<_>>>()?;
-    let term = added(columns::ROW, Kind::Number, ColumnRole::Other);
+    let term = added_term(columns::ROW, Kind::Number, ColumnRole::Other);
     let mut column = Column::unsorted(heading(&term), values, codes, false);
     column.set_notation(typing(&term));
     column.ranked = column.values.len();
-    Some(named(column, &term))
+    Some(with_term_names(column, &term))
 }
 
 /// Describes a column that every part has.
-pub(super) fn added(name: &str, kind: Kind, role: ColumnRole) -> Term {
+pub(super) fn added_term(name: &str, kind: Kind, role: ColumnRole) -> Term {
     let meaning = Meaning { role: Some(role), ..Meaning::default() };
     Term { name: name.to_owned(), kind, meaning, ..Term::default() }
 }
@@ -560,7 +676,7 @@ fn typing(term: &Term) -> Typing {
     Typing { kind: term.kind, notation: Notation { decimal_comma, ..Notation::default() } }
 }
 
-fn named(column: Column, term: &Term) -> Column {
+fn with_term_names(column: Column, term: &Term) -> Column {
     Column { key: term.name.clone(), title: term.title.clone(), ..column }
 }
 
@@ -570,7 +686,7 @@ pub(super) fn empty(term: &Term, rows: usize) -> Column {
     values.add("");
     let mut column = Column::unsorted(heading(term), values, Vec::new(), rows > 0);
     column.set_type(typing(term));
-    named(column, term)
+    with_term_names(column, term)
 }
 
 pub(super) fn blank(term: &Term) -> Column {
@@ -581,21 +697,30 @@ pub(super) fn blank(term: &Term) -> Column {
 pub(super) fn build(term: &Term, values: Values, codes: Vec<u32>) -> Column {
     let mut column = Column::unsorted(heading(term), values, codes, false);
     column.set_type(typing(term));
+    merge_equal_values(&mut column);
+    with_term_names(column, term)
+}
+
+/// Gives equal values one code. They are neighbours, because the column is sorted.
+fn merge_equal_values(column: &mut Column) {
     let values = &column.values;
-    if (1..values.len()).any(|code| values.bytes(code) == values.bytes(code - 1)) {
-        let mut distinct = Values::default();
-        let mut firsts = Vec::new();
-        let mut merged = Vec::new();
-        for code in 0..values.len() {
-            if code == 0 || values.bytes(code) != values.bytes(code - 1) {
-                distinct.add(values.text(code));
-                firsts.push(code);
-            }
-            merged.push(distinct.len() - 1);
-        }
-        (column.ranked, column.odd) = column.count_classes(&firsts);
-        column.codes.translate(&merged, distinct.len());
-        column.values = distinct;
+    let repeats_previous = |code: u32| code > 0 && values.bytes(code) == values.bytes(code - 1);
+    if !(0..values.len()).any(repeats_previous) {
+        return;
     }
-    named(column, term)
+
+    let mut distinct = Values::default();
+    let mut kept_codes = Vec::new();
+    let mut new_codes = Vec::new();
+    for code in 0..values.len() {
+        if !repeats_previous(code) {
+            distinct.add(values.text(code));
+            kept_codes.push(code);
+        }
+        new_codes.push(distinct.len() - 1);
+    }
+
+    (column.ranked, column.odd) = column.count_classes(&kept_codes);
+    column.codes.translate(&new_codes, distinct.len());
+    column.values = distinct;
 }

@@ -18,12 +18,12 @@ pub(super) fn doubts<'s>(
 ) -> Vec<Warning> {
     let notes = table.remarks().map(|note| note.english.as_str());
     let texts = notes.chain(table.title()).chain([table.source.as_str()]);
-    let mut units = texts.flat_map(mentioned_units).collect::<Vec<_>>();
+    let mut mentioned = texts.flat_map(mentioned_units).collect::<Vec<_>>();
 
     let mut warnings = Vec::new();
     for cells in left_out {
         if cells.len() <= UNITS_MAX {
-            cells.each(0..cells.len(), |_, text| units.extend(money(text)));
+            cells.each(0..cells.len(), |_, text| mentioned.extend(money(text)));
         }
         if cells.len() > 1 && cells.column.may_overlap(table.status) {
             let name = excerpt(cells.column.key());
@@ -34,7 +34,9 @@ pub(super) fn doubts<'s>(
         }
     }
 
-    if let Some((assumed, other)) = assumed.zip(units.into_iter().find(|it| Some(*it) != assumed)) {
+    if let Some(assumed) = assumed
+        && let Some(other) = mentioned.into_iter().find(|unit| *unit != assumed)
+    {
         warnings.push(Warning::from_code(WarningCode::UnitDoubtful, sentence!(
 "Beloppen räknas som {assumed}, men filen nämner {other}. Ange kolumnens enhet.",
 "The amounts count as {assumed}, but the file mentions {other}. State the column's unit."

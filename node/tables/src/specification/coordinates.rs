@@ -93,6 +93,7 @@ fn guess_axis(term: &Term) -> Option<(Evidence, Axis)> {
             let axis = described_axis(term).map_or(named, |(_, described)| described);
             Some((Evidence::XOrY, axis))
         }
+        // Without a telling name, only a description of latitude or longitude counts.
         None if term.kind == Kind::Number => {
             let (evidence, axis) = described_axis(term)?;
             (evidence == Evidence::LatitudeOrLongitude).then_some((Evidence::Description, axis))
@@ -103,48 +104,61 @@ fn guess_axis(term: &Term) -> Option<(Evidence, Axis)> {
 
 /// Returns the names of the northing and the easting, or twice that of a column of geometries.
 pub(super) fn recognise(terms: &[Term]) -> Option<(String, String)> {
-    let axes: Vec<_> = terms.iter().filter_map(|term| Some((guess_axis(term)?, term))).collect();
-    let best = |wanted: Axis| {
-        let candidates = axes.iter().filter(|((_, axis), _)| *axis == wanted);
-        candidates.min_by_key(|((evidence, _), _)| *evidence).map(|(_, term)| term.name.clone())
+    let guesses: Vec<_> = terms.iter().filter_map(|term| Some((guess_axis(term)?, term))).collect();
+    let best_for = |wanted: Axis| {
+        let candidates = guesses.iter().filter(|((_, axis), _)| *axis == wanted);
+        let (_, term) = candidates.min_by_key(|((evidence, _), _)| *evidence)?;
+        Some(term.name.clone())
     };
+    if let (Some(north), Some(east)) = (best_for(Axis::North), best_for(Axis::East)) {
+        return Some((north, east));
+    }
 
-    best(Axis::North).zip(best(Axis::East)).or_else(|| {
-        let is_geometry = |term: &&Term| {
-            term.kind == Kind::Geometry
-                || term.format == Format::Point
-                || (term.kind == Kind::Text && GEOMETRIES.contains(&&*term.name.to_lowercase()))
-        };
-        terms.iter().find(is_geometry).map(|term| (term.name.clone(), term.name.clone()))
-    })
+    let geometry = terms.iter().find(|term| holds_geometries(term))?;
+    Some((geometry.name.clone(), geometry.name.clone()))
+}
+
+fn holds_geometries(term: &Term) -> bool {
+    term.kind == Kind::Geometry
+        || term.format == Format::Point
+        || (term.kind == Kind::Text && GEOMETRIES.contains(&&*term.name.to_lowercase()))
 }
 
 /// Returns the northing and the easting of the middle of a geometry's bounding box. It reads
 /// GeoJSON, well-known text and `longitude, latitude`.
 pub(super) fn centre(text: &str) -> Option<(f64, f64)> {
-    let is_wkt = !text.starts_with('{') && text.contains('(');
-    let tuples = if is_wkt {
-        text.split_once('(')?.1
-    } else if text.starts_with('{') {
-        text.split_once("\"coordinates\"")?.1.split(['"', '}']).next()?
+    let is_geojson = text.starts_with('{');
+    let is_wkt = !is_geojson && text.contains('(');
+    let point_list = if is_geojson {
+        let (_, after_key) = text.split_once("\"coordinates\"")?;
+        after_key.split(['"', '}']).next()?
+    } else if is_wkt {
+        let (_, after_type) = text.split_once('(')?;
+        after_type
     } else {
         text
     };
 
-    let (between, within): (&[char], &[char]) =
-        if is_wkt { (&['(', ')', ','], &[' ', '\t', '\n']) } else { (&['[', ']'], &[',']) };
-    let pairs = tuples.split(between).filter_map(|tuple| {
-        let parts = tuple.split(within).map(str::trim).filter(|part| !part.is_empty());
-        let mut numbers =
-            parts.map(|part| part.parse::<f64>().ok().filter(|number| number.is_finite()));
-        let pair = (numbers.next()??, numbers.next()??);
-        // `18,07, 59,33` has decimal commas, and is not four numbers.
-        (is_wkt || numbers.count() < 2).then_some((pair, pair))
-    });
-
-    let ((west, south), (east, north)) =
-        pairs.reduce(|((west, south), (east, north)), ((x, y), _)| {
-            ((west.min(x), south.min(y)), (east.max(x), north.max(y)))
-        })?;
+    let between_points: &[char] = if is_wkt { &['(', ')', ','] } else { &['[', ']'] };
+    let mut points =
+        point_list.split(between_points).filter_map(|point| parse_point(point, is_wkt));
+    let (mut west, mut south) = points.next()?;
+    let (mut east, mut north) = (west, south);
+    for (x, y) in points {
+        (west, east) = (west.min(x), east.max(x));
+        (south, north) = (south.min(y), north.max(y));
+    }
     Some((south.midpoint(north), west.midpoint(east)))
+}
+
+/// Reads `x y` in well-known text, and otherwise `x, y`.
+fn parse_point(text: &str, is_wkt: bool) -> Option<(f64, f64)> {
+    let separators: &[char] = if is_wkt { &[' ', '\t', '\n'] } else { &[','] };
+    let mut parts = text.split(separators).map(str::trim).filter(|part| !part.is_empty());
+    let finite = |part: &str| part.parse::<f64>().ok().filter(|number| number.is_finite());
+    let x = finite(parts.next()?)?;
+    let y = finite(parts.next()?)?;
+
+    // `18,07, 59,33` has decimal commas, and is not four numbers.
+    (is_wkt || parts.count() < 2).then_some((x, y))
 }

@@ -51,10 +51,15 @@ impl Definition {
                 && column.mentions("månad manad month kvartal quarter vecka week");
             is_time && !is_ordinal && names_event(&term.name)
         };
+
+        if let Some((date, _)) = self.event_columns() {
+            return Some(date);
+        }
         // In a list of places, a date describes the place and not the coverage of the list.
-        let stated =
-            || if self.position.is_none() { self.columns.iter().find(is_period) } else { None };
-        self.event_columns().map(|(date, _)| date).or_else(|| Some(&stated()?.name))
+        if self.position.is_some() {
+            return None;
+        }
+        Some(&self.columns.iter().find(is_period)?.name)
     }
 
     /// Returns the column with the code of each row's own municipality.
@@ -78,16 +83,17 @@ impl Definition {
         let mapping = self.mapping(table);
         let columns =
             || table.columns.iter().filter(|column| column.maps_to.as_deref() != Some(""));
-        let is_amount = |it: &ColumnSchema| {
-            it.kind == Some(Kind::Number)
-                && it.meaning.role.is_none_or(|role| role == ColumnRole::Measure)
+        let is_amount = |column: &ColumnSchema| {
+            column.kind == Some(Kind::Number)
+                && column.meaning.role.is_none_or(|role| role == ColumnRole::Measure)
         };
+        let is_event_date =
+            |column: &ColumnSchema| column.kind == Some(Kind::Date) && names_event(&column.name);
+
+        let has_too_few_terms = !mapping.is_usable(self) && !mapping.is_example;
         // Two columns are a summary by month.
-        !mapping.is_usable(self)
-            && !mapping.is_example
-            && columns().count() > 2
-            && columns().any(|column| column.kind == Some(Kind::Date) && names_event(&column.name))
-            && columns().any(is_amount)
-            && self.event_columns().is_some()
+        let has_events =
+            columns().count() > 2 && columns().any(is_event_date) && columns().any(is_amount);
+        has_too_few_terms && has_events && self.event_columns().is_some()
     }
 }

@@ -33,7 +33,45 @@ fn aliases(aliases: &ValueAliases) -> Value {
 }
 
 fn field(term: &Term) -> Map<String, Value> {
-    let (standard, format) = match (term.kind, term.format) {
+    let (type_name, format) = standard_type(term);
+    // Dela's own kind is stated only where `string` does not imply it.
+    let needs_kind = type_name == "string" && term.kind != Kind::Text;
+    let column = ColumnSchema {
+        name: term.name.clone(),
+        kind: needs_kind.then_some(term.kind),
+        unit: term.unit.clone(),
+        decimal_comma: term.decimal_comma,
+        month_first: term.month_first,
+        meaning: term.meaning.clone(),
+        ..ColumnSchema::default()
+    };
+
+    // A stated list replaces the default one, so it must have the empty text too.
+    let missing_values: Vec<&str> = if term.missing_values.is_empty() {
+        Vec::new()
+    } else {
+        [""].into_iter().chain(term.missing_values.iter().map(String::as_str)).collect()
+    };
+
+    let mut field = write_column(&column);
+    field.remove("dela:header");
+    field.extend(properties([
+        ("name", json!(term.name)),
+        ("title", json!(term.title)),
+        ("description", json!(term.description)),
+        ("type", json!(type_name)),
+        ("format", json!(format)),
+        ("constraints", constraints(term).into()),
+        ("missingValues", json!(missing_values)),
+        (ALIASES, json!(term.aliases)),
+        (VALUE_ALIASES, aliases(&term.value_aliases)),
+    ]));
+    field
+}
+
+/// Returns a term's type and format in Table Schema.
+const fn standard_type(term: &Term) -> (&'static str, Option<&'static str>) {
+    match (term.kind, term.format) {
         (Kind::Number, Format::Integer) => ("integer", None),
         (Kind::Number, _) => ("number", None),
         (Kind::Boolean, _) => ("boolean", None),
@@ -46,31 +84,24 @@ fn field(term: &Term) -> Map<String, Value> {
         (_, Format::Email) => ("string", Some("email")),
         (_, Format::Uuid) => ("string", Some("uuid")),
         _ => ("string", None),
-    };
+    }
+}
 
-    let column = ColumnSchema {
-        name: term.name.clone(),
-        kind: Some(term.kind).filter(|kind| standard == "string" && *kind != Kind::Text),
-        unit: term.unit.clone(),
-        decimal_comma: term.decimal_comma,
-        month_first: term.month_first,
-        meaning: term.meaning.clone(),
-        ..ColumnSchema::default()
-    };
-
-    let typed = |text: &String| {
-        let is_json = matches!(term.kind, Kind::Number | Kind::Boolean);
-        if is_json && let Ok(value) = serde_json::from_str::<Value>(text) {
+fn constraints(term: &Term) -> Map<String, Value> {
+    let has_json_type = matches!(term.kind, Kind::Number | Kind::Boolean);
+    let to_json = |text: &String| {
+        if has_json_type && let Ok(value) = serde_json::from_str::<Value>(text) {
             value
         } else {
             json!(text)
         }
     };
+    let bound = |limit: &Option<String>| json!(limit.as_ref().map(to_json));
+
     let limits = &term.constraints;
-    let bound = |limit: &Option<String>| json!(limit.as_ref().map(typed));
-    let constraints = properties([
+    properties([
         ("required", json!(term.is_required.then_some(true))),
-        ("enum", term.allowed.iter().map(typed).collect()),
+        ("enum", term.allowed.iter().map(to_json).collect()),
         ("minimum", bound(&limits.minimum)),
         ("maximum", bound(&limits.maximum)),
         ("exclusiveMinimum", bound(&limits.exclusive_minimum)),
@@ -78,26 +109,5 @@ fn field(term: &Term) -> Map<String, Value> {
         ("minLength", json!(limits.min_length)),
         ("maxLength", json!(limits.max_length)),
         ("pattern", json!(limits.pattern)),
-    ]);
-
-    let missing: Vec<&str> = if term.missing_values.is_empty() {
-        Vec::new()
-    } else {
-        [""].into_iter().chain(term.missing_values.iter().map(String::as_str)).collect()
-    };
-
-    let mut written = write_column(&column);
-    written.remove("dela:header");
-    written.extend(properties([
-        ("name", json!(term.name)),
-        ("title", json!(term.title)),
-        ("description", json!(term.description)),
-        ("type", json!(standard)),
-        ("format", json!(format)),
-        ("constraints", constraints.into()),
-        ("missingValues", json!(missing)),
-        (ALIASES, json!(term.aliases)),
-        (VALUE_ALIASES, aliases(&term.value_aliases)),
-    ]));
-    written
+    ])
 }

@@ -20,6 +20,35 @@ use crate::text::sentence::{Refusal, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 use field::Extras;
 
+/// The properties of a schema that only a specification applies.
+#[derive(Default)]
+struct TakenProperties {
+    population: Option<Value>,
+    coordinates: Option<Value>,
+    value_aliases: Option<Value>,
+    /// One for each field.
+    extras: Vec<Extras>,
+}
+
+impl TakenProperties {
+    /// Removes them from a file, which may describe at most one table.
+    fn take_from(json: &mut Value) -> Result<Self, Refusal> {
+        let mut schemas = Vec::new();
+        find_schemas(json, &mut schemas);
+        if schemas.len() > 1 {
+            return Err(several_tables(schemas.len()));
+        }
+
+        let Some(schema) = schemas.pop() else { return Ok(Self::default()) };
+        Ok(Self {
+            population: schema.remove(POPULATION),
+            coordinates: schema.remove(COORDINATES),
+            value_aliases: schema.remove(VALUE_ALIASES),
+            extras: field::take_extras(schema),
+        })
+    }
+}
+
 impl Definition {
     /// Reads a Table Schema or CSVW file of one table, and CSV files of aliases for its columns or
     /// for its values.
@@ -65,22 +94,7 @@ impl Definition {
             json = serde_json::json!({ "tableSchema": json });
         }
 
-        let mut schemas = Vec::new();
-        find_schemas(&mut json, &mut schemas);
-        if schemas.len() > 1 {
-            return Err(several_tables(schemas.len()));
-        }
-
-        let mut extras = Vec::new();
-        let mut position = None;
-        let mut shared = None;
-        let population = schemas.last_mut().and_then(|schema| schema.remove(POPULATION));
-        if let Some(schema) = schemas.pop() {
-            position = schema.remove(COORDINATES);
-            shared = schema.remove(VALUE_ALIASES);
-            extras = field::take_extras(schema);
-        }
-
+        let taken = TakenProperties::take_from(&mut json)?;
         let imported = exchange::import_json(&json)?;
         let [table] = imported.tables.as_slice() else {
             return Err(several_tables(imported.tables.len()));
@@ -96,31 +110,35 @@ impl Definition {
         let mut warnings: Vec<_> =
             ignored.map(|message| Warning::from_code(WarningCode::NotApplied, message)).collect();
 
-        // If no key is stated, the first unique column becomes the key. No other uniqueness is
-        // checked.
-        let unique = definition.columns.iter().zip(&extras).filter(|(_, it)| it.is_unique());
-        let unique: Vec<String> = unique.map(|(term, _)| term.name.clone()).collect();
-        if definition.key.is_empty() {
-            definition.key.extend(unique.first().cloned());
-        }
-        for name in unique.iter().filter(|name| definition.key != core::slice::from_ref(*name)) {
-            warnings.push(field::not_applied(name, "unique"));
-        }
-
-        for (term, extras) in definition.columns.iter_mut().zip(extras) {
+        definition.apply_uniqueness(&taken.extras, &mut warnings);
+        for (term, extras) in definition.columns.iter_mut().zip(taken.extras) {
             let is_key = definition.key.contains(&term.name);
-            Extras::apply(extras, term, is_key, &mut warnings)?;
+            extras.apply(term, is_key, &mut warnings)?;
         }
 
-        if let Some(population) = population {
+        if let Some(population) = taken.population {
             definition.population = field::parsed(population, POPULATION)?;
         }
-        if let Some(shared) = shared {
-            definition.value_aliases = field::parsed(shared, VALUE_ALIASES)?;
+        if let Some(aliases) = taken.value_aliases {
+            definition.value_aliases = field::parsed(aliases, VALUE_ALIASES)?;
         }
-        definition
-            .set_position(position.map(|value| field::parsed(value, COORDINATES)).transpose()?);
+        let stated_position = taken.coordinates.map(|names| field::parsed(names, COORDINATES));
+        definition.set_position(stated_position.transpose()?);
         Ok((definition, warnings))
+    }
+
+    /// Makes the first unique column the key, if none is stated. No other uniqueness is checked.
+    fn apply_uniqueness(&mut self, extras: &[Extras], warnings: &mut Vec<Warning>) {
+        let unique_terms = self.columns.iter().zip(extras).filter(|(_, extras)| extras.is_unique());
+        for (term, _) in unique_terms {
+            if self.key.is_empty() {
+                self.key.push(term.name.clone());
+            }
+            let is_whole_key = self.key == core::slice::from_ref(&term.name);
+            if !is_whole_key {
+                warnings.push(field::not_applied(&term.name, "unique"));
+            }
+        }
     }
 
     /// Sets the coordinates to the stated columns, or else to those that are recognised, and gives
@@ -131,7 +149,9 @@ impl Definition {
             None => coordinates::recognise(&self.columns),
         };
         let Some((north, east)) = &self.position else { return };
-        for term in self.columns.iter_mut().filter(|it| it.name == *north || it.name == *east) {
+
+        let is_coordinate = |term: &Term| term.name == *north || term.name == *east;
+        for term in self.columns.iter_mut().filter(|term| is_coordinate(term)) {
             term.meaning.role = Some(ColumnRole::Coordinate);
             // Specifications often call a coordinate text, or give it no type.
             if north != east && term.kind != Kind::Number {
@@ -145,22 +165,19 @@ impl Definition {
 
 impl Term {
     fn of_column(column: &ColumnSchema) -> Self {
-        let stated = |text: &Option<String>| text.clone().filter(|text| !text.trim().is_empty());
+        let non_blank = |text: &Option<String>| text.clone().filter(|text| !text.trim().is_empty());
+        let header_alias =
+            column.header.iter().filter(|header| column.title.as_ref() != Some(header));
         Self {
             name: column.name.clone(),
-            title: stated(&column.title),
-            description: stated(&column.description),
+            title: non_blank(&column.title),
+            description: non_blank(&column.description),
             kind: column.kind.unwrap_or(Kind::Text),
-            unit: stated(&column.unit),
-            aliases: column
-                .header
-                .iter()
-                .filter(|it| column.title.as_ref() != Some(it))
-                .cloned()
-                .collect(),
+            unit: non_blank(&column.unit),
+            aliases: header_alias.cloned().collect(),
             // A term states only a prohibition. `column_meaning` derives the rest.
             meaning: Meaning {
-                forbids_sums: column.meaning.forbids_sums.filter(|it| *it),
+                forbids_sums: column.meaning.forbids_sums.filter(|forbids| *forbids),
                 ..column.meaning.clone()
             },
             missing_values: column.missing_values.clone(),

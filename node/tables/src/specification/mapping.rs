@@ -71,38 +71,72 @@ struct Matcher<'a> {
 impl<'a> Matcher<'a> {
     /// Gives each remaining term the first free column that has one of its keys. A key that
     /// several terms have matches none of them.
-    fn pass(
+    fn match_by_keys(
         &mut self,
         by: MatchedBy,
-        of_term: impl Fn(&'a Term) -> Vec<String>,
-        of_column: impl Fn(&'a ColumnSchema) -> Vec<String>,
+        keys_of_term: impl Fn(&'a Term) -> Vec<String>,
+        keys_of_column: impl Fn(&'a ColumnSchema) -> Vec<String>,
     ) {
-        let mut free: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        let columns = self.columns.iter().zip(&self.is_taken).enumerate();
-        for (index, (column, _)) in columns.filter(|(_, (_, is_taken))| !**is_taken) {
-            for key in of_column(column).into_iter().filter(|key| !key.is_empty()) {
-                free.entry(key).or_default().push(index);
-            }
-        }
+        let mut columns_by_key = self.free_columns_by_key(keys_of_column);
+        let keys_by_term: Vec<Vec<String>> = self.terms.iter().map(keys_of_term).collect();
 
-        let keys: Vec<Vec<String>> = self.terms.iter().map(of_term).collect();
-        let mut owners = BTreeMap::new();
-        for (term, keys) in keys.iter().enumerate() {
+        // A key that several terms have matches none of them.
+        let mut first_term_by_key = BTreeMap::new();
+        for (term, keys) in keys_by_term.iter().enumerate() {
             for key in keys {
-                if *owners.entry(key).or_insert(term) != term {
-                    free.remove(key);
+                if *first_term_by_key.entry(key).or_insert(term) != term {
+                    columns_by_key.remove(key);
                 }
             }
         }
 
-        for (found, keys) in self.found.iter_mut().zip(&keys).filter(|(it, _)| it.is_none()) {
-            let mut candidates = keys.iter().filter_map(|key| free.get(key)).flatten().copied();
-            let index = candidates.find(|index| self.is_taken.get(*index) == Some(&false));
-            if let Some(is_taken) = index.and_then(|index| self.is_taken.get_mut(index)) {
-                *found = index.map(|index| (index, by));
+        for (term_match, keys) in self.found.iter_mut().zip(&keys_by_term) {
+            if term_match.is_some() {
+                continue;
+            }
+            let mut candidates =
+                keys.iter().filter_map(|key| columns_by_key.get(key)).flatten().copied();
+            if let Some(index) = candidates.find(|index| self.is_taken.get(*index) == Some(&false))
+                && let Some(is_taken) = self.is_taken.get_mut(index)
+            {
+                *term_match = Some((index, by));
                 *is_taken = true;
             }
         }
+    }
+
+    fn free_columns_by_key(
+        &self,
+        keys_of_column: impl Fn(&'a ColumnSchema) -> Vec<String>,
+    ) -> BTreeMap<String, Vec<usize>> {
+        let mut columns_by_key: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        for (index, (column, is_taken)) in self.columns.iter().zip(&self.is_taken).enumerate() {
+            if *is_taken {
+                continue;
+            }
+            for key in keys_of_column(column).into_iter().filter(|key| !key.is_empty()) {
+                columns_by_key.entry(key).or_default().push(index);
+            }
+        }
+        columns_by_key
+    }
+
+    fn into_mapping(self) -> Mapping {
+        let mut mapping = Mapping::default();
+        let mut unused_names: Vec<_> =
+            self.columns.iter().map(|column| Some(column.name.clone())).collect();
+        for (term, term_match) in self.terms.iter().zip(self.found) {
+            let term = term.name.clone();
+            if let Some((index, by)) = term_match
+                && let Some(column) = unused_names.get_mut(index).and_then(Option::take)
+            {
+                mapping.matched.push(Matched { term, column, by });
+            } else {
+                mapping.absent.push(term);
+            }
+        }
+        mapping.unmatched = unused_names.into_iter().flatten().collect();
+        mapping
     }
 }
 
@@ -118,46 +152,38 @@ impl Definition {
             is_taken: table.columns.iter().map(is_excluded).collect(),
         };
 
-        let folded = |term: &Term| vec![fold_name(&term.name)];
-        let name = |term: &Term| vec![name_key(&term.name)];
-        let aliases = |term: &Term| {
+        let folded_term_name = |term: &Term| vec![fold_name(&term.name)];
+        let term_key = |term: &Term| vec![name_key(&term.name)];
+        let alias_keys = |term: &Term| {
             term.title.iter().chain(&term.aliases).map(|alias| name_key(alias)).collect()
         };
-        let chosen =
+        let publishers_choice =
             |column: &ColumnSchema| column.maps_to.iter().map(|name| fold_name(name)).collect();
-        let keys = |column: &ColumnSchema| names(column).map(name_key).collect();
-        let bare = |column: &ColumnSchema| {
+        let column_keys = |column: &ColumnSchema| names(column).map(name_key).collect();
+        let column_keys_without_unit = |column: &ColumnSchema| {
             names(column).filter_map(units::split_name).map(|(name, _)| name_key(name)).collect()
         };
-        let bare_name = |term: &Term| {
+        let term_key_without_unit = |term: &Term| {
             let bare = units::split_name(&term.name).map_or(&*term.name, |(name, _)| name);
             vec![name_key(bare)]
         };
 
-        matcher.pass(MatchedBy::Publisher, folded, chosen);
-        matcher.pass(
+        // The passes go from the strictest to the loosest, and each takes only what is still free.
+        matcher.match_by_keys(MatchedBy::Publisher, folded_term_name, publishers_choice);
+        matcher.match_by_keys(
             MatchedBy::Name,
             |term| vec![term.name.clone()],
             |column| vec![column.name.clone()],
         );
-        matcher.pass(MatchedBy::Name, folded, |column| vec![fold_name(&column.name)]);
-        matcher.pass(MatchedBy::Name, name, keys);
-        matcher.pass(MatchedBy::Alias, aliases, keys);
-        matcher.pass(MatchedBy::Name, bare_name, bare);
-        matcher.pass(MatchedBy::Alias, aliases, bare);
+        matcher.match_by_keys(MatchedBy::Name, folded_term_name, |column| {
+            vec![fold_name(&column.name)]
+        });
+        matcher.match_by_keys(MatchedBy::Name, term_key, column_keys);
+        matcher.match_by_keys(MatchedBy::Alias, alias_keys, column_keys);
+        matcher.match_by_keys(MatchedBy::Name, term_key_without_unit, column_keys_without_unit);
+        matcher.match_by_keys(MatchedBy::Alias, alias_keys, column_keys_without_unit);
 
-        let mut mapping = Mapping { is_example: is_example(&table.source), ..Mapping::default() };
-        let mut unused: Vec<_> =
-            table.columns.iter().map(|column| Some(column.name.clone())).collect();
-        for (term, found) in self.columns.iter().zip(matcher.found) {
-            let term = term.name.clone();
-            match found.and_then(|(index, by)| Some((unused.get_mut(index)?.take()?, by))) {
-                Some((column, by)) => mapping.matched.push(Matched { term, column, by }),
-                None => mapping.absent.push(term),
-            }
-        }
-        mapping.unmatched = unused.into_iter().flatten().collect();
-        mapping
+        Mapping { is_example: is_example(&table.source), ..matcher.into_mapping() }
     }
 }
 
@@ -186,28 +212,35 @@ impl Mapping {
     pub fn is_likely(&self, definition: &Definition) -> bool {
         let matched = self.matched.len();
         let terms = definition.columns.len();
-        let (present, required) = self.required(definition);
-        let has_core = required > 2 && 3 * present >= 2 * required;
-        let has_most_of_file = matched > 3 && matched > self.unmatched.len();
+        let (present, required) = self.count_required(definition);
+
+        let has_minimum = matched >= terms.clamp(1, 3);
+        let has_two_thirds_of_required = required > 2 && 3 * present >= 2 * required;
+        let is_most_of_file = matched > 3 && matched > self.unmatched.len();
+        let has_most_terms = 2 * matched > terms;
         !self.is_example
-            && matched >= terms.clamp(1, 3)
-            && (has_core || has_most_of_file || 2 * matched > terms)
+            && has_minimum
+            && (has_two_thirds_of_required || is_most_of_file || has_most_terms)
     }
 
     /// Returns whether the table has data of the specification's kind, not notes or examples.
     pub fn is_usable(&self, definition: &Definition) -> bool {
         let matched = self.matched.len();
         let terms = definition.columns.len();
-        let (present, required) = self.required(definition);
-        let has_enough = matched > 3
-            || (matched == 3 && matched > self.unmatched.len())
-            || (matched >= terms.clamp(1, 2) && (3 * matched >= terms || 2 * present > required));
-        self.matched.iter().any(|matched| matched.by == MatchedBy::Publisher)
-            || (has_enough && !self.is_example)
+        let (present, required) = self.count_required(definition);
+
+        let has_several = matched > 3 || (matched == 3 && matched > self.unmatched.len());
+        let has_minimum = matched >= terms.clamp(1, 2);
+        let has_large_share = 3 * matched >= terms || 2 * present > required;
+        let has_enough = has_several || (has_minimum && has_large_share);
+
+        let is_mapped_by_publisher =
+            self.matched.iter().any(|matched| matched.by == MatchedBy::Publisher);
+        is_mapped_by_publisher || (has_enough && !self.is_example)
     }
 
     /// Counts the required terms that the file has, and all required terms.
-    fn required(&self, definition: &Definition) -> (usize, usize) {
+    fn count_required(&self, definition: &Definition) -> (usize, usize) {
         let required = || definition.columns.iter().filter(|term| term.is_required);
         (required().filter(|term| self.column(&term.name).is_some()).count(), required().count())
     }

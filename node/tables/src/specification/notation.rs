@@ -22,11 +22,12 @@ pub(super) fn decimal_comma(cells: Cells<'_>, term: &Term) -> Option<bool> {
         return column.notation.decimal_comma;
     }
     let mut tally = Tally::default();
-    let all = if column.kind == Kind::Number { column.odd_codes() } else { 0..cells.len() };
-    cells.each(all, |_, text| {
-        let (bare, _) = units::split_cell(clean(text), term.unit.as_deref());
-        if number::is_number(bare) {
-            tally.add(bare, None, 1);
+    let unread_codes =
+        if column.kind == Kind::Number { column.odd_codes() } else { 0..cells.len() };
+    cells.each(unread_codes, |_, text| {
+        let (digits, _) = units::split_cell(clean(text), term.unit.as_deref());
+        if number::is_number(digits) {
+            tally.add(digits, None, 1);
         }
     });
     tally.fit(Kind::Number, column.clues, Stated::default())?.notation.decimal_comma
@@ -53,10 +54,12 @@ impl Order {
         cells.each(0..cells.len(), |_, text| {
             let text = clean(text);
             let Some(separator) = date::day_month_separator(text) else { return };
-            match (date::span(text, false).is_some(), date::span(text, true).is_some()) {
+            let fits_day_first = date::span(text, false).is_some();
+            let fits_month_first = date::span(text, true).is_some();
+            match (fits_day_first, fits_month_first) {
                 (true, true) => has_points |= separator == b'.',
                 (false, false) => {}
-                (_, month_first) => order = order.and(Self::Known(month_first)),
+                _ => order = order.and(Self::Known(fits_month_first)),
             }
         });
         // By custom, a date with points has the day first.
@@ -97,18 +100,21 @@ pub(super) fn number(
 /// Like [`number`], but keeps the zeros at the end of the decimals, as in `900.50`.
 pub(super) fn number_with_zeros(
     text: &str,
-    mark: Option<bool>,
-    prescribed: Option<bool>,
+    file_has_comma: Option<bool>,
+    prescribes_comma: Option<bool>,
 ) -> Result<String, Fault> {
     let readings = number::readings(text).ok_or(Fault::NotANumber)?;
-    let is_comma = match (mark, readings.with_comma, readings.with_point) {
-        (Some(is_comma), ..) => is_comma,
-        (None, Some(_), Some(_)) if readings.has_comma || readings.has_point => prescribed
-            .filter(|is_comma| *is_comma == readings.has_comma)
-            .ok_or(Fault::AmbiguousNumber)?,
-        (None, with_comma, _) => with_comma.is_some(),
+    let has_mark = readings.has_comma || readings.has_point;
+    let is_ambiguous = has_mark && readings.with_comma.is_some() && readings.with_point.is_some();
+
+    let decimal_comma = match file_has_comma {
+        Some(decimal_comma) => decimal_comma,
+        // The specification decides only if the text has the mark that it prescribes.
+        None if is_ambiguous && prescribes_comma == Some(readings.has_comma) => readings.has_comma,
+        None if is_ambiguous => return Err(Fault::AmbiguousNumber),
+        None => readings.with_comma.is_some(),
     };
-    let plain = number::plain(text, is_comma).ok_or(Fault::NotANumber)?;
+    let plain = number::plain(text, decimal_comma).ok_or(Fault::NotANumber)?;
     if !plain.contains('e') {
         return Ok(plain);
     }
@@ -125,10 +131,12 @@ fn without_exponent(plain: &str) -> Option<String> {
     }
     let (sign, mantissa) = mantissa.strip_prefix('-').map_or(("", mantissa), |rest| ("-", rest));
     let (whole, decimals) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let zeros = "0".repeat(exponent.unsigned_abs());
-    let digits = format!("{zeros}{whole}{decimals}{zeros}0");
-    let (whole, decimals) =
-        digits.split_at_checked((zeros.len() + whole.len()).checked_add_signed(exponent)?)?;
+
+    // The digits are padded on both sides, so that the decimal point can move either way.
+    let padding = "0".repeat(exponent.unsigned_abs());
+    let digits = format!("{padding}{whole}{decimals}{padding}0");
+    let new_point = (padding.len() + whole.len()).checked_add_signed(exponent)?;
+    let (whole, decimals) = digits.split_at_checked(new_point)?;
     number::plain(&format!("{sign}{whole}.{decimals}"), false)
 }
 
@@ -147,32 +155,41 @@ pub(super) fn date(
     month_first: Option<bool>,
     format: Format,
 ) -> Result<(String, bool), Fault> {
-    let span = match month_first {
-        None if date::day_month_separator(text).is_some() => {
-            match (date::span(text, false), date::span(text, true)) {
-                (Some(one), Some(other)) if one != other => return Err(Fault::AmbiguousDate),
-                (one, other) => one.or(other),
-            }
-        }
-        _ => date::span(text, month_first.unwrap_or_default()),
-    };
-    let span = span.ok_or(Fault::NotADate)?;
-
+    let span = parse_span(text, month_first)?;
     let (year, month, day) = date::year_month_day(span.start.div_euclid(DAY));
     let seconds = span.start.rem_euclid(DAY);
+    let length_days = span.length / DAY;
+
     let mut iso = format!("{year:04}-{month:02}");
-    let written = match (format, span.length / DAY) {
+    let written = match (format, length_days) {
         (Format::Month | Format::Any, 28..=31) => Ok(()),
         // A spreadsheet stores a month as its first day.
         (Format::Month, 0 | 1) if day == 1 && seconds == 0 => Ok(()),
         (Format::Month, _) => return Err(Fault::NotADate),
         (Format::Day, 0) | (_, 1) => write!(iso, "-{day:02}"),
         (_, 0) => write!(iso, "-{day:02}T{}", time(text, seconds, span.offset)),
+        // Weeks and quarters stay as they are written.
         (Format::Any, _) => return Ok((text.to_owned(), false)),
         _ => return Err(Fault::NotADate),
     };
     written.map_err(|_| Fault::NotADate)?;
-    Ok((iso, format == Format::Day && seconds != 0))
+
+    let has_dropped_time = format == Format::Day && seconds != 0;
+    Ok((iso, has_dropped_time))
+}
+
+/// Reads a date. If the order of day and month is unknown, the date must have only one reading.
+fn parse_span(text: &str, month_first: Option<bool>) -> Result<date::Span, Fault> {
+    if month_first.is_some() || date::day_month_separator(text).is_none() {
+        return date::span(text, month_first.unwrap_or_default()).ok_or(Fault::NotADate);
+    }
+
+    match (date::span(text, false), date::span(text, true)) {
+        (Some(day_first), Some(month_first)) if day_first != month_first => {
+            Err(Fault::AmbiguousDate)
+        }
+        (day_first, month_first) => day_first.or(month_first).ok_or(Fault::NotADate),
+    }
 }
 
 /// Writes a time of day, with the fraction and the time zone that the text has.

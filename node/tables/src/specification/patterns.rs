@@ -63,22 +63,30 @@ impl Pattern {
     }
 
     /// Returns the replacement of a short text that matches.
-    pub(super) fn replace(&mut self, text: &str, by: &str, budget: &mut Budget) -> Option<String> {
+    pub(super) fn replace(
+        &mut self,
+        text: &str,
+        replacement: &str,
+        budget: &mut Budget,
+    ) -> Option<String> {
         if text.len() > PATTERN_CELL_BYTES_MAX || !self.matches(text, budget)? {
             return None;
         }
-        if !by.contains('\\') {
-            return Some(by.to_owned());
+        if !replacement.contains('\\') {
+            return Some(replacement.to_owned());
         }
-        budget.spend(text, self.automaton.get_nfa().states().len() * (self.groups() + 1))?;
+
+        // Finding the groups may try every state for each of them.
+        let steps_per_byte = self.automaton.get_nfa().states().len() * (self.groups() + 1);
+        budget.spend(text, steps_per_byte)?;
         let groups = self.expression.captures(text)?;
         let mut replaced = String::new();
-        for (group, rest) in pieces(by) {
+        for (group, literal) in pieces(replacement) {
             replaced
                 .extend(group.and_then(|group| groups.get(group)).map(|capture| capture.as_str()));
-            replaced.push_str(rest);
+            replaced.push_str(literal);
         }
-        let fits = replaced.len() <= text.len() + by.len();
+        let fits = replaced.len() <= text.len() + replacement.len();
         budget.has_skipped |= !fits;
         fits.then_some(replaced)
     }
@@ -88,14 +96,14 @@ impl Pattern {
 pub(super) fn pieces(replacement: &str) -> Vec<(Option<usize>, &str)> {
     let mut pieces = Vec::new();
     let mut group = None;
-    let mut start = 0;
-    for (at, pair) in replacement.as_bytes().windows(2).enumerate() {
+    let mut literal_start = 0;
+    for (position, pair) in replacement.as_bytes().windows(2).enumerate() {
         if let [b'\\', digit @ b'0'..=b'9'] = pair {
-            pieces.push((group, replacement.get(start..at).unwrap_or_default()));
+            pieces.push((group, replacement.get(literal_start..position).unwrap_or_default()));
             group = Some(usize::from(digit - b'0'));
-            start = at + 2;
+            literal_start = position + 2;
         }
     }
-    pieces.push((group, replacement.get(start..).unwrap_or_default()));
+    pieces.push((group, replacement.get(literal_start..).unwrap_or_default()));
     pieces
 }

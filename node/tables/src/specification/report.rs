@@ -55,6 +55,15 @@ pub struct Deviation {
     pub examples: Vec<Example>,
 }
 
+impl Deviation {
+    /// Adds an example, unless one has the same text. Empty cells may repeat.
+    fn add_example(&mut self, row: usize, text: String) {
+        if text.is_empty() || self.examples.iter().all(|example| example.text != text) {
+            self.examples.push(Example { row: row as u64 + 1, text });
+        }
+    }
+}
+
 /// A deviating cell.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -79,8 +88,8 @@ pub(super) struct Marks {
     /// For each row, its list, counted from 1. Rows without deviations have 0.
     rows: Vec<u32>,
     lists: Vec<List>,
-    longer: HashMap<(u32, usize), u32>,
-    /// The latest lookup in `longer`, which the next row usually repeats.
+    extended_lists: HashMap<(u32, usize), u32>,
+    /// The latest lookup in `extended_lists`, which the next row usually repeats.
     latest: Option<((u32, usize), u32)>,
 }
 
@@ -88,8 +97,8 @@ impl Marks {
     pub(super) fn new(rows: usize) -> Self {
         let deviations = Vec::new();
         let lists = Vec::new();
-        let longer = HashMap::new();
-        Self { deviations, rows: vec![0; rows], lists, longer, latest: None }
+        let extended_lists = HashMap::new();
+        Self { deviations, rows: vec![0; rows], lists, extended_lists, latest: None }
     }
 
     /// Begins a deviation, and returns its index for [`Marks::mark`].
@@ -104,49 +113,52 @@ impl Marks {
     pub(super) fn mark(&mut self, index: usize, row: usize, text: impl FnOnce() -> Option<String>) {
         /// Different texts are sought among this many cells.
         const SEARCHED: u64 = 200;
-        let Some((deviation, list)) = self.deviations.get_mut(index).zip(self.rows.get_mut(row))
-        else {
-            return;
-        };
+        let Some(deviation) = self.deviations.get_mut(index) else { return };
+        let Some(row_list) = self.rows.get_mut(row) else { return };
 
         deviation.cells += 1;
-        if deviation.cells <= SEARCHED
-            && deviation.examples.len() < DEVIATION_EXAMPLES_MAX
-            && let Some(text) = text().as_deref().map(excerpt)
-            && (text.is_empty() || deviation.examples.iter().all(|example| example.text != text))
-        {
-            deviation.examples.push(Example { row: row as u64 + 1, text });
+        let needs_examples =
+            deviation.cells <= SEARCHED && deviation.examples.len() < DEVIATION_EXAMPLES_MAX;
+        if needs_examples && let Some(text) = text().as_deref().map(excerpt) {
+            deviation.add_example(row, text);
         }
 
-        let key = (*list, index);
-        if let Some((_, longer)) = self.latest.filter(|(latest, _)| *latest == key) {
-            *list = longer;
+        // The row's list is replaced with the shared one that has this deviation too.
+        let earlier = *row_list;
+        let key = (earlier, index);
+        if let Some((latest_key, extended)) = self.latest
+            && latest_key == key
+        {
+            *row_list = extended;
             return;
         }
 
-        let length = list_at(&self.lists, *list).map_or(0, |list| list.length) + 1;
+        let length = list_at(&self.lists, earlier).map_or(0, |list| list.length) + 1;
         // One mark beyond the limit is kept, and written as an ellipsis.
         if length <= ROW_DEVIATIONS_MAX + 1 {
-            *list = *self.longer.entry(key).or_insert_with(|| {
-                self.lists.push(List { earlier: key.0, deviation: index, length });
+            *row_list = *self.extended_lists.entry(key).or_insert_with(|| {
+                self.lists.push(List { earlier, deviation: index, length });
                 u32::try_from(self.lists.len()).unwrap_or(u32::MAX)
             });
         }
-        self.latest = Some((key, *list));
+        self.latest = Some((key, *row_list));
     }
 
     /// Completes the report, and returns the values and codes of the `deviations` column.
     pub(super) fn finish(mut self, report: &mut Report) -> Option<(Values, Vec<u32>)> {
         report.deviating_rows = self.rows.iter().filter(|list| **list > 0).count() as u64;
         let mut values = Values::default();
-        let mut codes = vec![None; self.lists.len() + 1];
+        let mut code_by_list = vec![None; self.lists.len() + 1];
+
+        // Each row's list is replaced in place with the code of that list's text.
         let mut rows = core::mem::take(&mut self.rows);
-        for list in &mut rows {
-            let code = codes.get_mut(*list as usize)?;
+        for row in &mut rows {
+            let list = *row;
+            let code = code_by_list.get_mut(list as usize)?;
             if code.is_none() {
-                *code = values.add(&self.text(*list));
+                *code = values.add(&self.text(list));
             }
-            *list = (*code)?;
+            *row = (*code)?;
         }
         report.deviations = self.deviations;
         Some((values, rows))
@@ -154,12 +166,14 @@ impl Marks {
 
     fn text(&self, list: u32) -> String {
         let earlier = |list: &List| list_at(&self.lists, list.earlier);
-        let lists = core::iter::successors(list_at(&self.lists, list), earlier);
-        let mark = |list: List| match self.deviations.get(list.deviation) {
-            Some(it) if list.length <= ROW_DEVIATIONS_MAX => format!("{}: {}", it.column, it.code),
+        let latest_first = core::iter::successors(list_at(&self.lists, list), earlier);
+        let describe = |list: List| match self.deviations.get(list.deviation) {
+            Some(deviation) if list.length <= ROW_DEVIATIONS_MAX => {
+                format!("{}: {}", deviation.column, deviation.code)
+            }
             _ => "…".to_owned(),
         };
-        let mut marks: Vec<String> = lists.map(mark).collect();
+        let mut marks: Vec<String> = latest_first.map(describe).collect();
         marks.reverse();
         marks.join("; ")
     }

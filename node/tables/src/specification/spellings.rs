@@ -28,7 +28,7 @@ pub(super) fn clean(cell: &str) -> &str {
 
 /// Returns words without the punctuation between them. Short values and those with digits have no
 /// such form, because `A-` is not `A` and `1.2` is not `12`.
-fn loose(folded: &str) -> Option<String> {
+fn loose_key(folded: &str) -> Option<String> {
     const LETTERS_MIN: usize = 4;
     let is_kept = |character: &char| !" ,.;:()/_-–'’\"".contains(*character);
     let words: String = folded.chars().filter(is_kept).collect();
@@ -52,31 +52,37 @@ impl<'d> Spellings<'d> {
         Self::new(&term.allowed, &term.value_aliases, budget)
     }
 
-    pub(super) fn new(allowed: &'d [String], aliases: &'d ValueAliases, work: &mut Budget) -> Self {
-        let mut all =
+    pub(super) fn new(
+        allowed: &'d [String],
+        aliases: &'d ValueAliases,
+        budget: &mut Budget,
+    ) -> Self {
+        let mut compiled =
             Self { exact: allowed.iter().map(String::as_str).collect(), ..Self::default() };
 
-        let spellings = aliases
+        // An allowed value is also a spelling of itself.
+        let identities = allowed.iter().zip(allowed);
+        let aliased = aliases
             .spellings
             .iter()
             .flat_map(|(value, spellings)| spellings.iter().map(move |spelling| (spelling, value)));
-        for (spelling, value) in allowed.iter().zip(allowed).chain(spellings) {
+        for (spelling, value) in identities.chain(aliased) {
             let key = fold_name(spelling);
             let value = value.as_str();
-            if let Some(key) = loose(&key) {
+            if let Some(key) = loose_key(&key) {
                 // A loose key that fits several values stands for none of them.
-                all.loose.entry(key).or_insert(Some(value)).take_if(|first| *first != value);
+                compiled.loose.entry(key).or_insert(Some(value)).take_if(|first| *first != value);
             }
-            all.folded.entry(key).or_insert(value);
+            compiled.folded.entry(key).or_insert(value);
         }
 
         for (pattern, replacement) in &aliases.patterns {
             match Pattern::new(pattern, true) {
-                Some(pattern) => all.patterns.push((pattern, replacement.as_str())),
-                None => work.has_skipped = true,
+                Some(pattern) => compiled.patterns.push((pattern, replacement.as_str())),
+                None => budget.has_skipped = true,
             }
         }
-        all
+        compiled
     }
 
     /// Returns whether a value is allowed, if there is a list of values.
@@ -89,16 +95,26 @@ impl<'d> Spellings<'d> {
         if let Some(value) = self.exact.get(text) {
             return Some(Cow::Borrowed(value));
         }
-        if !self.folded.is_empty() {
-            let key = fold_name(text);
-            let value = self.folded.get(&key).copied();
-            if let Some(value) = value.or_else(|| *self.loose.get(&loose(&key)?)?) {
-                return Some(Cow::Borrowed(value));
-            }
+        if let Some(value) = self.find_spelling(text) {
+            return Some(Cow::Borrowed(value));
         }
+
         let mut patterns = self.patterns.iter_mut();
-        let replaced = patterns.find_map(|(pattern, by)| pattern.replace(text, by, budget))?;
+        let replaced = patterns
+            .find_map(|(pattern, replacement)| pattern.replace(text, replacement, budget))?;
         Some(Cow::Owned(trim(&replaced).to_owned()))
+    }
+
+    /// Looks a text up without regard to letter case, and then without its punctuation too.
+    fn find_spelling(&self, text: &str) -> Option<&'d str> {
+        if self.folded.is_empty() {
+            return None;
+        }
+        let key = fold_name(text);
+        match self.folded.get(&key) {
+            Some(value) => Some(value),
+            None => *self.loose.get(&loose_key(&key)?)?,
+        }
     }
 
     /// Returns the allowed value that differs from a text at most in letter case.

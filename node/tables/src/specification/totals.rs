@@ -12,6 +12,7 @@ use crate::model::role::{Likeness, likeness};
 use crate::model::subtotals;
 use crate::model::table::fold_name;
 use crate::store::TableFile;
+use crate::store::field::Field;
 use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 
@@ -24,88 +25,122 @@ struct Signs {
     has_label: bool,
     /// Its number is the sum of all the others, or of a run of them.
     is_sum: bool,
-    /// How many of the usually filled columns it leaves empty.
-    blanks: usize,
 }
 
 /// Returns the total rows in order. Totals that the specification itself provides for are values.
 pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]) -> Vec<usize> {
-    let present = || sources.iter().filter_map(|source| Some((source, source.cells?)));
-    if !present().any(|(source, _)| source.is_measure()) {
+    let mapped = || sources.iter().filter_map(|source| Some((source, source.cells?)));
+    let measures = || mapped().filter(|(source, _)| source.is_measure()).map(|(_, cells)| cells);
+    if measures().next().is_none() {
         return Vec::new();
     }
 
     let mut signs_by_row: BTreeMap<usize, Signs> = BTreeMap::new();
     for (field, cells) in file.fields().iter().zip(scan.columns()) {
-        let source = present()
-            .find(|(_, mapped)| mapped.column.key == field.key())
-            .map(|(source, _)| source);
-        if let Some(row) = field.facts.sum_row
-            && source.is_some_and(Source::is_measure)
-        {
-            signs_by_row.entry(row as usize).or_default().is_sum = true;
-        }
-
-        let is_foreign =
-            |code: &&u32| !source.is_some_and(|source| provides(source.term, cells, **code));
-        let stated: BTreeSet<u32> =
-            field.facts.stated_totals.iter().filter(is_foreign).copied().collect();
-        let likely = field.facts.likely_totals.iter().filter(is_foreign);
-        add_labelled(cells, (&stated, likely.copied()), scan.rows, &mut signs_by_row);
+        let mapping = mapped().find(|(_, cells)| cells.column.key == field.key());
+        let source = mapping.map(|(source, _)| source);
+        add_signs_in_column(field, cells, source, scan.rows, &mut signs_by_row);
     }
 
-    let labels = present().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
-    let (filled, blanks) = count_blanks(labels, scan.rows);
-    // A row is a candidate if it lacks at least two, and at least half, of the usually filled
-    // labels.
-    let is_sparse = |count: &u16| *count > 1 && 2 * usize::from(*count) >= filled;
-    let mut candidates: Vec<bool> = blanks.iter().map(is_sparse).collect();
-    for (row, signs) in &signs_by_row {
-        if signs.has_label
-            && blanks.get(*row) > Some(&0)
-            && let Some(is_candidate) = candidates.get_mut(*row)
-        {
-            *is_candidate = true;
-        }
-    }
-
+    let labels = mapped().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
+    let (filled_columns, blanks_by_row) = count_blanks(labels, scan.rows);
+    let candidates = subtotal_candidates(&blanks_by_row, filled_columns, &signs_by_row);
     if candidates.contains(&true) {
-        for (_, cells) in present().filter(|(source, _)| source.is_measure()) {
-            let amounts =
-                by_row(cells, scan.rows, |text| cells.column.parse(text, cells.column.writing));
-
+        for cells in measures() {
+            let column = cells.column;
+            let amounts = by_row(cells, scan.rows, |text| column.parse(text, column.writing));
             for row in subtotals::find(amounts.into_iter().zip(candidates.iter().copied())) {
                 signs_by_row.entry(row).or_default().is_sum = true;
             }
         }
     }
 
-    for (row, signs) in &mut signs_by_row {
-        signs.blanks = blanks.get(*row).copied().unwrap_or_default().into();
-    }
-    let is_total = |signs: &Signs| {
-        let is_sparse = signs.blanks > 0 && 2 * signs.blanks >= filled;
+    signs_by_row.retain(|row, signs| {
+        let blanks = usize::from(blanks_by_row.get(*row).copied().unwrap_or_default());
+        let is_sparse = blanks > 0 && 2 * blanks >= filled_columns;
         signs.is_stated || (signs.is_sum && (signs.has_label || is_sparse))
-    };
-    signs_by_row.into_iter().filter(|(_, signs)| is_total(signs)).map(|(row, _)| row).collect()
+    });
+    signs_by_row.into_keys().collect()
+}
+
+/// Adds what the stored facts about one column say. `source` is its term, if it has one.
+fn add_signs_in_column(
+    field: &Field,
+    cells: Cells<'_>,
+    source: Option<&Source<'_, '_>>,
+    rows: usize,
+    signs_by_row: &mut BTreeMap<usize, Signs>,
+) {
+    if let Some(row) = field.facts.sum_row
+        && source.is_some_and(Source::is_measure)
+    {
+        signs_by_row.entry(row as usize).or_default().is_sum = true;
+    }
+
+    // A total that the specification itself provides for is an ordinary value.
+    let is_unforeseen =
+        |code: &u32| !source.is_some_and(|source| provides(source.term, cells, *code));
+    let stated: BTreeSet<u32> =
+        field.facts.stated_totals.iter().copied().filter(is_unforeseen).collect();
+    let likely = field.facts.likely_totals.iter().copied().filter(is_unforeseen);
+    let labels: BTreeSet<u32> =
+        likely.filter(|code| is_label_of_total(&cells.text(*code))).collect();
+    if labels.is_empty() && stated.is_empty() {
+        return;
+    }
+
+    let mut codes = Vec::new();
+    cells.codes(0..rows, &mut codes);
+    for (row, code) in codes.iter().enumerate() {
+        if stated.contains(code) || labels.contains(code) {
+            let signs = signs_by_row.entry(row).or_default();
+            signs.has_label = true;
+            signs.is_stated |= stated.contains(code);
+        }
+    }
+}
+
+/// Returns for each row whether it may be a subtotal: it lacks at least two, and at least half, of
+/// the usually filled labels, or it lacks one and is labelled as a total.
+fn subtotal_candidates(
+    blanks_by_row: &[u16],
+    filled_columns: usize,
+    signs_by_row: &BTreeMap<usize, Signs>,
+) -> Vec<bool> {
+    let is_sparse = |blanks: &u16| *blanks > 1 && 2 * usize::from(*blanks) >= filled_columns;
+    let mut candidates: Vec<bool> = blanks_by_row.iter().map(is_sparse).collect();
+    for (row, signs) in signs_by_row {
+        let has_blank = blanks_by_row.get(*row).is_some_and(|blanks| *blanks > 0);
+        if signs.has_label
+            && has_blank
+            && let Some(is_candidate) = candidates.get_mut(*row)
+        {
+            *is_candidate = true;
+        }
+    }
+    candidates
 }
 
 /// Returns the number of columns that are usually filled, and how many of them each row lacks.
 fn count_blanks<'s>(columns: impl Iterator<Item = Cells<'s>>, rows: usize) -> (usize, Vec<u16>) {
-    let mut filled = 0;
-    let mut blanks = vec![0_u16; rows];
+    let mut filled_columns = 0;
+    let mut blanks_by_row = vec![0_u16; rows];
     let mut codes = Vec::new();
     for cells in columns {
         let first_blank = cells.column.odd_codes().end;
-        cells.codes(0..if first_blank < cells.len() { rows } else { 0 }, &mut codes);
-        if 2 * codes.iter().filter(|code| **code >= first_blank).count() < rows {
-            filled += 1;
-            for (count, code) in blanks.iter_mut().zip(&codes) {
+        // A column without a blank value need not be read.
+        let rows_to_read = if first_blank < cells.len() { rows } else { 0 };
+        cells.codes(0..rows_to_read, &mut codes);
+
+        let blank_cells = codes.iter().filter(|code| **code >= first_blank).count();
+        if 2 * blank_cells < rows {
+            filled_columns += 1;
+            for (count, code) in blanks_by_row.iter_mut().zip(&codes) {
                 *count = count.saturating_add((*code >= first_blank).into());
             }
         }
     }
-    (filled, blanks)
+    (filled_columns, blanks_by_row)
 }
 
 /// Returns whether a term has a value among its allowed values or its own totals.
@@ -115,31 +150,9 @@ fn provides(term: &Term, cells: Cells<'_>, code: u32) -> bool {
         && term.allowed.iter().chain(&term.meaning.totals).any(|value| fold_name(value) == text)
 }
 
-/// Adds the rows that have a stated total or the label of a total in a column.
-fn add_labelled(
-    cells: Cells<'_>,
-    (stated, likely): (&BTreeSet<u32>, impl Iterator<Item = u32>),
-    rows: usize,
-    found: &mut BTreeMap<usize, Signs>,
-) {
-    let is_label = |code: &u32| {
-        let text = cells.text(*code);
-        let folded = fold_name(clean(&text));
-        likeness(&text).is_some_and(|likeness| likeness != Likeness::Beginning)
-            && ["sum", "tot", "s:a"].iter().any(|word| folded.contains(word))
-    };
-    let labels: BTreeSet<u32> = likely.filter(is_label).collect();
-    if labels.is_empty() && stated.is_empty() {
-        return;
-    }
-
-    let mut codes = Vec::new();
-    cells.codes(0..rows, &mut codes);
-    for (row, code) in codes.iter().enumerate() {
-        if stated.contains(code) || labels.contains(code) {
-            let signs = found.entry(row).or_default();
-            signs.has_label = true;
-            signs.is_stated |= stated.contains(code);
-        }
-    }
+/// Returns whether a text names a total, as `Summa` and `Totalt januari` do.
+fn is_label_of_total(text: &str) -> bool {
+    let folded = fold_name(clean(text));
+    likeness(text).is_some_and(|likeness| likeness != Likeness::Beginning)
+        && ["sum", "tot", "s:a"].iter().any(|word| folded.contains(word))
 }

@@ -45,7 +45,7 @@ static SPELLINGS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
 const SCALED: [&str; 4] = ["tkr", "mkr", "mdkr", "tusental"];
 
 /// Returns the usual spelling of a known unit.
-fn known(unit: &str) -> Option<&'static str> {
+fn known_unit(unit: &str) -> Option<&'static str> {
     let unit = fold_name(unit);
     let unit = unit.strip_prefix("i ").or_else(|| unit.strip_prefix("in ")).unwrap_or(&unit);
     SPELLINGS.get(unit).copied()
@@ -56,7 +56,8 @@ pub(super) fn split_name(name: &str) -> Option<(&str, &'static str)> {
     let name = name.trim().trim_end_matches([')', ']']);
     // The longest unit is last: `tusental kronor` comes after `kronor`.
     let marks = name.rmatch_indices(['(', '[', ',', '_', ' ']).take(5);
-    let (at, unit) = marks.filter_map(|(at, _)| Some((at, known(name.get(at + 1..)?)?))).last()?;
+    let (at, unit) =
+        marks.filter_map(|(at, _)| Some((at, known_unit(name.get(at + 1..)?)?))).last()?;
     Some((name.get(..at)?, unit))
 }
 
@@ -65,23 +66,30 @@ fn stated_in(text: &str) -> Option<&'static str> {
     const WORDS_MAX: usize = 200;
     let words = text.split([' ', ',', '.', ';', '\n']).filter(|word| !word.is_empty());
     let words: Vec<&str> = words.take(WORDS_MAX).collect();
-    let mut units = (0..words.len()).filter_map(|at| {
-        let word = *words.get(at)?;
-        if let Some(inner) = word.strip_prefix('(').and_then(|word| word.strip_suffix(')')) {
-            return known(inner);
-        }
-        let phrase =
-            |count: usize| known(words.get(at + 1..=at + count)?.join(" ").trim_end_matches(')'));
-        let precedes_unit = ["i", "in", "(i", "(in"].contains(&word);
-        if precedes_unit { phrase(2).or_else(|| phrase(1)) } else { None }
-    });
+
+    let mut units = (0..words.len()).filter_map(|start| leading_unit(words.get(start..)?));
     let unit = units.next()?;
     units.all(|other| other == unit).then_some(unit)
 }
 
+/// Returns the unit that some words begin with, as `(tkr)` or `i tusental kronor`.
+fn leading_unit(words: &[&str]) -> Option<&'static str> {
+    let (first, following) = words.split_first()?;
+    if let Some(inner) = first.strip_prefix('(').and_then(|word| word.strip_suffix(')')) {
+        return known_unit(inner);
+    }
+    if !["i", "in", "(i", "(in"].contains(first) {
+        return None;
+    }
+
+    let unit_of_next =
+        |count: usize| known_unit(following.get(..count)?.join(" ").trim_end_matches(')'));
+    unit_of_next(2).or_else(|| unit_of_next(1))
+}
+
 /// Returns the usual spelling of a currency, or of a multiple of one.
 pub(super) fn money(unit: &str) -> Option<&'static str> {
-    known(unit).filter(|unit| {
+    known_unit(unit).filter(|unit| {
         unit.ends_with("kr") || ["eur", "usd", "gbp", "nok", "dkk", "öre"].contains(unit)
     })
 }
@@ -95,27 +103,41 @@ pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
         text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
     let words: Vec<String> = words.take(WORDS_MAX).map(str::to_lowercase).collect();
 
-    let mut found = BTreeSet::new();
-    let mut before = "";
-    let mut rest = words.as_slice();
-    while let [word, ..] = rest {
-        let is_stated = ["i", "in"].contains(&before);
-        let phrase = |count: usize| Some((count, money(&rest.get(..count)?.join(" "))?));
-        // A unit may have up to three words, and the longest match wins.
-        let unit = (1..=3).rev().find_map(phrase);
-        let unit =
-            unit.or_else(|| (is_stated && known(word) == Some("tusental")).then_some((1, "tkr")));
-
-        // A number from 1990 to 2099 is taken for a year.
-        let is_amount =
-            |word: &str| word.parse::<u64>().is_ok_and(|number| !(1990..2100).contains(&number));
-        if !is_amount(before) && (is_stated || !is_amount(word)) {
-            found.extend(unit.map(|(_, unit)| unit));
+    let mut units = BTreeSet::new();
+    let mut previous_word = "";
+    let mut remaining = words.as_slice();
+    while let [word, ..] = remaining {
+        let follows_preposition = ["i", "in"].contains(&previous_word);
+        let mut words_used = 1;
+        let mut unit = None;
+        if let Some((length, currency)) = leading_currency(remaining) {
+            (words_used, unit) = (length, Some(currency));
+        } else if follows_preposition && known_unit(word) == Some("tusental") {
+            unit = Some("tkr");
         }
-        before = word;
-        rest = rest.get(unit.map_or(1, |(count, _)| count)..).unwrap_or_default();
+
+        // `5 tkr` and `1000 kr` are amounts, but `i 1000 kr` states a unit.
+        let is_in_amount = is_amount(previous_word) || (is_amount(word) && !follows_preposition);
+        if !is_in_amount {
+            units.extend(unit);
+        }
+        previous_word = word;
+        remaining = remaining.get(words_used..).unwrap_or_default();
     }
-    found
+    units
+}
+
+/// Returns the longest unit of money that some words begin with, after its number of words.
+fn leading_currency(words: &[String]) -> Option<(usize, &'static str)> {
+    const UNIT_WORDS_MAX: usize = 3;
+    (1..=UNIT_WORDS_MAX)
+        .rev()
+        .find_map(|count| Some((count, money(&words.get(..count)?.join(" "))?)))
+}
+
+/// A number from 1990 to 2099 is taken for a year.
+fn is_amount(word: &str) -> bool {
+    word.parse::<u64>().is_ok_and(|number| !(1990..2100).contains(&number))
 }
 
 /// The unit that a term's numbers must have.
@@ -124,15 +146,17 @@ pub(super) struct Expected(Option<String>);
 impl Expected {
     /// Takes the term's unit, or else the one that its name, title or description states.
     pub(super) fn of(term: &Term) -> Self {
+        if let Some(unit) = &term.unit {
+            return Self(Some(usual_spelling(unit)));
+        }
+
         let names = || [&term.name].into_iter().chain(&term.title);
-        let named = || {
-            names()
-                .find_map(|name| split_name(name).map(|(_, unit)| unit))
-                .or_else(|| term.description.as_deref().and_then(stated_in))
-                .or_else(|| names().filter(|name| name.len() > 3).find_map(|name| known(name)))
-                .map(str::to_owned)
-        };
-        Self(term.unit.as_deref().map(usual).or_else(named))
+        let in_name = names().find_map(|name| split_name(name)).map(|(_, unit)| unit);
+        let in_description = || term.description.as_deref().and_then(stated_in);
+        // A short name, such as `m` or `ha`, is too often something else.
+        let as_whole_name =
+            || names().filter(|name| name.len() > 3).find_map(|name| known_unit(name));
+        Self(in_name.or_else(in_description).or_else(as_whole_name).map(str::to_owned))
     }
 
     pub(super) fn unit(&self) -> Option<&str> {
@@ -141,7 +165,7 @@ impl Expected {
 
     /// Returns whether numbers in a unit may stand among the term's.
     pub(super) fn accepts(&self, unit: &str) -> bool {
-        let unit = usual(unit);
+        let unit = usual_spelling(unit);
         match &self.0 {
             Some(expected) => *expected == unit,
             None => !SCALED.contains(&unit.as_str()),
@@ -150,14 +174,14 @@ impl Expected {
 
     /// Returns whether a unit is accepted only because the term states none.
     pub(super) fn is_unchecked(&self, unit: &str) -> bool {
-        self.0.is_none() && self.accepts(unit) && !matches!(known(unit), Some("kr" | "st"))
+        self.0.is_none() && self.accepts(unit) && !matches!(known_unit(unit), Some("kr" | "st"))
     }
 }
 
 /// Returns whether numbers in two units may share a column. Numbers without a unit may stand beside
 /// any unit that does not multiply them.
 pub(super) fn may_be_mixed(one: Option<&str>, other: Option<&str>) -> bool {
-    match (one.map(usual), other.map(usual)) {
+    match (one.map(usual_spelling), other.map(usual_spelling)) {
         (Some(one), Some(other)) => one == other,
         (Some(unit), None) | (None, Some(unit)) => !is_scaled(&unit),
         (None, None) => true,
@@ -174,8 +198,8 @@ pub(super) fn scale_in_notes(table: &Table) -> Option<&'static str> {
     notes.chain(table.title()).flat_map(mentioned_units).find(|unit| is_scaled(unit))
 }
 
-fn usual(unit: &str) -> String {
-    known(unit).map_or_else(|| fold_name(unit), str::to_owned)
+fn usual_spelling(unit: &str) -> String {
+    known_unit(unit).map_or_else(|| fold_name(unit), str::to_owned)
 }
 
 /// Returns the unit of a file's column: from its schema or row of units, its name, or for amounts
@@ -185,34 +209,50 @@ pub(super) fn of_column(column: &Column, table: &Table, is_money: bool) -> Optio
         return Some(unit.to_owned());
     }
     let mut names = [column.name()].into_iter().chain(column.header.as_deref());
-    let in_title = || {
-        if !is_money {
-            return None;
-        }
-        let title = table.title()?;
-        let unit = split_name(title).map(|(_, unit)| unit).or_else(|| stated_in(title));
-        unit.filter(|unit| unit.ends_with("kr"))
-    };
-    names.find_map(split_name).map(|(_, unit)| unit).or_else(in_title).map(str::to_owned)
+    if let Some((_, unit)) = names.find_map(split_name) {
+        return Some(unit.to_owned());
+    }
+    if !is_money {
+        return None;
+    }
+
+    let title = table.title()?;
+    let unit = split_name(title).map(|(_, unit)| unit).or_else(|| stated_in(title))?;
+    unit.ends_with("kr").then(|| unit.to_owned())
 }
 
 /// Splits a cell such as `1 200 kr` or `$5` into its number and a known unit, or the term's own.
-pub(super) fn split_cell<'t>(text: &'t str, own: Option<&str>) -> (&'t str, Option<&'t str>) {
+pub(super) fn split_cell<'t>(
+    text: &'t str,
+    column_unit: Option<&str>,
+) -> (&'t str, Option<&'t str>) {
+    // Most cells are bare numbers. Only units such as `m2` end with a digit.
     let is_digit = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_digit);
-    let bytes = text.strip_prefix('-').unwrap_or(text).as_bytes();
-    if is_digit(bytes.first()) && is_digit(bytes.last()) && !text.contains('m') {
+    let unsigned = text.strip_prefix('-').unwrap_or(text).as_bytes();
+    if is_digit(unsigned.first()) && is_digit(unsigned.last()) && !text.contains('m') {
         return (text, None);
     }
-    let is_number = |character: char| {
+
+    let is_numeric = |character: char| {
         character.is_ascii_digit() || character.is_whitespace() || ".,+-−–'’".contains(character)
     };
-    let suffix = text.find(|character| !is_number(character)).map(|at| text.split_at(at));
-    let prefix = text.find(is_number).map(|at| text.split_at(at)).map(|(unit, rest)| (rest, unit));
-    let is_unit = |(number, unit): &(&str, &str)| {
-        !number.is_empty() && (own == Some(*unit) || known(unit).is_some())
+    let is_quantity = |number: &str, unit: &str| {
+        !number.is_empty() && (column_unit == Some(unit) || known_unit(unit).is_some())
     };
-    let found = suffix.filter(is_unit).or_else(|| prefix.filter(is_unit));
-    found.map_or((text, None), |(number, unit)| (number.trim(), Some(unit)))
+
+    if let Some(unit_start) = text.find(|character| !is_numeric(character))
+        && let (number, unit) = text.split_at(unit_start)
+        && is_quantity(number, unit)
+    {
+        return (number.trim(), Some(unit));
+    }
+    if let Some(number_start) = text.find(is_numeric)
+        && let (unit, number) = text.split_at(number_start)
+        && is_quantity(number, unit)
+    {
+        return (number.trim(), Some(unit));
+    }
+    (text, None)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Definition, Term, columns};
+use super::{Definition, Term, ValueAliases, columns};
 use crate::limits::{
     DEFINITION_BYTES_MAX, PATTERN_BYTES_MAX, PATTERNS_MAX, TERM_NAME_BYTES_MAX,
     TERM_VALUE_BYTES_MAX, TERMS_MAX,
@@ -49,7 +49,7 @@ impl Definition {
         }
 
         let position = self.position.iter().flat_map(|(north, east)| [north, east]);
-        if let Some(name) = self.key.iter().chain(position).find(|it| self.term(it).is_none()) {
+        if let Some(name) = self.key.iter().chain(position).find(|name| self.term(name).is_none()) {
             let name = excerpt(name);
             return Err(Refusal::with_hint(
                 sentence!(
@@ -60,18 +60,24 @@ impl Definition {
             ));
         }
 
-        self.check_values()?;
+        self.check_patterns()?;
+        self.check_value_lengths()?;
         check_size(self.encode().len())?;
         Ok(self)
     }
 
-    fn check_values(&self) -> Result<(), Refusal> {
-        let aliases =
-            || self.columns.iter().map(|term| &term.value_aliases).chain([&self.value_aliases]);
-        let replacing = || aliases().flat_map(|aliases| &aliases.patterns);
-        let stated = self.columns.iter().filter_map(|term| term.constraints.pattern.as_ref());
+    /// Returns the value aliases of each term, and then those of all columns.
+    fn all_value_aliases(&self) -> impl Iterator<Item = &ValueAliases> {
+        self.columns.iter().map(|term| &term.value_aliases).chain([&self.value_aliases])
+    }
+
+    fn check_patterns(&self) -> Result<(), Refusal> {
+        let in_aliases = self.all_value_aliases().flat_map(|aliases| &aliases.patterns);
+        let in_constraints =
+            self.columns.iter().filter_map(|term| term.constraints.pattern.as_ref());
         let patterns: Vec<&String> =
-            replacing().map(|(pattern, _)| pattern).chain(stated).collect();
+            in_aliases.map(|(pattern, _)| pattern).chain(in_constraints).collect();
+
         if patterns.len() > PATTERNS_MAX
             || patterns.iter().any(|pattern| pattern.len() > PATTERN_BYTES_MAX)
         {
@@ -86,10 +92,16 @@ impl Definition {
             ));
         }
 
-        let spelled = aliases().flat_map(|aliases| aliases.spellings.keys());
-        let replacements = replacing().map(|(_, value)| value);
+        Ok(())
+    }
+
+    fn check_value_lengths(&self) -> Result<(), Refusal> {
+        let aliased = self.all_value_aliases().flat_map(|aliases| aliases.spellings.keys());
+        let patterns = self.all_value_aliases().flat_map(|aliases| &aliases.patterns);
+        let replacements = patterns.map(|(_, replacement)| replacement);
         let of_terms = self.columns.iter().flat_map(|term| term.allowed.iter().chain(&term.unit));
-        let mut values = spelled.chain(replacements).chain(of_terms);
+
+        let mut values = aliased.chain(replacements).chain(of_terms);
         let Some(value) = values.find(|value| value.len() > TERM_VALUE_BYTES_MAX) else {
             return Ok(());
         };

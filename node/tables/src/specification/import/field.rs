@@ -39,7 +39,8 @@ const CODES: [&str; 8] = ["source", "kommun", "län", "region", "konto", "källa
 pub(super) struct Extras {
     properties: Map<String, Value>,
     /// Its type and its format as written, in lower case.
-    stated: (String, String),
+    type_name: String,
+    format: String,
     /// Its titles in all languages, in CSVW.
     titles: Vec<String>,
     has_zero_example: bool,
@@ -47,34 +48,41 @@ pub(super) struct Extras {
 
 /// Takes the extras out of each field of a schema, and corrects common slips.
 pub(super) fn take_extras(schema: &mut Map<String, Value>) -> Vec<Extras> {
-    as_texts(schema.get_mut("missingValues"));
+    stringify_items(schema.get_mut("missingValues"));
     let is_csvw = !schema.contains_key("fields");
-    let required = schema.remove("required");
-    let fields = schema.get_mut(if is_csvw { "columns" } else { "fields" });
-    let fields = fields.and_then(Value::as_array_mut).into_iter().flatten();
-    let fields = fields.filter_map(Value::as_object_mut);
-    let real = fields.filter(|field| !is_csvw || field.get("virtual") != Some(&Value::Bool(true)));
-    let take = |field| {
+    let inherited_required = schema.remove("required").as_ref().and_then(Value::as_bool);
+    let Some(Value::Array(fields)) = schema.get_mut(if is_csvw { "columns" } else { "fields" })
+    else {
+        return Vec::new();
+    };
+
+    let mut all_extras = Vec::new();
+    for field in fields.iter_mut().filter_map(Value::as_object_mut) {
+        // A virtual column of CSVW is not in the file.
+        if is_csvw && field.get("virtual") == Some(&Value::Bool(true)) {
+            continue;
+        }
+
         let mut extras = Extras::take(field, is_csvw);
-        if is_csvw && let Some(required) = required.as_ref().and_then(Value::as_bool) {
+        if is_csvw && let Some(required) = inherited_required {
             extras.properties.entry("required").or_insert(required.into());
         }
-        extras
-    };
-    real.map(take).collect()
+        all_extras.push(extras);
+    }
+    all_extras
 }
 
 /// Turns the numbers and nulls of a list into texts.
-fn as_texts(list: Option<&mut Value>) {
+fn stringify_items(list: Option<&mut Value>) {
     for item in list.and_then(Value::as_array_mut).into_iter().flatten() {
         if item.is_null() || item.is_number() {
-            *item = text(item).unwrap_or_default().into();
+            *item = scalar_text(item).unwrap_or_default().into();
         }
     }
 }
 
 /// Returns a text, number or boolean as text, also if it is the `value` of an object.
-fn text(value: &Value) -> Option<String> {
+fn scalar_text(value: &Value) -> Option<String> {
     match value.get("value").unwrap_or(value) {
         Value::String(text) => Some(text.trim().to_owned()),
         value @ (Value::Number(_) | Value::Bool(_)) => Some(value.to_string()),
@@ -83,64 +91,91 @@ fn text(value: &Value) -> Option<String> {
 }
 
 fn is_true(value: Option<&Value>) -> bool {
-    value.and_then(text).and_then(|word| rank(&word, Kind::Boolean, Writing::default())) > Some(0.0)
+    value.and_then(scalar_text).and_then(|word| rank(&word, Kind::Boolean, Writing::default()))
+        > Some(0.0)
+}
+
+fn lowercase_text(value: Option<&Value>) -> String {
+    value.and_then(scalar_text).unwrap_or_default().to_lowercase()
+}
+
+fn move_taken_properties(source: &mut Map<String, Value>, properties: &mut Map<String, Value>) {
+    let keys = TAKEN.split(' ').chain([ALIASES, VALUE_ALIASES]);
+    properties.extend(keys.filter_map(|key| source.remove_entry(key)));
+}
+
+/// Moves the constraints of a CSVW datatype to `properties`, and returns its base type.
+fn take_csvw_datatype(
+    datatype: &mut Map<String, Value>,
+    properties: &mut Map<String, Value>,
+) -> String {
+    move_taken_properties(datatype, properties);
+    let base = lowercase_text(datatype.get("base"));
+
+    // The format of a string is a regular expression, and that of a boolean is like `yes|no`.
+    let is_string = ["", "string", "anyuri", "token"].contains(&base.trim_start_matches("xsd:"));
+    if is_string {
+        properties.extend(datatype.remove("format").map(|format| ("pattern".to_owned(), format)));
+    } else if base.ends_with("boolean")
+        && let Some((yes, no)) = lowercase_text(datatype.remove("format").as_ref()).split_once('|')
+    {
+        properties.insert("trueValues".to_owned(), yes.into());
+        properties.insert("falseValues".to_owned(), no.into());
+    }
+    base
+}
+
+/// Gives a field of a Table Schema a standard type. Returns the type and format that it states.
+fn standardise_type(field: &mut Map<String, Value>) -> (String, String) {
+    let written_type = lowercase_text(field.get("type"));
+    let format = lowercase_text(field.get("format"));
+    let synonyms = TYPES.iter().find(|names| names.split(' ').any(|name| name == written_type));
+    let standard_type = match synonyms.and_then(|names| names.split(' ').next()) {
+        Some(standard_type) => standard_type,
+        None if written_type == "geopoint" => "string",
+        None => &written_type,
+    };
+
+    if !written_type.is_empty() {
+        field.insert("type".to_owned(), standard_type.into());
+    }
+    if FORMATS.contains(&format.as_str()) || written_type == "geopoint" {
+        field.remove("format");
+    }
+
+    // A kind of string, such as `email`, says more than the standard type.
+    let type_name = if standard_type == "string" { &written_type } else { standard_type };
+    (type_name.to_owned(), format)
 }
 
 impl Extras {
     fn take(field: &mut Map<String, Value>, is_csvw: bool) -> Self {
         let mut properties = Map::new();
-        let mut take_from = |object: &mut Map<String, Value>| {
-            let keys = TAKEN.split(' ').chain([ALIASES, VALUE_ALIASES]);
-            properties.extend(keys.filter_map(|key| object.remove_entry(key)));
-        };
-        take_from(field);
+        move_taken_properties(field, &mut properties);
+        stringify_items(field.get_mut("missingValues"));
 
-        as_texts(field.get_mut("missingValues"));
-        let titles = natural_texts(field.get("titles")).into_iter().map(str::to_owned);
-        let titles: Vec<String> = titles.collect();
+        // The field keeps its first title, and all of them become aliases.
+        let titles: Vec<String> =
+            natural_texts(field.get("titles")).into_iter().map(str::to_owned).collect();
         if let Some(first) = titles.first() {
             field.insert("titles".to_owned(), first.as_str().into());
         }
 
-        let example = field.get("example").and_then(text).unwrap_or_default();
+        let example = field.get("example").and_then(scalar_text).unwrap_or_default();
         let constraints = field.remove("constraints");
-        let lower = |value: Option<&Value>| value.and_then(text).unwrap_or_default().to_lowercase();
-        let stated = if let Some(Value::Object(datatype)) = field.get_mut("datatype") {
-            take_from(datatype);
-            let base = lower(datatype.get("base"));
-            // The format of a string is a regular expression.
-            if ["", "string", "anyuri", "token"].contains(&base.trim_start_matches("xsd:")) {
-                properties
-                    .extend(datatype.remove("format").map(|format| ("pattern".to_owned(), format)));
-            } else if base.ends_with("boolean")
-                && let Some((yes, no)) = lower(datatype.remove("format").as_ref()).split_once('|')
-            {
-                properties.insert("trueValues".to_owned(), yes.into());
-                properties.insert("falseValues".to_owned(), no.into());
-            }
-            (base, String::new())
+        let (type_name, format) = if let Some(Value::Object(datatype)) = field.get_mut("datatype") {
+            (take_csvw_datatype(datatype, &mut properties), String::new())
         } else if is_csvw {
-            (lower(field.get("datatype")), String::new())
+            (lowercase_text(field.get("datatype")), String::new())
         } else {
-            let kind = lower(field.get("type"));
-            let format = lower(field.get("format"));
-            let standard = TYPES.iter().find(|names| names.split(' ').any(|name| name == kind));
-            let standard = standard.and_then(|names| names.split(' ').next()).unwrap_or(&kind);
-            let standard = if standard == "geopoint" { "string" } else { standard };
-            if !kind.is_empty() {
-                field.insert("type".to_owned(), standard.into());
-            }
-            if FORMATS.contains(&format.as_str()) || kind == "geopoint" {
-                field.remove("format");
-            }
-            (if standard == "string" { kind.clone() } else { standard.to_owned() }, format)
+            standardise_type(field)
         };
 
         if let Some(Value::Object(constraints)) = constraints {
             properties.extend(constraints);
         }
         let has_zero_example = crate::text::number::is_code(&example);
-        Self { properties, stated, titles, has_zero_example }
+        Self { properties, type_name, format, titles, has_zero_example }
     }
 
     pub(super) fn is_unique(&self) -> bool {
@@ -160,40 +195,57 @@ impl Extras {
             term.value_aliases = parsed(aliases, VALUE_ALIASES)?;
         }
         for (key, value) in self.properties.iter().filter(|(_, value)| !value.is_null()) {
-            if set(term, key, value).is_none() && warnings.len() < 2 * NOTES_MAX {
+            let is_applied = apply_property(term, key, value).is_some();
+            if !is_applied && warnings.len() < 2 * NOTES_MAX {
                 warnings.push(not_applied(&term.name, key));
             }
         }
-        let mut keys: std::collections::BTreeSet<String> =
+
+        // An alias that repeats the name, the title or another alias is dropped.
+        let mut seen_names: std::collections::BTreeSet<String> =
             term.title.iter().chain([&term.name]).map(|name| name_key(name)).collect();
-        term.aliases.retain(|alias| keys.insert(name_key(alias)));
+        term.aliases.retain(|alias| seen_names.insert(name_key(alias)));
         Ok(())
     }
 
     fn set_type(&self, term: &mut Term, is_key: bool) {
-        let (type_name, format) = &self.stated;
-        let stated = type_name.trim_start_matches("xsd:");
-        let format = format.as_str();
-        let is_whole = stated.ends_with("integer")
-            || stated.starts_with("unsigned")
-            || ["int", "long", "short", "byte", "year", "gyear"].contains(&stated);
-        let property = |key: &str| self.properties.get(key);
-
-        if stated.is_empty() && term.kind == Kind::Text {
-            if property("trueValues").is_some() {
+        // Without a stated type, the constraints may imply one.
+        if self.bare_type_name().is_empty() && term.kind == Kind::Text {
+            if self.properties.contains_key("trueValues") {
                 term.kind = Kind::Boolean;
-            } else if property("minimum").or(property("maximum")).is_some_and(Value::is_number) {
+            } else if self.first_bound().is_some_and(Value::is_number) {
                 term.kind = Kind::Number;
             }
         }
 
-        term.format = match (term.kind, stated, format) {
+        term.format = self.format_of(term.kind);
+        let is_code = self.suggests_code(term, is_key);
+        if term.format == Format::Integer && is_code {
+            term.kind = Kind::Code;
+        }
+    }
+
+    fn bare_type_name(&self) -> &str {
+        self.type_name.trim_start_matches("xsd:")
+    }
+
+    fn first_bound(&self) -> Option<&Value> {
+        self.properties.get("minimum").or(self.properties.get("maximum"))
+    }
+
+    fn format_of(&self, kind: Kind) -> Format {
+        let type_name = self.bare_type_name();
+        let format = self.format.as_str();
+        let is_whole = type_name.ends_with("integer")
+            || type_name.starts_with("unsigned")
+            || ["int", "long", "short", "byte", "year", "gyear"].contains(&type_name);
+        let is_pattern_without_day = format.contains('%') && !format.contains("%d");
+
+        match (kind, type_name, format) {
             (Kind::Number, ..) if is_whole => Format::Integer,
             (Kind::Code, _, "digits") => Format::Integer,
             (Kind::Date, "yearmonth" | "gyearmonth", _) => Format::Month,
-            (Kind::Date, "date", _) if format.contains('%') && !format.contains("%d") => {
-                Format::Month
-            }
+            (Kind::Date, "date", _) if is_pattern_without_day => Format::Month,
             (Kind::Date, "date", _) => Format::Day,
             (Kind::Date, "datetime" | "datetimestamp", _) => Format::Moment,
             (Kind::Text, "uri" | "url" | "anyuri", _) | (Kind::Text, _, "uri" | "url") => {
@@ -203,50 +255,50 @@ impl Extras {
             (Kind::Text, _, "uuid") => Format::Uuid,
             (Kind::Text, "geopoint", _) => Format::Point,
             _ => Format::Any,
-        };
-
-        let has_length =
-            ["pattern", "length", "minLength"].iter().any(|key| property(key).is_some());
-        let has_bounds = property("minimum").or(property("maximum")).is_some();
-        let is_code = match term.meaning.role {
-            Some(role) => matches!(role, ColumnRole::Code | ColumnRole::Identifier),
-            None if term.unit.is_some() || term.meaning.summing != Summing::Never => false,
-            None => {
-                self.has_zero_example
-                    || has_length
-                    || is_named_code(term)
-                    || (is_key && !has_bounds)
-            }
-        };
-        if term.format == Format::Integer && is_code {
-            term.kind = Kind::Code;
         }
+    }
+
+    /// Returns whether a term's whole numbers identify something, and do not count it.
+    fn suggests_code(&self, term: &Term, is_key: bool) -> bool {
+        if let Some(role) = term.meaning.role {
+            return matches!(role, ColumnRole::Code | ColumnRole::Identifier);
+        }
+        let is_quantity = term.unit.is_some() || term.meaning.summing != Summing::Never;
+        if is_quantity {
+            return false;
+        }
+
+        let has_fixed_form =
+            ["pattern", "length", "minLength"].iter().any(|key| self.properties.contains_key(*key));
+        let is_unbounded_key = is_key && self.first_bound().is_none();
+        self.has_zero_example || has_fixed_form || is_named_code(term) || is_unbounded_key
     }
 }
 
 /// Returns whether a term's name, title or first words show that its digits are a code.
 fn is_named_code(term: &Term) -> bool {
     const WORDS: usize = 4;
-    let start = term.description.iter().flat_map(|text| words(text).into_iter().take(WORDS));
+    let description_start =
+        term.description.iter().flat_map(|text| words(text).into_iter().take(WORDS));
     let names = [&term.name].into_iter().chain(&term.title).flat_map(|name| words(name));
-    let all_words: Vec<String> = names.chain(start).collect();
+    let all_words: Vec<String> = names.chain(description_start).collect();
     let is_count = all_words.iter().any(|word| word.starts_with("antal") || word == "count")
         || all_words.windows(2).any(|pair| pair == ["number", "of"]);
-    let is_code = |words: &[String]| NumberKind::of(&words.join(" "), None) == NumberKind::Code;
+    let name_a_code = |words: &[String]| NumberKind::of(&words.join(" "), None) == NumberKind::Code;
     CODES.contains(&term.name.to_lowercase().as_str())
-        || is_code(&words(&term.name))
-        || (!is_count && is_code(&all_words))
+        || name_a_code(&words(&term.name))
+        || (!is_count && name_a_code(&all_words))
 }
 
 /// Applies one property. Returns `None` if it is unknown, or does not fit the term.
-fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
+fn apply_property(term: &mut Term, key: &str, value: &Value) -> Option<()> {
     let items = value.as_array().map_or(core::slice::from_ref(value), Vec::as_slice);
-    let texts = || items.iter().filter_map(text).filter(|text| !text.is_empty());
-    let length = || text(value)?.parse().ok();
+    let texts = || items.iter().filter_map(scalar_text).filter(|text| !text.is_empty());
+    let length = || scalar_text(value)?.parse().ok();
     let kind = term.kind;
     let format = term.format;
     let bound =
-        || if kind.has_ranks() { canonical(&text(value)?, kind, Format::Any) } else { None };
+        || if kind.has_ranks() { canonical(&scalar_text(value)?, kind, Format::Any) } else { None };
 
     let limits = &mut term.constraints;
     match key {
@@ -262,13 +314,19 @@ fn set(term: &mut Term, key: &str, value: &Value) -> Option<()> {
         "exclusiveMaximum" | "maxExclusive" => limits.exclusive_maximum = Some(bound()?),
         "minLength" => limits.min_length = Some(length()?),
         "maxLength" => limits.max_length = Some(length()?),
-        "length" => (limits.min_length, limits.max_length) = (Some(length()?), length()),
+        "length" => {
+            limits.min_length = Some(length()?);
+            limits.max_length = limits.min_length;
+        }
         "pattern" => {
             // A pattern describes how a number or date is written, which conforming changes.
-            let pattern = value
-                .as_str()
-                .filter(|pattern| pattern.len() <= PATTERN_BYTES_MAX && !kind.has_ranks())?;
-            limits.pattern = Some(Pattern::new(pattern, false).map(|_| pattern.to_owned())?);
+            let pattern = value.as_str()?;
+            if kind.has_ranks() || pattern.len() > PATTERN_BYTES_MAX {
+                return None;
+            }
+            let ignores_case = false;
+            Pattern::new(pattern, ignores_case)?;
+            limits.pattern = Some(pattern.to_owned());
         }
         "trueValues" | "falseValues" if kind == Kind::Boolean => {
             let value = (key == "trueValues").to_string();

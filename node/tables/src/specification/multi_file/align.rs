@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::column::{Column, Values};
 use crate::model::table::Table;
 use crate::schema::{ColumnRole, ColumnSchema, Summing};
-use crate::specification::conform::{self, added, blank, build, too_large, unreadable};
+use crate::specification::conform::{self, added_term, blank, build, mark_unreadable, too_large};
 use crate::specification::notation::{self, Order};
 use crate::specification::{
     Conformed, Definition, Format, Matched, MatchedBy, Report, Term, columns, units,
@@ -104,7 +104,7 @@ impl Alignment {
         scan.finish(Ok(()))?;
 
         // This empty column stands in for those that only other files have.
-        let stand_in = added(columns::ROW, Kind::Text, ColumnRole::Other);
+        let stand_in = added_term(columns::ROW, Kind::Text, ColumnRole::Other);
         rewritten.push(conform::empty(&stand_in, rows));
         let part =
             Table { columns: rewritten, rows, is_cut: table.outline().is_cut, ..Table::empty() };
@@ -233,7 +233,7 @@ impl<'a> CellReader<'a> {
         let unit = self.source.unit();
         let has_unit =
             self.term.kind == Kind::Number && units::split_cell(cell.trim(), unit).1.is_some();
-        if has_unit { format!("{cell} (?)") } else { unreadable(cell, None, &self.target) }
+        if has_unit { format!("{cell} (?)") } else { mark_unreadable(cell, None, &self.target) }
     }
 }
 
