@@ -32,11 +32,11 @@ pub struct About {
 
 /// Suggests metadata from a file's name and tables.
 pub fn about(name: &str, tables: &[Table]) -> About {
-    let above = match tables {
+    let table_title = match tables {
         [table] => table.title().filter(|title| is_descriptive(title)),
         _ => None,
     };
-    let title = above.map_or_else(|| readable(name), excerpt);
+    let title = table_title.map_or_else(|| title_from_file_name(name), excerpt);
     let description = description(tables);
     let period = period(tables);
     About { description, is_swedish: is_swedish(&title, tables), period, title }
@@ -73,13 +73,13 @@ fn description(tables: &[Table]) -> Sentence {
         return Sentence::default();
     }
     say(
-        format!("{swedish} {}.", listed(&names, "och", "till")),
-        format!("{english} {}.", listed(&names, "and", "more")),
+        format!("{swedish} {}.", list_in_words(&names, "och", "till")),
+        format!("{english} {}.", list_in_words(&names, "and", "more")),
     )
 }
 
 /// Lists names as a sentence does: "a, b and c", or "a, b and 7 more".
-fn listed(names: &[String], and: &str, more: &str) -> String {
+fn list_in_words(names: &[String], and: &str, more: &str) -> String {
     let (shown, others) = names.split_at(names.len().min(NAMED));
     match (shown, others.len()) {
         ([only], 0) => only.clone(),
@@ -89,15 +89,16 @@ fn listed(names: &[String], and: &str, more: &str) -> String {
 }
 
 /// Converts a file name to a title: `badvatten_2024.csv` becomes "Badvatten 2024".
-fn readable(name: &str) -> String {
+fn title_from_file_name(name: &str) -> String {
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
     // Browsers append a number such as ` (2)` to a duplicate file name.
-    let copy = |(_, number): &(&str, &str)| number.bytes().all(|byte| byte.is_ascii_digit());
-    let numbered = stem.strip_suffix(')').and_then(|stem| stem.rsplit_once(" ("));
-    let stem = numbered.filter(copy).map_or(stem, |(stem, _)| stem);
+    let stem = match stem.strip_suffix(')').and_then(|stem| stem.rsplit_once(" (")) {
+        Some((original, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => original,
+        _ => stem,
+    };
 
     // A hyphen is kept between digits, and wherever another character separates the words.
-    let has_others = stem.contains(['_', ' ', '+']);
+    let has_other_separators = stem.contains(['_', ' ', '+']);
     let mut title = String::new();
     let mut letters = stem.chars().peekable();
     while let Some(letter) = letters.next() {
@@ -105,7 +106,7 @@ fn readable(name: &str) -> String {
             && letters.peek().is_some_and(char::is_ascii_digit);
         match letter {
             '_' | '+' => title.push(' '),
-            '-' if !has_others && !joins_digits => title.push(' '),
+            '-' if !has_other_separators && !joins_digits => title.push(' '),
             _ if title.is_empty() => title.extend(letter.to_uppercase()),
             _ => title.push(letter),
         }
@@ -132,23 +133,25 @@ fn is_swedish(title: &str, tables: &[Table]) -> bool {
 /// Finds the period that the data covers. Returns `None` if several columns could define it.
 fn period(tables: &[Table]) -> Option<(String, String)> {
     let columns = || tables.iter().flat_map(Table::columns);
-    let mut with_dates = columns().filter(|column| column.kind() == Kind::Date);
-    match (with_dates.next(), with_dates.next()) {
-        (Some(column), None) => {
-            let date = |text| date::plain(text, column.writing.month_first);
-            ends(column).and_then(|(first, last)| Some((date(first)?, date(last)?)))
-        }
-        (None, _) => {
-            let mut with_years = columns().filter(|column| has_years(column));
-            let (column, None) = (with_years.next()?, with_years.next()) else { return None };
-            ends(column).map(|(first, last)| (first.trim().to_owned(), last.trim().to_owned()))
-        }
-        _ => None,
+    let date_columns: Vec<&Column> =
+        columns().filter(|column| column.kind() == Kind::Date).collect();
+    if let [dates] = date_columns[..] {
+        let (first, last) = first_and_last(dates)?;
+        let to_iso = |text| date::plain(text, dates.writing.month_first);
+        return Some((to_iso(first)?, to_iso(last)?));
     }
+    if !date_columns.is_empty() {
+        return None;
+    }
+
+    let year_columns: Vec<&Column> = columns().filter(|column| has_years(column)).collect();
+    let [years] = year_columns[..] else { return None };
+    let (first, last) = first_and_last(years)?;
+    Some((first.trim().to_owned(), last.trim().to_owned()))
 }
 
 /// Returns the first and the last value in the order of a column.
-fn ends(column: &Column) -> Option<(&str, &str)> {
+fn first_and_last(column: &Column) -> Option<(&str, &str)> {
     let last = column.ranked.checked_sub(1)?;
     Some((column.values.text(0), column.values.text(last)))
 }
@@ -156,7 +159,7 @@ fn ends(column: &Column) -> Option<(&str, &str)> {
 fn has_years(column: &Column) -> bool {
     let is_year = |text: &str| text.trim().parse().is_ok_and(|year| (1800..=2200).contains(&year));
     ["år", "ar", "year", "tid"].contains(&column.name().trim().to_lowercase().as_str())
-        && ends(column).is_some_and(|(first, last)| is_year(first) && is_year(last))
+        && first_and_last(column).is_some_and(|(first, last)| is_year(first) && is_year(last))
 }
 
 #[cfg(test)]
@@ -180,7 +183,7 @@ mod tests {
             ("README", "README"),
             (".csv", ""),
         ] {
-            assert_eq!(readable(name), title, "{name}");
+            assert_eq!(title_from_file_name(name), title, "{name}");
         }
     }
 

@@ -82,8 +82,8 @@ pub fn compare(old: &Table, new: &Table) -> Difference {
     Difference {
         counts: matching.counts(),
         key: matching.key.clone(),
-        columns_added: absent(new, shared.iter().map(|column| column.new)),
-        columns_removed: absent(old, shared.iter().map(|column| column.old)),
+        columns_added: unshared_columns(new, shared.iter().map(|column| column.new)),
+        columns_removed: unshared_columns(old, shared.iter().map(|column| column.old)),
         columns: shared.iter().map(|column| column.new.key().to_owned()).collect(),
         rows: first_changes(&matching, &shared),
         is_partial: !old.is_whole() || !new.is_whole(),
@@ -94,13 +94,18 @@ pub fn compare(old: &Table, new: &Table) -> Difference {
 fn shared_columns<'t>(old: &'t Table, new: &'t Table) -> Vec<SharedColumn<'t>> {
     let old_columns = by_key(old);
     let new_columns = by_key(new);
-    let mut renamed: BTreeMap<String, VecDeque<&Column>> = BTreeMap::new();
+
+    // An old column without a namesake may match a new one that differs only in case or spacing.
+    let mut unmatched_old: BTreeMap<String, VecDeque<&Column>> = BTreeMap::new();
     for column in old.columns().iter().filter(|column| !new_columns.contains_key(column.key())) {
-        renamed.entry(fold_name(column.key())).or_default().push_back(column);
+        unmatched_old.entry(fold_name(column.key())).or_default().push_back(column);
     }
+
     let pair = |column: &'t Column| {
-        let same = old_columns.get(column.key()).copied();
-        let earlier = same.or_else(|| renamed.get_mut(&fold_name(column.key()))?.pop_front())?;
+        let earlier = match old_columns.get(column.key()) {
+            Some(namesake) => *namesake,
+            None => unmatched_old.get_mut(&fold_name(column.key()))?.pop_front()?,
+        };
         Some(SharedColumn::new(earlier, column))
     };
     new.columns().iter().filter_map(pair).collect()
@@ -111,7 +116,7 @@ fn by_key(table: &Table) -> BTreeMap<&str, &Column> {
 }
 
 /// Returns the columns of a table that are not among its shared ones.
-fn absent<'t>(table: &Table, shared: impl Iterator<Item = &'t Column>) -> Vec<String> {
+fn unshared_columns<'t>(table: &Table, shared: impl Iterator<Item = &'t Column>) -> Vec<String> {
     let shared: BTreeSet<&str> = shared.map(Column::key).collect();
     let keys = table.columns().iter().map(Column::key);
     keys.filter(|key| !shared.contains(key)).map(str::to_owned).collect()
@@ -127,8 +132,8 @@ fn first_changes(matching: &Matching, shared: &[SharedColumn<'_>]) -> Vec<RowCha
     let changes = changed.chain(added).chain(removed).map(|(old, new)| RowChange {
         old_row: old.map(|row| row + 1),
         new_row: new.map(|row| row + 1),
-        old: values(shared.iter().map(|column| column.old), old),
-        new: values(shared.iter().map(|column| column.new), new),
+        old: row_excerpts(shared.iter().map(|column| column.old), old),
+        new: row_excerpts(shared.iter().map(|column| column.new), new),
     });
     let mut bytes = 0;
     let fits = |change: &RowChange| {
@@ -139,6 +144,6 @@ fn first_changes(matching: &Matching, shared: &[SharedColumn<'_>]) -> Vec<RowCha
     changes.take(DIFFERENCE_ROWS_MAX).take_while(fits).collect()
 }
 
-fn values<'a>(columns: impl Iterator<Item = &'a Column>, row: Option<usize>) -> Vec<String> {
+fn row_excerpts<'a>(columns: impl Iterator<Item = &'a Column>, row: Option<usize>) -> Vec<String> {
     row.map_or_else(Vec::new, |row| columns.map(|column| excerpt(column.value(row))).collect())
 }

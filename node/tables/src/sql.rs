@@ -127,6 +127,29 @@ pub fn cautions(
     scan.finish(warnings)
 }
 
+/// Parses evenly spaced timestamps of a column.
+fn sample_timestamps(cells: Cells<'_>) -> Vec<date::Span> {
+    const SAMPLE: usize = 512;
+    let column = cells.column;
+    let codes: Vec<u32> = (0..column.ranked).step_by(column.ranked as usize / SAMPLE + 1).collect();
+    let spans = cells.map(&codes, |_, text| date::span(text, column.writing.month_first));
+    spans.into_iter().flatten().collect()
+}
+
+/// Returns whether a timestamp has the offset that Sweden had at that instant.
+fn is_in_swedish_time(span: &date::Span) -> bool {
+    let Some(instant) = DateTime::from_timestamp(span.start - span.offset, 0) else { return false };
+    let swedish_offset = instant.with_timezone(&Stockholm).offset().fix().local_minus_utc();
+    i64::from(swedish_offset) == span.offset
+}
+
+/// Writes an offset from UTC as `+01:00`.
+fn format_offset(seconds: i64) -> String {
+    let sign = if seconds < 0 { '-' } else { '+' };
+    let minutes = seconds.abs() / 60;
+    format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60)
+}
+
 /// Typed reads of one column. Texts lack surrounding spaces, as in filters and groups.
 #[derive(Debug, Clone)]
 pub struct ColumnReader {
@@ -144,7 +167,7 @@ impl ColumnReader {
             .collect()
     }
 
-    fn with<T: Default>(&self, read: impl FnOnce(Cells<'_>) -> T) -> Result<T, QueryError> {
+    fn with_cells<T: Default>(&self, read: impl FnOnce(Cells<'_>) -> T) -> Result<T, QueryError> {
         let scan = self.table.scan();
         let result = scan.column(self.column.index).map_or_default(read);
         scan.finish(Ok(result))
@@ -161,68 +184,52 @@ impl ColumnReader {
     /// Returns the number and the bytes of its distinct values, and whether its rows are quick to read
     /// without them.
     pub fn dictionary_size(&self) -> (u32, usize, bool) {
-        self.with(|cells| {
-            (
-                cells.len(),
-                cells.text_bytes(),
-                self.has_amounts(cells) || cells.by_row(&[0]).is_some(),
-            )
-        })
-        .unwrap_or_default()
+        let size = self.with_cells(|cells| {
+            let is_stored_by_row = self.has_amounts(cells) || cells.by_row(&[0]).is_some();
+            (cells.len(), cells.text_bytes(), is_stored_by_row)
+        });
+        size.unwrap_or_default()
     }
 
     /// Returns the time zone that a column's timestamps are written in, judged by a sample. If they have
     /// no common zone, it reads them as local times from now on. Either way, each keeps its day.
     pub fn settle_time_zone(&mut self) -> Result<Option<String>, QueryError> {
-        const SAMPLE: usize = 512;
         if self.column.value_type != ZONED {
             return Ok(None);
         }
 
-        let spans = self.with(|cells| {
-            let codes: Vec<u32> = (0..cells.column.ranked)
-                .step_by(cells.column.ranked as usize / SAMPLE + 1)
-                .collect();
-            cells.map(&codes, |_, text| date::span(text, cells.column.writing.month_first))
-        })?;
-        let spans: Vec<_> = spans.into_iter().flatten().collect();
-
-        let is_swedish = |span: &date::Span| {
-            DateTime::from_timestamp(span.start - span.offset, 0).is_some_and(|instant| {
-                i64::from(instant.with_timezone(&Stockholm).offset().fix().local_minus_utc())
-                    == span.offset
-            })
-        };
-
-        let offset = spans.first().map_or(0, |span| span.offset);
-        Ok(if spans.iter().all(is_swedish) {
-            Some(Stockholm.name().to_owned())
-        } else if spans.iter().all(|span| span.offset == offset) {
-            let minutes = offset.abs() / 60;
-            Some(format!(
-                "{}{:02}:{:02}",
-                if offset < 0 { '-' } else { '+' },
-                minutes / 60,
-                minutes % 60
-            ))
+        let sample = self.with_cells(sample_timestamps)?;
+        let first_offset = sample.first().map_or(0, |span| span.offset);
+        if sample.iter().all(is_in_swedish_time) {
+            Ok(Some(Stockholm.name().to_owned()))
+        } else if sample.iter().all(|span| span.offset == first_offset) {
+            Ok(Some(format_offset(first_offset)))
         } else {
+            // Without a common zone, only local times keep each timestamp on its own day.
             self.column.value_type = LOCAL;
-            None
-        })
+            Ok(None)
+        }
     }
 
     /// Returns the whole months of the periods with these codes.
     pub fn months(&self, codes: &[u32]) -> Result<DaySet, QueryError> {
-        self.with(|cells| coverage::months_of(cells, &Bits::of(cells.len() as usize, codes)))
+        self.with_cells(|cells| coverage::months_of(cells, &Bits::of(cells.len() as usize, codes)))
     }
 
     /// Returns whether a sum of its integers could come near the limit of 64 bits.
     pub fn has_huge_integers(&self) -> bool {
-        let is_huge = |cells: Cells<'_>, code| matches!(self.value(&cells.text(code)), Value::Integer(it) if it.unsigned_abs().saturating_mul(self.table.rows() as u64) > 1 << 56);
-        self.with(|cells| {
+        const SUM_MAX: u64 = 1 << 56;
+        let rows = self.table.rows() as u64;
+        let is_huge = |cells: Cells<'_>, code| match self.value(&cells.text(code)) {
+            Value::Integer(number) => number.unsigned_abs().saturating_mul(rows) > SUM_MAX,
+            _ => false,
+        };
+
+        // The values are sorted, so the first and the last are the extremes.
+        let has_huge_extreme = self.with_cells(|cells| {
             is_huge(cells, 0) || is_huge(cells, cells.column.ranked.saturating_sub(1))
-        })
-        .unwrap_or(true)
+        });
+        has_huge_extreme.unwrap_or(true)
     }
 
     fn has_amounts(&self, cells: Cells<'_>) -> bool {
@@ -237,38 +244,40 @@ impl ColumnReader {
         codes: Range<u32>,
         visit: &mut dyn FnMut(Value<'_>),
     ) -> Result<(), QueryError> {
-        self.with(|cells| cells.each(codes, |_, text| visit(self.value(text))))
+        self.with_cells(|cells| cells.each(codes, |_, text| visit(self.value(text))))
     }
 
     /// Returns the codes of these sorted rows.
     pub fn codes(&self, rows: &[u32]) -> Result<Vec<u32>, QueryError> {
-        self.with(|cells| cells.codes_at(rows))
+        self.with_cells(|cells| cells.codes_at(rows))
     }
 
     /// Returns the unscaled numbers of these sorted rows, if they are exact and stored by row. A row
     /// without one has the least `i128`.
     pub fn amounts(&self, rows: &[u32]) -> Result<Option<Vec<i128>>, QueryError> {
-        self.with(|cells| self.has_amounts(cells).then(|| cells.amounts_at(rows)))
+        self.with_cells(|cells| self.has_amounts(cells).then(|| cells.amounts_at(rows)))
     }
 
     /// Visits the values of these sorted rows.
     pub fn values(&self, rows: &[u32], visit: &mut dyn FnMut(Value<'_>)) -> Result<(), QueryError> {
-        self.with(|cells| {
-            let (texts, codes) = if let Some(in_order) = cells.by_row(rows) {
-                (in_order.values(&in_order.spans(rows)), (0..).take(rows.len()).collect())
+        self.with_cells(|cells| {
+            let (texts, text_of_row) = if let Some(in_row_order) = cells.by_row(rows) {
+                let texts = in_row_order.values(&in_row_order.spans(rows));
+                (texts, (0..).take(rows.len()).collect())
             } else {
                 let mut codes = cells.codes_at(rows);
-                (cells.values(&cells.spans(&renumber(&mut codes, cells.len()))), codes)
+                let distinct_codes = renumber(&mut codes, cells.len());
+                (cells.values(&cells.spans(&distinct_codes)), codes)
             };
-            for code in codes {
-                visit(self.value(texts.text(code)));
+            for index in text_of_row {
+                visit(self.value(texts.text(index)));
             }
         })
     }
 
     /// Keeps the rows that have one of these codes.
     pub fn keep(&self, rows: &mut RowSet, codes: &[u32]) -> Result<(), QueryError> {
-        self.with(|cells| {
+        self.with_cells(|cells| {
             if codes.len() < cells.len() as usize {
                 cells.keep_rows(&mut rows.0, &Bits::of(cells.len() as usize, codes));
             }

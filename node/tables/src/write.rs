@@ -131,6 +131,7 @@ impl Dialect {
         out: &mut impl Write,
     ) -> io::Result<()> {
         let columns: Vec<&Column> = page.columns().collect();
+        let is_alone_on_line = columns.len() == 1 && !are_numbered;
         for (row, place) in page.rows().zip(page.places()) {
             if are_numbered {
                 write!(out, "{}", u64::from(*place) + 1)?;
@@ -139,7 +140,7 @@ impl Dialect {
                 if index > 0 || are_numbered {
                     self.write_delimiter(out)?;
                 }
-                let field = self.field(column, value, columns.len() == 1 && !are_numbered);
+                let field = self.field(column, value, is_alone_on_line);
                 out.write_all(field.as_bytes())?;
             }
             out.write_all(b"\r\n")?;
@@ -203,12 +204,12 @@ pub fn write_json_lines(page: &Page<'_>, out: &mut impl Write) -> io::Result<()>
     out.write_all(if page.places().is_empty() { b"" } else { b"\n" })
 }
 
-fn write_objects(page: &Page<'_>, between: &str, out: &mut impl Write) -> io::Result<()> {
+fn write_objects(page: &Page<'_>, separator: &str, out: &mut impl Write) -> io::Result<()> {
     let columns: Vec<&Column> = page.columns().collect();
     let keys = columns.iter().map(|column| serde_json::to_string(column.key()));
     let keys = keys.collect::<Result<Vec<String>, _>>()?;
     for (index, row) in page.rows().enumerate() {
-        out.write_all(if index > 0 { between } else { "" }.as_bytes())?;
+        out.write_all(if index > 0 { separator } else { "" }.as_bytes())?;
         out.write_all(b"{")?;
         for (index, ((value, column), key)) in row.zip(&columns).zip(&keys).enumerate() {
             write!(out, "{}{key}:", if index > 0 { "," } else { "" })?;

@@ -32,24 +32,30 @@ enum Comparable<'a> {
     Number(Box<str>),
 }
 
+impl<'a> Comparable<'a> {
+    /// Without a decimal mark, a cell is compared as text.
+    fn new(cell: &'a str, unit: Option<&str>, decimal_comma: Option<bool>) -> Self {
+        match decimal_comma.and_then(|comma| normalise(number::without_unit(cell, unit), comma)) {
+            Some(number) => Self::Number(number),
+            None => Self::Text(trim(cell)),
+        }
+    }
+}
+
 impl<'a> SharedColumn<'a> {
     pub(super) fn new(old: &'a Column, new: &'a Column) -> Self {
         let mut id_by_value = HashMap::new();
         // Cells with different units differ, whatever their numbers.
         let unit = old.unit().filter(|unit| new.unit() == Some(unit));
-        let mut ids = |column: &'a Column, other: &Column| -> Vec<usize> {
-            let decimal_comma = decimal_comma(column, other);
-            let id = |value: &'a str| {
-                let number = decimal_comma
-                    .and_then(|comma| normalise(number::without_unit(value, unit), comma));
-                let value =
-                    number.map_or_else(|| Comparable::Text(trim(value)), Comparable::Number);
-                let next = id_by_value.len();
-                *id_by_value.entry(value).or_insert(next)
+        let mut value_ids = |column: &'a Column, other_edition: &Column| -> Vec<usize> {
+            let decimal_comma = decimal_comma(column, other_edition);
+            let id_of = |cell: &'a str| {
+                let unused_id = id_by_value.len();
+                *id_by_value.entry(Comparable::new(cell, unit, decimal_comma)).or_insert(unused_id)
             };
-            column.different().map(id).collect()
+            column.different().map(id_of).collect()
         };
-        Self { old, new, old_ids: ids(old, new), new_ids: ids(new, old) }
+        Self { old, new, old_ids: value_ids(old, new), new_ids: value_ids(new, old) }
     }
 
     /// Returns an id that two cells share only if their values are equal.
@@ -86,9 +92,10 @@ fn normalise(value: &str, decimal_comma: bool) -> Option<Box<str>> {
         None => (Cow::Borrowed(mantissa), 0),
     };
 
+    // Trailing zeros and decimals move into the exponent, so equal numbers get equal texts.
     let significant = digits.trim_end_matches('0');
-    let zeros = i64::try_from(digits.len() - significant.len()).ok()?;
-    let exponent = exponent.parse::<i64>().ok()? + zeros - i64::try_from(decimals).ok()?;
+    let trailing_zeros = i64::try_from(digits.len() - significant.len()).ok()?;
+    let exponent = exponent.parse::<i64>().ok()? + trailing_zeros - i64::try_from(decimals).ok()?;
     let percent = if trim(value).ends_with('%') { "%" } else { "" };
     Some(match significant.trim_start_matches('0') {
         "" => format!("0{percent}").into(),

@@ -7,7 +7,6 @@ use hashbrown::HashTable;
 
 use super::Counts;
 use super::cells::{SharedColumn, Side};
-use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::schema::ColumnRole;
 
@@ -35,27 +34,32 @@ impl Matching {
             return Self { added, removed, ..Self::default() };
         }
 
-        let by_key = |key: Key<'_>| {
+        let match_if_unique = |key: Key<'_>| {
             let groups = Groups::new(old.rows(), new.rows(), &key);
             groups.are_unique().then(|| Self {
                 key: key.iter().map(|column| column.new.key().to_owned()).collect(),
-                ..groups.pair(shared)
+                ..groups.pair_rows(shared)
             })
         };
 
-        let mut declared = [new, old].into_iter().filter_map(|table| primary_key(table, shared));
-        let differences = |matching: &Self| {
-            matching.changed.len() + matching.added.len() + matching.removed.len()
-        };
-        declared
-            .find_map(by_key)
-            .or_else(|| inferred_keys(shared).filter_map(by_key).min_by_key(differences))
-            .unwrap_or_else(|| {
-                // Without a unique key, whole rows are matched, so a changed row counts as removed
-                // and added.
-                let all: Key<'_> = shared.iter().collect();
-                Groups::new(old.rows(), new.rows(), &all).pair(&[])
-            })
+        let mut primary_keys =
+            [new, old].into_iter().filter_map(|table| primary_key(table, shared));
+        if let Some(matching) = primary_keys.find_map(match_if_unique) {
+            return matching;
+        }
+        let by_inferred_keys = inferred_keys(shared).filter_map(match_if_unique);
+        if let Some(matching) = by_inferred_keys.min_by_key(Self::differing_rows) {
+            return matching;
+        }
+
+        // Without a unique key, whole rows are matched, so a changed row counts as removed and
+        // added.
+        let all_columns: Key<'_> = shared.iter().collect();
+        Groups::new(old.rows(), new.rows(), &all_columns).pair_rows(&[])
+    }
+
+    const fn differing_rows(&self) -> usize {
+        self.changed.len() + self.added.len() + self.removed.len()
     }
 
     pub(super) fn counts(&self) -> Counts {
@@ -80,33 +84,43 @@ fn primary_key<'a>(table: &Table, shared: &'a [SharedColumn<'a>]) -> Option<Key<
 /// such column or the first identifier. The shorter keys find corrected texts, which the longest
 /// takes for a removed and an added row.
 fn inferred_keys<'a>(shared: &'a [SharedColumn<'a>]) -> impl Iterator<Item = Key<'a>> {
-    let roles = shared.iter().map(|column| (column, role(column)));
-    let labels: Vec<_> = roles.filter(|(_, role)| *role != ColumnRole::Measure).collect();
-    let identifier = labels.iter().position(|(_, role)| *role == ColumnRole::Identifier);
-    let with_times = |chosen: usize| -> Key<'a> {
-        let labels = labels.iter().enumerate();
-        let key = labels.filter(|(index, (_, role))| *index == chosen || *role == ColumnRole::Time);
-        key.map(|(_, (column, _))| *column).collect()
+    let with_roles = shared.iter().map(|column| (column, shared_role(column)));
+    let labels: Vec<_> = with_roles.filter(|(_, role)| *role != ColumnRole::Measure).collect();
+    let times_and_label = |chosen: usize| -> Key<'a> {
+        let mut key = Vec::new();
+        for (index, &(column, role)) in labels.iter().enumerate() {
+            if index == chosen || role == ColumnRole::Time {
+                key.push(column);
+            }
+        }
+        key
     };
-    let shorter = identifier.filter(|index| *index > 0).into_iter().chain([0]).map(with_times);
-    let mut keys: Vec<Key<'a>> = vec![labels.iter().map(|(column, _)| *column).collect()];
-    keys.extend(shorter.filter(|key| key.len() < labels.len()));
+
+    // The shorter keys find corrected texts, which the longest takes for two different rows.
+    let first_identifier = labels.iter().position(|(_, role)| *role == ColumnRole::Identifier);
+    let chosen_labels = first_identifier.filter(|index| *index > 0).into_iter().chain([0]);
+    let shorter_keys = chosen_labels.map(times_and_label).filter(|key| key.len() < labels.len());
+
+    let all_labels: Key<'a> = labels.iter().map(|(column, _)| *column).collect();
+    let keys: Vec<Key<'a>> = [all_labels].into_iter().chain(shorter_keys).collect();
+    // A key must leave some column to compare.
     keys.into_iter().filter(|key| (1..shared.len()).contains(&key.len()))
 }
 
 /// Returns the role of a column in both editions. Coordinates count as measures.
-fn role(column: &SharedColumn<'_>) -> ColumnRole {
-    let stated = column.new.meaning().role.or(column.old.meaning().role);
-    let roles = match stated {
-        Some(role) => [role; 2],
-        None => [column.old, column.new].map(Column::proposed_role),
+fn shared_role(column: &SharedColumn<'_>) -> ColumnRole {
+    let (old_role, new_role) = match column.new.meaning().role.or(column.old.meaning().role) {
+        Some(stated) => (stated, stated),
+        None => (column.old.proposed_role(), column.new.proposed_role()),
     };
-    match roles {
-        _ if roles.contains(&ColumnRole::Time) => ColumnRole::Time,
-        _ if roles.contains(&ColumnRole::Measure) || roles.contains(&ColumnRole::Coordinate) => {
-            ColumnRole::Measure
-        }
-        [_, new] => new,
+
+    let either_is = |role| old_role == role || new_role == role;
+    if either_is(ColumnRole::Time) {
+        ColumnRole::Time
+    } else if either_is(ColumnRole::Measure) || either_is(ColumnRole::Coordinate) {
+        ColumnRole::Measure
+    } else {
+        new_role
     }
 }
 
@@ -118,32 +132,37 @@ struct Groups {
     count: usize,
 }
 
+/// A group in the hash table, which is recognised by its first row.
+struct KnownGroup {
+    hash: u64,
+    first_row: (Side, usize),
+    number: usize,
+}
+
 impl Groups {
     fn new(old_rows: usize, new_rows: usize, key: &[&SharedColumn<'_>]) -> Self {
         let state = RandomState::new();
-        // The hash, the first row and the number of each group.
-        let mut groups = HashTable::<(u64, (Side, usize), usize)>::with_capacity(old_rows);
-        let mut group = |side: Side, row: usize| {
+        let mut groups = HashTable::<KnownGroup>::with_capacity(old_rows);
+        let mut group_of = |side: Side, row: usize| {
             let mut hasher = state.build_hasher();
             for column in key {
                 column.id(side, row).hash(&mut hasher);
             }
             let hash = hasher.finish();
-            let next = groups.len();
-            let is_same =
-                |&(other_hash, (first_side, first_row), _): &(u64, (Side, usize), usize)| {
-                    other_hash == hash
-                        && key
-                            .iter()
-                            .all(|column| column.id(first_side, first_row) == column.id(side, row))
-                };
-            let entry = groups.entry(hash, is_same, |(hash, _, _)| *hash);
-            let (_, _, number) = *entry.or_insert((hash, (side, row), next)).get();
-            number
+
+            let has_same_key = |group: &KnownGroup| {
+                let (first_side, first_row) = group.first_row;
+                group.hash == hash
+                    && key
+                        .iter()
+                        .all(|column| column.id(first_side, first_row) == column.id(side, row))
+            };
+            let new_group = KnownGroup { hash, first_row: (side, row), number: groups.len() };
+            groups.entry(hash, has_same_key, |group| group.hash).or_insert(new_group).get().number
         };
 
-        let old = (0..old_rows).map(|row| group(Side::Old, row)).collect();
-        let new = (0..new_rows).map(|row| group(Side::New, row)).collect();
+        let old = (0..old_rows).map(|row| group_of(Side::Old, row)).collect();
+        let new = (0..new_rows).map(|row| group_of(Side::New, row)).collect();
         Self { old, new, count: groups.len() }
     }
 
@@ -158,35 +177,41 @@ impl Groups {
     }
 
     /// Pairs the rows of each group in order, and compares each pair in the given columns.
-    fn pair(&self, compared: &[SharedColumn<'_>]) -> Matching {
-        // A linked list of the unpaired old rows of each group.
-        let mut first = vec![None; self.count];
-        let mut next = vec![None; self.old.len()];
-        for (row, (group, next)) in self.old.iter().zip(&mut next).enumerate().rev() {
-            *next = first.get_mut(*group).and_then(|first| first.replace(row));
+    fn pair_rows(&self, compared: &[SharedColumn<'_>]) -> Matching {
+        // The unpaired old rows of each group form a linked list.
+        let mut first_unpaired = vec![None; self.count];
+        let mut next_in_group = vec![None; self.old.len()];
+        for (row, (group, next)) in self.old.iter().zip(&mut next_in_group).enumerate().rev() {
+            *next = first_unpaired.get_mut(*group).and_then(|first| first.replace(row));
         }
 
         let mut matching = Matching::default();
-        for (new, group) in self.new.iter().enumerate() {
-            let Some(first) = first.get_mut(*group) else { continue };
-            let Some(old) = *first else {
-                matching.added.push(new);
+        for (new_row, group) in self.new.iter().enumerate() {
+            let Some(list_head) = first_unpaired.get_mut(*group) else { continue };
+            let Some(old_row) = *list_head else {
+                matching.added.push(new_row);
                 continue;
             };
-            *first = next.get(old).copied().flatten();
-            if compared.iter().all(|column| column.id(Side::Old, old) == column.id(Side::New, new))
-            {
+            *list_head = next_in_group.get(old_row).copied().flatten();
+
+            let is_equal = |column: &SharedColumn<'_>| {
+                column.id(Side::Old, old_row) == column.id(Side::New, new_row)
+            };
+            if compared.iter().all(is_equal) {
                 matching.unchanged += 1;
             } else {
-                matching.changed.push((old, new));
+                matching.changed.push((old_row, new_row));
             }
         }
 
-        let is_unpaired = |(row, group): &(usize, &usize)| {
-            first.get(**group).copied().flatten().is_some_and(|first| *row >= first)
-        };
-        matching.removed =
-            self.old.iter().enumerate().filter(is_unpaired).map(|(row, _)| row).collect();
+        // The old rows that are still in a list have been removed.
+        for (old_row, group) in self.old.iter().enumerate() {
+            if let Some(&Some(first)) = first_unpaired.get(*group)
+                && old_row >= first
+            {
+                matching.removed.push(old_row);
+            }
+        }
         matching
     }
 }

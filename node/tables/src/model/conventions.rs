@@ -34,6 +34,35 @@ fn time_of_day(text: &str) -> Option<&str> {
     })
 }
 
+/// A column whose labels seem to hold for the empty cells below them.
+struct SparseLabels {
+    index: usize,
+    /// Whether the groups list the same things, or the column has no heading, as in the exports of
+    /// statistics databases.
+    is_clear: bool,
+}
+
+/// Returns whether the groups that begin at some rows list the same items, each of them once.
+fn list_same_items(items: &Column, item_rows: &[usize], group_starts: &[usize]) -> bool {
+    let group_of = |row: &usize| group_starts.partition_point(|start| start <= row);
+    let distinct_in_groups: BTreeSet<_> =
+        item_rows.iter().map(|row| (items.code(*row), group_of(row))).collect();
+    let are_unique_in_groups = distinct_in_groups.len() == item_rows.len();
+    let recur_between_groups = items.ranked as usize * 3 <= item_rows.len() * 2;
+
+    // Empty cells under a single label are no pattern. Their values may just be missing.
+    let groups = item_rows.chunk_by(|one, next| group_of(one) == group_of(next));
+    are_unique_in_groups && recur_between_groups && groups.filter(|rows| rows.len() > 1).count() > 1
+}
+
+/// Returns whether a label is written again, other than for its subtotal. It was then not left out.
+fn repeats_label(labels: &Column, labelled_rows: &[usize], items: &Column) -> bool {
+    let mut neighbours = labelled_rows.iter().zip(labelled_rows.iter().skip(1));
+    neighbours.any(|(row, next)| {
+        labels.code(*row) == labels.code(*next) && likeness(items.value(*next)).is_none()
+    })
+}
+
 impl Table {
     fn may_be_handmade(&self) -> bool {
         !self.head.is_empty() && self.rows <= HANDMADE_ROWS_MAX
@@ -44,10 +73,10 @@ impl Table {
         if !self.may_be_handmade() {
             return;
         }
-        let labels = self.labels_written_once();
+        let sparse_labels = self.sparse_label_columns();
         let is_workbook = self.dialect.delimiter.is_none();
-        let found = self.columns.iter().enumerate().map(|(index, column)| {
-            if labels.contains(&(index, true)) {
+        let conventions = self.columns.iter().enumerate().map(|(index, column)| {
+            if sparse_labels.iter().any(|label| label.index == index && label.is_clear) {
                 Some(Convention::FillDown)
             } else if is_workbook && column.has_midnights() {
                 Some(Convention::TimeOfDay)
@@ -55,107 +84,93 @@ impl Table {
                 column.has_footnote_marks().then_some(Convention::FootnoteMarks)
             }
         });
-        self.apply_conventions(found.collect());
+        self.apply_conventions(conventions.collect());
     }
 
     /// Applies a convention to each column that has one, and infers its type again.
     pub(super) fn apply_conventions(&mut self, conventions: Vec<Option<Convention>>) {
-        let fills = conventions.contains(&Some(Convention::FillDown));
+        let fills_down = conventions.contains(&Some(Convention::FillDown));
         // The rows at which a label stops holding.
-        let mut breaks = vec![false; if fills { self.rows } else { 0 }];
+        let mut breaks = vec![false; if fills_down { self.rows } else { 0 }];
         if let Some(last) = breaks.last_mut() {
             *last = self.ends_with_grand_total();
         }
 
-        let mut filled = 0;
+        let mut filled_columns = 0;
         for (column, convention) in self.columns.iter_mut().zip(conventions) {
             match convention {
-                Some(Convention::FillDown) if filled < FILLED_COLUMNS_MAX => {
+                Some(Convention::FillDown) if filled_columns < FILLED_COLUMNS_MAX => {
                     column.fill_down(&mut breaks);
-                    filled += 1;
+                    filled_columns += 1;
                 }
-                Some(Convention::TimeOfDay) => column.show_times(),
+                Some(Convention::TimeOfDay) => column.replace_dates_with_times(),
                 Some(Convention::FootnoteMarks) => {}
                 _ => continue,
             }
             column.heading.meaning.convention = convention;
-            column.set_type(column.tally(column.unit()).infer(
-                &column.heading,
-                column.clues,
-                Stated::default(),
-            ));
+            let tally = column.tally(column.unit());
+            column.set_type(tally.infer(&column.heading, column.clues, Stated::default()));
         }
     }
 
     /// Returns whether the last row has a total's label that no other row has, and follows several
     /// groups.
     fn ends_with_grand_total(&self) -> bool {
-        let last = self.rows.saturating_sub(1);
-        let label = self.columns.iter().find(|column| !is_blank(column.value(last)));
-        self.columns.first().is_some_and(|column| column.ranked > 1)
-            && label.is_some_and(|it| {
-                likeness(it.value(last)) == Some(Likeness::Label)
-                    && (0..last).all(|row| it.code(row) != it.code(last))
-            })
+        let last_row = self.rows.saturating_sub(1);
+        let has_several_groups = self.columns.first().is_some_and(|column| column.ranked > 1);
+        let Some(labels) = self.columns.iter().find(|column| !is_blank(column.value(last_row)))
+        else {
+            return false;
+        };
+
+        has_several_groups
+            && likeness(labels.value(last_row)) == Some(Likeness::Label)
+            && (0..last_row).all(|row| labels.code(row) != labels.code(last_row))
     }
 
-    /// Finds the first columns whose labels seem to hold for the empty cells below them. Each comes
-    /// with whether that is clear: the groups list the same things, or the column has no heading, as
-    /// in the exports of statistics databases.
-    fn labels_written_once(&self) -> Vec<(usize, bool)> {
-        let written_rows = |column: &Column| -> Vec<usize> {
-            (0..self.rows).filter(|row| !is_blank(column.value(*row))).collect()
-        };
-        let leading = self
+    /// Finds the first columns whose labels seem to hold for the empty cells below them.
+    fn sparse_label_columns(&self) -> Vec<SparseLabels> {
+        // Such a column has a label in its first row, and is empty in at least a third of its rows.
+        let sparse: Vec<(&Column, Vec<usize>)> = self
             .columns
             .iter()
             .take(FILLED_COLUMNS_MAX)
-            .map(|column| (column, written_rows(column)));
-        let sparse: Vec<_> = leading
+            .map(|column| (column, self.filled_rows(column)))
             .take_while(|(_, rows)| rows.first() == Some(&0) && rows.len() * 3 <= self.rows * 2)
             .collect();
-        let (Some(inner), Some((_, starts))) = (self.columns.get(sparse.len()), sparse.last())
-        else {
-            return Vec::new();
-        };
+        let Some((outermost, outermost_rows)) = sparse.first() else { return Vec::new() };
+        let Some((_, group_starts)) = sparse.last() else { return Vec::new() };
 
-        let items = written_rows(inner);
-        let has_numbers = self
-            .columns
-            .iter()
-            .skip(sparse.len() + 1)
-            .any(|column| column.kind == Kind::Number && !is_blank(column.name()));
-        let is_measure = |column: &Column| {
-            !is_blank(column.name()) && column.proposed_role() == ColumnRole::Measure
-        };
+        // The next column names the items of each group, and some later one has their numbers.
+        let Some(items) = self.columns.get(sparse.len()) else { return Vec::new() };
+        let item_rows = self.filled_rows(items);
+        let is_named = |column: &Column| !is_blank(column.name());
+        let mut later_columns = self.columns.iter().skip(sparse.len() + 1);
+        let has_numbers =
+            later_columns.any(|column| column.kind == Kind::Number && is_named(column));
+        let is_measure =
+            |column: &Column| is_named(column) && column.proposed_role() == ColumnRole::Measure;
         if !has_numbers
-            || items.len() * 2 <= self.rows
+            || item_rows.len() * 2 <= self.rows
             || sparse.iter().any(|(column, _)| is_measure(column))
         {
             return Vec::new();
         }
 
-        let group = |row: &usize| starts.partition_point(|start| start <= row);
-        let pairs: BTreeSet<_> = items.iter().map(|row| (inner.code(*row), group(row))).collect();
-        // Empty cells under a single label are no pattern. Their values may just be missing.
-        let lists = items.chunk_by(|one, next| group(one) == group(next)).filter(|it| it.len() > 1);
-        let are_alike = pairs.len() == items.len()
-            && inner.ranked as usize * 3 <= items.len() * 2
-            && lists.count() > 1;
-
-        // A label that is written again, other than for its subtotal, is not one that was left out.
-        let has_repeats = |(column, rows): &(&Column, Vec<usize>)| {
-            !rows.is_sorted_by(|one, next| {
-                column.code(*one) != column.code(*next) || likeness(inner.value(*next)).is_some()
-            })
-        };
-        if sparse.first().is_some_and(has_repeats) {
+        let groups_are_alike = list_same_items(items, &item_rows, group_starts);
+        if repeats_label(outermost, outermost_rows, items) {
             return Vec::new();
         }
 
-        let candidates =
-            sparse.iter().map(|(column, _)| are_alike || is_blank(column.name())).enumerate();
-        candidates.filter(|(_, is_clear)| *is_clear || starts.len() > 1).collect()
+        let candidates = sparse.iter().enumerate().map(|(index, (column, _))| SparseLabels {
+            index,
+            is_clear: groups_are_alike || !is_named(column),
+        });
+        candidates.filter(|labels| labels.is_clear || group_starts.len() > 1).collect()
+    }
+
+    fn filled_rows(&self, column: &Column) -> Vec<usize> {
+        (0..self.rows).filter(|row| !is_blank(column.value(*row))).collect()
     }
 
     /// Adds the warnings and remarks about conventions.
@@ -164,19 +179,18 @@ impl Table {
         let unfilled = if is_confirmed || !self.may_be_handmade() {
             Vec::new()
         } else {
-            self.labels_written_once()
+            self.sparse_label_columns()
         };
 
-        let mut found: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
+        let mut messages_by_code: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for (index, column) in self.columns.iter().enumerate() {
-            if let Some((code, message)) =
-                column.convention_warning(unfilled.iter().any(|it| it.0 == index))
-            {
-                found.entry(code).or_default().push((column.key.clone(), message));
+            let seems_unfilled = unfilled.iter().any(|labels| labels.index == index);
+            if let Some((code, message)) = column.convention_warning(seems_unfilled) {
+                messages_by_code.entry(code).or_default().push((column.key.clone(), message));
             }
         }
 
-        for (code, columns) in found {
+        for (code, columns) in messages_by_code {
             if is_confirmed && code == WarningCode::LabelsFilled {
                 for (_, message) in columns {
                     self.note(message);
@@ -215,18 +229,21 @@ impl Column {
 
     fn has_midnights(&self) -> bool {
         let [(day_zero, _), (day_one, _), ..] = FIRST_DAYS;
-        let mut early = self.different().filter(|text| time_of_day(text).is_some()).peekable();
+        let mut on_first_days =
+            self.different().filter(|text| time_of_day(text).is_some()).peekable();
+        if on_first_days.peek().is_none() {
+            return false;
+        }
+
         // Among dates, the first day of 1900 is a date, and only the day before it is a zero.
-        early.peek().is_some()
-            && (early.all(|text| text == day_zero)
-                || self.different().any(is_time_of_day)
-                || (self
-                    .different()
-                    .all(|text| text == day_one || text == day_zero || is_blank(text))
-                    && !self.mentions("datum date")))
+        let has_only_midnights =
+            || self.different().all(|text| text == day_one || text == day_zero || is_blank(text));
+        on_first_days.all(|text| text == day_zero)
+            || self.different().any(is_time_of_day)
+            || (has_only_midnights() && !self.mentions("datum date"))
     }
 
-    fn show_times(&mut self) {
+    fn replace_dates_with_times(&mut self) {
         let mut draft = Draft::default();
         let codes: Vec<u32> =
             self.different().map(|text| draft.number(time_of_day(text).unwrap_or(text))).collect();

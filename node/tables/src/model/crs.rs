@@ -74,21 +74,24 @@ impl Crs {
         // A compound system has the name of its heights at the end.
         let codes = (3006..=3024).chain(25828..=25838).chain(32601..=32660).chain(3873..=3885);
         let mut systems = codes.chain([3067, 3857]).map(Self);
-        let named = systems
-            .find(|system| system.name().is_some_and(|name| key.starts_with(&name_key(&name))));
-        named.or(matches!(&*key, "GCSRT90").then_some(Self::RT90_DEGREES))
+        let begins_key =
+            |system: &Self| system.name().is_some_and(|name| key.starts_with(&name_key(&name)));
+        systems.find(begins_key).or((key == "GCSRT90").then_some(Self::RT90_DEGREES))
     }
 
     /// Replaces a compound system or another alias with its usual code.
     pub(crate) const fn from_code(code: u32) -> Self {
         Self(match code {
+            // These systems of degrees differ too little from WGS 84 to matter on a map.
             4979 | 4619 | 4977 | 4258 | 4937 | 4659 | 5324 | 4171 | 4269 | 4283 | 4167 | 7844 => {
-                4326
+                Self::WGS84.0
             }
+            // These are the zones of SWEREF 99 and of ETRS89 with heights.
             5845..=5857 => code - 5845 + 3006,
             5971..=5976 => code - 5971 + 25831,
+            // This is the former code of RT 90 2.5 gon V.
             2400 => 3021,
-            3785 | 102_100 | 102_113 | 900_913 => 3857,
+            3785 | 102_100 | 102_113 | 900_913 => Self::WEB_MERCATOR.0,
             _ => code,
         })
     }
@@ -96,17 +99,15 @@ impl Crs {
     /// Returns the system that a geometry names itself, in either of the ways that PostGIS writes.
     pub(crate) fn of_geometry(text: &str) -> Option<Self> {
         let start = beginning(text.trim_start(), 160);
-        if let Some(rest) = start.strip_prefix("SRID=") {
-            return rest
-                .split(';')
-                .next()?
-                .parse()
-                .ok()
-                .filter(|code| *code > 0)
-                .map(Self::from_code);
+        if let Some(after_prefix) = start.strip_prefix("SRID=") {
+            let code: u32 = after_prefix.split(';').next()?.parse().ok()?;
+            return (code > 0).then_some(Self::from_code(code));
         }
-        let name =
-            start.split_once("\"crs\"")?.1.split_once("\"properties\"")?.1.split('"').nth(3)?;
+
+        // GeoJSON has `"crs":{"type":"name","properties":{"name":"EPSG:3006"}}`.
+        let (_, crs_member) = start.split_once("\"crs\"")?;
+        let (_, properties) = crs_member.split_once("\"properties\"")?;
+        let name = properties.split('"').nth(3)?;
         Some(Self::parse(name).unwrap_or(Self::UNKNOWN))
     }
 
@@ -172,9 +173,10 @@ impl Crs {
                 .then_some((longitude, latitude));
         }
         let projection = self.projection()?;
-        let south = if self.0 > 32600 { 1.0 } else { 3e6 };
+        // Only the UTM zones of WGS 84 are used as far south as the equator.
+        let northing_min = if self.0 > 32600 { 1.0 } else { 3e6 };
         let is_in_range =
-            (south..9.4e6).contains(&north) && (east - projection.false_east).abs() < 1.2e6;
+            (northing_min..9.4e6).contains(&north) && (east - projection.false_east).abs() < 1.2e6;
         is_in_range.then(|| projection.invert(north, east))
     }
 }
@@ -200,17 +202,25 @@ fn name_key(name: &str) -> String {
 
 /// Converts degrees on the Bessel ellipsoid by the Helmert transformation EPSG 1896.
 fn from_rt90(latitude: f64, longitude: f64) -> (f64, f64) {
-    const BESSEL: (f64, f64) = (6_377_397.155, 0.006_674_372_231_8);
+    const BESSEL_AXIS: f64 = 6_377_397.155;
+    const BESSEL_ECCENTRICITY_SQUARED: f64 = 0.006_674_372_231_8;
+
+    // The position becomes geocentric coordinates in metres.
     let (sine, cosine) = latitude.to_radians().sin_cos();
     let longitude = longitude.to_radians();
-    let radius = BESSEL.0 / (1.0 - BESSEL.1 * sine * sine).sqrt();
+    let radius = BESSEL_AXIS / (1.0 - BESSEL_ECCENTRICITY_SQUARED * sine * sine).sqrt();
     let x = radius * cosine * longitude.cos();
     let y = radius * cosine * longitude.sin();
-    let z = radius * (1.0 - BESSEL.1) * sine;
+    let z = radius * (1.0 - BESSEL_ECCENTRICITY_SQUARED) * sine;
+
+    // Those are shifted, and rotated by some seconds of arc around each axis.
     let [rx, ry, rz] = [-0.855, 2.141, -7.023].map(|seconds: f64| (seconds / 3600.0).to_radians());
     let (x, y, z) =
         (414.1 + x - rz * y + ry * z, 41.3 + rz * x + y - rx * z, 603.1 - ry * x + rx * y + z);
-    (y.atan2(x).to_degrees(), z.atan2(x.hypot(y) * (1.0 - FLATTENING).powi(2)).to_degrees())
+
+    let longitude = y.atan2(x);
+    let latitude = z.atan2(x.hypot(y) * (1.0 - FLATTENING).powi(2));
+    (longitude.to_degrees(), latitude.to_degrees())
 }
 
 /// A transverse Mercator projection.
@@ -258,18 +268,20 @@ impl Projection {
         let conformal = (up.sin() / across.cosh()).asin();
         let longitude = (across.sinh() / up.cos()).atan();
 
-        // A series in the squared eccentricity turns the conformal latitude into the geodetic one.
-        let e2 = FLATTENING * (2.0 - FLATTENING);
-        let e4 = e2.powi(2);
-        let e6 = e2.powi(3);
-        let e8 = e2.powi(4);
-        let sine = conformal.sin();
-        let latitude = conformal
-            + sine
-                * conformal.cos()
-                * (e2 + e4 + e6 + e8 - (7.0 * e4 + 17.0 * e6 + 30.0 * e8) / 6.0 * sine.powi(2)
-                    + (224.0 * e6 + 889.0 * e8) / 120.0 * sine.powi(4)
-                    - 4_279.0 * e8 / 1_260.0 * sine.powi(6));
-        (self.meridian + longitude.to_degrees(), latitude.to_degrees())
+        (self.meridian + longitude.to_degrees(), geodetic_latitude(conformal).to_degrees())
     }
+}
+
+/// Converts a conformal latitude, in radians, by a series in the squared eccentricity.
+fn geodetic_latitude(conformal: f64) -> f64 {
+    let e2 = FLATTENING * (2.0 - FLATTENING);
+    let e4 = e2.powi(2);
+    let e6 = e2.powi(3);
+    let e8 = e2.powi(4);
+
+    let sine = conformal.sin();
+    let series = e2 + e4 + e6 + e8 - (7.0 * e4 + 17.0 * e6 + 30.0 * e8) / 6.0 * sine.powi(2)
+        + (224.0 * e6 + 889.0 * e8) / 120.0 * sine.powi(4)
+        - 4_279.0 * e8 / 1_260.0 * sine.powi(6);
+    conformal + sine * conformal.cos() * series
 }

@@ -61,24 +61,28 @@ impl Decimal {
     /// Returns its scale without an error that follows a run of zeros or nines, and that error.
     fn without_error(self) -> (u8, f64) {
         let digits = self.digits.unsigned_abs();
-        let absolute = 10_u128.saturating_pow(self.scale.saturating_sub(ERROR_DECIMAL).into());
-        let error_max = absolute.max(digits / ERROR_PARTS);
+        let absolute_error_max =
+            10_u128.saturating_pow(self.scale.saturating_sub(ERROR_DECIMAL).into());
+        let error_max = absolute_error_max.max(digits / ERROR_PARTS);
 
+        // More and more of the last digits are rounded off, for as long as that changes little.
         let mut scale = self.scale;
-        let mut found = 0;
-        for dropped in 1..=self.scale {
-            let Some(unit) = 10_u128.checked_pow(dropped.into()) else { break };
-            let rest = digits % unit;
-            let error = rest.min(unit - rest);
+        let mut removed_error = 0;
+        for dropped_digits in 1..=self.scale {
+            let Some(unit) = 10_u128.checked_pow(dropped_digits.into()) else { break };
+            let remainder = digits % unit;
+            let error = remainder.min(unit - remainder);
             if error > error_max {
                 break;
             }
-            if unit / 1_000 >= error.max(1) {
-                scale = self.scale - dropped;
-                found = error;
+
+            let follows_run_of_three = unit / 1_000 >= error.max(1);
+            if follows_run_of_three {
+                scale = self.scale - dropped_digits;
+                removed_error = error;
             }
         }
-        (scale, size(found, self.scale))
+        (scale, size(removed_error, self.scale))
     }
 }
 
@@ -122,6 +126,7 @@ impl ScaleSurvey {
             self.ordinary_scale = self.ordinary_scale.max(number.scale);
             self.ordinary_count += usize::from(number.digits != 0);
         } else if number.size() < size(1, ERROR_DECIMAL) {
+            // The whole number may be a residue of zero.
             self.error_max = self.error_max.max(number.size());
             self.tiny_max = self.tiny_max.max(number.size());
             self.tiny_count += usize::from(number.digits != 0);

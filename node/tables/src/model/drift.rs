@@ -9,61 +9,73 @@ use crate::model::column::Column;
 use crate::model::table::{Table, fold_name};
 use crate::schema::{ColumnSchema, PeriodPart};
 use crate::text::kind::Kind;
-use crate::text::period::Dated;
+use crate::text::period::{Dated, Form};
 use crate::text::sentence::{Sentence, excerpt, sentence};
 
 impl Table {
     /// Returns the columns of a schema, with one for each new period of a series that has a column
     /// for each. In a rolling window, as many old periods may be gone.
     pub(super) fn with_new_periods(&self, stated: &[ColumnSchema]) -> Vec<ColumnSchema> {
-        let mut series: BTreeMap<_, Vec<&ColumnSchema>> = BTreeMap::new();
-        for column in stated.iter().filter(|column| column.meaning.period != Some(PeriodPart::None))
-        {
-            if let Some(dated) = Dated::parse(column.header.as_ref().unwrap_or(&column.name)) {
-                series.entry((dated.subject, dated.form)).or_default().push(column);
-            }
-        }
-
-        let known: BTreeSet<_> = stated
+        let columns_by_series = columns_by_series(stated);
+        let stated_names: BTreeSet<_> = stated
             .iter()
             .flat_map(|column| column.header.iter().chain([&column.name]))
             .map(|name| fold_name(name))
             .collect();
-        let found: BTreeSet<_> =
+        let names_in_file: BTreeSet<_> =
             self.columns.iter().map(|column| fold_name(column.key())).collect();
+        let new_keys = self
+            .columns
+            .iter()
+            .map(Column::key)
+            .filter(|key| !stated_names.contains(&fold_name(key)));
 
-        let mut all = stated.to_vec();
-        let mut gone = BTreeSet::new();
-        for key in
-            self.columns.iter().map(Column::key).filter(|key| !known.contains(&fold_name(key)))
-        {
-            let earlier =
-                Dated::parse(key).and_then(|dated| series.get(&(dated.subject, dated.form)));
-            // The new name of a renamed series is unknown.
-            let Some(earlier @ [.., last]) = earlier
-                .filter(|columns| columns.iter().all(|column| column.header.is_none()))
-                .map(Vec::as_slice)
-            else {
+        let mut columns = stated.to_vec();
+        let mut retired = BTreeSet::new();
+        for key in new_keys {
+            let Some(dated) = Dated::parse(key) else { continue };
+            let Some(series) = columns_by_series.get(&(dated.subject, dated.form)) else {
                 continue;
             };
-            if earlier.len() > 1 || last.meaning.period == Some(PeriodPart::Heading) {
-                all.push(ColumnSchema {
-                    name: key.to_owned(),
-                    title: None,
-                    description: None,
-                    maps_to: None,
-                    ..(*last).clone()
-                });
-                let mut names = earlier.iter().map(|column| &column.name);
-                gone.extend(
-                    names.find(|name| !gone.contains(name) && !found.contains(&fold_name(name))),
-                );
-            }
+            let Some(model) = model_for_next_period(series) else { continue };
+            columns.push(ColumnSchema {
+                name: key.to_owned(),
+                title: None,
+                description: None,
+                maps_to: None,
+                ..model.clone()
+            });
+
+            // In a rolling window, each new period may replace an old one that the file lacks.
+            let mut names = series.iter().map(|column| &column.name);
+            let replaced = names
+                .find(|name| !retired.contains(name) && !names_in_file.contains(&fold_name(name)));
+            retired.extend(replaced);
         }
 
-        all.retain(|column| !gone.contains(&column.name));
-        all
+        columns.retain(|column| !retired.contains(&column.name));
+        columns
     }
+}
+
+/// Groups the columns with a period in their headings by their subject and their kind of period.
+fn columns_by_series(columns: &[ColumnSchema]) -> BTreeMap<(&str, Form), Vec<&ColumnSchema>> {
+    let mut series: BTreeMap<_, Vec<&ColumnSchema>> = BTreeMap::new();
+    for column in columns.iter().filter(|column| column.meaning.period != Some(PeriodPart::None)) {
+        if let Some(dated) = Dated::parse(column.header.as_ref().unwrap_or(&column.name)) {
+            series.entry((dated.subject, dated.form)).or_default().push(column);
+        }
+    }
+    series
+}
+
+/// Returns the column that describes a new period of a series, if the series is expected to grow.
+fn model_for_next_period<'s>(series: &[&'s ColumnSchema]) -> Option<&'s ColumnSchema> {
+    let last = *series.last()?;
+    // The new name of a renamed series is unknown.
+    let is_renamed = series.iter().any(|column| column.header.is_some());
+    let is_series = series.len() > 1 || last.meaning.period == Some(PeriodPart::Heading);
+    (is_series && !is_renamed).then_some(last)
 }
 
 impl Column {
@@ -97,8 +109,11 @@ impl Column {
         let name = excerpt(self.key());
 
         let unit = self.units_text();
-        if let Some(old) = schema.file_unit.clone().filter(|old| *old != unit)
-            && (unit.is_empty() || schema.unit.as_ref() != Some(&unit))
+        // A file that now states the schema's own unit has not changed its meaning.
+        let agrees_with_schema = !unit.is_empty() && schema.unit.as_ref() == Some(&unit);
+        if let Some(old) = schema.file_unit.clone()
+            && old != unit
+            && !agrees_with_schema
         {
             schema.unit = None;
             schema.meaning.units.clone_from(&self.heading.meaning.units);
@@ -112,8 +127,8 @@ impl Column {
 
         // If the numbers now have only the grouping mark, their decimals could be read as
         // thousands.
-        let grouping = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
-        if let Some((old, new)) = schema.file_mark.zip(grouping)
+        let grouping_mark = schema.decimal_comma.map(|is_comma| if is_comma { '.' } else { ',' });
+        if let Some((old, new)) = schema.file_mark.zip(grouping_mark)
             && old != new
             && self.sole_punctuation() == Some(new)
         {

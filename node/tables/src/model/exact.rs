@@ -19,12 +19,14 @@ impl Exact {
     /// Parses the result of [`number::plain`].
     fn parse(plain: &str) -> Option<Self> {
         let (mantissa, exponent) = plain.split_once('e').unwrap_or((plain, "0"));
-        let bare = mantissa.trim_start_matches('-');
-        let (whole, decimals) = bare.split_once('.').unwrap_or((bare, ""));
-        let all = [whole, decimals].concat();
-        let digits = all.trim_start_matches('0');
-        let [length, decimals] = [digits.len(), decimals.len()].map(i64::try_from);
-        let position = length.ok()? - decimals.ok()? + exponent.parse::<i64>().ok()?;
+        let unsigned = mantissa.trim_start_matches('-');
+        let (whole, decimals) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+        let all_digits = [whole, decimals].concat();
+        let digits = all_digits.trim_start_matches('0');
+
+        let digits_before_point =
+            i64::try_from(digits.len()).ok()? - i64::try_from(decimals.len()).ok()?;
+        let position = digits_before_point + exponent.parse::<i64>().ok()?;
         let magnitude = (position, digits.trim_end_matches('0').to_owned());
         Some(match (digits.is_empty(), mantissa.starts_with('-')) {
             (true, _) => Self::Zero,

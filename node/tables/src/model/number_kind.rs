@@ -89,21 +89,21 @@ impl NumberKind {
         }
 
         let text = format!("{name} {}", unit.unwrap_or_default());
-        let all = words(&text);
-        let is_money = text.contains(['£', '€', '$']) || is_money(&all);
-        let is_measured = is_measured(&all);
-        let is_numbered = ends_with_number(&all) && unit.is_none();
+        let all_words = words(&text);
+        let is_money = text.contains(['£', '€', '$']) || is_money(&all_words);
+        let is_measured = is_measured(&all_words);
+        let is_numbered = ends_with_number(&all_words) && unit.is_none();
         let is_amount = is_money
-            || mentions(&all, AMOUNTS)
-            || is_count(&all)
-            || (mentions(&all, "number") && !is_numbered);
+            || mentions(&all_words, AMOUNTS)
+            || is_count(&all_words)
+            || (mentions(&all_words, "number") && !is_numbered);
 
         match (is_amount, is_measured) {
             (true, true) => Self::Rate { is_money },
             (true, false) if is_money => Self::Money,
             (true, false) => Self::Amount,
             (false, true) => Self::Measurement,
-            (false, false) if is_numbered || mentions(&all, LABELS) => Self::Label,
+            (false, false) if is_numbered || mentions(&all_words, LABELS) => Self::Label,
             (false, false) => Self::Unknown,
         }
     }
@@ -157,9 +157,10 @@ fn is_code(words: &[String]) -> bool {
 
 fn has_code_word(words: &[String]) -> bool {
     let is_code_word = |word: &String| {
-        let numbered = NUMBERS.iter().find_map(|number| word.strip_suffix(number));
+        // `invoiceno` is a compound of a thing and its number.
+        let thing = NUMBERS.iter().find_map(|number| word.strip_suffix(number));
         word == "id"
-            || numbered.is_some_and(|thing| is_listed(thing, NUMBERED))
+            || thing.is_some_and(|thing| is_listed(thing, NUMBERED))
             || CODE_ENDS.iter().any(|end| word.ends_with(end))
             || CODE_BEGINNINGS.iter().any(|beginning| word.starts_with(beginning))
     };

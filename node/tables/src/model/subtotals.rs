@@ -8,28 +8,39 @@ pub(crate) fn find(rows: impl Iterator<Item = (Option<f64>, bool)>) -> Vec<usize
     #[expect(clippy::cast_possible_truncation, reason = "a saturated amount matches no sum")]
     let hundredths = |amount: f64| i128::from((amount * 100.0).round() as i64);
 
-    let mut sum = 0;
+    let mut running_sum = 0;
     let mut candidates = Vec::new();
     for (row, (amount, is_candidate)) in rows.enumerate() {
         let amount = amount.map_or(0, hundredths);
         if is_candidate {
-            candidates.push((row, amount, sum));
+            candidates.push(Candidate { row, amount, sum_above: running_sum });
         } else {
-            sum += amount;
+            running_sum += amount;
         }
     }
 
-    let borders: HashSet<i128> =
-        candidates.iter().map(|(.., before)| *before).chain([0, sum]).collect();
-    candidates.retain(|(_, amount, _)| *amount != 0);
-    let count = candidates.len();
-    candidates.retain(|(_, amount, before)| {
-        borders.contains(&(before - amount)) || borders.contains(&(before + amount))
+    // A run of ordinary rows ends at a candidate or at an end of the table. Its sum is therefore
+    // the difference between the running sums at two such places.
+    let sums_at_borders: HashSet<i128> =
+        candidates.iter().map(|candidate| candidate.sum_above).chain([0, running_sum]).collect();
+    candidates.retain(|candidate| candidate.amount != 0);
+    let tested = candidates.len();
+    candidates.retain(|Candidate { amount, sum_above, .. }| {
+        sums_at_borders.contains(&(sum_above - amount))
+            || sums_at_borders.contains(&(sum_above + amount))
     });
 
     // Among many incomplete rows, a few add up by chance.
-    if 2 * candidates.len() <= count {
+    if 2 * candidates.len() <= tested {
         return Vec::new();
     }
-    candidates.into_iter().map(|(row, ..)| row).collect()
+    candidates.into_iter().map(|candidate| candidate.row).collect()
+}
+
+/// A row that may be a subtotal. Amounts are in hundredths.
+struct Candidate {
+    row: usize,
+    amount: i128,
+    /// The sum of the ordinary rows above it.
+    sum_above: i128,
 }

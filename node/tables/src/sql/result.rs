@@ -9,11 +9,22 @@ use crate::model::column::{Column, Heading};
 use crate::model::grid::Draft;
 use crate::model::infer::{Notation, Typing};
 use crate::model::table::{Table, unique_key};
+use crate::text::date;
 use crate::text::kind::Kind;
 
 /// The limits of a result, which the node holds in memory.
 const CELLS_MAX: usize = 1_000_000;
 const TEXT_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+fn has_only_periods(column: &Column) -> bool {
+    !column.is_empty() && column.different().all(|text| text.is_empty() || is_iso_period(text))
+}
+
+/// Returns whether a text is a period of several days, such as `2025-01` or `2025-Q1`.
+fn is_iso_period(text: &str) -> bool {
+    text.get(4..5) == Some("-")
+        && date::span(text, false).is_some_and(|span| span.length > date::DAY)
+}
 
 /// A result that is being collected.
 #[derive(Debug)]
@@ -68,27 +79,13 @@ impl ResultBuilder {
         for (index, (name, kind, draft)) in self.columns.into_iter().enumerate() {
             let key = unique_key(&name, index, &mut taken);
             table.rows = draft.codes.len();
-            let mut column = Column::unsorted(
-                Heading { name, ..Heading::default() },
-                draft.values,
-                draft.codes,
-                false,
-            );
+            let heading = Heading { name, ..Heading::default() };
+            let has_empty_tail = false;
+            let mut column = Column::unsorted(heading, draft.values, draft.codes, has_empty_tail);
 
             // Months and quarters are text in SQL, but a chart needs them as periods.
-            let is_period = |text: &str| {
-                text.is_empty()
-                    || text.get(4..5) == Some("-")
-                        && crate::text::date::span(text, false)
-                            .is_some_and(|span| span.length > crate::text::date::DAY)
-            };
             let kind =
-                if kind == Kind::Text && !column.is_empty() && column.different().all(is_period) {
-                    Kind::Date
-                } else {
-                    kind
-                };
-
+                if kind == Kind::Text && has_only_periods(&column) { Kind::Date } else { kind };
             column.set_type(Typing {
                 kind,
                 notation: Notation { decimal_comma: Some(false), ..Notation::default() },

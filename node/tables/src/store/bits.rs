@@ -47,13 +47,13 @@ impl Bits {
         let end = self.len.min(members.end as usize);
         let words = self.words.iter_mut().enumerate().take(end.div_ceil(64)).skip(start / 64);
         for (index, word) in words {
-            *word |= below(end - index * 64) & !below(start.saturating_sub(index * 64));
+            *word |= lowest_bits(end - index * 64) & !lowest_bits(start.saturating_sub(index * 64));
         }
     }
 
     pub(crate) fn invert(&mut self) {
         for (index, word) in self.words.iter_mut().enumerate() {
-            *word = !*word & below(self.len - index * 64);
+            *word = !*word & lowest_bits(self.len - index * 64);
         }
     }
 
@@ -77,8 +77,9 @@ impl Bits {
         let start = range.start as usize;
         let end = range.end as usize;
         let words = self.words.iter().enumerate().take(end.div_ceil(64)).skip(start / 64);
-        let mask =
-            |index: usize| below(end - index * 64) & !below(start.saturating_sub(index * 64));
+        let mask = |index: usize| {
+            lowest_bits(end - index * 64) & !lowest_bits(start.saturating_sub(index * 64))
+        };
         words.map(|(index, word)| u64::from((word & mask(index)).count_ones())).sum()
     }
 
@@ -93,22 +94,26 @@ impl Bits {
     /// Returns the members from `first` on, in order.
     pub(crate) fn iter_from(&self, first: u32) -> impl Iterator<Item = u32> {
         let words = self.words.get(first as usize / 64..).unwrap_or_default();
-        let members = (first / 64..).zip(words).flat_map(|(index, word)| members(index, *word));
+        let members =
+            (first / 64..).zip(words).flat_map(|(index, word)| members_of_word(index, *word));
         members.skip_while(move |member| *member < first)
     }
 
     /// Returns up to `count` members from `first` on, in order.
     pub(crate) fn list_from(&self, first: u32, count: usize) -> Vec<u32> {
         let mut list = Vec::with_capacity(count + 64);
-        let mut mask = !below(first as usize % 64);
-        for (index, word) in
-            (first / 64..).zip(self.words.get(first as usize / 64..).unwrap_or_default())
-        {
-            match word & core::mem::replace(&mut mask, u64::MAX) {
-                _ if list.len() >= count => break,
-                u64::MAX => list.extend(index * 64..index * 64 + 64),
-                some => list.extend(members(index, some)),
+        let words = self.words.get(first as usize / 64..).unwrap_or_default();
+        // Only the first word has bits before `first`.
+        let mut mask = !lowest_bits(first as usize % 64);
+        for (index, word) in (first / 64..).zip(words) {
+            if list.len() >= count {
+                break;
             }
+            match word & mask {
+                u64::MAX => list.extend(index * 64..index * 64 + 64),
+                partial => list.extend(members_of_word(index, partial)),
+            }
+            mask = u64::MAX;
         }
         list.truncate(count);
         list
@@ -119,7 +124,7 @@ impl Bits {
         for (index, word) in (0..).zip(&self.words) {
             match count.checked_sub(word.count_ones() as usize) {
                 Some(left) => count = left,
-                None => return members(index, *word).nth(count),
+                None => return members_of_word(index, *word).nth(count),
             }
         }
         None
@@ -135,7 +140,7 @@ impl Bits {
                 if *word == u64::MAX {
                     positions.extend(index * 64..index * 64 + 64);
                 } else {
-                    positions.extend(members(index, *word));
+                    positions.extend(members_of_word(index, *word));
                 }
             }
             if !positions.is_empty() {
@@ -156,12 +161,12 @@ impl Bits {
 }
 
 /// Returns a word whose lowest `count` bits are set.
-const fn below(count: usize) -> u64 {
+const fn lowest_bits(count: usize) -> u64 {
     if count >= 64 { u64::MAX } else { (1 << count) - 1 }
 }
 
 /// Returns the members in the word with this index.
-fn members(index: u32, mut word: u64) -> impl Iterator<Item = u32> {
+fn members_of_word(index: u32, mut word: u64) -> impl Iterator<Item = u32> {
     core::iter::from_fn(move || {
         let bit = word.trailing_zeros();
         word &= word.checked_sub(1)?;

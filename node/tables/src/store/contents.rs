@@ -85,10 +85,10 @@ impl Dictionary for Cells<'_> {
         self.text(code)
     }
 
-    fn count(&self, max: usize, test: impl Fn(&str) -> bool) -> usize {
+    fn count(&self, enough: usize, test: impl Fn(&str) -> bool) -> usize {
         let mut count = 0;
         let mut first = 0;
-        while count < max && first < self.column.ranked {
+        while count < enough && first < self.column.ranked {
             let end = self.column.ranked.min(first.saturating_add(SEARCHED_AT_ONCE));
             self.each(first..end, |_, text| count += usize::from(test(trim(text))));
             first = end;

@@ -31,46 +31,58 @@ pub(crate) fn write(rows: impl Iterator<Item = u32>, out: &mut dyn Write) -> io:
 
 /// Returns the list for a table of transactions. In other tables, rows are often equal by chance.
 pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
-    let has = |kind| table.columns.iter().any(|column| column.kind == kind);
     let mut list = Vec::new();
-    if table.columns.iter().any(|column| column.values.len() as usize == table.rows) {
+    let has_unique_column =
+        table.columns.iter().any(|column| column.values.len() as usize == table.rows);
+    if has_unique_column {
         return Some(list);
     }
-
-    let cells: usize = table.columns.iter().map(|column| column.codes.len()).sum();
-    let is_sparse = table.rows * table.columns.len() > 16 * cells;
-    if table.columns.len() < 4 || !has(Kind::Date) || !has(Kind::Number) || is_sparse {
+    if !has_transactions(table) {
         return None;
     }
 
+    let mut suspects = rows_with_shared_hashes(table);
+    suspects.sort_unstable();
+    let runs = suspects.chunk_by(|(hash, _), (next_hash, _)| hash == next_hash);
+    let mut equal_sets: Vec<_> = runs.filter(|run| run.len() > 1).collect();
+    equal_sets.sort_unstable_by_key(|set| set.first().map(|(_, row)| *row));
+
+    for set in equal_sets {
+        write(set.iter().map(|(_, row)| *row), &mut list).ok()?;
+    }
+    Some(list)
+}
+
+/// Returns whether a table has several columns, with dates and numbers, and is not mostly empty.
+fn has_transactions(table: &Table) -> bool {
+    let has = |kind| table.columns.iter().any(|column| column.kind == kind);
+    let coded_cells: usize = table.columns.iter().map(|column| column.codes.len()).sum();
+    let is_sparse = table.rows * table.columns.len() > 16 * coded_cells;
+    table.columns.len() >= 4 && has(Kind::Date) && has(Kind::Number) && !is_sparse
+}
+
+/// Returns the rows that may equal another, each after its hash.
+fn rows_with_shared_hashes(table: &Table) -> Vec<(u64, u32)> {
     // A first pass rules out most rows with a few bits each.
     let state = RandomState::default();
     let slots = (8 * table.rows).next_power_of_two().min(1 << 28);
-    let slot = |hash: u64| u32::try_from(hash & (slots as u64 - 1)).unwrap_or_default();
+    let slot_of = |hash: u64| u32::try_from(hash & (slots as u64 - 1)).unwrap_or_default();
     let mut seen = Bits::none(slots);
-    let mut shared = Bits::none(slots);
+    let mut seen_twice = Bits::none(slots);
     each_hash(table, &state, |hash, _| {
-        if seen.contains(slot(hash)) {
-            shared.insert(slot(hash));
+        if seen.contains(slot_of(hash)) {
+            seen_twice.insert(slot_of(hash));
         }
-        seen.insert(slot(hash));
+        seen.insert(slot_of(hash));
     });
 
     let mut suspects = Vec::new();
     each_hash(table, &state, |hash, row| {
-        if shared.contains(slot(hash)) {
+        if seen_twice.contains(slot_of(hash)) {
             suspects.push((hash, row));
         }
     });
-    suspects.sort_unstable();
-
-    let sets = suspects.chunk_by(|(hash, _), (next_hash, _)| hash == next_hash);
-    let mut sets: Vec<_> = sets.filter(|set| set.len() > 1).collect();
-    sets.sort_unstable_by_key(|set| set.first().map(|(_, row)| *row));
-    for set in sets {
-        write(set.iter().map(|(_, row)| *row), &mut list).ok()?;
-    }
-    Some(list)
+    suspects
 }
 
 /// Calls `visit` with a hash of each row's codes, and the row.
@@ -78,6 +90,7 @@ fn each_hash(table: &Table, state: &RandomState, mut visit: impl FnMut(u64, u32)
     let mut rows = 0..;
     let mut codes = Vec::new();
     for start in (0..table.rows).step_by(BLOCK) {
+        // A row's codes are summed with a random odd factor for each column, and the sum is hashed.
         let mut sums = vec![0_u64; BLOCK.min(table.rows - start)];
         for (index, column) in table.columns.iter().enumerate() {
             let factor = state.hash_one(index) | 1;
@@ -102,18 +115,19 @@ impl TableFile {
     /// Calls `visit` with an earlier row and its copy, for each copy among `rows`.
     pub(crate) fn each_copy(&self, rows: &Bits, mut visit: impl FnMut(u32, u32)) -> io::Result<()> {
         let mut buffer = Vec::new();
-        let mut earlier = None;
+        let mut previous_in_set = None;
         for start in self.copies.clone().step_by(READ_BYTES) {
-            let left = usize::try_from(self.copies.end - start).unwrap_or(usize::MAX);
-            buffer.resize(left.min(READ_BYTES), 0);
+            let bytes_left = usize::try_from(self.copies.end - start).unwrap_or(usize::MAX);
+            buffer.resize(bytes_left.min(READ_BYTES), 0);
             self.storage.read_at(start, &mut buffer)?;
             for entry in buffer.as_chunks().0.iter().copied().map(u32::from_le_bytes) {
                 let row = entry & !FIRST;
-                if entry != row {
-                    earlier = None;
+                let begins_set = entry & FIRST != 0;
+                if begins_set {
+                    previous_in_set = None;
                 }
                 if rows.contains(row)
-                    && let Some(original) = earlier.replace(row)
+                    && let Some(original) = previous_in_set.replace(row)
                 {
                     visit(original, row);
                 }

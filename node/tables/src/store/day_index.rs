@@ -60,15 +60,18 @@ impl DayIndexer {
         }
         let mut reader = PeriodReader::default();
         for text in piece.different().take(piece.ranked as usize) {
-            let day = match reader.read(piece, text) {
-                Some(period) if period.length() == 1 && self.runs.len() < RUNS_MAX => period,
+            let single_day = reader.read(piece, text).filter(|period| period.length() == 1);
+            let day = match single_day {
+                Some(period) if self.runs.len() < RUNS_MAX => period.first,
                 _ => {
                     self.has_failed = true;
                     return;
                 }
             };
-            if self.runs.last().is_none_or(|(_, last)| *last != day.first) {
-                self.runs.push((self.dates, day.first));
+
+            let begins_run = self.runs.last().is_none_or(|(_, last_day)| *last_day != day);
+            if begins_run {
+                self.runs.push((self.dates, day));
             }
             self.dates += 1;
         }
@@ -131,14 +134,14 @@ impl<'s> Cells<'s> {
     /// Returns the numbers of the blocks of rows that are known to have none of some codes.
     pub(super) fn blocks_without(&self, codes: &Bits) -> Bits {
         let Some(DayIndex { blocks, .. }) = self.day_index() else { return Bits::default() };
-        let first = codes.nth(0).unwrap_or(u32::MAX);
-        let last = codes.nth(codes.count().saturating_sub(1)).unwrap_or(0);
-        let mut without = Bits::none(blocks.len());
+        let least_code = codes.nth(0).unwrap_or(u32::MAX);
+        let greatest_code = codes.nth(codes.count().saturating_sub(1)).unwrap_or(0);
+        let mut disjoint_blocks = Bits::none(blocks.len());
         for (block, (least, greatest)) in (0..).zip(blocks) {
-            if *greatest < first || *least > last {
-                without.insert(block);
+            if *greatest < least_code || *least > greatest_code {
+                disjoint_blocks.insert(block);
             }
         }
-        without
+        disjoint_blocks
     }
 }

@@ -33,6 +33,18 @@ impl Scratch {
             free: RefCell::default(),
         }
     }
+
+    /// Stores a whole page, and returns its offset. A freed page is reused before the file grows.
+    fn write_page(&self, page: &[u8]) -> io::Result<u64> {
+        let freed = self.free.borrow_mut().pop();
+        let offset =
+            freed.unwrap_or_else(|| self.end.replace(self.end.get() + self.page_bytes as u64));
+
+        let mut file = self.file.borrow_mut();
+        file.seek(SeekFrom::Start(offset))?;
+        file.write_all(page)?;
+        Ok(offset)
+    }
 }
 
 /// A list that is appended to, and then read once.
@@ -48,18 +60,11 @@ impl<'s> Spool<'s> {
     }
 
     pub(crate) fn extend(&mut self, numbers: impl IntoIterator<Item = u32>) -> io::Result<()> {
-        let Scratch { file, page_bytes, end, free } = self.scratch;
+        let page_bytes = self.scratch.page_bytes;
         for number in numbers {
             self.last.push(number.to_le_bytes());
-            if 4 * self.last.len() == *page_bytes {
-                // A freed page is reused before the file grows.
-                let at = free
-                    .borrow_mut()
-                    .pop()
-                    .unwrap_or_else(|| end.replace(end.get() + *page_bytes as u64));
-                file.borrow_mut().seek(SeekFrom::Start(at))?;
-                file.borrow_mut().write_all(self.last.as_flattened())?;
-                self.pages.push(at);
+            if size_of::<u32>() * self.last.len() == page_bytes {
+                self.pages.push(self.scratch.write_page(self.last.as_flattened())?);
                 self.last.clear();
             }
         }
@@ -73,11 +78,11 @@ impl<'s> Spool<'s> {
     ) -> io::Result<()> {
         let Scratch { file, page_bytes, free, .. } = self.scratch;
         let mut page = Vec::new();
-        for at in core::mem::take(&mut self.pages) {
+        for offset in core::mem::take(&mut self.pages) {
             page.resize(*page_bytes, 0);
-            file.borrow_mut().seek(SeekFrom::Start(at))?;
+            file.borrow_mut().seek(SeekFrom::Start(offset))?;
             file.borrow_mut().read_exact(&mut page)?;
-            free.borrow_mut().push(at);
+            free.borrow_mut().push(offset);
             visit(&page)?;
         }
         visit(core::mem::take(&mut self.last).as_flattened())

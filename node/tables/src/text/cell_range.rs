@@ -51,12 +51,15 @@ fn corner(text: &str) -> Option<(usize, Option<usize>)> {
     if !(1..=3).contains(&letters.len()) || digits.len() > 9 {
         return None;
     }
-    let number = letters.bytes().fold(0, |sum, letter| sum * 26 + usize::from(letter - b'A') + 1);
+
+    // The letters are a number in base 26, in which A is 1.
+    let column_number =
+        letters.bytes().fold(0, |sum, letter| sum * 26 + usize::from(letter - b'A') + 1);
     let row = match digits {
         "" => None,
         _ => Some(digits.parse().ok().filter(|row| *row > 0)?),
     };
-    Some((number - 1, row))
+    Some((column_number - 1, row))
 }
 
 /// Returns a name such as `AB` for a column that is counted from 0.

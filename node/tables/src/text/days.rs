@@ -78,7 +78,8 @@ impl DayRange {
             return None;
         }
         let year = period::leading_year(text)?;
-        Some(Self::of_months(year * 12 + 6, 12))
+        let july = year * 12 + 6;
+        Some(Self::of_months(july, 12))
     }
 
     /// Like [`Self::parse`], for a text that has the day before the month if it is ambiguous.

@@ -87,9 +87,9 @@ pub(crate) fn is_geometry(text: &str) -> bool {
 
     let text = text.trim_start();
     if text.starts_with('{') {
-        let beginning = beginning(text, 200);
-        return text.contains("\"coordinates\"") && beginning.contains("\"type\"")
-            || text.contains("\"geometries\"");
+        let is_shape =
+            text.contains("\"coordinates\"") && beginning(text, 200).contains("\"type\"");
+        return is_shape || text.contains("\"geometries\"");
     }
 
     // These are the first letters of the shapes and of `SRID=`.

@@ -37,41 +37,46 @@ fn period_at(words: &[String], index: usize) -> Option<DayRange> {
         return None;
     }
     let year = year(digits.get(..4)?)?;
+    // The word is `YYYYMM`, `YYYYMMDD`, or a year whose period the neighbouring words state.
     match digits.len() {
-        6 => return month_of(year, number(&digits[4..], 12)?),
+        6 => return month_of(year, number_up_to(&digits[4..], 12)?),
         8 => return day_of(year, &digits[4..6], &digits[6..]),
         4 => {}
         _ => return None,
     }
 
-    let is_next_year = [format!("{}", year + 1), format!("{:02}", (year + 1) % 100)]
-        .iter()
-        .any(|next| next == word(1));
-    let numbered_month = |text: &str| if text.len() == 2 { number(text, 12) } else { None };
-    let quarter = |label: &str, digit: &str| {
-        if !["q", "k", "kv", "kvartal", "quarter"].contains(&label) {
-            return None;
-        }
-        let quarter = number(digit, 4)?;
-        Some(DayRange::of_months(year * 12 + quarter * 3 - 3, 3))
-    };
     let month = || {
-        let after = numbered_month(word(1)).or_else(|| date::month(word(1)));
-        let labelled = || if word(1) == "m" { number(word(2), 12) } else { None };
-        let before = || date::month(word(-1)).or_else(|| numbered_month(word(-1)));
-        month_of(year, after.or_else(labelled).or_else(before)?)
+        let two_digits = |text: &str| if text.len() == 2 { number_up_to(text, 12) } else { None };
+        let after = two_digits(word(1)).or_else(|| date::month(word(1)));
+        let after_letter_m = || if word(1) == "m" { number_up_to(word(2), 12) } else { None };
+        let before = || date::month(word(-1)).or_else(|| two_digits(word(-1)));
+        month_of(year, after.or_else(after_letter_m).or_else(before)?)
     };
 
-    // A pair of years, such as 2024/25, runs from July to June.
-    let first_month = if is_next_year { 6 } else { 0 };
     day_of(year, word(1), word(2))
-        .or_else(|| quarter(word(1), word(2)))
-        .or_else(|| quarter(word(-2), word(-1)))
+        .or_else(|| quarter_of(year, word(1), word(2)))
+        .or_else(|| quarter_of(year, word(-2), word(-1)))
         .or_else(month)
-        .or_else(|| Some(DayRange::of_months(year * 12 + first_month, 12)))
+        .or_else(|| Some(whole_year(year, word(1))))
 }
 
-fn number(text: &str, max: i64) -> Option<i64> {
+fn quarter_of(year: i64, label: &str, digit: &str) -> Option<DayRange> {
+    if !["q", "k", "kv", "kvartal", "quarter"].contains(&label) {
+        return None;
+    }
+    let quarter = number_up_to(digit, 4)?;
+    Some(DayRange::of_months(year * 12 + quarter * 3 - 3, 3))
+}
+
+/// Returns a calendar year. A pair of years, such as 2024/25, runs from July to June.
+fn whole_year(year: i64, next_word: &str) -> DayRange {
+    let is_pair =
+        next_word == format!("{}", year + 1) || next_word == format!("{:02}", (year + 1) % 100);
+    let first_month = if is_pair { 6 } else { 0 };
+    DayRange::of_months(year * 12 + first_month, 12)
+}
+
+fn number_up_to(text: &str, max: i64) -> Option<i64> {
     text.parse().ok().filter(|number| (1..=max).contains(number))
 }
 
@@ -83,7 +88,7 @@ fn day_of(year: i64, month: &str, day: &str) -> Option<DayRange> {
     if month.len() != 2 || day.len() != 2 {
         return None;
     }
-    let day = date::days(year, number(month, 12)?, number(day, 31)?)?;
+    let day = date::days(year, number_up_to(month, 12)?, number_up_to(day, 31)?)?;
     Some(DayRange::new(day, day))
 }
 

@@ -14,27 +14,28 @@ use crate::text::sentence::{beginning, trim};
 
 /// Compares two texts, ignoring accents, case and surrounding spaces.
 pub(crate) fn compare(a: &str, b: &str) -> Ordering {
-    let (mut a, mut b) = after_shared(trim(a), trim(b));
+    let (mut a, mut b) = without_shared_prefix(trim(a), trim(b));
     loop {
-        let (Some(first), Some(second)) = (a.chars().next(), b.chars().next()) else {
+        let (Some(a_char), Some(b_char)) = (a.chars().next(), b.chars().next()) else {
             return a.len().cmp(&b.len());
         };
-        if first.is_ascii_digit() && second.is_ascii_digit() {
-            let (one, rest) = split_digits(a);
-            let (two, other) = split_digits(b);
-            let order = one.len().cmp(&two.len()).then_with(|| one.cmp(two));
+        if a_char.is_ascii_digit() && b_char.is_ascii_digit() {
+            // Without leading zeros, the longer number is the greater.
+            let (a_digits, a_rest) = split_digits(a);
+            let (b_digits, b_rest) = split_digits(b);
+            let order = a_digits.len().cmp(&b_digits.len()).then_with(|| a_digits.cmp(b_digits));
             if order.is_ne() {
                 return order;
             }
-            a = rest;
-            b = other;
+            a = a_rest;
+            b = b_rest;
         } else {
-            let order = weight(first).cmp(&weight(second));
+            let order = weight(a_char).cmp(&weight(b_char));
             if order.is_ne() {
                 return order;
             }
-            a = a.get(first.len_utf8()..).unwrap_or_default();
-            b = b.get(second.len_utf8()..).unwrap_or_default();
+            a = a.get(a_char.len_utf8()..).unwrap_or_default();
+            b = b.get(b_char.len_utf8()..).unwrap_or_default();
         }
     }
 }
@@ -47,12 +48,12 @@ pub fn collation_key(text: &str, is_natural: bool) -> String {
     let mut rest = trim(text);
     while let Some(first) = rest.chars().next() {
         if is_natural && first.is_ascii_digit() {
-            let digits;
-            (digits, rest) = split_digits(rest);
-            key.extend(
-                [weight('0'), u32::try_from(digits.len()).unwrap_or(u32::MAX)].map(printable),
-            );
+            // A number is preceded by its length, so that longer numbers sort later.
+            let (digits, after) = split_digits(rest);
+            let length = u32::try_from(digits.len()).unwrap_or(u32::MAX);
+            key.extend([weight('0'), length].map(printable));
             key.push_str(digits);
+            rest = after;
         } else {
             key.push(printable(weight(first)));
             rest = rest.get(first.len_utf8()..).unwrap_or_default();
@@ -63,7 +64,7 @@ pub fn collation_key(text: &str, is_natural: bool) -> String {
 
 /// Removes the common prefix of two texts, except for its final digits, which are compared as a
 /// number. Most values of a column share a prefix.
-fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
+fn without_shared_prefix<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {
     let pairs = a.bytes().zip(b.bytes());
     let shared = pairs.take_while(|(one, other)| one == other).count();
     let before = a.as_bytes().get(..shared).unwrap_or_default();
@@ -85,8 +86,8 @@ fn split_digits(text: &str) -> (&str, &str) {
 #[inline]
 fn weight(character: char) -> u32 {
     match character {
-        'a'..='z' => letter(character),
-        'A'..='Z' => letter(character.to_ascii_lowercase()),
+        'a'..='z' => letter_weight(character),
+        'A'..='Z' => letter_weight(character.to_ascii_lowercase()),
         '\0'..='\u{7f}' => u32::from(character),
         _ => weight_beyond_ascii(character),
     }
@@ -94,7 +95,7 @@ fn weight(character: char) -> u32 {
 
 /// Returns the weight of a letter from a to z.
 #[inline]
-fn letter(letter: char) -> u32 {
+fn letter_weight(letter: char) -> u32 {
     1_000 + 10 * (u32::from(letter) - u32::from('a'))
 }
 
@@ -103,21 +104,21 @@ fn weight_beyond_ascii(character: char) -> u32 {
         'å' | 'Å' => 1_300,
         'ä' | 'Ä' | 'æ' | 'Æ' => 1_301,
         'ö' | 'Ö' | 'ø' | 'Ø' => 1_302,
-        'à'..='ã' | 'À'..='Ã' | 'ă' | 'Ă' | 'ą' | 'Ą' => letter('a'),
-        'ç' | 'Ç' | 'ć' | 'Ć' | 'č' | 'Č' => letter('c'),
-        'ð' | 'Ð' | 'đ' | 'Đ' => letter('d'),
-        'è'..='ë' | 'È'..='Ë' | 'ę' | 'Ę' | 'ě' | 'Ě' => letter('e'),
-        'ì'..='ï' | 'Ì'..='Ï' => letter('i'),
-        'ł' | 'Ł' => letter('l'),
-        'ñ' | 'Ñ' | 'ń' | 'Ń' | 'ŋ' | 'Ŋ' => letter('n'),
-        'ò'..='õ' | 'Ò'..='Õ' | 'ő' | 'Ő' => letter('o'),
-        'ř' | 'Ř' => letter('r'),
-        'š' | 'Š' | 'ś' | 'Ś' | 'ß' => letter('s'),
-        'ŧ' | 'Ŧ' => letter('t'),
-        'ù'..='û' | 'Ù'..='Û' | 'ů' | 'Ů' => letter('u'),
+        'à'..='ã' | 'À'..='Ã' | 'ă' | 'Ă' | 'ą' | 'Ą' => letter_weight('a'),
+        'ç' | 'Ç' | 'ć' | 'Ć' | 'č' | 'Č' => letter_weight('c'),
+        'ð' | 'Ð' | 'đ' | 'Đ' => letter_weight('d'),
+        'è'..='ë' | 'È'..='Ë' | 'ę' | 'Ę' | 'ě' | 'Ě' => letter_weight('e'),
+        'ì'..='ï' | 'Ì'..='Ï' => letter_weight('i'),
+        'ł' | 'Ł' => letter_weight('l'),
+        'ñ' | 'Ñ' | 'ń' | 'Ń' | 'ŋ' | 'Ŋ' => letter_weight('n'),
+        'ò'..='õ' | 'Ò'..='Õ' | 'ő' | 'Ő' => letter_weight('o'),
+        'ř' | 'Ř' => letter_weight('r'),
+        'š' | 'Š' | 'ś' | 'Ś' | 'ß' => letter_weight('s'),
+        'ŧ' | 'Ŧ' => letter_weight('t'),
+        'ù'..='û' | 'Ù'..='Û' | 'ů' | 'Ů' => letter_weight('u'),
         // Swedish sorts `ü` as `y`.
-        'ü' | 'Ü' | 'ý' | 'Ý' | 'ÿ' => letter('y'),
-        'ž' | 'Ž' | 'ź' | 'Ź' | 'ż' | 'Ż' => letter('z'),
+        'ü' | 'Ü' | 'ý' | 'Ý' | 'ÿ' => letter_weight('y'),
+        'ž' | 'Ž' | 'ź' | 'Ź' | 'ż' | 'Ż' => letter_weight('z'),
         _ => 2_000 + character.to_lowercase().next().map_or(0, u32::from),
     }
 }

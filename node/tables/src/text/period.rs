@@ -7,13 +7,16 @@ use super::sentence::is_listed;
 pub(crate) fn without_footnote(text: &str) -> &str {
     const MARKS: &str = "*†‡¹²³⁴⁵⁶⁷⁸⁹⁾";
     let text = text.trim_end();
-    let numbered = text.strip_suffix(')').and_then(|rest| {
+    // A footnote such as ` 1)` or ` a)` is one character between a space and a bracket.
+    let before_bracketed = text.strip_suffix(')').and_then(|rest| {
         rest.strip_suffix(|last: char| last.is_ascii_digit() || last.is_ascii_lowercase())?
             .strip_suffix(' ')
     });
-    let bare =
-        numbered.unwrap_or_else(|| text.trim_end_matches(|character| MARKS.contains(character)));
-    let is_power = bare == "10" && numbered.is_none() && !text.ends_with('*');
+    let bare = before_bracketed
+        .unwrap_or_else(|| text.trim_end_matches(|character| MARKS.contains(character)));
+
+    // In `10³`, the superscript is an exponent.
+    let is_power = bare == "10" && before_bracketed.is_none() && !text.ends_with('*');
     if bare.is_empty() || is_power { text } else { bare.trim_end() }
 }
 
@@ -94,16 +97,20 @@ impl<'a> Dated<'a> {
     pub(crate) fn parse(name: &'a str) -> Option<Self> {
         const GAPS: [char; 3] = [' ', '_', ','];
         let name = without_footnote(name.trim());
-        let gaps = || name.match_indices(GAPS).map(|(at, _)| name.split_at(at));
-        // The period may be the last or the first words of the name, up to four. The longest one
-        // wins.
-        let ends = gaps().rev().take(4).chain(gaps().take(4).map(|(start, rest)| (rest, start)));
-        let splits = ends.chain([("", name)]).filter_map(|(subject, period)| {
-            let subject = subject.trim_matches(GAPS);
-            let period = without_footnote(period.trim_matches(GAPS));
-            let subject = if is_listed(&subject.to_lowercase(), "år year") { "" } else { subject };
-            Some(Self { period, form: form(period)?, subject })
-        });
+        let cuts = || name.match_indices(GAPS).map(|(position, _)| name.split_at(position));
+
+        // The period may be the last or the first words of the name, up to four, or all of it. Each
+        // candidate is a subject and a period, and the longest period wins.
+        let period_last = cuts().rev().take(4);
+        let period_first = cuts().take(4).map(|(period, subject)| (subject, period));
+        let splits =
+            period_last.chain(period_first).chain([("", name)]).filter_map(|(subject, period)| {
+                let subject = subject.trim_matches(GAPS);
+                let period = without_footnote(period.trim_matches(GAPS));
+                let subject =
+                    if is_listed(&subject.to_lowercase(), "år year") { "" } else { subject };
+                Some(Self { period, form: form(period)?, subject })
+            });
         splits.max_by_key(|split| split.period.len())
     }
 }

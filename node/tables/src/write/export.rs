@@ -160,11 +160,8 @@ impl Encoder {
             let columns = cursor.fields().iter().map(Field::column);
             dialect.write_header(columns, &mut header)?;
         }
-        let typed = if format == format.typed() {
-            TypedField::from_fields(cursor.fields())
-        } else {
-            Vec::new()
-        };
+        let is_typed = format == format.typed();
+        let typed = if is_typed { TypedField::from_fields(cursor.fields()) } else { Vec::new() };
         Ok(Self::Text { lines, typed, header, batch: None })
     }
 
@@ -172,7 +169,8 @@ impl Encoder {
         &mut self,
         next_batch: impl FnOnce() -> Result<Option<Batch>, QueryError>,
     ) -> Result<Option<Vec<u8>>, QueryError> {
-        let last = match self {
+        // Each arm returns early unless its chunk ends the output.
+        let last_chunk = match self {
             Self::Finished => return Ok(None),
             Self::Text { lines, typed, header, batch } => {
                 if batch.is_none() {
@@ -182,7 +180,8 @@ impl Encoder {
                 let mut chunk = mem::take(header);
                 if let Some(rows) = batch {
                     chunk.reserve(CHUNK_BYTES + CHUNK_BYTES / 16);
-                    if !rows.write(&mut chunk, CHUNK_BYTES) {
+                    let has_more_rows = rows.write(&mut chunk, CHUNK_BYTES);
+                    if !has_more_rows {
                         *batch = None;
                     }
                     return Ok(Some(chunk));
@@ -191,7 +190,8 @@ impl Encoder {
             }
             Self::GeoJson(writer) => {
                 let mut chunk = Vec::new();
-                if writer.write(next_batch, &mut chunk, CHUNK_BYTES)? {
+                let has_more_chunks = writer.write(next_batch, &mut chunk, CHUNK_BYTES)?;
+                if has_more_chunks {
                     return Ok(Some(chunk));
                 }
                 chunk
@@ -207,7 +207,7 @@ impl Encoder {
         };
 
         *self = Self::Finished;
-        Ok(Some(last))
+        Ok(Some(last_chunk))
     }
 }
 
@@ -232,21 +232,29 @@ pub fn check_export_size(
     }
 
     let cursor = table.run(&request)?;
-    let rows = cursor.remaining() as u64;
-    let columns = cursor.fields().len() as u64;
-    let cells = rows.saturating_mul(columns);
-    let row_groups = cells.saturating_mul(4).div_ceil(EXPORT_ROW_GROUP_BYTES as u64);
-    if format == Some(ExportFormat::Parquet)
-        && row_groups.saturating_mul(columns) > EXPORT_COLUMN_CHUNKS_MAX
-    {
-        return Err(QueryError::Refused(too_wide(columns)));
+    if format == Some(ExportFormat::Parquet) {
+        check_parquet_width(&cursor)?;
     }
 
-    let keys = cursor.fields().iter().map(|field| field.key().len());
-    let is_json_lines =
-        matches!(format, Some(ExportFormat::JsonLines | ExportFormat::TypedJsonLines));
-    let name_bytes = if is_geojson || is_json_lines { keys.sum() } else { 0 };
-    check_text_size(cursor, (!request.is_grouped()).then_some(table), name_bytes, file_bytes)
+    // These formats repeat the names of the columns in each row.
+    let repeats_names = is_geojson
+        || matches!(format, Some(ExportFormat::JsonLines | ExportFormat::TypedJsonLines));
+    let name_lengths = cursor.fields().iter().map(|field| field.key().len());
+    let name_bytes = if repeats_names { name_lengths.sum() } else { 0 };
+    let source = if request.is_grouped() { None } else { Some(table) };
+    check_text_size(cursor, source, name_bytes, file_bytes)
+}
+
+/// Refuses a result whose footer would describe too many column chunks.
+fn check_parquet_width(cursor: &Cursor) -> Result<(), QueryError> {
+    const CODE_BYTES: u64 = 4;
+    let columns = cursor.fields().len() as u64;
+    let cells = (cursor.remaining() as u64).saturating_mul(columns);
+    let row_groups = cells.saturating_mul(CODE_BYTES).div_ceil(EXPORT_ROW_GROUP_BYTES as u64);
+    if row_groups.saturating_mul(columns) > EXPORT_COLUMN_CHUNKS_MAX {
+        return Err(QueryError::Refused(too_wide(columns)));
+    }
+    Ok(())
 }
 
 /// Refuses the remaining rows of `cursor` if their text is out of all proportion to their file and

@@ -74,23 +74,18 @@ impl GeoJsonWriter {
             });
         }
 
-        let mut about: Map<_, _> =
-            metadata.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
-        about.insert("columns".to_owned(), json!(columns));
-        about.insert("warnings".to_owned(), json!(cursor.warnings()));
-        let head = format!(r#"{{"type":"FeatureCollection","dela":{},"features":["#, json!(about));
-        let head = head.into_bytes();
+        let head = document_head(metadata, &columns, cursor);
         let locations = VecDeque::new();
         Ok(Self { locator, properties, head, batch: None, locations, has_features: false })
     }
 
-    /// Appends features until `out` has `bytes` bytes or the batch ends. Returns `false` once it has
-    /// ended the document.
+    /// Appends features until `out` has `chunk_bytes` bytes or the batch ends. Returns `false` once
+    /// it has ended the document.
     pub(super) fn write(
         &mut self,
         next_batch: impl FnOnce() -> Result<Option<Batch>, QueryError>,
         out: &mut Vec<u8>,
-        bytes: usize,
+        chunk_bytes: usize,
     ) -> Result<bool, QueryError> {
         out.append(&mut self.head);
         if self.batch.is_none() {
@@ -101,14 +96,15 @@ impl GeoJsonWriter {
             return Ok(false);
         };
 
-        while let Some(rest @ [_, ..]) = batch.places().get(row..) {
+        while let Some(remaining_rows @ [_, ..]) = batch.places().get(row..) {
             if self.locations.is_empty() {
-                self.locations = self.locator.locate(rest)?.0.into();
+                let (locations, _) = self.locator.locate(remaining_rows)?;
+                self.locations = locations.into();
             }
             let shape = self.locations.pop_front().and_then(Location::into_shape);
             self.write_feature(shape.as_ref(), batch.table().row(row), out)?;
             row += 1;
-            if out.len() >= bytes {
+            if out.len() >= chunk_bytes {
                 self.batch = Some((batch, row));
                 break;
             }
@@ -133,13 +129,13 @@ impl GeoJsonWriter {
         }
 
         out.extend_from_slice(b",\"properties\":{");
-        let start = out.len();
+        let properties_start = out.len();
         for (property, cell) in self.properties.iter().zip(cells) {
             let value = property.field.value(cell);
             if property.is_geometry && (shape.is_some() || value == Value::Missing) {
                 continue;
             }
-            if out.len() > start {
+            if out.len() > properties_start {
                 out.push(b',');
             }
             // A geometry that could not be used keeps its text.
@@ -149,6 +145,19 @@ impl GeoJsonWriter {
         }
         out.write_all(b"}}")
     }
+}
+
+/// Returns the start of a document, up to its first feature.
+fn document_head(
+    metadata: &[(&str, String)],
+    columns: &[serde_json::Value],
+    cursor: &Cursor,
+) -> Vec<u8> {
+    let mut about: Map<_, _> =
+        metadata.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
+    about.insert("columns".to_owned(), json!(columns));
+    about.insert("warnings".to_owned(), json!(cursor.warnings()));
+    format!(r#"{{"type":"FeatureCollection","dela":{},"features":["#, json!(about)).into_bytes()
 }
 
 fn grouped() -> Refusal {

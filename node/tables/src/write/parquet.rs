@@ -66,6 +66,27 @@ struct RowGroup {
     text_bytes: u64,
 }
 
+impl RowGroup {
+    fn add(&mut self, batch: Batch) {
+        // Each distinct value has an offset, and each cell a code, of four bytes.
+        let table = batch.table();
+        let values = table.columns().iter().flat_map(crate::model::column::Column::different);
+        let dictionary_bytes: usize = values.map(|value| value.len() + 4).sum();
+        let code_bytes = 4 * table.rows() * table.columns().len();
+
+        self.rows += table.rows();
+        self.memory_bytes += dictionary_bytes + code_bytes;
+        self.text_bytes += text_bytes(&batch);
+        self.batches.push(batch);
+    }
+
+    const fn is_full(&self) -> bool {
+        self.rows >= ROW_GROUP_ROWS
+            || self.memory_bytes >= EXPORT_ROW_GROUP_BYTES
+            || self.text_bytes >= ROW_GROUP_TEXT_BYTES
+    }
+}
+
 impl<W: Write + Send> ParquetWriter<W> {
     pub(super) fn new(
         out: W,
@@ -79,12 +100,13 @@ impl<W: Write + Send> ParquetWriter<W> {
         let types = types.chain(geo.iter().map(GeoColumn::parquet_type));
         let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);
 
-        let own = [
+        let table_metadata = [
             ("columns", describe(fields, &leaves)),
             ("warnings", serde_json::to_string(warnings)?),
         ];
-        let pairs = metadata.iter().chain(&own);
-        let pairs = pairs.map(|(key, value)| KeyValue::new(format!("dela.{key}"), value.clone()));
+        let entries = metadata.iter().chain(&table_metadata);
+        let entries =
+            entries.map(|(key, value)| KeyValue::new(format!("dela.{key}"), value.clone()));
 
         let properties = WriterProperties::builder()
             .set_compression(Compression::ZSTD(ZstdLevel::default()))
@@ -93,7 +115,7 @@ impl<W: Write + Send> ParquetWriter<W> {
             // A column of mostly distinct values then soon stops paying for a dictionary.
             .set_dictionary_page_size_limit(256 * 1024)
             .set_key_value_metadata(Some(
-                pairs.chain(geo.iter().map(GeoColumn::metadata)).collect(),
+                entries.chain(geo.iter().map(GeoColumn::metadata)).collect(),
             ))
             .build();
 
@@ -103,18 +125,8 @@ impl<W: Write + Send> ParquetWriter<W> {
 
     /// Adds rows, and writes a row group if they complete one.
     pub(super) fn push(&mut self, batch: Batch) -> io::Result<()> {
-        let group = &mut self.group;
-        let table = batch.table();
-        let values = table.columns().iter().flat_map(crate::model::column::Column::different);
-        group.rows += table.rows();
-        group.memory_bytes += values.map(|value| value.len() + 4).sum::<usize>()
-            + 4 * table.rows() * table.columns().len();
-        group.text_bytes += text_bytes(&batch);
-        group.batches.push(batch);
-        if group.rows >= ROW_GROUP_ROWS
-            || group.memory_bytes >= EXPORT_ROW_GROUP_BYTES
-            || group.text_bytes >= ROW_GROUP_TEXT_BYTES
-        {
+        self.group.add(batch);
+        if self.group.is_full() {
             self.write_row_group()?;
         }
         Ok(())
@@ -176,20 +188,20 @@ fn describe(fields: &[Field], leaves: &[TypedColumn]) -> String {
 
 impl TypedColumn {
     fn parquet_type(&self) -> Result<Type> {
-        let of = |physical, logical| {
+        let optional = |physical, logical| {
             Type::primitive_type_builder(&self.name, physical)
                 .with_repetition(Repetition::OPTIONAL)
                 .with_logical_type(logical)
         };
         let decimal = |physical, precision: i32, scale: u8| {
-            of(physical, Some(LogicalType::decimal(scale.into(), precision)))
+            optional(physical, Some(LogicalType::decimal(scale.into(), precision)))
                 .with_precision(precision)
                 .with_scale(scale.into())
         };
 
         match self.value_type {
-            ValueType::Text => of(Physical::BYTE_ARRAY, Some(LogicalType::String)),
-            ValueType::Integer => of(Physical::INT64, None),
+            ValueType::Text => optional(Physical::BYTE_ARRAY, Some(LogicalType::String)),
+            ValueType::Integer => optional(Physical::INT64, None),
             ValueType::Decimal { precision, scale } if precision <= SHORT_DECIMAL_DIGITS => {
                 decimal(Physical::INT64, SHORT_DECIMAL_DIGITS.into(), scale)
             }
@@ -197,11 +209,11 @@ impl TypedColumn {
                 // Sixteen bytes hold any decimal of 38 digits.
                 decimal(Physical::FIXED_LEN_BYTE_ARRAY, 38, scale).with_length(16)
             }
-            ValueType::Float => of(Physical::DOUBLE, None),
-            ValueType::Boolean => of(Physical::BOOLEAN, None),
-            ValueType::Day => of(Physical::INT32, Some(LogicalType::Date)),
+            ValueType::Float => optional(Physical::DOUBLE, None),
+            ValueType::Boolean => optional(Physical::BOOLEAN, None),
+            ValueType::Day => optional(Physical::INT32, Some(LogicalType::Date)),
             ValueType::Moment { is_utc } => {
-                of(Physical::INT64, Some(LogicalType::timestamp(is_utc, TimeUnit::MICROS)))
+                optional(Physical::INT64, Some(LogicalType::timestamp(is_utc, TimeUnit::MICROS)))
             }
         }
         .build()
@@ -222,19 +234,7 @@ impl Cells<'_> {
         out: &mut SerializedRowGroupWriter<'_, impl Write + Send>,
     ) -> Result<()> {
         match self.leaf.value_type {
-            ValueType::Text => {
-                let text = |value| if let Value::Text(text) = value { Some(text) } else { None };
-                let pages = self.batches.iter().map(Batch::table).map(|table| {
-                    let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
-                    let values = column.different().map(|cell| self.convert(cell, text));
-                    Ok(text::TextPage {
-                        column,
-                        rows: table.rows(),
-                        values: values.collect::<Result<_>>()?,
-                    })
-                });
-                text::write(&pages.collect::<Result<Vec<_>>>()?, column, out)
-            }
+            ValueType::Text => text::write(&self.text_pages()?, column, out),
             ValueType::Decimal { precision, .. } if precision > SHORT_DECIMAL_DIGITS => {
                 self.write_as::<FixedLenByteArrayType>(out, |value| match value {
                     Value::Decimal(unscaled) => Some(unscaled.to_be_bytes().to_vec().into()),
@@ -264,17 +264,33 @@ impl Cells<'_> {
         }
     }
 
+    /// Returns one page of text for each batch.
+    fn text_pages(&self) -> Result<Vec<text::TextPage<'_>>> {
+        let as_text = |value| if let Value::Text(text) = value { Some(text) } else { None };
+        let mut pages = Vec::new();
+        for table in self.batches.iter().map(Batch::table) {
+            let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
+            let values = column.different().map(|cell| self.convert(cell, as_text));
+            pages.push(text::TextPage {
+                column,
+                rows: table.rows(),
+                values: values.collect::<Result<_>>()?,
+            });
+        }
+        Ok(pages)
+    }
+
     /// Returns a cell's value in this column. A value that would be lost is an error.
     fn convert<'c, T>(
         &self,
         cell: &'c str,
-        to: impl Fn(Value<'c>) -> Option<T>,
+        to_physical: impl Fn(Value<'c>) -> Option<T>,
     ) -> Result<Option<T>> {
         let value = self.leaf.value(self.field, cell);
         if value == Value::Missing {
             return Ok(None);
         }
-        to(value).map(Some).ok_or_else(|| {
+        to_physical(value).map(Some).ok_or_else(|| {
             ParquetError::General(format!("a cell does not fit the type of {}", self.leaf.name))
         })
     }
@@ -282,26 +298,27 @@ impl Cells<'_> {
     fn write_as<T: DataType>(
         &self,
         group: &mut SerializedRowGroupWriter<'_, impl Write + Send>,
-        to: impl Fn(Value<'_>) -> Option<T::T>,
+        to_physical: impl Fn(Value<'_>) -> Option<T::T>,
     ) -> Result<()> {
         let mut writer = group.next_column()?.ok_or_else(no_column)?;
         let out = writer.typed::<T>();
         let mut values = Vec::new();
-        let mut levels = Vec::new();
+        let mut definition_levels = Vec::new();
 
         for table in self.batches.iter().map(Batch::table) {
             let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
-            let distinct = column.different().map(|cell| self.convert(cell, &to));
-            let distinct: Vec<Option<T::T>> = distinct.collect::<Result<_>>()?;
+            let value_of_code = column.different().map(|cell| self.convert(cell, &to_physical));
+            let value_of_code: Vec<Option<T::T>> = value_of_code.collect::<Result<_>>()?;
             for start in (0..table.rows()).step_by(VALUES_AT_A_TIME) {
                 values.clear();
-                levels.clear();
+                definition_levels.clear();
                 for row in start..table.rows().min(start + VALUES_AT_A_TIME) {
-                    let value = distinct.get(column.code(row) as usize).and_then(Option::as_ref);
-                    levels.push(i16::from(value.is_some()));
+                    let value =
+                        value_of_code.get(column.code(row) as usize).and_then(Option::as_ref);
+                    definition_levels.push(i16::from(value.is_some()));
                     values.extend(value.cloned());
                 }
-                out.write_batch(&values, Some(&levels), None)?;
+                out.write_batch(&values, Some(&definition_levels), None)?;
             }
         }
         writer.close()

@@ -104,11 +104,12 @@ impl FormattedColumn {
     fn locate(&mut self, column: &Column, rows: Range<usize>) {
         self.block.clear();
         self.block.extend(rows.map(|row| {
-            let code = (column.code(row) as usize).min(self.offsets.len().saturating_sub(2));
-            self.offsets
-                .get(code..)
-                .and_then(<[_]>::first_chunk)
-                .map_or(0..0, |&[start, end]| start..end)
+            let empty_code = self.offsets.len().saturating_sub(2);
+            let code = (column.code(row) as usize).min(empty_code);
+            match self.offsets.get(code..).and_then(<[_]>::first_chunk) {
+                Some(&[start, end]) => start..end,
+                None => 0..0,
+            }
         }));
         if self.offsets.len() > AT_ONCE {
             prefetch(&self.bytes, &self.block);
@@ -122,6 +123,7 @@ impl FormattedColumn {
         }
         let range = self.block.get(row % AT_ONCE).cloned().unwrap_or_default();
         match self.bytes.get(range.start..).and_then(<[u8]>::first_chunk::<SHORT>) {
+            // A copy of a fixed size needs no call, so too much is copied and then cut off.
             Some(block) if range.len() <= SHORT => {
                 let end = out.len() + range.len();
                 out.extend_from_slice(block);
@@ -135,11 +137,19 @@ impl FormattedColumn {
 impl FormattedBatch {
     /// Formats a batch. `typed` has all its columns, or none.
     pub(super) fn new(lines: Lines, typed: &[TypedField], batch: Batch) -> io::Result<Self> {
-        let all = batch.table().columns();
-        let format = |(index, column)| {
-            FormattedColumn::new(lines, column, typed.get(index), index == 0, all.len() == 1)
-        };
-        let columns = all.iter().enumerate().map(format).collect::<io::Result<_>>()?;
+        let batch_columns = batch.table().columns();
+        let is_only_column = batch_columns.len() == 1;
+        let mut columns = Vec::new();
+        for (index, column) in batch_columns.iter().enumerate() {
+            let is_first = index == 0;
+            columns.push(FormattedColumn::new(
+                lines,
+                column,
+                typed.get(index),
+                is_first,
+                is_only_column,
+            )?);
+        }
         let line_end: &[u8] = match lines {
             Lines::Csv(_) => b"\r\n",
             Lines::Json => b"}\n",

@@ -52,13 +52,15 @@ pub struct TypedColumn {
 impl TypedColumn {
     /// Returns the value that a cell of its field has in this column.
     pub(crate) fn value<'c>(&self, field: &Field, cell: &'c str) -> Value<'c> {
-        if self.value_type == LOCAL && field.value_type() == ZONED {
+        let drops_time_zone = self.value_type == LOCAL && field.value_type() == ZONED;
+        if drops_time_zone {
             return match field.local_value(cell) {
                 Value::Odd(_) => Value::Missing,
                 value => value,
             };
         }
         match field.value(cell) {
+            // A text column, such as a companion, has the odd cells. A companion has nothing else.
             Value::Odd(text) if self.value_type == ValueType::Text => Value::Text(text),
             Value::Odd(_) => Value::Missing,
             _ if self.is_companion => Value::Missing,
@@ -77,7 +79,7 @@ fn has_companion(field: &Field) -> bool {
 /// Returns the typed columns of some fields, each with a name of its own.
 pub fn typed_columns(fields: &[Field]) -> Vec<TypedColumn> {
     let mut taken = BTreeSet::new();
-    let mut unique = |mut name: String| {
+    let mut make_unique = |mut name: String| {
         while !taken.insert(name.clone()) {
             name.push('_');
         }
@@ -85,23 +87,26 @@ pub fn typed_columns(fields: &[Field]) -> Vec<TypedColumn> {
     };
 
     // The table's own columns choose their names first.
-    let names: Vec<String> = fields.iter().map(|field| unique(field.key().to_owned())).collect();
+    let names: Vec<String> =
+        fields.iter().map(|field| make_unique(field.key().to_owned())).collect();
     let mut columns = Vec::new();
     for (index, (field, name)) in fields.iter().zip(names).enumerate() {
-        let companion = has_companion(field).then(|| unique(format!("{name}{COMPANION}")));
+        let companion_name =
+            has_companion(field).then(|| make_unique(format!("{name}{COMPANION}")));
         columns.push(TypedColumn {
             name,
             index,
             value_type: export_type(field),
             is_companion: false,
         });
-        let value_type = ValueType::Text;
-        columns.extend(companion.map(|name| TypedColumn {
-            name,
-            index,
-            value_type,
-            is_companion: true,
-        }));
+        if let Some(name) = companion_name {
+            columns.push(TypedColumn {
+                name,
+                index,
+                value_type: ValueType::Text,
+                is_companion: true,
+            });
+        }
     }
     columns
 }

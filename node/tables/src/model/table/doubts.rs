@@ -24,10 +24,10 @@ impl Table {
         }
         let mut by_code: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for column in &self.columns {
-            let serial =
-                if self.status == Status::Confirmed { None } else { column.serial_dates() };
-            for (code, message) in column.doubt().into_iter().chain(serial).chain(oversized(column))
-            {
+            let serial_dates =
+                if self.status == Status::Confirmed { None } else { column.serial_date_warning() };
+            let doubts = [column.doubt(), serial_dates, oversized_cell_warning(column)];
+            for (code, message) in doubts.into_iter().flatten() {
                 by_code.entry(code).or_default().push((column.key.clone(), message));
             }
         }
@@ -125,7 +125,7 @@ impl Column {
     }
 
     /// Returns a warning if its numbers look like the day numbers that spreadsheets store for dates.
-    fn serial_dates(&self) -> Option<(WarningCode, Sentence)> {
+    fn serial_date_warning(&self) -> Option<(WarningCode, Sentence)> {
         /// The day numbers of the years 1930 to 2099.
         const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
         /// The day number of 1970-01-01.
@@ -158,34 +158,36 @@ impl Column {
     fn describe_both_numbers(&self) -> Option<Sentence> {
         self.different().find_map(|text| {
             let bare = number::without_unit(text, self.unit());
-            let one = number::value(bare, true)?;
-            let other = number::value(bare, false)?;
-            bare.contains([',', '.']).then(|| {
-                let text = excerpt(text);
-                let readings = [one.min(other), one.max(other)];
-                let [low, high] = readings.map(|reading| reading.to_string());
-                let [swedish_low, swedish_high] =
-                    [&low, &high].map(|bound| bound.replace('.', ","));
-                sentence!(
-                    "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket \
-                     decimaltecken den har.",
-                    "“{text}” can mean {low} or {high}. State its decimal mark."
-                )
-            })
+            let with_comma = number::value(bare, true)?;
+            let with_point = number::value(bare, false)?;
+            if !bare.contains([',', '.']) {
+                return None;
+            }
+
+            let text = excerpt(text);
+            let low = with_comma.min(with_point).to_string();
+            let high = with_comma.max(with_point).to_string();
+            let swedish_low = low.replace('.', ",");
+            let swedish_high = high.replace('.', ",");
+            Some(sentence!(
+                "”{text}” kan betyda {swedish_low} eller {swedish_high}. Ange vilket decimaltecken \
+                 den har.",
+                "“{text}” can mean {low} or {high}. State its decimal mark."
+            ))
         })
     }
 
     fn describe_both_dates(&self) -> Option<Sentence> {
         self.different().find_map(|text| {
-            let one = date::plain(text, false)?;
-            let other = date::plain(text, true)?;
-            (one != other).then(|| {
+            let day_first = date::plain(text, false)?;
+            let month_first = date::plain(text, true)?;
+            (day_first != month_first).then(|| {
                 let text = excerpt(text);
                 sentence!(
-                    "”{text}” kan betyda {one} eller {other}. Ange om dagen eller månaden står \
-                     först.",
-                    "“{text}” can mean {one} or {other}. State whether the day or the month comes \
-                     first."
+                    "”{text}” kan betyda {day_first} eller {month_first}. Ange om dagen eller \
+                     månaden står först.",
+                    "“{text}” can mean {day_first} or {month_first}. State whether the day or \
+                     the month comes first."
                 )
             })
         })
@@ -220,7 +222,7 @@ impl Column {
 }
 
 /// Warns of a cell that is too long for any query to return.
-fn oversized(column: &Column) -> Option<(WarningCode, Sentence)> {
+fn oversized_cell_warning(column: &Column) -> Option<(WarningCode, Sentence)> {
     let is_too_long = |text: &str| text.len() > CELL_BYTES_MAX;
     (is_too_long(&column.values.text) && column.different().any(is_too_long)).then(|| {
         let name = excerpt(column.key());

@@ -41,7 +41,7 @@ fn too_large() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, "the table exceeds the limits of its stored form")
 }
 
-fn grown(count: u32, more: usize) -> io::Result<u32> {
+fn checked_count(count: u32, more: usize) -> io::Result<u32> {
     u32::try_from(more).ok().and_then(|more| count.checked_add(more)).ok_or_else(too_large)
 }
 
@@ -56,8 +56,8 @@ impl<'w> TableWriter<'w> {
     /// Adds the next values of the current column.
     pub(crate) fn add_values(&mut self, values: &Values) -> io::Result<()> {
         let before = self.extent.text_bytes;
-        self.extent.text_bytes = grown(before, values.text.len())?;
-        self.extent.values = grown(self.extent.values, values.ends.len())?;
+        self.extent.text_bytes = checked_count(before, values.text.len())?;
+        self.extent.values = checked_count(self.extent.values, values.ends.len())?;
         self.ends.extend(values.ends.iter().map(|end| before + end))?;
         self.out.write_all(values.text.as_bytes())
     }
@@ -69,7 +69,7 @@ impl<'w> TableWriter<'w> {
 
     /// Adds the codes of the next rows.
     pub(crate) fn add_codes(&mut self, codes: &[u32]) -> io::Result<()> {
-        self.extent.coded_rows = grown(self.extent.coded_rows, codes.len())?;
+        self.extent.coded_rows = checked_count(self.extent.coded_rows, codes.len())?;
         self.buffer.clear();
         append_codes(&mut self.buffer, codes, self.extent.code_width());
         self.out.write_all(&self.buffer)
@@ -125,13 +125,13 @@ impl<'w> TableWriter<'w> {
 
 pub(super) fn append_amounts(bytes: &mut Vec<u8>, codes: &[u32], amounts: &[u8], width: u8) {
     match width {
-        4 => look_up(bytes, codes, amounts, i32::MIN.to_le_bytes()),
-        8 => look_up(bytes, codes, amounts, i64::MIN.to_le_bytes()),
-        _ => look_up(bytes, codes, amounts, i128::MIN.to_le_bytes()),
+        4 => append_amounts_of_width(bytes, codes, amounts, i32::MIN.to_le_bytes()),
+        8 => append_amounts_of_width(bytes, codes, amounts, i64::MIN.to_le_bytes()),
+        _ => append_amounts_of_width(bytes, codes, amounts, i128::MIN.to_le_bytes()),
     }
 }
 
-fn look_up<const WIDTH: usize>(
+fn append_amounts_of_width<const WIDTH: usize>(
     bytes: &mut Vec<u8>,
     codes: &[u32],
     table: &[u8],

@@ -43,6 +43,13 @@ enum Part {
     Ordinal(i64),
 }
 
+/// Whether words such as `måndag` and `den` may precede a part.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Weekdays {
+    Skipped,
+    Refused,
+}
+
 /// Parses a date with the name of a month or quarter.
 pub(super) fn span(text: &str) -> Option<Span> {
     use Part::{Month, Ordinal, Quarter, Year};
@@ -50,19 +57,22 @@ pub(super) fn span(text: &str) -> Option<Span> {
     // Most texts are rejected cheaply here, because such a date needs a four-digit year and a
     // letter.
     let mut numbers = text.as_bytes().split(|byte| !byte.is_ascii_digit());
-    if !numbers.any(|number| number.len() == 4)
-        || !text.bytes().any(|byte| byte.is_ascii_alphabetic())
-    {
+    let has_year = numbers.any(|number| number.len() == 4);
+    if !has_year || !text.bytes().any(|byte| byte.is_ascii_alphabetic()) {
         return None;
     }
 
     let mut rest = text;
-    let first = next_part(&mut rest, true)?;
-    let second = next_part(&mut rest, false)?;
-    if let ((Month(month), Year(year)) | (Year(year), Month(month)), "") = ((first, second), rest) {
+    let first = next_part(&mut rest, Weekdays::Skipped)?;
+    let second = next_part(&mut rest, Weekdays::Refused)?;
+    if rest.is_empty()
+        && let (Month(month), Year(year)) | (Year(year), Month(month)) = (first, second)
+    {
         return Span::of_months(year, month, 1);
     }
-    match (first, second, next_part(&mut rest, false)?) {
+
+    let third = next_part(&mut rest, Weekdays::Refused)?;
+    match (first, second, third) {
         (Ordinal(day), Month(month), Year(year))
         | (Month(month), Ordinal(day), Year(year))
         | (Year(year), Month(month), Ordinal(day)) => {
@@ -89,12 +99,12 @@ pub(crate) fn month(word: &str) -> Option<i64> {
 }
 
 /// Takes the next word or number, and the separators after it. The first may follow a weekday.
-fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
+fn next_part(rest: &mut &str, weekdays: Weekdays) -> Option<Part> {
     loop {
         let is_number = rest.starts_with(|first: char| first.is_ascii_digit());
-        let ends =
+        let ends_token =
             |next: char| if is_number { !next.is_ascii_digit() } else { !next.is_alphabetic() };
-        let (token, after) = rest.split_at(rest.find(ends).unwrap_or(rest.len()));
+        let (token, after) = rest.split_at(rest.find(ends_token).unwrap_or(rest.len()));
         if is_number {
             let ordinal = ORDINALS.iter().find_map(|ending| after.strip_prefix(ending));
             *rest = ordinal.unwrap_or(after).trim_start_matches(SEPARATORS);
@@ -110,7 +120,7 @@ fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
         if is_in(&QUARTERS) {
             return Some(Part::Quarter);
         }
-        if !is_first || !LEADING.into_iter().any(is_in) {
+        if weekdays == Weekdays::Refused || !LEADING.into_iter().any(is_in) {
             return None;
         }
     }

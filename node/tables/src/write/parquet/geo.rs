@@ -27,7 +27,7 @@ pub(in crate::write) struct GeoColumn {
 impl GeoColumn {
     /// Returns `None` unless the result has the geometries that locate its rows.
     pub(in crate::write) fn of(cursor: &Cursor) -> Result<Option<Self>, QueryError> {
-        let has = |key: &str| cursor.fields().iter().any(|field| field.key() == key);
+        let has_column = |key: &str| cursor.fields().iter().any(|field| field.key() == key);
         let has_geometry =
             cursor.fields().iter().any(|field| field.column().kind() == Kind::Geometry);
         if !has_geometry {
@@ -36,10 +36,12 @@ impl GeoColumn {
 
         let Some(table) = cursor.table() else { return Ok(None) };
         let Some(locator) = Locator::of_file(table)? else { return Ok(None) };
-        let Some(key) = locator.geometry_key().filter(|key| has(key)) else { return Ok(None) };
+        let Some(key) = locator.geometry_key().filter(|key| has_column(key)) else {
+            return Ok(None);
+        };
 
         let mut name = key + "__wkb";
-        while has(&name) {
+        while has_column(&name) {
             name.push('2');
         }
         Ok(Some(Self { name, locator }))
@@ -63,15 +65,17 @@ impl GeoColumn {
     ) -> Result<()> {
         for mut rows in batches.iter().map(Batch::places) {
             while !rows.is_empty() {
-                let (located, _) = self
+                // The locator may take only the first rows at a time.
+                let (locations, _) = self
                     .locator
                     .locate(rows)
                     .map_err(|error| ParquetError::External(error.into()))?;
-                rows = rows.get(located.len()..).unwrap_or_default();
-                let shapes = located
+                rows = rows.get(locations.len()..).unwrap_or_default();
+
+                let shapes: Vec<Option<ByteArray>> = locations
                     .into_iter()
-                    .map(|location| Some(location.into_shape()?.to_wkb().into()));
-                let shapes: Vec<Option<ByteArray>> = shapes.collect();
+                    .map(|location| location.into_shape().map(|shape| shape.to_wkb().into()))
+                    .collect();
                 // The definition level is 1 for a value and 0 for null.
                 let levels: Vec<i16> = shapes.iter().map(|shape| shape.is_some().into()).collect();
                 let values: Vec<ByteArray> = shapes.into_iter().flatten().collect();

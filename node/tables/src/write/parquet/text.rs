@@ -33,27 +33,39 @@ pub(super) struct TextPage<'a> {
     pub(super) values: Vec<Option<&'a str>>,
 }
 
-/// The distinct values of a chunk, and for each page the index of each code's value among them.
-fn dictionary<'a>(pages: &[TextPage<'a>]) -> Option<(Vec<&'a str>, Vec<Vec<u32>>)> {
-    let mut known = HashMap::<_, _, RandomState>::default();
-    let mut values = Vec::new();
-    let mut index = |value: Option<&'a str>| {
-        let Some(value) = value else { return Some(0) };
-        let index = *known.entry(value).or_insert_with(|| {
-            values.push(value);
-            values.len() - 1
-        });
-        if index < DICTIONARY_VALUES_MAX { u32::try_from(index).ok() } else { None }
-    };
-    let indices = pages
-        .iter()
-        .map(|page| page.values.iter().copied().map(&mut index).collect())
-        .collect::<Option<_>>()?;
-    (!values.is_empty()).then_some((values, indices))
+/// The distinct values of a chunk.
+struct Dictionary<'a> {
+    values: Vec<&'a str>,
+    /// For each page, the index of each code's value.
+    indices_by_page: Vec<Vec<u32>>,
+}
+
+impl<'a> Dictionary<'a> {
+    /// Returns `None` if the pages have no values, or too many.
+    fn of(pages: &[TextPage<'a>]) -> Option<Self> {
+        let mut index_by_value = HashMap::<_, _, RandomState>::default();
+        let mut values = Vec::new();
+        let mut index_of = |value: Option<&'a str>| {
+            // The index of a null is never written.
+            let Some(value) = value else { return Some(0) };
+            let index = *index_by_value.entry(value).or_insert_with(|| {
+                values.push(value);
+                values.len() - 1
+            });
+            if index < DICTIONARY_VALUES_MAX { u32::try_from(index).ok() } else { None }
+        };
+
+        let mut indices_by_page = Vec::new();
+        for page in pages {
+            indices_by_page
+                .push(page.values.iter().copied().map(&mut index_of).collect::<Option<_>>()?);
+        }
+        (!values.is_empty()).then_some(Self { values, indices_by_page })
+    }
 }
 
 /// Appends texts in the PLAIN encoding.
-fn plain(values: &[&str], out: &mut Vec<u8>) -> Result<()> {
+fn append_plain(values: &[&str], out: &mut Vec<u8>) -> Result<()> {
     out.reserve(values.iter().map(|value| value.len() + 4).sum());
     for value in values {
         out.extend(u32::try_from(value.len())?.to_le_bytes());
@@ -63,15 +75,19 @@ fn plain(values: &[&str], out: &mut Vec<u8>) -> Result<()> {
 }
 
 /// Appends numbers of at most 16 bits as one bit-packed run of the RLE encoding.
-fn packed(numbers: &[u32], bits: u8, out: &mut Vec<u8>) {
+fn append_bit_packed(numbers: &[u32], bits: u8, out: &mut Vec<u8>) {
+    // The header is a varint of the number of groups of eight, with a low bit for bit-packing.
     let mut header = numbers.len().div_ceil(8) << 1 | 1;
     while header > 0 {
-        out.push(header.to_le_bytes()[0] & 0x7f | u8::from(header > 0x7f) << 7);
+        let continues = u8::from(header > 0x7f) << 7;
+        out.push(header.to_le_bytes()[0] & 0x7f | continues);
         header >>= 7;
     }
+
+    // Eight numbers fill `bits` bytes, with the first number in the lowest bits.
     for group in numbers.chunks(8) {
-        let all = group.iter().rfold(0, |all, number| all << bits | u128::from(*number));
-        out.extend(all.to_le_bytes().iter().take(bits.into()));
+        let packed = group.iter().rfold(0, |packed, number| packed << bits | u128::from(*number));
+        out.extend(packed.to_le_bytes().iter().take(bits.into()));
     }
 }
 
@@ -81,14 +97,43 @@ impl TextPage<'_> {
         let mut codes: Vec<u32> = (0..self.rows).map(|row| self.column.code(row)).collect();
         let present: Vec<bool> = self.values.iter().map(Option::is_some).collect();
         let is_present = |code: &u32| present.get(*code as usize) == Some(&true);
-        let mut levels = Vec::new();
-        packed(
-            &codes.iter().map(|code| is_present(code).into()).collect::<Vec<_>>(),
-            1,
-            &mut levels,
-        );
+
+        // A definition level is one bit: 1 for a value and 0 for null.
+        let levels: Vec<u32> = codes.iter().map(|code| is_present(code).into()).collect();
+        let mut packed = Vec::new();
+        append_bit_packed(&levels, 1, &mut packed);
+        let length = u32::try_from(packed.len())?.to_le_bytes();
+
         codes.retain(is_present);
-        Ok(([&u32::try_from(levels.len())?.to_le_bytes(), &*levels].concat(), codes))
+        Ok(([&length, &*packed].concat(), codes))
+    }
+
+    /// Appends the values with these codes, by their indices if the chunk has a dictionary.
+    fn append_values(
+        &self,
+        codes: Vec<u32>,
+        dictionary: Option<&Dictionary<'_>>,
+        page_number: usize,
+        out: &mut Vec<u8>,
+    ) -> Result<Encoding> {
+        if let Some(dictionary) = dictionary
+            && let Some(indices) = dictionary.indices_by_page.get(page_number)
+        {
+            let index_bits =
+                u8::try_from(dictionary.values.len().next_power_of_two().ilog2().max(1))?;
+            let index_of = |code: u32| indices.get(code as usize).copied().unwrap_or_default();
+            out.push(index_bits);
+            append_bit_packed(
+                &codes.into_iter().map(index_of).collect::<Vec<_>>(),
+                index_bits,
+                out,
+            );
+            return Ok(Encoding::RLE_DICTIONARY);
+        }
+
+        let values = codes.iter().filter_map(|code| *self.values.get(*code as usize)?);
+        append_plain(&values.collect::<Vec<_>>(), out)?;
+        Ok(Encoding::PLAIN)
     }
 }
 
@@ -110,43 +155,31 @@ pub(super) fn write<W: Write + Send>(
     let mut writer = SerializedPageWriter::new(&mut sink);
     let mut zstd = zstd::bulk::Compressor::new(ZstdLevel::default().compression_level())?;
 
-    let dictionary = dictionary(pages);
+    let dictionary = Dictionary::of(pages);
     let mut encodings = vec![Encoding::PLAIN, Encoding::RLE];
     let mut data_offset = 0;
-    let mut unpacked = 0;
+    let mut uncompressed_bytes = 0;
     let mut rows = 0;
     let mut nulls = 0;
 
-    if let Some((values, _)) = &dictionary {
+    if let Some(Dictionary { values, .. }) = &dictionary {
         let mut bytes = Vec::new();
-        plain(values, &mut bytes)?;
+        append_plain(values, &mut bytes)?;
         let buf = zstd.compress(&bytes)?.into();
         let num_values = values.len().try_into()?;
         let page =
             Page::DictionaryPage { buf, num_values, encoding: Encoding::PLAIN, is_sorted: false };
         let written = writer.write_page(CompressedPage::new(page, bytes.len()))?;
         data_offset = written.bytes_written;
-        unpacked = written.uncompressed_size;
+        uncompressed_bytes = written.uncompressed_size;
         encodings.push(Encoding::RLE_DICTIONARY);
     }
 
-    for (number, page) in pages.iter().enumerate() {
+    for (page_number, page) in pages.iter().enumerate() {
         let (mut bytes, codes) = page.levels()?;
         rows += page.rows;
         nulls = nulls + page.rows - codes.len();
-        let indexed =
-            dictionary.as_ref().and_then(|(values, all)| Some((values, all.get(number)?)));
-        let encoding = if let Some((values, indices)) = indexed {
-            let bits = u8::try_from(values.len().next_power_of_two().ilog2().max(1))?;
-            let index = |code: u32| indices.get(code as usize).copied().unwrap_or_default();
-            bytes.push(bits);
-            packed(&codes.into_iter().map(index).collect::<Vec<_>>(), bits, &mut bytes);
-            Encoding::RLE_DICTIONARY
-        } else {
-            let values = codes.iter().filter_map(|code| *page.values.get(*code as usize)?);
-            plain(&values.collect::<Vec<_>>(), &mut bytes)?;
-            Encoding::PLAIN
-        };
+        let encoding = page.append_values(codes, dictionary.as_ref(), page_number, &mut bytes)?;
 
         let page = Page::DataPage {
             buf: zstd.compress(&bytes)?.into(),
@@ -156,7 +189,8 @@ pub(super) fn write<W: Write + Send>(
             rep_level_encoding: Encoding::RLE,
             statistics: None,
         };
-        unpacked += writer.write_page(CompressedPage::new(page, bytes.len()))?.uncompressed_size;
+        uncompressed_bytes +=
+            writer.write_page(CompressedPage::new(page, bytes.len()))?.uncompressed_size;
     }
 
     let chunk = Bytes::from(sink.into_inner()?);
@@ -165,7 +199,7 @@ pub(super) fn write<W: Write + Send>(
         .set_encodings(encodings)
         .set_num_values(rows.try_into()?)
         .set_total_compressed_size(chunk.len().try_into()?)
-        .set_total_uncompressed_size(unpacked.try_into()?)
+        .set_total_uncompressed_size(uncompressed_bytes.try_into()?)
         .set_dictionary_page_offset(dictionary.map(|_| 0))
         .set_data_page_offset(data_offset.try_into()?)
         .set_statistics(statistics(pages, nulls))
