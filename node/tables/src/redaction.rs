@@ -227,12 +227,7 @@ fn redact_by(
         Ok(tables) => tables,
         Err(reason) => return Ok(Report::misfit(&task.redaction, reason)),
     };
-    // The report lists tables only until their columns together exceed the limit.
-    let listed = tables.iter().scan(0, |columns, table| {
-        *columns += table.columns.len();
-        (*columns <= COLUMNS_MAX).then(|| SourceTable::from_table(table))
-    });
-    let listed = listed.collect();
+    let listed = list_tables(&tables);
 
     let planned = Selection::new(&tables, task).and_then(|selection| {
         let format = Format::from_name(&task.name)?;
@@ -258,6 +253,20 @@ fn redact_by(
         next,
         ..effects
     })
+}
+
+/// Lists the first tables for the report, until their columns together exceed the limit.
+fn list_tables(tables: &[Table]) -> Vec<SourceTable> {
+    let mut listed = Vec::new();
+    let mut columns = 0;
+    for table in tables {
+        columns += table.columns.len();
+        if columns > COLUMNS_MAX {
+            break;
+        }
+        listed.push(SourceTable::from_table(table));
+    }
+    listed
 }
 
 /// Reads the tables of an original. A part that cannot be read would be lost without notice.

@@ -29,15 +29,15 @@ impl<'a> DbaseFile<'a> {
         if !matches!(bytes, [_, _, 0..=12, 0..=31, ..]) {
             return None;
         }
-        let (header, records) = bytes.split_at_checked(place::<2>(bytes, 8)?)?;
+        let header_bytes = place::<2>(bytes, 8)?;
         let record_bytes = place::<2>(bytes, 10)?;
-        let (descriptors, _) = header.get(BLOCK_BYTES..)?.as_chunks::<BLOCK_BYTES>();
-        let fields =
-            descriptors.iter().take_while(|block| !block.starts_with(b"\r")).map(|block| {
-                let name = block.get(..11)?.split(|byte| *byte == 0).next()?;
-                Some((decode(name), *block.get(11)?, place::<1>(block, 16)?))
-            });
-        let fields: Vec<_> = fields.collect::<Option<_>>()?;
+        let (header, records) = bytes.split_at_checked(header_bytes)?;
+
+        // The field descriptors follow the file's header, and end at a carriage return.
+        let (blocks, _) = header.get(BLOCK_BYTES..)?.as_chunks::<BLOCK_BYTES>();
+        let descriptors = blocks.iter().take_while(|block| !block.starts_with(b"\r"));
+        let fields: Vec<_> =
+            descriptors.map(|block| parse_descriptor(block)).collect::<Option<_>>()?;
         // Each record begins with its deletion flag.
         let width = 1 + fields.iter().map(|(.., width)| width).sum::<usize>();
         let is_consistent = !fields.is_empty() && width == record_bytes;
@@ -62,13 +62,23 @@ impl<'a> DbaseFile<'a> {
                 rest = next;
                 let value = decode(value);
                 let mut text = value.trim_matches([' ', '\0']);
-                if b"NF".contains(kind) && text.contains('.') && !text.contains(['e', 'E']) {
+                let is_fixed_point =
+                    b"NF".contains(kind) && text.contains('.') && !text.contains(['e', 'E']);
+                if is_fixed_point {
                     text = text.trim_end_matches('0').trim_end_matches('.');
                 }
                 tally.add(text, Field { name, index, is_technical: false }, 0);
             }
         }
     }
+}
+
+/// Returns the name, the type and the width of a field.
+fn parse_descriptor(descriptor: &[u8]) -> Option<(String, u8, usize)> {
+    let name = descriptor.get(..11)?.split(|byte| *byte == 0).next()?;
+    let kind = *descriptor.get(11)?;
+    let width = place::<1>(descriptor, 16)?;
+    Some((decode(name), kind, width))
 }
 
 fn decode(bytes: &[u8]) -> String {

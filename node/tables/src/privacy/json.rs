@@ -24,11 +24,11 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
     let bytes = text.as_bytes();
     let mut parents = Vec::new();
     let mut level = Level::default();
-    let mut at = 0;
+    let mut position = 0;
 
-    while let Some(byte) = bytes.get(at) {
-        let start = at;
-        at += 1;
+    while let Some(byte) = bytes.get(position) {
+        let start = position;
+        position += 1;
         let field = Field { name: level.key, index: level.column, is_technical: false };
         match byte {
             b'{' | b'[' => {
@@ -42,19 +42,23 @@ pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
             b',' => level.column += usize::from(level.is_row),
             b':' | b' ' | b'\t' | b'\r' | b'\n' => {}
             b'"' => {
-                at = string_end(bytes, at);
-                let quoted = text.get(start..at).unwrap_or_default();
-                if bytes.get(at..).unwrap_or_default().trim_ascii_start().starts_with(b":") {
+                position = string_end(bytes, position);
+                let quoted = text.get(start..position).unwrap_or_default();
+                let is_key =
+                    bytes.get(position..).unwrap_or_default().trim_ascii_start().starts_with(b":");
+                if is_key {
                     level.key = quoted;
                     tally.add(&unescape(quoted), Field::default(), start);
                 } else {
                     tally.add(&unescape(quoted), field, start);
                 }
             }
+            // A number or a bare word runs up to the next punctuation.
             _ => {
-                let rest = bytes.get(at..).unwrap_or_default();
-                at += rest.iter().position(|byte| b"{}[],\"".contains(byte)).unwrap_or(rest.len());
-                tally.add(text.get(start..at).unwrap_or_default(), field, start);
+                let rest = bytes.get(position..).unwrap_or_default();
+                position +=
+                    rest.iter().position(|byte| b"{}[],\"".contains(byte)).unwrap_or(rest.len());
+                tally.add(text.get(start..position).unwrap_or_default(), field, start);
             }
         }
     }

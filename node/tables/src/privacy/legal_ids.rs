@@ -15,16 +15,17 @@ pub(crate) fn lists_legal_ids(name: &str, column: &Column) -> bool {
     let step = (column.values.len() as usize).div_ceil(SAMPLE).max(1);
     let sample = (0..column.values.len()).step_by(step).map(|code| column.values.text(code));
     let mut ids = 0;
-    let mut references = 0;
+    let mut payment_references = 0;
     for number in sample.clone().filter_map(|text| candidates(text).next()) {
-        if number.spelling < Spelling::Nine && number.has_check_digit() {
+        let has_all_digits = number.spelling < Spelling::Nine;
+        if has_all_digits && number.has_check_digit() {
             let is_id = number.has_date || number.has_organisation_month();
             ids += usize::from(is_id);
-            references += usize::from(!is_id);
+            payment_references += usize::from(!is_id);
         }
     }
     // Payment references also have check digits, but one in eight has an impossible month or day.
-    ids * 2 > sample.len() && references * 30 < ids
+    ids * 2 > sample.len() && payment_references * 30 < ids
 }
 
 /// Returns whether a text has a number that begins with a date of birth, whatever its check digit.

@@ -53,12 +53,12 @@ pub(super) fn search(text: &str, dialect: Dialect, tally: &mut Tally<'_>) {
         // Most texts between tags are a few bytes long, where this is faster than `find`.
         let length = rest.bytes().position(|byte| byte == b'<').unwrap_or(rest.len());
         let (before, after) = rest.split_at(length);
-        search.text(before);
+        search.search_text(before);
 
         let after = after.get(1..).unwrap_or_default();
         rest = if let Some(data) = after.strip_prefix("![CDATA[") {
             let (data, rest) = data.split_once("]]>").unwrap_or((data, ""));
-            search.text(data);
+            search.search_text(data);
             rest
         } else if let Some(comment) = after.strip_prefix("!--") {
             let (comment, rest) = comment.split_once("-->").unwrap_or((comment, ""));
@@ -66,7 +66,7 @@ pub(super) fn search(text: &str, dialect: Dialect, tally: &mut Tally<'_>) {
             rest
         } else if after.starts_with(|first: char| first.is_alphabetic() || "/!?_".contains(first)) {
             let (tag, rest) = split_tag(after);
-            search.tag(tag);
+            search.search_tag(tag);
             rest
         } else {
             after
@@ -127,7 +127,7 @@ impl<'a> Search<'a, '_, '_> {
         Field { name, index: self.column, is_technical: false }
     }
 
-    fn text(&mut self, text: &str) {
+    fn search_text(&mut self, text: &str) {
         if text.is_empty() {
             return;
         }
@@ -157,31 +157,31 @@ impl<'a> Search<'a, '_, '_> {
         self.runs = 0;
     }
 
-    fn tag(&mut self, tag: &'a str) {
-        let is_end = tag.starts_with('/');
-        let tag = tag.get(usize::from(is_end)..).unwrap_or_default();
-        let length = tag.bytes().position(|byte| byte.is_ascii_whitespace() || byte == b'/');
-        let (name, attributes) = tag.split_at(length.unwrap_or(tag.len()));
-        self.element = if is_end { "" } else { local_name(name) };
+    fn search_tag(&mut self, tag: &'a str) {
+        let is_end_tag = tag.starts_with('/');
+        let tag = tag.get(usize::from(is_end_tag)..).unwrap_or_default();
+        let name_length = tag.bytes().position(|byte| byte.is_ascii_whitespace() || byte == b'/');
+        let (name, attributes) = tag.split_at(name_length.unwrap_or(tag.len()));
+        self.element = if is_end_tag { "" } else { local_name(name) };
         let name = match local_name(name) {
             name if self.dialect == Dialect::Html => Cow::Owned(name.to_ascii_lowercase()),
             name => Cow::Borrowed(name),
         };
         if is_paragraph(&name) {
             self.end_paragraph();
-            self.paragraph = (!is_end || self.dialect == Dialect::Html).then(String::new);
+            self.paragraph = (!is_end_tag || self.dialect == Dialect::Html).then(String::new);
         }
-        if !is_end {
-            self.open(&name, attributes);
+        if !is_end_tag {
+            self.open_element(&name, attributes);
         }
         // A tag with fewer than nine digits cannot hold an identity number, so it is not parsed.
         if tag.len() > 10 && tag.bytes().filter(u8::is_ascii_digit).count() >= 9 {
-            self.attributes(tag);
+            self.search_attributes(tag);
         }
     }
 
     /// Follows the columns of tables, and adds the characters that are written as elements.
-    fn open(&mut self, name: &str, attributes: &'a str) {
+    fn open_element(&mut self, name: &str, attributes: &'a str) {
         let is_office = self.dialect == Dialect::OfficeOpenXml;
         match name {
             "c" | "cell" if is_office => {
@@ -205,7 +205,7 @@ impl<'a> Search<'a, '_, '_> {
     }
 
     /// Searches a whole tag, each quoted value under the name before it.
-    fn attributes(&mut self, tag: &'a str) {
+    fn search_attributes(&mut self, tag: &'a str) {
         let is_office = matches!(self.dialect, Dialect::OfficeOpenXml | Dialect::OpenDocument);
         let mut rest = tag;
         while !rest.is_empty() {
@@ -213,8 +213,11 @@ impl<'a> Search<'a, '_, '_> {
             self.tally.add(&decode(unquoted), Field::default(), self.position);
             let Some((quote, quoted)) = quoted.split_at_checked(1) else { return };
             let (value, after) = quoted.split_once(quote).unwrap_or((quoted, ""));
-            let name = unquoted.trim_end_matches(['=', ' ']);
-            let name = local_name(name.rsplit(char::is_whitespace).next().unwrap_or_default());
+
+            // The attribute's name is the last word before the equals sign.
+            let before_equals = unquoted.trim_end_matches(['=', ' ']);
+            let name =
+                local_name(before_equals.rsplit(char::is_whitespace).next().unwrap_or_default());
             let field = Field { is_technical: is_office && !is_content(name), ..self.field(name) };
             self.tally.add(&decode(value), field, self.position);
             rest = after;

@@ -68,6 +68,22 @@ impl Place {
             path => sentence!("Filen ”{path}” i arkivet", "The archived file “{path}”"),
         }
     }
+
+    /// Returns the end of a sentence that says where in this file something begins.
+    fn describe_location(&self, line: Option<usize>) -> Sentence {
+        match (&self.section, line) {
+            (Some(section), _) => {
+                say(format!(" i {}", section.swedish), format!(" in {}", section.english))
+            }
+            (None, Some(line)) => {
+                sentence!(", med början på rad {line}", ", starting at line {line}")
+            }
+            (None, None) if self.part.is_empty() => Sentence::default(),
+            (None, None) => {
+                say(format!(" i delen ”{}”", self.part), format!(" in its part “{}”", self.part))
+            }
+        }
+    }
 }
 
 fn join(parent: &str, name: &str) -> String {
@@ -175,28 +191,17 @@ impl Log {
         &mut self,
         place: &Place,
         mut hits: Vec<Hit>,
-        line: impl FnOnce(usize) -> Option<usize>,
+        line_of: impl FnOnce(usize) -> Option<usize>,
     ) {
         self.has_number_in_url |= hits.iter().any(|hit| hit.is_in_url);
         hits.retain(|hit| !hit.is_in_url);
 
-        let Some(first) = hits.iter().map(|hit| hit.position).min() else { return };
+        let Some(first_position) = hits.iter().map(|hit| hit.position).min() else { return };
         hits.sort_unstable_by_key(|hit| hit.number);
         hits.dedup_by_key(|hit| hit.number);
         let count = hits.len();
         self.numbers.extend(hits.iter().map(|hit| hit.number));
-        let location = match (&place.section, line(first)) {
-            (Some(section), _) => {
-                say(format!(" i {}", section.swedish), format!(" in {}", section.english))
-            }
-            (None, Some(line)) => {
-                sentence!(", med början på rad {line}", ", starting at line {line}")
-            }
-            (None, None) if place.part.is_empty() => Sentence::default(),
-            (None, None) => {
-                say(format!(" i delen ”{}”", place.part), format!(" in its part “{}”", place.part))
-            }
-        };
+        let location = place.describe_location(line_of(first_position));
         let Sentence { swedish: filen, english: file } = place.subject();
         let numbers = if count == 1 { "number" } else { "numbers" };
         self.add(finding(
@@ -260,7 +265,7 @@ impl Log {
 
     /// Returns the report, which begins with the findings in the tables.
     pub(super) fn into_report(self, mut findings: Vec<Finding>) -> PrivacyReport {
-        let mut warnings = Vec::from_iter(self.warning());
+        let mut warnings = Vec::from_iter(self.unsupported_format_warning());
         if self.has_number_in_url {
             warnings.push(say(
                 "En webbadress i filen har siffror som kan vara ett personnummer. Kontrollera \
@@ -283,8 +288,10 @@ impl Log {
         PrivacyReport { findings, warnings }
     }
 
-    fn warning(&self) -> Option<Sentence> {
-        if self.unsupported.first()?.is_empty() && self.unsupported_count == 1 {
+    fn unsupported_format_warning(&self) -> Option<Sentence> {
+        // The file itself has an empty path.
+        let first_path = self.unsupported.first()?;
+        if first_path.is_empty() && self.unsupported_count == 1 {
             return Some(say(
                 "Filen har ett format eller inbäddat innehåll som inte kan sökas igenom efter \
                  personnummer. Kontrollera den själv.",

@@ -37,15 +37,15 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
     let mut buffer = Vec::new();
     let mut outcome = Outcome::default();
     loop {
-        let wanted = buffer.len().max(PIECE_BYTES);
-        let read = file.by_ref().take(wanted as u64).read_to_end(&mut buffer);
+        let read_size = buffer.len().max(PIECE_BYTES);
+        let read = file.by_ref().take(read_size as u64).read_to_end(&mut buffer);
         outcome.is_broken |= read.is_err();
-        let is_last = !read.is_ok_and(|count| count == wanted);
+        let is_last_piece = !read.is_ok_and(|count| count == read_size);
 
         // These elements are a row in xlsx, a row in ods, and a shared string in xlsx.
-        let end = match end_of_last(&buffer, &[b"row", b"table-row", b"si"]) {
-            _ if is_last => buffer.len(),
-            Some(end) => end,
+        let piece_end = match end_of_last(&buffer, &[b"row", b"table-row", b"si"]) {
+            _ if is_last_piece => buffer.len(),
+            Some(piece_end) => piece_end,
             None if buffer.len() < PRIVACY_ROW_BYTES_MAX => continue,
             None => end_of_last(&buffer, &[b"p"]).unwrap_or_else(|| {
                 outcome.is_split = true;
@@ -53,18 +53,20 @@ pub(super) fn search(mut file: impl Read, dialect: Dialect, tally: &mut Tally<'_
             }),
         };
 
-        let piece = buffer.get(..end).unwrap_or_default();
-        if let Some(decoded) = text::decode(piece).filter(|it| walk::is_readable(&it.text)) {
+        let piece = buffer.get(..piece_end).unwrap_or_default();
+        if let Some(decoded) =
+            text::decode(piece).filter(|decoded| walk::is_readable(&decoded.text))
+        {
             markup::search(&decoded.text, dialect, tally);
         } else {
             binary::search(piece, Field { is_technical: true, ..Field::default() }, tally);
             outcome.is_broken = true;
         }
 
-        if is_last {
+        if is_last_piece {
             return outcome;
         }
-        buffer.drain(..end);
+        buffer.drain(..piece_end);
     }
 }
 

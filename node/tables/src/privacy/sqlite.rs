@@ -18,6 +18,10 @@ use crate::read::geopackage::database::{Database, Failure, HEADER_BYTES, page_by
 use crate::read::geopackage::{CONTENTS, is_housekeeping};
 use crate::read::scalar;
 
+/// Offsets in the header of the file.
+const PAGE_COUNT_OFFSET: usize = 28;
+const FIRST_TRUNK_OFFSET: usize = 32;
+
 /// What a search found besides numbers.
 #[derive(Default)]
 pub(super) struct Outcome {
@@ -49,7 +53,8 @@ pub(super) fn search(bytes: &[u8], tally: &mut Tally<'_>) -> Option<Outcome> {
 
     let page_bytes = page_bytes(bytes)?;
     let free = free_pages(bytes, page_bytes);
-    let page_count = number_at::<4>(bytes, 28).filter(|count| *count > 0).unwrap_or(usize::MAX);
+    let page_count =
+        number_at::<4>(bytes, PAGE_COUNT_OFFSET).filter(|count| *count > 0).unwrap_or(usize::MAX);
     let work_left = bytes.len().saturating_mul(SQLITE_WORK_PER_BYTE_MAX);
     let mut remains = Remains { tally, work_left };
 
@@ -59,6 +64,7 @@ pub(super) fn search(bytes: &[u8], tally: &mut Tally<'_>) -> Option<Outcome> {
         } else if number > page_count {
             remains.search(page);
         } else {
+            // The first page begins with the header of the file.
             let start = if number == 1 { HEADER_BYTES } else { 0 };
             for unused in unused_space(page, start).unwrap_or_default() {
                 remains.search(unused);
@@ -84,6 +90,7 @@ fn search_table(
         for (value, column) in values.iter().zip(&columns) {
             let field = Field { name: &column.name, index, is_technical };
             match *value {
+                // A blob that begins with `GP` is a geometry.
                 ValueRef::Null | ValueRef::Blob([b'G', b'P', 0, ..]) => {}
                 ValueRef::Integer(number) => tally.add(&number.to_string(), field, 0),
                 ValueRef::Real(number) => tally.add(&scalar::float(number), field, 0),
@@ -113,14 +120,20 @@ fn number_at<const N: usize>(bytes: &[u8], at: usize) -> Option<usize> {
 
 /// Returns the numbers of the free pages. They are listed in a chain of trunk pages.
 fn free_pages(bytes: &[u8], page_bytes: usize) -> BTreeSet<usize> {
-    let mut free = BTreeSet::new();
-    let mut next = number_at::<4>(bytes, 32);
     let page = |number: usize| bytes.chunks(page_bytes).nth(number.checked_sub(1)?);
-    while let Some(trunk) = next.filter(|number| free.insert(*number)).and_then(page) {
-        let count = number_at::<4>(trunk, 4).unwrap_or(0);
-        let leaves = (0..count).map_while(|index| number_at::<4>(trunk, 8 + 4 * index));
+    let mut free = BTreeSet::new();
+    let mut next_trunk = number_at::<4>(bytes, FIRST_TRUNK_OFFSET);
+
+    // A page that is listed again ends the chain, so a damaged file cannot make it loop.
+    while let Some(number) = next_trunk
+        && free.insert(number)
+        && let Some(trunk) = page(number)
+    {
+        // A trunk has the number of the next one, a count of leaves, and the leaves' numbers.
+        next_trunk = number_at::<4>(trunk, 0);
+        let leaf_count = number_at::<4>(trunk, 4).unwrap_or(0);
+        let leaves = (0..leaf_count).map_while(|index| number_at::<4>(trunk, 8 + 4 * index));
         free.extend(leaves.filter(|number| page(*number).is_some()));
-        next = number_at::<4>(trunk, 0);
     }
     free
 }
@@ -134,14 +147,23 @@ fn unused_space(page: &[u8], start: usize) -> Option<Vec<&[u8]>> {
         2 | 5 => 12,
         _ => return None,
     };
-    let gap = start + header_bytes + 2 * number_at::<2>(page, start + 3)?;
-    let mut end = number_at::<2>(page, start + 5).filter(|end| *end > 0).unwrap_or(page.len());
-    let mut unused = vec![page.get(gap..end)?];
-    let mut next = number_at::<2>(page, start + 1)?;
-    while next >= end {
-        let Some(block) = page.get(next..).and_then(free_block) else { break };
+    let first_free_block = number_at::<2>(page, start + 1)?;
+    let cell_count = number_at::<2>(page, start + 3)?;
+    let cells_start =
+        number_at::<2>(page, start + 5).filter(|offset| *offset > 0).unwrap_or(page.len());
+
+    // Two bytes for each cell follow the header, and the gap lies between those and the cells.
+    let gap_start = start + header_bytes + 2 * cell_count;
+    let mut unused = vec![page.get(gap_start..cells_start)?];
+
+    // The free blocks form a chain in ascending order.
+    let mut previous_end = cells_start;
+    let mut next_block = first_free_block;
+    while next_block >= previous_end {
+        let Some(block) = page.get(next_block..).and_then(free_block) else { break };
         unused.push(block);
-        (end, next) = (next + block.len(), number_at::<2>(block, 0)?);
+        previous_end = next_block + block.len();
+        next_block = number_at::<2>(block, 0)?;
     }
     Some(unused)
 }
@@ -162,19 +184,19 @@ impl Remains<'_, '_> {
     /// Adds the rows, and the strings between them. Returns whether there was a row with text.
     fn search(&mut self, bytes: &[u8]) -> bool {
         let mut rest = bytes;
-        let mut between = Vec::new();
+        let mut other_bytes = Vec::new();
         let mut has_text = false;
         while let Some((first, next)) = rest.split_first() {
             if let Some((values, after)) = self.whole_cell(rest).or_else(|| self.freed_cell(rest)) {
                 has_text |= self.add(&values);
-                between.push(0);
+                other_bytes.push(0);
                 rest = after;
             } else {
-                between.push(*first);
+                other_bytes.push(*first);
                 rest = next;
             }
         }
-        binary::search(&between, technical(0), self.tally);
+        binary::search(&other_bytes, technical(0), self.tally);
         has_text
     }
 
@@ -212,15 +234,17 @@ impl Remains<'_, '_> {
         is_end: fn(&mut Self, &[u8]) -> bool,
     ) -> Option<(Values<'c>, &'c [u8])> {
         let mut types = Vec::new();
-        let mut total = 0_usize;
-        while total == 0 || !is_end(self, record.get(total..)?) {
+        let mut value_bytes = 0_usize;
+        while value_bytes == 0 || !is_end(self, record.get(value_bytes..)?) {
             self.work_left = self.work_left.checked_sub(1)?;
             let serial_type = varint(&mut record)?;
+            // The low types are null and numbers of a fixed size. Texts and blobs encode their
+            // length.
             let length = match serial_type {
                 0..=9 => *[0, 1, 2, 3, 4, 6, 8, 8, 0, 0].get(serial_type)?,
                 _ => serial_type.checked_sub(12)? / 2,
             };
-            total = total.checked_add(length)?;
+            value_bytes = value_bytes.checked_add(length)?;
             types.push((serial_type, length));
         }
 
@@ -236,6 +260,7 @@ impl Remains<'_, '_> {
             if is_text(value) {
                 self.tally.add(&String::from_utf8_lossy(bytes), technical(index + 1), 0);
             } else if matches!(serial_type, 4 | 5) {
+                // Only integers of four or six bytes have the size of an identity number.
                 let number = bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
                 self.tally.add(&number.to_string(), technical(index + 1), 0);
             } else if *serial_type > 13 {

@@ -31,16 +31,16 @@ pub(super) fn members(bytes: &[u8]) -> impl Iterator<Item = Option<Member<'_>>> 
 fn member(bytes: &[u8]) -> Option<(Member<'_>, &[u8])> {
     let (header, rest) =
         bytes.split_at_checked(BLOCK_BYTES).filter(|(header, _)| is_tar(header))?;
-    let text = |from: usize, to: usize| {
+    let header_text = |from: usize, to: usize| {
         let field = header.get(from..to).unwrap_or_default();
         String::from_utf8_lossy(field.split(|byte| *byte == 0).next().unwrap_or_default())
     };
 
     // The header has the name at 0, the size in octal at 124, and the type at 156.
-    let length = usize::from_str_radix(text(124, 136).trim(), 8).ok()?;
+    let length = usize::from_str_radix(header_text(124, 136).trim(), 8).ok()?;
     let content = rest.get(..length)?;
     // These types are PAX headers and GNU long names, which describe other members.
     let is_file = !matches!(header.get(156), Some(b'x' | b'g' | b'L' | b'K'));
-    let member = Member { name: text(0, 100).into_owned(), header, content, is_file };
+    let member = Member { name: header_text(0, 100).into_owned(), header, content, is_file };
     Some((member, rest.get(length.next_multiple_of(BLOCK_BYTES)..).unwrap_or_default()))
 }

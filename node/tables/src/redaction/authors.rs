@@ -27,17 +27,17 @@ pub fn may_name_authors(name: &str) -> bool {
 /// Returns a workbook without its authors. Returns `None` if it names none, or is no workbook.
 pub fn without_authors(file: &[u8]) -> io::Result<Option<Vec<u8>>> {
     let Ok(mut archive) = ZipArchive::new(Cursor::new(file)) else { return Ok(None) };
-    let mut cleaned = Vec::new();
+    let mut cleaned_parts = Vec::new();
     for name in PARTS {
         let Some(index) = archive.index_for_name(name) else { continue };
         let Ok(part) = archive.by_index(index) else { continue };
         let mut xml = String::new();
         // The reader of tables explains a damaged part.
         if part.take(PART_BYTES_MAX).read_to_string(&mut xml).is_ok() {
-            cleaned.extend(without_names(&xml).map(|xml| (index, name, xml)));
+            cleaned_parts.extend(without_names(&xml).map(|xml| (index, name, xml)));
         }
     }
-    if cleaned.is_empty() {
+    if cleaned_parts.is_empty() {
         return Ok(None);
     }
 
@@ -46,7 +46,7 @@ pub fn without_authors(file: &[u8]) -> io::Result<Option<Vec<u8>>> {
         .compression_method(CompressionMethod::Deflated)
         .last_modified_time(zip::DateTime::default());
     for index in 0..archive.len() {
-        match cleaned.iter().find(|(own, ..)| *own == index) {
+        match cleaned_parts.iter().find(|(part_index, ..)| *part_index == index) {
             Some((_, name, xml)) => {
                 writer.start_file(*name, options)?;
                 writer.write_all(xml.as_bytes())?;
@@ -64,17 +64,17 @@ fn without_names(xml: &str) -> Option<String> {
         ELEMENTS.contains(&node.tag_name().name()) && (is_filled || node.has_attribute("url"))
     };
 
-    let mut kept = String::new();
-    let mut from = 0;
+    let mut cleaned = String::new();
+    let mut copied_until = 0;
     for range in document.descendants().filter(has_name).map(|node| node.range()) {
         // An element inside one that is removed is already gone.
-        if let Some(before) = xml.get(from..range.start) {
-            kept.push_str(before);
-            from = range.end;
+        if let Some(before) = xml.get(copied_until..range.start) {
+            cleaned.push_str(before);
+            copied_until = range.end;
         }
     }
-    kept.push_str(xml.get(from..)?);
-    (from > 0).then_some(kept)
+    cleaned.push_str(xml.get(copied_until..)?);
+    (copied_until > 0).then_some(cleaned)
 }
 
 #[cfg(test)]

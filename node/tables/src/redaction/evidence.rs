@@ -82,12 +82,12 @@ impl Observation {
         self.examples.extend(categories);
     }
 
-    fn idle(&self, rule: &Rule) -> Option<IdleRule> {
+    fn as_idle_rule(&self, rule: &Rule) -> Option<IdleRule> {
         if self.effect.rows.is_none() || self.changed_rows > 0 {
             return None;
         }
 
-        let end = if self.untested_rows > 0 {
+        let finding = if self.untested_rows > 0 {
             say(
                 "träffar ingen rad. Kontrollera stavningen. Om den gäller rader som redan är maskerade, \
                  lägg till den ändå och ladda upp originalen igen.",
@@ -110,50 +110,50 @@ impl Observation {
             )
         };
 
-        let message = about(rule, end);
+        let message = sentence_about(rule, finding);
         Some(IdleRule { rule: rule.clone(), message, has_nothing_to_hide: self.has_organisations })
     }
 
     /// Names the values that a filter's columns have not had before.
-    fn new_values(&self, rule: &Rule, known: &Effect) -> Option<Sentence> {
-        let new = self.examples.iter().filter(|(hash, _)| !known.categories.contains(hash));
-        let values: BTreeSet<_> = new.map(|(_, text)| text.as_str()).collect();
+    fn new_values_note(&self, rule: &Rule, known: &Effect) -> Option<Sentence> {
+        let unknown = self.examples.iter().filter(|(hash, _)| !known.categories.contains(hash));
+        let values: BTreeSet<_> = unknown.map(|(_, text)| text.as_str()).collect();
         if values.is_empty() || !known.has_categories() {
             return None;
         }
         if values.contains(TOO_MANY) {
-            let end = sentence!(
+            let finding = sentence!(
                 "släpper igenom fler än {CATEGORIES_MAX} olika värden, mot ett fåtal förut.",
                 "lets through more than {CATEGORIES_MAX} different values, where it had only a few."
             );
-            return Some(about(rule, end));
+            return Some(sentence_about(rule, finding));
         }
 
         let values = Vec::from_iter(values).join(", ");
-        let end = sentence!(
+        let finding = sentence!(
             "släpper igenom de här nya värdena: {values}.",
             "lets through these new values: {values}."
         );
-        Some(about(rule, end))
+        Some(sentence_about(rule, finding))
     }
 
-    fn overreach(&self, rule: &Rule) -> Option<Sentence> {
+    fn overreach_note(&self, rule: &Rule) -> Option<Sentence> {
         let end = say(
             "maskerar också rader som andra regler har maskerat, eftersom de inte går att skilja åt. \
              Det rättas när originalen laddas upp igen.",
             "also masks rows that other rules have masked, because they cannot be told apart. \
              Submit the originals again to correct that.",
         );
-        (self.shares_masks && self.changed_rows > 0).then(|| about(rule, end))
+        (self.shares_masks && self.changed_rows > 0).then(|| sentence_about(rule, end))
     }
 
-    fn untested(&self, rule: &Rule) -> Option<Sentence> {
+    fn untested_rows_note(&self, rule: &Rule) -> Option<Sentence> {
         let rows = self.untested_rows;
         let end = sentence!(
             "gick inte att pröva på {rows} av raderna, där den kolumnen redan är maskerad.",
             "could not be tested on {rows} of the rows, in which that column is already masked."
         );
-        (rows > 0).then(|| about(rule, end))
+        (rows > 0).then(|| sentence_about(rule, end))
     }
 }
 
@@ -169,8 +169,8 @@ impl Evidence {
         }
 
         let mut effects = BTreeMap::new();
-        for (rule, seen) in task.redaction.rules.iter().zip(&selection.effects) {
-            let mut effect = seen.effect.clone();
+        for (rule, observation) in task.redaction.rules.iter().zip(&selection.effects) {
+            let mut effect = observation.effect.clone();
             // A corrected copy of the redacted file says nothing about the number of left-out rows.
             let is_copy = selection.is_redacted_copy
                 && rule.action == Action::DropRows
@@ -179,30 +179,31 @@ impl Evidence {
                 effect.searched_rows = 0;
             }
 
-            let known = self.effects.get(&key(rule));
-            if let Some(known) = known {
-                let doubt = effect.doubt(known, seen.selects_by_name);
-                report.doubts.extend(doubt.map(|end| about(rule, end)));
-                report.details.extend(seen.new_values(rule, known));
+            let earlier_effect = self.effects.get(&rule_hash(rule));
+            if let Some(earlier_effect) = earlier_effect {
+                let doubt = effect.doubt(earlier_effect, observation.selects_by_name);
+                report.doubts.extend(doubt.map(|finding| sentence_about(rule, finding)));
+                report.details.extend(observation.new_values_note(rule, earlier_effect));
                 report.rows.push(effect.rows);
             } else {
-                report.idle.extend(seen.idle(rule));
-                report.rows.push(effect.rows.and(Some(seen.changed_rows)));
+                report.idle.extend(observation.as_idle_rule(rule));
+                // A new rule counts only the rows that it changes.
+                report.rows.push(effect.rows.map(|_| observation.changed_rows));
             }
-            report.details.extend(seen.untested(rule));
-            report.details.extend(seen.overreach(rule));
-            effects.insert(key(rule), effect.merged(known));
+            report.details.extend(observation.untested_rows_note(rule));
+            report.details.extend(observation.overreach_note(rule));
+            effects.insert(rule_hash(rule), effect.merged(earlier_effect));
         }
         self.effects = effects;
         report
     }
 
     pub(super) fn has_tried(&self, rule: &Rule) -> bool {
-        self.effects.contains_key(&key(rule))
+        self.effects.contains_key(&rule_hash(rule))
     }
 
     pub(super) fn is_idle(&self, rule: &Rule) -> bool {
-        self.effects.get(&key(rule)).is_some_and(|effect| effect.rows == Some(0))
+        self.effects.get(&rule_hash(rule)).is_some_and(|effect| effect.rows == Some(0))
     }
 
     pub(super) fn had_column(&self, name: &str) -> bool {
@@ -234,8 +235,8 @@ impl Evidence {
 
     /// Keeps the facts about a rule that is written in another way.
     pub(super) fn rewrite(&mut self, old: &Rule, new: &Rule) {
-        if let Some(effect) = self.effects.remove(&key(old)) {
-            self.effects.insert(key(new), effect);
+        if let Some(effect) = self.effects.remove(&rule_hash(old)) {
+            self.effects.insert(rule_hash(new), effect);
         }
     }
 
@@ -305,15 +306,13 @@ impl Effect {
         let Some(known) = known else { return self.clone() };
         let is_small = self.searched_rows < known.searched_rows
             && self.expected_rows(known) < EXPECTED_ROWS_MIN;
+        let basis_of_rate = if is_small { known } else { self };
+        let categories = self.categories.union(&known.categories).take(CATEGORIES_MAX + 1);
         Self {
+            rows: basis_of_rate.rows,
+            searched_rows: basis_of_rate.searched_rows,
             other_tables: self.other_tables.max(known.other_tables),
-            categories: self
-                .categories
-                .union(&known.categories)
-                .take(CATEGORIES_MAX + 1)
-                .copied()
-                .collect(),
-            ..if is_small { known } else { self }.clone()
+            categories: categories.copied().collect(),
         }
     }
 }
@@ -322,30 +321,32 @@ impl Effect {
 /// an example.
 pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeMap<u64, String> {
     let example = |text: &str| excerpt(&mask_identity_numbers(text));
-    let mut hashes = BTreeMap::new();
+    let mut example_by_hash = BTreeMap::new();
     for filter in rule.conditions() {
         for (_, column) in find(table, &filter.column) {
-            let codes =
-                codes_in(column, (0..).take(table.rows).filter(|row| !selected.contains(*row)));
+            let other_rows = (0..).take(table.rows).filter(|row| !selected.contains(*row));
+            let codes = codes_in(column, other_rows);
             let texts = codes.iter_from(0).map(|code| column.values.text(code));
             match column.kind {
                 // These may be names, so only their number is recorded.
                 Kind::Text if codes.count() > CATEGORIES_MAX => {
-                    hashes.extend(
+                    example_by_hash.extend(
                         (0..).take(CATEGORIES_MAX + 1).map(|hash| (hash, TOO_MANY.to_owned())),
                     );
                 }
-                Kind::Text => hashes.extend(texts.map(|text| (name_hash(text), example(text)))),
+                Kind::Text => {
+                    example_by_hash.extend(texts.map(|text| (name_hash(text), example(text))));
+                }
                 Kind::Code | Kind::Number if !filter.comparison.is_order() => {
                     for code in texts.filter(|text| !is_blank(text)) {
-                        hashes.entry(format_hash(code)).or_insert_with(|| example(code));
+                        example_by_hash.entry(format_hash(code)).or_insert_with(|| example(code));
                     }
                 }
                 _ => {}
             }
         }
     }
-    hashes.into_iter().take(CATEGORIES_MAX + 1).collect()
+    example_by_hash.into_iter().take(CATEGORIES_MAX + 1).collect()
 }
 
 /// Returns a hash that all codes of one format share. New accounts are ordinary, but new formats are not.
@@ -354,7 +355,7 @@ fn format_hash(code: &str) -> u64 {
 }
 
 /// Completes a sentence about a rule. It lacks the values of the filter, which may be private.
-fn about(rule: &Rule, end: Sentence) -> Sentence {
+fn sentence_about(rule: &Rule, end: Sentence) -> Sentence {
     let filtered: Vec<_> = rule.conditions().map(|filter| filter.column).collect();
     let names = if filtered.is_empty() { &rule.columns } else { &filtered }.join(", ");
     let Sentence { swedish, english } = end;
@@ -364,7 +365,7 @@ fn about(rule: &Rule, end: Sentence) -> Sentence {
     )
 }
 
-fn key(rule: &Rule) -> u64 {
+fn rule_hash(rule: &Rule) -> u64 {
     hash(0, serde_json::to_vec(rule).unwrap_or_default())
 }
 

@@ -29,28 +29,46 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
             // A mistyped number still identifies its owner.
             rows.union(&rows_where(table, column, privacy::has_birth_date_number));
             let is_masked = masked.iter().any(|other| other.key == column.key);
-            id_columns.push((is_masked || flags.is_some(), column));
+            id_columns.push(IdColumn { column, is_personal: is_masked || flags.is_some() });
         }
     }
 
-    let is_name = |column: &&&Column| {
-        column.kind == Kind::Text && id_columns.iter().all(|(_, id)| id.key != column.key)
-    };
-    let names = masked.iter().rev().filter(is_name).max_by_key(|column| {
-        column.different().take(NAMES_SAMPLED).filter(|name| has_legal_form(name)).count()
-    });
-
-    // A ledger also has the buyer's number, which varies less than the supplier's.
-    let with_organisations = id_columns
-        .iter()
-        .filter(|(_, column)| column.different().any(privacy::has_organisation_number));
-    if let Some((_, ids)) =
-        with_organisations.max_by_key(|(is_personal, column)| (*is_personal, column.ranked))
+    let names = column_of_names(masked, &id_columns);
+    if let Some(ids) = column_of_suppliers(&id_columns)
         && let Some(names) = names
     {
         rows.union(&unidentified_rows(table, ids, names));
     }
     rows
+}
+
+/// A column that identifies organisations or persons.
+struct IdColumn<'t> {
+    column: &'t Column,
+    /// Whether it is masked, or has identity numbers.
+    is_personal: bool,
+}
+
+/// Returns the masked column of text with the most names of companies. Among equals, it is the
+/// first.
+fn column_of_names<'t>(masked: &[&'t Column], id_columns: &[IdColumn<'_>]) -> Option<&'t Column> {
+    let may_have_names = |column: &&Column| {
+        column.kind == Kind::Text && id_columns.iter().all(|ids| ids.column.key != column.key)
+    };
+    let company_names = |column: &&Column| {
+        column.different().take(NAMES_SAMPLED).filter(|name| has_legal_form(name)).count()
+    };
+    masked.iter().copied().rev().filter(may_have_names).max_by_key(company_names)
+}
+
+/// Returns the column with the numbers of the other parties. A ledger also has the buyer's number,
+/// which varies less than the supplier's.
+fn column_of_suppliers<'t>(id_columns: &[IdColumn<'t>]) -> Option<&'t Column> {
+    let with_organisations = id_columns
+        .iter()
+        .filter(|ids| ids.column.different().any(privacy::has_organisation_number));
+    let likeliest = with_organisations.max_by_key(|ids| (ids.is_personal, ids.column.ranked))?;
+    Some(likeliest.column)
 }
 
 /// Returns whether a column has both organisation numbers and identity numbers, so that only some of
@@ -71,16 +89,21 @@ pub(super) fn has_organisation_numbers(table: &Table) -> bool {
 /// Returns the rows with a name that nothing shows to be an organisation's. A person's number may be
 /// missing, partial or rounded by a spreadsheet.
 fn unidentified_rows(table: &Table, ids: &Column, names: &Column) -> Bits {
-    let is_valid = |id: &str| privacy::has_organisation_number(id) || is_foreign_vat_number(id);
-    let organisations = codes_in(names, rows_where(table, ids, is_valid).iter_from(0));
-    let persons =
+    let identifies_organisation =
+        |id: &str| privacy::has_organisation_number(id) || is_foreign_vat_number(id);
+    let names_of_organisations =
+        codes_in(names, rows_where(table, ids, identifies_organisation).iter_from(0));
+    let names_of_persons =
         codes_in(names, rows_where(table, ids, privacy::has_birth_date_number).iter_from(0));
-    let flags = (0..).zip(names.different()).map(|(code, name)| {
-        let is_organisation =
-            (organisations.contains(code) && !persons.contains(code)) || has_legal_form(name);
-        !(is_organisation || is_blank(name) || likeness(name) == Some(Likeness::Label))
-    });
-    rows_flagged(table, names, &flags.collect::<Vec<_>>())
+
+    let may_be_person = |(code, name): (u32, &str)| {
+        let has_only_organisation_numbers =
+            names_of_organisations.contains(code) && !names_of_persons.contains(code);
+        let is_organisation = has_only_organisation_numbers || has_legal_form(name);
+        !is_organisation && !is_blank(name) && likeness(name) != Some(Likeness::Label)
+    };
+    let flags: Vec<bool> = (0..).zip(names.different()).map(may_be_person).collect();
+    rows_flagged(table, names, &flags)
 }
 
 fn is_foreign_vat_number(id: &str) -> bool {
@@ -128,17 +151,20 @@ pub fn suggested_mask(schemas: &[TableSchema], findings: &[Finding]) -> Vec<Stri
 
     let mut suggested = Vec::new();
     for (index, schema) in schemas.iter().enumerate() {
-        let found = findings.iter().filter(|finding| finding.table == index);
-        let found: Vec<_> = found.filter_map(|finding| finding.column.as_ref()).collect();
+        let reported_columns = findings.iter().filter(|finding| finding.table == index);
+        let reported_columns: Vec<_> =
+            reported_columns.filter_map(|finding| finding.column.as_ref()).collect();
         for (column, header) in schema.columns.iter().zip(SourceTable::from_schema(schema).columns)
         {
             let name = fold_name(&column.name);
             let has_any = |words: &[&str]| words.iter().any(|word| name.contains(word));
-            let is_personal = !found.is_empty()
+            let is_personal = !reported_columns.is_empty()
                 && matches!(column.kind, Some(Kind::Text | Kind::Code))
                 && has_any(&PERSONAL)
                 && !has_any(&IMPERSONAL);
-            if (is_personal || found.contains(&&column.name)) && !suggested.contains(&header) {
+            if (is_personal || reported_columns.contains(&&column.name))
+                && !suggested.contains(&header)
+            {
                 suggested.push(header);
             }
         }

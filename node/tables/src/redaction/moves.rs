@@ -54,40 +54,35 @@ struct Measured<'t> {
 impl ColumnHistory {
     /// Records the columns of an original, and returns any doubt about them.
     pub(super) fn update(&mut self, tables: &[RedactedTable<'_>]) -> Option<Sentence> {
-        let before = core::mem::take(&mut self.0);
+        let history = core::mem::take(&mut self.0);
         let mut doubt = None;
-        for (index, table) in (0..).zip(tables) {
+        for (table_index, table) in (0..).zip(tables) {
             let rows: Vec<u32> =
                 table.rows().step_by(table.original.rows / SKETCHED_ROWS + 1).collect();
             let sample: Vec<u32> =
                 rows.iter().copied().step_by(rows.len() / SAMPLED_ROWS + 1).collect();
-
-            let dropped = table
-                .dropped_columns()
-                .map(|original| (RedactedColumn { original, mask: None }, true));
-            let dropped_and_public =
-                dropped.chain(table.columns().into_iter().map(|column| (column, false)));
-            let columns: Vec<_> = dropped_and_public
+            let columns: Vec<_> = dropped_and_public_columns(table)
                 .take(PROFILED_COLUMNS_MAX - self.0.len())
                 .map(|(column, is_dropped)| {
-                    Measured::new(index, &rows, column, is_dropped, &sample)
+                    Measured::new(table_index, &rows, column, is_dropped, &sample)
                 })
                 .collect();
 
             for target in &columns {
-                let past = before.get(&target.key);
+                let target_past = history.get(&target.key);
                 let mut facts = target.facts.clone();
-                facts.repeats = past.map_or_default(|past| past.repeats.clone());
+                facts.repeats = target_past.map_or_default(|past| past.repeats.clone());
+
                 for source in columns.iter().filter(|source| source.may_leak_into(target)) {
                     let is_newly_copied =
                         target.repeats(source, &sample) && facts.repeats.insert(source.key);
+                    let Some(source_past) = history.get(&source.key) else { continue };
+                    let Some(target_past) = target_past else { continue };
+
                     // A column that has only now been left out was reviewed with its copies.
-                    if let Some(source_past) = before.get(&source.key)
-                        && let Some(target_past) = past
-                        && ((is_newly_copied && source_past.public_values == Sketch::default())
-                            || source.has_values_of(target, target_past)
-                            || target.has_values_of(source, source_past)
-                            || (source.is_emptied(source_past) && target.is_renewed(target_past)))
+                    let was_left_out = source_past.public_values == Sketch::default();
+                    if (is_newly_copied && was_left_out)
+                        || source.has_moved_to(source_past, target, target_past)
                     {
                         doubt = Some(moved(source, target));
                     }
@@ -101,7 +96,7 @@ impl ColumnHistory {
 
 impl<'t> Measured<'t> {
     fn new(
-        index: u64,
+        table_index: u64,
         rows: &[u32],
         column: RedactedColumn<'t>,
         is_dropped: bool,
@@ -117,7 +112,13 @@ impl<'t> Measured<'t> {
         let filled = sample.iter().filter(|row| !is_blank(original.value(**row as usize))).count();
         let facts =
             Facts { public_values, filled, sampled: sample.len(), repeats: BTreeSet::new() };
-        Self { key: hash(index, fold_name(header(original))), column, is_dropped, values, facts }
+        Self {
+            key: hash(table_index, fold_name(header(original))),
+            column,
+            is_dropped,
+            values,
+            facts,
+        }
     }
 
     fn may_leak_into(&self, target: &Self) -> bool {
@@ -126,6 +127,13 @@ impl<'t> Measured<'t> {
             && target.key != self.key
             && target.column.original.kind == Kind::Text
             && target.facts.filled > 0
+    }
+
+    /// Returns whether its values seem to have been swapped with another column's, or moved there.
+    fn has_moved_to(&self, past: &Facts, target: &Self, target_past: &Facts) -> bool {
+        self.has_values_of(target, target_past)
+            || target.has_values_of(self, past)
+            || (self.is_emptied(past) && target.is_renewed(target_past))
     }
 
     /// Returns whether it resembles another column's `past` more than that column does.
@@ -152,6 +160,15 @@ impl<'t> Measured<'t> {
         source.is_dropped
             && sample.iter().filter(is_repeated).count() >= CELLS_MIN.max(source.facts.filled / 2)
     }
+}
+
+/// Returns all columns of a table's original, each with whether it is left out.
+fn dropped_and_public_columns<'t>(
+    table: &'t RedactedTable<'_>,
+) -> impl Iterator<Item = (RedactedColumn<'t>, bool)> {
+    let dropped =
+        table.dropped_columns().map(|original| (RedactedColumn { original, mask: None }, true));
+    dropped.chain(table.columns().into_iter().map(|column| (column, false)))
 }
 
 /// Returns a sample of the texts that a column has in some rows.

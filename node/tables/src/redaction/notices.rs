@@ -6,7 +6,7 @@ use super::selection::RedactedTable;
 use super::{Action, MASK, Rule, output};
 use crate::schema::{Status, TableSchema};
 use crate::store::bits::Bits;
-use crate::text::sentence::{excerpt, say, sentence};
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
 /// The reader's doubts that rewriting a file would hide. Their own messages may quote cells.
@@ -114,9 +114,9 @@ pub(super) fn for_table(
     rules: &[Rule],
     earlier: &[Warning],
 ) -> Vec<Warning> {
-    let had = |code| earlier.iter().any(|warning| warning.is(code) && is_notice(warning));
+    let had_notice = |code| earlier.iter().any(|warning| warning.is(code) && is_notice(warning));
     let mut notices = vec![summary(table, rules)];
-    if table.drops_rows || had(WarningCode::RowsRedacted) {
+    if table.drops_rows || had_notice(WarningCode::RowsRedacted) {
         // Their number could itself be confidential.
         let message = say(
             "Utgivaren utelämnar vissa rader. Summor och antal gäller bara de övriga.",
@@ -129,7 +129,7 @@ pub(super) fn for_table(
         if table.original.status == Status::Confirmed && GUESSES.contains(&code) {
             continue;
         }
-        if had(code) || table.original.warnings.iter().any(|warning| warning.is(code)) {
+        if had_notice(code) || table.original.warnings.iter().any(|warning| warning.is(code)) {
             notices.push(Warning::from_code(code, say(swedish, english)));
         }
     }
@@ -137,35 +137,19 @@ pub(super) fn for_table(
 }
 
 fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
-    let has = |action| rules.iter().any(|rule| rule.action == action);
+    let has_rule = |action| rules.iter().any(|rule| rule.action == action);
     let mut parts = vec![say(
         "Filen är en maskerad version av ett original.",
         "The file is a redacted version of an original.",
     )];
 
-    let mut rows = Bits::none(table.original.rows);
-    let mut names = Vec::new();
-    if has(Action::Mask) {
-        for column in table.columns() {
-            if column.mask.is_some() || column.original.values.text.contains(MASK) {
-                let mut masked = table.rows().filter(|row| column.cell(*row) == MASK).peekable();
-                names.extend(masked.peek().map(|_| column.original.key()));
-                masked.for_each(|row| rows.insert(row));
-            }
-        }
+    if has_rule(Action::Mask) {
+        parts.extend(describe_masks(table));
     }
-    if let count @ 1.. = rows.count() {
-        let names = excerpt(&names.join(", "));
-        parts.push(sentence!(
-            "På {count} av raderna står {MASK} i stället för värden i {names}.",
-            "In {count} of the rows, {MASK} replaces values of {names}."
-        ));
-    }
-
-    if has(Action::DropColumns) {
+    if has_rule(Action::DropColumns) {
         parts.push(say("Kolumner är utelämnade.", "Columns are left out."));
     }
-    if has(Action::DropSheet) {
+    if has_rule(Action::DropSheet) {
         parts.push(say("Blad är utelämnade.", "Sheets are left out."));
     }
     if table.drops_outside || !output::omitted_lines(table.original).is_empty() {
@@ -179,4 +163,30 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
     let (swedish, english): (Vec<_>, Vec<_>) =
         parts.into_iter().map(|part| (part.swedish, part.english)).unzip();
     Warning::from_code(WarningCode::Redacted, say(swedish.join(" "), english.join(" ")))
+}
+
+/// States how many rows have a mask, and in which columns.
+fn describe_masks(table: &RedactedTable<'_>) -> Option<Sentence> {
+    let mut masked_rows = Bits::none(table.original.rows);
+    let mut names = Vec::new();
+    for column in table.columns() {
+        // The masks of an earlier redaction are in the cells themselves.
+        let may_have_masks = column.mask.is_some() || column.original.values.text.contains(MASK);
+        if may_have_masks {
+            let mut rows = table.rows().filter(|row| column.cell(*row) == MASK).peekable();
+            if rows.peek().is_some() {
+                names.push(column.original.key());
+            }
+            rows.for_each(|row| masked_rows.insert(row));
+        }
+    }
+
+    let count = masked_rows.count();
+    let names = excerpt(&names.join(", "));
+    (count > 0).then(|| {
+        sentence!(
+            "På {count} av raderna står {MASK} i stället för värden i {names}.",
+            "In {count} of the rows, {MASK} replaces values of {names}."
+        )
+    })
 }

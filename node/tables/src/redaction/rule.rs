@@ -108,17 +108,21 @@ impl Rule {
 
     /// Returns it with a second name for a column.
     fn with_new_name(&self, old: &str, new: &str) -> Self {
-        let renamed = |stated: &str| {
-            let has = |name: &str| {
+        let with_alternative = |stated: &str| {
+            let accepts = |name: &str| {
                 alternatives(stated).any(|alternative| fold_name(alternative) == fold_name(name))
             };
-            if has(old) && !has(new) { format!("{stated}|{new}") } else { stated.to_owned() }
+            if accepts(old) && !accepts(new) {
+                format!("{stated}|{new}")
+            } else {
+                stated.to_owned()
+            }
         };
         let filter = self.filter.iter().map(|(parameter, value)| {
             let column = Filter::parse(parameter, value).column;
-            (parameter.replacen(&column, &renamed(&column), 1), value.clone())
+            (parameter.replacen(&column, &with_alternative(&column), 1), value.clone())
         });
-        let columns = self.columns.iter().map(|name| renamed(name));
+        let columns = self.columns.iter().map(|name| with_alternative(name));
         Self { columns: columns.collect(), filter: filter.collect(), ..self.clone() }
     }
 
@@ -145,11 +149,11 @@ impl Rule {
             ));
         }
 
-        let is_open = |filter: Filter| {
+        let lacks_value = |filter: Filter| {
             is_blank(&filter.value)
                 && !matches!(filter.comparison, Comparison::IsNull | Comparison::IsNotNull)
         };
-        if self.conditions().any(is_open) {
+        if self.conditions().any(lacks_value) {
             return Err(say("Ett villkor saknar sitt värde.", "A condition has no value."));
         }
 
@@ -200,13 +204,13 @@ impl Rule {
         let mut swedish = Vec::new();
         let mut english = Vec::new();
         for Filter { column, comparison, value } in self.conditions() {
-            let Sentence { swedish: verb, english: english_verb } =
+            let Sentence { swedish: swedish_verb, english: english_verb } =
                 Self::comparison_words(comparison);
             if matches!(comparison, Comparison::IsNull | Comparison::IsNotNull) {
-                swedish.push(format!("{column} {verb}"));
+                swedish.push(format!("{column} {swedish_verb}"));
                 english.push(format!("{column} {english_verb}"));
             } else {
-                swedish.push(format!("{column} {verb} ”{value}”"));
+                swedish.push(format!("{column} {swedish_verb} ”{value}”"));
                 english.push(format!("{column} {english_verb} “{value}”"));
             }
         }

@@ -39,10 +39,10 @@ pub(super) fn for_original(task: &Task) -> Vec<TableSchema> {
 
         schema.source.clone_from(&layout.source);
         schema.dialect = layout.dialect.clone();
+        // A filter may need the convention of a column that has left the schema.
         for column in &layout.columns {
-            if !schema.columns.is_empty()
-                && schema.columns.iter().all(|known| header(known) != column.name)
-            {
+            let is_listed = schema.columns.iter().any(|listed| header(listed) == column.name);
+            if !schema.columns.is_empty() && !is_listed {
                 schema.columns.push(column.clone());
             }
         }
@@ -92,7 +92,7 @@ pub(super) fn layouts(
     };
 
     let layout = |(index, table): (usize, &RedactedTable<'_>)| {
-        let schema = paired(stated, tables, index)
+        let schema = schema_of_table(stated, tables, index)
             .filter(|schema| schema.status == Status::Confirmed || !task.has_exact_dialects);
         TableSchema {
             source: table.original.source.clone(),
@@ -109,7 +109,7 @@ pub(super) fn layouts(
 }
 
 /// Finds the schema of a table by its name, or by its position if all tables have other names.
-fn paired<'s>(
+fn schema_of_table<'s>(
     schemas: &'s [TableSchema],
     tables: &[RedactedTable<'_>],
     index: usize,
@@ -132,7 +132,7 @@ pub(super) fn for_redacted(
 ) -> Vec<TableSchema> {
     let mut schemas = Vec::new();
     for (index, (table, layout)) in tables.iter().zip(written).enumerate() {
-        let stated = paired(&task.schemas, tables, index);
+        let stated = schema_of_table(&task.schemas, tables, index);
         // A confirmed schema is passed on as it is, so that the reader finds any misfit.
         let confirmed = stated.filter(|schema| schema.status == Status::Confirmed);
         let mut schema = confirmed.cloned().unwrap_or_else(|| table.original.schema());
@@ -171,15 +171,19 @@ fn remove_private_parts(schema: &mut TableSchema, table: &RedactedTable<'_>) {
             stated.meaning.crs = column.original.crs().map(|crs| crs.to_string());
             if column.mask.is_some() {
                 stated.meaning.not_totals.clear();
-                stated.kind = stated
-                    .kind
-                    .filter(|kind| schema.status != Status::Inferred || !kind.has_ranks());
+                if schema.status == Status::Inferred {
+                    stated.kind.take_if(|kind| kind.has_ranks());
+                }
                 masked.push(stated.name.clone());
             }
         }
     }
 
-    // A key or a chart that depends on a removed or masked column is dropped.
+    drop_dependent_key_and_chart(schema, &dropped, &masked);
+}
+
+/// Removes a key or a chart that depends on a column which is left out or masked.
+fn drop_dependent_key_and_chart(schema: &mut TableSchema, dropped: &[String], masked: &[String]) {
     let is_changed = |name: &String| dropped.contains(name) || masked.contains(name);
     if schema.primary_key.iter().any(is_changed) {
         schema.primary_key.clear();

@@ -66,37 +66,27 @@ impl<'t> Selection<'t> {
         let evidence = &task.redaction.evidence;
         let mut effects = Vec::new();
         for rule in rules {
-            let is_outside = rule.action == Action::DropOutside;
+            let drops_outside = rule.action == Action::DropOutside;
             for table in &mut kept {
-                table.drops_outside |= is_outside;
+                table.drops_outside |= drops_outside;
             }
-            if is_outside || task.applied.iter().any(|applied| applied.covers(rule)) {
+            if drops_outside || task.applied.iter().any(|applied| applied.covers(rule)) {
                 effects.push(Observation::default());
                 continue;
             }
 
-            let mut seen = Observation::default();
-            let mut is_used = rule.action == Action::DropSheet
+            let (mut observation, applies_to_some_table) = apply_to_tables(rule, &mut kept, task)?;
+            let drops_some_sheet = rule.action == Action::DropSheet
                 && tables.iter().any(|table| is_in_scope(rule, table));
-            for table in &mut kept {
-                let names = rule.named_columns();
-                if is_in_scope(rule, table.original)
-                    && names.iter().any(|name| find(table.original, name).next().is_some())
-                {
-                    table.apply(rule, task, &mut seen)?;
-                    is_used = true;
-                } else if rule.action != Action::DropSheet {
-                    seen.effect.other_tables += 1;
-                }
-            }
-
-            if !is_used {
+            if !applies_to_some_table && !drops_some_sheet {
+                // A rule may lack a target only if the publisher has removed that from the
+                // original.
                 if !evidence.shows_removal(rule, &kept) {
-                    return Err(unused(rule, tables));
+                    return Err(describe_unused_rule(rule, tables));
                 }
-                seen.effect = Effect::default();
+                observation.effect = Effect::default();
             }
-            effects.push(seen);
+            effects.push(observation);
         }
 
         kept.retain(|table| !table.columns().is_empty());
@@ -112,6 +102,82 @@ impl<'t> Selection<'t> {
         let is_redacted_copy = changes_columns && kept.iter().all(RedactedTable::keeps_its_columns);
         Ok(Self { tables: kept, effects, is_redacted_copy })
     }
+}
+
+/// Applies a rule to each table that has one of its columns. Also returns whether any has.
+fn apply_to_tables(
+    rule: &Rule,
+    tables: &mut [RedactedTable<'_>],
+    task: &Task,
+) -> Result<(Observation, bool), Sentence> {
+    let names = rule.named_columns();
+    let has_named_column =
+        |table: &Table| names.iter().any(|name| find(table, name).next().is_some());
+
+    let mut observation = Observation::default();
+    let mut is_applied = false;
+    for table in tables {
+        if is_in_scope(rule, table.original) && has_named_column(table.original) {
+            table.apply(rule, task, &mut observation)?;
+            is_applied = true;
+        } else if rule.action != Action::DropSheet {
+            observation.effect.other_tables += 1;
+        }
+    }
+    Ok((observation, is_applied))
+}
+
+/// Returns the rows that a rule selects in a table, and records how many of them it changes.
+/// `columns` are those that it masks.
+fn select_rows(
+    table: &Table,
+    rule: &Rule,
+    columns: &[&Column],
+    applied: &[Rule],
+    observation: &mut Observation,
+) -> Result<Bits, Sentence> {
+    let old_masks: Vec<Bits> = columns.iter().map(|column| masked_rows(table, column)).collect();
+    let is_changed =
+        |row: &u32| old_masks.is_empty() || old_masks.iter().any(|mask| !mask.contains(*row));
+    let mut rows = if rule.filter.is_empty() {
+        observation.has_organisations |= identities::has_organisation_numbers(table);
+        identities::rows(table, columns)
+    } else {
+        matching_rows(table, rule)?
+    };
+
+    // In a file that was redacted before, the masks are the only trace of the rows that this
+    // rule's selection has met. A new filter has not met any.
+    let is_original = applied.is_empty();
+    let is_new_filter = !is_original
+        && !rule.filter.is_empty()
+        && !applied.iter().any(|other| other.selects_like(rule));
+    if is_new_filter {
+        let untested = untestable_rows(table, rule);
+        let exposed = untested.iter_from(0).filter(|row| !rows.contains(*row));
+        observation.untested_rows += exposed.filter(is_changed).count();
+    } else if !is_original {
+        observation.shares_masks |= applied.iter().any(|other| masks_same_column(rule, other));
+        for mask in &old_masks {
+            rows.union(mask);
+        }
+    }
+    observation.changed_rows += rows.iter_from(0).filter(is_changed).count();
+
+    // Masks that an original has are selected too, but do not count as changes.
+    if is_original {
+        for mask in &old_masks {
+            rows.union(mask);
+        }
+    }
+    Ok(rows)
+}
+
+/// Returns whether another rule masks one of a rule's columns in other rows.
+fn masks_same_column(rule: &Rule, other: &Rule) -> bool {
+    other.action == Action::Mask
+        && !other.selects_like(rule)
+        && rule.columns.iter().any(|name| other.names_column(name))
 }
 
 impl<'t> RedactedTable<'t> {
@@ -151,11 +217,16 @@ impl<'t> RedactedTable<'t> {
         self.dropped_columns.is_empty() && self.columns().iter().all(is_masked_already)
     }
 
-    fn apply(&mut self, rule: &Rule, task: &Task, seen: &mut Observation) -> Result<(), Sentence> {
+    fn apply(
+        &mut self,
+        rule: &Rule,
+        task: &Task,
+        observation: &mut Observation,
+    ) -> Result<(), Sentence> {
         let table = self.original;
         let mut targets = Vec::new();
         for name in &rule.columns {
-            targets.extend(demand(table, name)?);
+            targets.extend(require_columns(table, name)?);
         }
         if rule.action == Action::DropColumns {
             self.dropped_columns.extend(targets.iter().map(|(index, _)| index));
@@ -163,47 +234,12 @@ impl<'t> RedactedTable<'t> {
         }
 
         let columns: Vec<&Column> = targets.iter().map(|(_, column)| *column).collect();
-        let masks: Vec<Bits> = columns.iter().map(|column| masked_rows(table, column)).collect();
-        let is_changed =
-            |row: &u32| masks.is_empty() || masks.iter().any(|mask| !mask.contains(*row));
-        let mut rows = if rule.filter.is_empty() {
-            seen.has_organisations |= identities::has_organisation_numbers(table);
-            identities::rows(table, &columns)
-        } else {
-            matching_rows(table, rule)?
-        };
-
-        // In a file that was redacted before, the masks are the only trace of the rows that this
-        // rule's selection has met. A new filter has not met any.
-        let is_new_filter = !task.applied.is_empty()
-            && !rule.filter.is_empty()
-            && !task.applied.iter().any(|applied| applied.selects_like(rule));
-        if is_new_filter {
-            let untested = untestable_rows(table, rule);
-            let exposed = untested.iter_from(0).filter(|row| !rows.contains(*row));
-            seen.untested_rows += exposed.filter(is_changed).count();
-        } else if !task.applied.is_empty() {
-            seen.shares_masks |= task.applied.iter().any(|other| {
-                other.action == Action::Mask
-                    && !other.selects_like(rule)
-                    && rule.columns.iter().any(|name| other.names_column(name))
-            });
-            for mask in &masks {
-                rows.union(mask);
-            }
-        }
-        seen.changed_rows += rows.iter_from(0).filter(is_changed).count();
-        if task.applied.is_empty() {
-            for mask in &masks {
-                rows.union(mask);
-            }
-        }
-
-        *seen.effect.rows.get_or_insert(0) += rows.count();
-        seen.effect.searched_rows += table.rows;
-        seen.selects_by_name |= selects_by_name(table, rule, &task.redaction.rules);
-        if !seen.selects_by_name {
-            seen.add_categories(categories(table, rule, &rows));
+        let rows = select_rows(table, rule, &columns, &task.applied, observation)?;
+        *observation.effect.rows.get_or_insert(0) += rows.count();
+        observation.effect.searched_rows += table.rows;
+        observation.selects_by_name |= selects_by_name(table, rule, &task.redaction.rules);
+        if !observation.selects_by_name {
+            observation.add_categories(categories(table, rule, &rows));
         }
 
         if rule.action == Action::DropRows {
@@ -219,26 +255,25 @@ impl<'t> RedactedTable<'t> {
     /// Masks the cells that repeat a masked name in its own row, as `Arvode Anna Ek` does.
     fn mask_repeated_names(&mut self) {
         let table = self.original;
-        let texts =
+        let text_columns =
             || table.columns.iter().enumerate().filter(|(_, column)| column.kind == Kind::Text);
 
         let mut repeats = Vec::new();
-        for (masked, rows) in
-            texts().filter_map(|(index, column)| Some((column, self.masks.get(&index)?)))
-        {
+        for (masked_index, masked) in text_columns() {
+            let Some(rows) = self.masks.get(&masked_index) else { continue };
             for row in rows.iter_from(0) {
                 let name = masked.value(row as usize);
                 if !identities::may_be_name(name) {
                     continue;
                 }
-                let folded = fold_name(name);
-                for (index, other) in texts() {
+                let folded_name = fold_name(name);
+                for (index, other) in text_columns() {
                     let is_removed = self.dropped_columns.contains(&index)
                         || self.masks.get(&index).is_some_and(|rows| rows.contains(row));
                     let text = other.value(row as usize);
                     if !is_removed
-                        && text.len() >= folded.len()
-                        && fold_name(text).contains(&folded)
+                        && text.len() >= folded_name.len()
+                        && fold_name(text).contains(&folded_name)
                     {
                         repeats.push((index, row));
                     }
@@ -270,7 +305,7 @@ pub(super) fn find<'t>(
     table.columns.iter().enumerate().filter(move |(_, column)| is_named(column, &name))
 }
 
-fn demand<'t>(table: &'t Table, name: &str) -> Result<Vec<(usize, &'t Column)>, Sentence> {
+fn require_columns<'t>(table: &'t Table, name: &str) -> Result<Vec<(usize, &'t Column)>, Sentence> {
     let found: Vec<_> = find(table, name).collect();
     if found.is_empty() { Err(missing_column(name, &table.source)) } else { Ok(found) }
 }
@@ -325,10 +360,10 @@ fn selects_by_name(table: &Table, rule: &Rule, all: &[Rule]) -> bool {
 fn matching_rows(table: &Table, rule: &Rule) -> Result<Bits, Sentence> {
     let mut rows = Bits::all(table.rows);
     for filter in rule.conditions() {
-        let mut in_any = Bits::none(table.rows);
-        for (_, column) in demand(table, &filter.column)? {
+        let mut in_any_namesake = Bits::none(table.rows);
+        for (_, column) in require_columns(table, &filter.column)? {
             let name = excerpt(&filter.column);
-            let found = meeting(table, column, &filter).ok_or_else(|| {
+            let meeting = rows_meeting(table, column, &filter).ok_or_else(|| {
                 sentence!(
                     "Villkoret för ”{name}” går inte att pröva på alla rader. Kontrollera dess värde och \
                      kolumnens celler.",
@@ -336,16 +371,16 @@ fn matching_rows(table: &Table, rule: &Rule) -> Result<Bits, Sentence> {
                      column's cells."
                 )
             })?;
-            in_any.union(&found);
+            in_any_namesake.union(&meeting);
         }
-        rows.intersect(&in_any);
+        rows.intersect(&in_any_namesake);
     }
     Ok(rows)
 }
 
 /// Returns the rows that meet one condition, or `None` if that is unknown for some row. Unlike in a
 /// query, texts are equal whatever their case and spacing.
-fn meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
+fn rows_meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
     use Comparison::{Differs, Exact, In, NotIn};
     if !column.kind.has_ranks() && matches!(filter.comparison, Exact | Differs | In | NotIn) {
         let values = folded_operands(table, column, filter);
@@ -376,7 +411,7 @@ fn folded_operands(table: &Table, column: &Column, filter: &Filter) -> BTreeSet<
 }
 
 /// Describes a rule that applies to no table.
-fn unused(rule: &Rule, tables: &[Table]) -> Sentence {
+fn describe_unused_rule(rule: &Rule, tables: &[Table]) -> Sentence {
     let sheet = excerpt(rule.sheet.as_deref().unwrap_or_default());
     match rule.named_columns().first() {
         Some(name) if tables.iter().any(|table| is_in_scope(rule, table)) => {

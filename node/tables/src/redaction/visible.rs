@@ -28,21 +28,21 @@ pub fn visible_values(table: &TableFile, rules: &[Rule]) -> Result<Vec<VisibleVa
     let masked: Vec<&String> = masks.flat_map(|rule| &rule.columns).collect();
 
     let scan = table.scan();
-    let mut found = Vec::new();
+    let mut visible = Vec::new();
     for cells in scan.columns() {
         let column = cells.column;
         if !masked.iter().any(|name| is_named(column, name)) {
             continue;
         }
-        let filled = column.odd_codes().end;
+        let filled_values = column.odd_codes().end;
         let mut values = Vec::new();
-        cells.each(0..filled.min(VALUES_MAX), |_, text| {
+        cells.each(0..filled_values.min(VALUES_MAX), |_, text| {
             if text != MASK {
                 values.push(excerpt(text));
             }
         });
         let column = column.key().to_owned();
-        found.push(VisibleValues { column, values, has_more: filled > VALUES_MAX });
+        visible.push(VisibleValues { column, values, has_more: filled_values > VALUES_MAX });
     }
-    scan.finish(Ok(found))
+    scan.finish(Ok(visible))
 }

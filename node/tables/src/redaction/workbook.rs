@@ -59,10 +59,12 @@ fn sheet_names(tables: &[RedactedTable<'_>]) -> Vec<String> {
     let mut taken = BTreeSet::new();
     let mut names = Vec::new();
     for table in tables {
-        let own = table.original.source.replace(['[', ']', ':', '*', '?', '/', '\\'], " ");
-        let own: String = own.chars().take(NAME_CHARS_MAX).collect();
+        let own_name = table.original.source.replace(['[', ']', ':', '*', '?', '/', '\\'], " ");
+        let own_name: String = own_name.chars().take(NAME_CHARS_MAX).collect();
+
+        // A sheet whose own name is empty or taken gets the first free number.
         let numbered = (1..=tables.len()).map(|number| format!("Blad{number}"));
-        let mut choices = [own.trim_matches('\'').to_owned()].into_iter().chain(numbered);
+        let mut choices = [own_name.trim_matches('\'').to_owned()].into_iter().chain(numbered);
         names.extend(choices.find(|name| !name.is_empty() && taken.insert(name.to_lowercase())));
     }
     names
@@ -70,11 +72,11 @@ fn sheet_names(tables: &[RedactedTable<'_>]) -> Vec<String> {
 
 /// Returns the paths and contents of the parts that list the sheets.
 fn package_parts(names: &[String]) -> [(&'static str, String); 4] {
-    let each = |part: fn(usize, &str) -> String| -> String {
+    let for_each_sheet = |part: fn(usize, &str) -> String| -> String {
         (1..).zip(names).map(|(number, name)| part(number, name)).collect()
     };
 
-    let types = each(|number, _| {
+    let types = for_each_sheet(|number, _| {
         format!(
             r#"<Override PartName="/xl/worksheets/sheet{number}.xml" ContentType="{TYPE}-officedocument.spreadsheetml.worksheet+xml"/>"#
         )
@@ -88,11 +90,12 @@ fn package_parts(names: &[String]) -> [(&'static str, String); 4] {
         format!("{types}</Types>"),
     ];
 
-    let sheets = each(|number, name| {
+    let sheets = for_each_sheet(|number, name| {
         format!(r#"<sheet name="{}" sheetId="{number}" r:id="rId{number}"/>"#, escaped(name))
     });
-    let to_sheets =
-        each(|number, _| relation(number, "worksheet", &format!("worksheets/sheet{number}.xml")));
+    let to_sheets = for_each_sheet(|number, _| {
+        relation(number, "worksheet", &format!("worksheets/sheet{number}.xml"))
+    });
     let relations = |list: &str| {
         format!(r#"<Relationships xmlns="{PACKAGE}/relationships">{list}</Relationships>"#)
     };
@@ -127,8 +130,8 @@ fn write_sheet(table: &RedactedTable<'_>, out: &mut impl Write) -> io::Result<Di
     for (number, row) in (heading.len() + 1..).zip(table.rows()) {
         let cells = columns.iter().map(|column| {
             let text = column.cell(row);
-            let fits = text.contains('.') || text.len() <= DIGITS_MAX;
-            (text, fits && is_plain_number(column.original, text))
+            let keeps_all_digits = text.contains('.') || text.len() <= DIGITS_MAX;
+            (text, keeps_all_digits && is_plain_number(column.original, text))
         });
         write_row(number, cells, out)?;
     }
