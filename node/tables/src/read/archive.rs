@@ -30,10 +30,10 @@ const NOT_READ: [&str; 10] =
 pub(super) fn read(
     bytes: &[u8],
     was_packed: bool,
-    room: &UnpackBudget,
+    budget: &UnpackBudget,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
-    let zip = Zip::open(bytes, room).ok_or_else(|| {
+    let zip = Zip::open(bytes, budget).ok_or_else(|| {
         Refusal::with_hint(
             say("Filen är packad, men skadad.", "the compressed file is damaged"),
             say("Skapa eller ladda upp den på nytt.", "create or upload the file again"),
@@ -49,7 +49,7 @@ pub(super) fn read(
     match other_document(&zip) {
         Some(message) => Err(Refusal::with_hint(message, as_other())),
         None if was_packed => Err(unsupported()),
-        None => Archive { zip: &zip, room, dialects }.read(),
+        None => Archive { zip: &zip, budget, dialects }.read(),
     }
 }
 
@@ -91,7 +91,7 @@ enum Member {
 
 struct Archive<'a> {
     zip: &'a Zip<'a>,
-    room: &'a UnpackBudget,
+    budget: &'a UnpackBudget,
     dialects: &'a Dialects,
 }
 
@@ -106,10 +106,10 @@ impl Archive<'_> {
                 is_cut = true;
                 break;
             }
-            let within = |found: Vec<Table>| found.into_iter().map(|table| table.within(name));
-            match self.member(name) {
-                Ok(Member::Data(found)) => tables.extend(within(found)),
-                Ok(Member::Secondary(found)) => secondary.extend(within(found)),
+            let as_members = |found: Vec<Table>| found.into_iter().map(|table| table.within(name));
+            match self.read_member(name) {
+                Ok(Member::Data(found)) => tables.extend(as_members(found)),
+                Ok(Member::Secondary(found)) => secondary.extend(as_members(found)),
                 Ok(Member::Prose) => {}
                 Err(_) if is_accompanying(name) && !self.zip.is_locked(name) => {}
                 Err(refusal) => unread.push((name, refusal)),
@@ -121,12 +121,7 @@ impl Archive<'_> {
         is_cut |= tables.len() > TABLES_MAX;
         tables.truncate(TABLES_MAX);
 
-        // A member can have the same path as a sheet of another member.
-        let mut sources = BTreeSet::new();
-        for table in &mut tables {
-            table.source = workbook::unique_source(&table.source, &sources);
-            sources.insert(table.source.clone());
-        }
+        make_sources_unique(&mut tables);
 
         let Some(first) = tables.first_mut() else {
             return Err(unread.into_iter().next().map_or_else(no_table, named_refusal));
@@ -150,7 +145,7 @@ impl Archive<'_> {
         names
     }
 
-    fn member(&self, name: &str) -> Result<Member, Refusal> {
+    fn read_member(&self, name: &str) -> Result<Member, Refusal> {
         let extension = extension(name);
         if !READ.contains(&&*extension) {
             return Err(unsupported());
@@ -159,31 +154,42 @@ impl Archive<'_> {
         let mut bytes = self.zip.read(name)?;
         // This is the signature of gzip.
         if bytes.starts_with(b"\x1f\x8b") {
-            bytes = self.room.unpack(&bytes)?;
+            bytes = self.budget.unpack(&bytes)?;
         }
         if extension == "shp" {
-            return Ok(Member::Data(vec![self.shapefile(name, &bytes)?]));
+            return Ok(Member::Data(vec![self.read_shapefile(name, &bytes)?]));
         }
 
         let hint = Hint { name: Some(file_name(name)), media_type: None };
-        let tables = file(&bytes, hint, true, self.room, &self.dialects.within(name));
+        let was_packed = true;
+        let tables = file(&bytes, hint, was_packed, self.budget, &self.dialects.within(name));
+
         if extension == "txt" && is_prose(&bytes, tables.as_deref().unwrap_or_default()) {
-            return Ok(match tables {
-                Ok(tables) if !has_documentation_name(name) => Member::Secondary(tables),
-                Err(refusal) if !has_documentation_name(name) => return Err(refusal),
-                _ => Member::Prose,
-            });
+            return if has_documentation_name(name) {
+                Ok(Member::Prose)
+            } else {
+                tables.map(Member::Secondary)
+            };
         }
         tables.map(if is_accompanying(name) { Member::Secondary } else { Member::Data })
     }
 
-    fn shapefile(&self, name: &str, shapes: &[u8]) -> Result<Table, Refusal> {
+    fn read_shapefile(&self, name: &str, shapes: &[u8]) -> Result<Table, Refusal> {
         let [dbf, prj, cpg] = ["dbf", "prj", "cpg"].map(|extension| {
             let name = sibling(name, extension);
             if self.zip.has(&name) { self.zip.read(&name).map(Some) } else { Ok(None) }
         });
-        let stated = self.dialects.of(name).encoding.map(String::into_bytes);
-        shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), stated.or(cpg?).as_deref())
+        let stated_encoding = self.dialects.of(name).encoding.map(String::into_bytes);
+        shape::read(shapes, dbf?.as_deref(), prj?.as_deref(), stated_encoding.or(cpg?).as_deref())
+    }
+}
+
+/// Renames the tables whose source is taken. A member can have the same path as a sheet of another.
+fn make_sources_unique(tables: &mut [Table]) {
+    let mut sources = BTreeSet::new();
+    for table in tables {
+        table.source = workbook::unique_source(&table.source, &sources);
+        sources.insert(table.source.clone());
     }
 }
 

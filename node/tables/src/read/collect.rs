@@ -192,28 +192,28 @@ fn collect_rows(
                 return Ok(Collected { rows, ..Collected::default() });
             };
 
-            let table = super::px::read(&String::from_utf8_lossy(&file))
-                .ok()
-                .filter(|table| table.rows() as u64 == rows);
-            let table =
-                table.ok_or_else(|| Failure::new("the table can be saved only as a .px file"))?;
-
-            let mut writer = RowWriter::new(*format, spool);
-            for row in 0..table.rows() {
-                writer.row(
-                    table
-                        .columns()
-                        .iter()
-                        .map(|column| (column.key(), Cell::Text(column.value(row)))),
-                )?;
-            }
-
-            let mut declared = table.schema().columns;
-            for column in &mut declared {
-                // The written file has no units of its own to compare with.
-                column.file_unit = None;
-            }
-            Ok(Collected { declared, ..writer.finish() })
+            convert_px(&file, rows, RowWriter::new(*format, spool))
         }
     }
+}
+
+/// Writes the rows of a PC-Axis file, which must have this many, in another format.
+fn convert_px(file: &[u8], rows: u64, mut writer: RowWriter<'_>) -> Result<Collected, Failure> {
+    let table = match super::px::read(&String::from_utf8_lossy(file)) {
+        Ok(table) if table.rows() as u64 == rows => table,
+        _ => return Err(Failure::new("the table can be saved only as a .px file")),
+    };
+
+    for row in 0..table.rows() {
+        let cells =
+            table.columns().iter().map(|column| (column.key(), Cell::Text(column.value(row))));
+        writer.row(cells)?;
+    }
+
+    let mut declared = table.schema().columns;
+    for column in &mut declared {
+        // The written file has no units of its own to compare with.
+        column.file_unit = None;
+    }
+    Ok(Collected { declared, ..writer.finish() })
 }

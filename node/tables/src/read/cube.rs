@@ -80,29 +80,30 @@ pub(super) struct Cube {
 impl Cube {
     /// Begins a table with the variables and then the other columns. A variable without a role
     /// becomes a category, or time if no other is.
-    pub(super) fn new(variables: &[Variable], others: Vec<Heading>, left: GridBudget) -> Self {
+    pub(super) fn new(variables: &[Variable], others: Vec<Heading>, budget: GridBudget) -> Self {
         let is_time = |variable: &Variable| variable.heading.meaning.role == Some(ColumnRole::Time);
         let has_time = variables.iter().any(is_time);
-        let time =
+        let guessed_time =
             if has_time { None } else { variables.iter().rposition(Variable::looks_like_time) };
 
-        let mut grid = Grid::new(left).with_columns(variables.len() + others.len());
+        let mut grid = Grid::new(budget).with_columns(variables.len() + others.len());
         let mut headings = Vec::new();
-        let mut numbers = Vec::new();
+        let mut label_codes = Vec::new();
         let mut has_key = true;
         for (index, (variable, draft)) in variables.iter().zip(&mut grid.drafts).enumerate() {
             let mut heading = variable.heading.clone();
-            let role = if time == Some(index) { ColumnRole::Time } else { ColumnRole::Category };
+            let role =
+                if guessed_time == Some(index) { ColumnRole::Time } else { ColumnRole::Category };
             heading.meaning.role.get_or_insert(role);
             heading.declared = variable.is_text().then_some(Kind::Text);
             headings.push(heading);
-            numbers.push(variable.labels.iter().map(|label| draft.number(label)).collect());
+            label_codes.push(variable.labels.iter().map(|label| draft.number(label)).collect());
             let mut seen = BTreeSet::new();
             has_key &= variable.labels.iter().all(|label| !is_blank(label) && seen.insert(label));
         }
 
         headings.extend(others);
-        Self { grid, headings, numbers, has_key }
+        Self { grid, headings, numbers: label_codes, has_key }
     }
 
     /// Adds a row, given the position of each variable's value and the other cells. Returns

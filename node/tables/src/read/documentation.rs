@@ -24,7 +24,7 @@ const EXPLAINING: &str = "om about info information notice note notes noter ante
     kodbok codebook dictionary disclaimer terms vägledning läsanvisning guidance";
 
 /// Returns the words of a sheet's name or of the last part of a path, in lower case.
-fn words(name: &str) -> Vec<String> {
+fn name_words(name: &str) -> Vec<String> {
     let name = name.rsplit('/').next().unwrap_or(name).to_lowercase();
     let words = name.split(|mark: char| !mark.is_alphabetic()).filter(|word| !word.is_empty());
     words.map(str::to_owned).collect()
@@ -32,7 +32,7 @@ fn words(name: &str) -> Vec<String> {
 
 /// Returns whether a name is that of a readme, a licence or a metadata file.
 pub(super) fn is_accompanying(name: &str) -> bool {
-    let words = words(name);
+    let words = name_words(name);
     let mut pairs = words.windows(2).flat_map(|pair| [pair.concat(), pair.join(".")]);
     words.iter().any(|word| is_listed(word, ACCOMPANYING))
         || pairs.any(|pair| is_listed(&pair, ACCOMPANYING))
@@ -43,7 +43,7 @@ pub(super) fn has_documentation_name(name: &str) -> bool {
     let is_explaining = |word: &String| {
         is_listed(word, EXPLAINING) || word.trim_end_matches("ar").ends_with("beskrivning")
     };
-    is_accompanying(name) || words(name).first().is_some_and(is_explaining)
+    is_accompanying(name) || name_words(name).first().is_some_and(is_explaining)
 }
 
 /// Returns whether most of the first lines of a text have the same number of delimiters.
@@ -51,17 +51,19 @@ pub(super) fn is_delimited(text: &str) -> bool {
     let lines = text.split(['\n', '\r']).filter(|line| !line.trim().is_empty());
     let lines: Vec<&str> = lines.take(HEAD_ROWS).collect();
     ['\t', ';', '|', ','].into_iter().any(|delimiter| {
-        // In prose, a space follows a comma or a semicolon.
-        let is_punctuation = |rest: &&str| rest.starts_with(' ') && ",;".contains(delimiter);
-        let count = |line: &&str| {
-            let parts = line.trim_end_matches([',', ';']).split(delimiter).skip(1);
-            parts.filter(|rest| !is_punctuation(rest)).count()
-        };
-        let mut counts: Vec<usize> = lines.iter().map(count).filter(|count| *count > 0).collect();
+        let counts = lines.iter().map(|line| count_delimiters(line, delimiter));
+        let mut counts: Vec<usize> = counts.filter(|count| *count > 0).collect();
         counts.sort_unstable();
-        let most = counts.chunk_by(|a, b| a == b).map(<[usize]>::len).max().unwrap_or(0);
-        most > 1 && most * 3 >= lines.len() * 2
+        let lines_alike = counts.chunk_by(|a, b| a == b).map(<[usize]>::len).max().unwrap_or(0);
+        lines_alike > 1 && lines_alike * 3 >= lines.len() * 2
     })
+}
+
+fn count_delimiters(line: &str, delimiter: char) -> usize {
+    // In prose, a space follows a comma or a semicolon.
+    let follows_punctuation = |part: &&str| part.starts_with(' ') && ",;".contains(delimiter);
+    let later_parts = line.trim_end_matches([',', ';']).split(delimiter).skip(1);
+    later_parts.filter(|part| !follows_punctuation(part)).count()
 }
 
 /// Moves the first table with data to the front, if only documentation comes before it.
@@ -99,19 +101,22 @@ fn number_cells(table: &Table) -> usize {
 
 /// Returns whether a sheet has almost none of its file's numbers, and is no plain list either.
 fn is_front_page(table: &Table, most_numbers: usize) -> bool {
-    let is_list = table.columns().len() > 2
-        && table.warnings().is_empty()
-        && table.columns().iter().all(|column| !column.name().is_empty())
-        && table
-            .columns()
-            .iter()
-            .flat_map(Column::different)
-            .take(DOCUMENTATION_ROWS_MAX)
-            .all(|text| text.split_whitespace().count() < 12);
+    let is_named_as_documentation = has_documentation_name(&table.source);
+    let has_almost_no_numbers = number_cells(table) * 20 + table.rows() < most_numbers;
+
     table.rows() <= DOCUMENTATION_ROWS_MAX
-        && (is_short_text(table) || has_documentation_name(&table.source))
-        && number_cells(table) * 20 + table.rows() < most_numbers
-        && (!is_list || has_documentation_name(&table.source))
+        && has_almost_no_numbers
+        && (is_named_as_documentation || (is_short_text(table) && !is_plain_list(table)))
+}
+
+/// Returns whether a table has several named columns of short values, and no doubts.
+fn is_plain_list(table: &Table) -> bool {
+    let columns = table.columns();
+    let mut first_values = columns.iter().flat_map(Column::different).take(DOCUMENTATION_ROWS_MAX);
+    columns.len() > 2
+        && table.warnings().is_empty()
+        && columns.iter().all(|column| !column.name().is_empty())
+        && first_values.all(|text| text.split_whitespace().count() < 12)
 }
 
 /// Returns whether a table is short, and has few enough numbers to be documentation.

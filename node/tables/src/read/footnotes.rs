@@ -55,23 +55,13 @@ impl Footnotes {
         let (mandatory, others): (Vec<_>, Vec<_>) =
             self.notes.into_iter().partition(|note| note.is_mandatory);
         for note in others.iter().take(MESSAGES_MAX) {
-            table.note(sentence(&excerpt(&note.subjects.join("; ")), &excerpt(&note.text)));
+            table.note(note_sentence(&excerpt(&note.subjects.join("; ")), &excerpt(&note.text)));
         }
         if others.len() > MESSAGES_MAX {
-            table.note(more(others.len() - MESSAGES_MAX));
+            table.note(further_notes(others.len() - MESSAGES_MAX));
         }
 
-        let mut left = MANDATORY_NOTE_BYTES_MAX;
-        let mut sentences = Vec::new();
-        for note in &mandatory {
-            if left == 0 {
-                sentences.push(more(mandatory.len() - sentences.len()));
-                break;
-            }
-            let text = shortened(&note.text, &mut left);
-            sentences.push(sentence(&shortened(&note.subjects.join("; "), &mut left), &text));
-        }
-
+        let sentences = mandatory_sentences(&mandatory);
         // Notes share a warning if there would otherwise be too many warnings.
         for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
             let (swedish, english): (Vec<&str>, Vec<&str>) =
@@ -84,6 +74,23 @@ impl Footnotes {
     }
 }
 
+/// Returns a sentence for each of the notes that fit their byte limit, and one that counts the
+/// rest.
+fn mandatory_sentences(notes: &[Note]) -> Vec<Sentence> {
+    let mut bytes_left = MANDATORY_NOTE_BYTES_MAX;
+    let mut sentences = Vec::new();
+    for note in notes {
+        if bytes_left == 0 {
+            sentences.push(further_notes(notes.len() - sentences.len()));
+            break;
+        }
+        let text = shortened(&note.text, &mut bytes_left);
+        let subjects = shortened(&note.subjects.join("; "), &mut bytes_left);
+        sentences.push(note_sentence(&subjects, &text));
+    }
+    sentences
+}
+
 /// Returns as much of a text as fits in the bytes that are left, and subtracts its length.
 fn shortened(text: &str, left: &mut usize) -> String {
     let shown = beginning(text, *left);
@@ -91,7 +98,7 @@ fn shortened(text: &str, left: &mut usize) -> String {
     if shown.len() < text.len() { format!("{shown}…") } else { text.to_owned() }
 }
 
-fn sentence(subjects: &str, text: &str) -> Sentence {
+fn note_sentence(subjects: &str, text: &str) -> Sentence {
     if subjects.is_empty() {
         sentence!("Anmärkning: {text}", "Note: {text}")
     } else {
@@ -99,7 +106,7 @@ fn sentence(subjects: &str, text: &str) -> Sentence {
     }
 }
 
-fn more(count: usize) -> Sentence {
+fn further_notes(count: usize) -> Sentence {
     sentence!(
         "Filen har {count} anmärkningar till; hämta den för att läsa dem.",
         "The file has {count} more notes; download it to read them."

@@ -92,9 +92,10 @@ impl System {
             return Self::Degrees;
         }
         // Only the system's own code is followed by exactly two brackets.
-        let code =
+        let last_authority =
             wkt.trim_end().strip_suffix("]]").and_then(|rest| rest.rsplit_once("[\"EPSG\","));
-        let crs = Crs::parse(name).or_else(|| Crs::parse(code?.1.trim().trim_matches('"')));
+        let code = last_authority.map(|(_, code)| code.trim().trim_matches('"'));
+        let crs = Crs::parse(name).or_else(|| Crs::parse(code?));
         Self::Other(crs.unwrap_or(Crs::UNKNOWN), excerpt(&name.replace('_', " ")))
     }
 
@@ -137,19 +138,16 @@ fn check_degrees(table: &mut Table) {
 
     let mut places = 0;
     let mut swapped = 0;
-    let mut others = 0;
-    for (x, y) in column
-        .different()
-        .filter(|text| Crs::of_geometry(text).is_none())
-        .filter_map(first_position)
-    {
+    let mut not_degrees = 0;
+    let without_own_system = column.different().filter(|text| Crs::of_geometry(text).is_none());
+    for (x, y) in without_own_system.filter_map(first_position) {
         places += 1;
         let [latitudes, longitudes] = &NORTH;
         swapped += usize::from(latitudes.contains(&x) && longitudes.contains(&y));
-        others += usize::from(x.abs() > 180.0 || y.abs() > 90.0);
+        not_degrees += usize::from(x.abs() > 180.0 || y.abs() > 90.0);
     }
 
-    if others > 0 {
+    if not_degrees > 0 {
         let message = say(
             "Koordinaterna är inte i grader, och filen säger inte i vilket system de är.",
             "The coordinates are not in degrees, and the file does not specify their coordinate \

@@ -50,8 +50,9 @@ pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
         }
     };
 
-    let left = GridBudget::of(bytes.len().saturating_mul(GEOJSON_GROWTH));
-    let (mut tables, unread) = Metadata::read(&database).map_err(refusal)?.tables(&database, left);
+    let budget = GridBudget::of(bytes.len().saturating_mul(GEOJSON_GROWTH));
+    let metadata = Metadata::read(&database).map_err(refusal)?;
+    let (mut tables, unread) = metadata.read_layers(&database, budget);
     let Some(first) = tables.first_mut() else { return Err(unread.into_refusal()) };
     unread.record_in(first);
 
@@ -98,25 +99,25 @@ impl Metadata {
         })
     }
 
-    fn tables(&self, database: &Database, mut left: GridBudget) -> (Vec<Table>, Unread) {
+    fn read_layers(&self, database: &Database, mut budget: GridBudget) -> (Vec<Table>, Unread) {
         let mut tables = Vec::new();
         let mut unread = Unread::default();
-        let mut listed = BTreeSet::new();
-        let mut tried = 0;
+        let mut listed_names = BTreeSet::new();
+        let mut layers_tried = 0;
 
         for content @ [name, data_type, ..] in &self.contents {
-            if !listed.insert(name.to_ascii_lowercase()) {
+            if !listed_names.insert(name.to_ascii_lowercase()) {
                 continue;
             }
             let cause = if !TABULAR.contains(&&*data_type.to_ascii_lowercase()) {
                 Cause::Tiles
             } else if database.is_stored(name) == Some(false) {
                 Cause::Computed
-            } else if tried == TABLES_MAX {
+            } else if layers_tried == TABLES_MAX {
                 Cause::TooLarge
             } else {
-                tried += 1;
-                match self.table(database, content, &mut left) {
+                layers_tried += 1;
+                match self.table(database, content, &mut budget) {
                     Ok(table) => {
                         tables.push(table);
                         continue;
@@ -128,8 +129,9 @@ impl Metadata {
             unread.0.push((cause, name.clone()));
         }
 
-        let is_unlisted =
-            |name: &&str| !is_housekeeping(name) && !listed.contains(&name.to_ascii_lowercase());
+        let is_unlisted = |name: &&str| {
+            !is_housekeeping(name) && !listed_names.contains(&name.to_ascii_lowercase())
+        };
         let unlisted = database.stored_tables().filter(is_unlisted);
         unread.0.extend(unlisted.map(|name| (Cause::Unlisted, name.to_owned())));
         (tables, unread)
@@ -139,18 +141,19 @@ impl Metadata {
         &self,
         database: &Database,
         [name, _, identifier, description]: &[String; 4],
-        left: &mut GridBudget,
+        budget: &mut GridBudget,
     ) -> Result<Table, Failure> {
         let geometry = self.geometries.iter().find(|[table, ..]| table.eq_ignore_ascii_case(name));
-        let described = self.columns.iter().filter(|[table, ..]| table.eq_ignore_ascii_case(name));
-        let descriptions = described.map(|[_, column, text]| (column.as_str(), text.as_str()));
+        let column_rows =
+            self.columns.iter().filter(|[table, ..]| table.eq_ignore_ascii_case(name));
+        let descriptions = column_rows.map(|[_, column, text]| (column.as_str(), text.as_str()));
         let layer = Layer {
             name,
             geometry_column: geometry.map(|[_, column, _]| column.as_str()),
             descriptions: descriptions.filter(|(_, text)| !is_blank(text)).collect(),
         };
 
-        let mut table = layer.read(database, left)?;
+        let mut table = layer.read(database, budget)?;
         table.source.clone_from(name);
         table.title = Some(excerpt(if is_blank(identifier) { name } else { identifier }));
         if !is_blank(description) {

@@ -52,8 +52,8 @@ fn tables(
     bytes: usize,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
-    let only = if values.len() == 1 { values.first().copied() } else { None };
-    let root = only.and_then(Members::of).unwrap_or_default();
+    let only_value = if values.len() == 1 { values.first().copied() } else { None };
+    let root = only_value.and_then(Members::of).unwrap_or_default();
     if let Some(geojson) = esri::to_geojson(&root, None) {
         return read(&geojson, dialects);
     }
@@ -61,28 +61,11 @@ fn tables(
     let datasets = stat::datasets(&root);
     let mut tables = Vec::new();
     if datasets.is_empty() {
-        let mut left = GridBudget::of(bytes);
-        let lists = lists(values, &root);
-        let mut partial = paging::partial_list(&root, &lists);
-        for (index, list) in lists.into_iter().enumerate() {
-            let Some(mut table) = list.into_table(&mut left, dialects) else { continue };
-            if let Some((_, warning)) = partial.take_if(|(at, _)| *at == index) {
-                // First, because lists of warnings are shortened.
-                table.set_warnings([&[warning], table.warnings()].concat());
-            }
-            tables.push(table);
-        }
-
-        // The title of a document belongs to its table only if it has just one.
-        if let ([table], Some(title)) = (&mut *tables, root.first_text(&["title", "name"]))
-            && root.text("type") != "Feature"
-        {
-            table.title = Some(excerpt(&title));
-        }
+        tables = tables_of_lists(values, &root, GridBudget::of(bytes), dialects);
     } else {
-        let mut left = cube::allowance(bytes, usize::MAX);
+        let mut budget = cube::allowance(bytes, usize::MAX);
         for (source, dataset) in datasets {
-            tables.push(Table { source, ..stat::read(&dataset, &mut left)? });
+            tables.push(Table { source, ..stat::read(&dataset, &mut budget)? });
         }
     }
 
@@ -97,6 +80,35 @@ fn tables(
         first.warn(Warning::from_code(WarningCode::TablesLeftOut, message));
     }
     Ok(tables)
+}
+
+/// Makes a table of each list in a file.
+fn tables_of_lists<'a>(
+    values: Vec<&'a RawValue>,
+    root: &Members<'a>,
+    mut budget: GridBudget,
+    dialects: &Dialects,
+) -> Vec<Table> {
+    let lists = lists(values, root);
+    let mut partial = paging::partial_list(root, &lists);
+    let mut tables = Vec::new();
+    for (index, list) in lists.into_iter().enumerate() {
+        let Some(mut table) = list.into_table(&mut budget, dialects) else { continue };
+        if let Some((_, warning)) = partial.take_if(|(partial_index, _)| *partial_index == index) {
+            // First, because lists of warnings are shortened.
+            table.set_warnings([&[warning], table.warnings()].concat());
+        }
+        tables.push(table);
+    }
+
+    // The title of a document belongs to its table only if it has just one.
+    if let [table] = tables.as_mut_slice()
+        && let Some(title) = root.first_text(&["title", "name"])
+        && root.text("type") != "Feature"
+    {
+        table.title = Some(excerpt(&title));
+    }
+    tables
 }
 
 /// An array that is a table.
@@ -114,7 +126,7 @@ struct List<'a> {
 
 /// Returns the lists in a file in the order of their tables, and one more if there are too many.
 fn lists<'a>(values: Vec<&'a RawValue>, root: &Members<'a>) -> Vec<List<'a>> {
-    if root.0.is_empty() || root.text("type") == "Feature" {
+    if root.entries.is_empty() || root.text("type") == "Feature" {
         let items = match values.as_slice() {
             [only] => raw::items(only),
             _ => None,
@@ -127,7 +139,7 @@ fn lists<'a>(values: Vec<&'a RawValue>, root: &Members<'a>) -> Vec<List<'a>> {
     }
 
     let mut lists = Vec::new();
-    search(root, &[], &mut lists);
+    find_lists(root, &[], &mut lists);
     keep_longest(&mut lists);
 
     // Keys can be repeated, or contain the slash that joins them.
@@ -149,21 +161,25 @@ fn keep_longest(lists: &mut Vec<List<'_>>) {
 }
 
 /// Finds the lists in an object and in the objects within it.
-fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) {
+fn find_lists<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) {
     let mut headers = headers(object);
     let title = object.first_text(&["title", "name"]).map(|title| excerpt(&title));
     let system = system(object);
-    let mut used = Vec::new();
+    let mut used_headers = Vec::new();
 
-    for (key, value) in &object.0 {
+    for (key, value) in &object.entries {
         let path = || [path, &[excerpt(key)]].concat();
         if let Some(items) = raw::items(value).filter(|items| is_table(key, items)) {
+            // Rows that are arrays take their names from a list beside them that is as long.
             let width = items.first().and_then(|first| cells(first)).map(|cells| cells.len());
-            let header = headers.iter().position(|(_, names)| Some(names.len()) == width);
-            let (header, names) = header.map(|index| headers.remove(index)).unzip();
-            used.extend(header);
+            let mut names = Vec::new();
+            if let Some(index) = headers.iter().position(|(_, names)| Some(names.len()) == width) {
+                let header_key;
+                (header_key, names) = headers.remove(index);
+                used_headers.push(header_key);
+            }
+
             let title = if key == "features" { title.clone() } else { Some(excerpt(key)) };
-            let names = names.unwrap_or_default();
             let system = system.clone();
             lists.push(List { items, path: path(), title, names, system });
             if lists.len() > 2 * TABLES_MAX {
@@ -172,12 +188,12 @@ fn search<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) 
         } else if let Some(inner) = Members::of(value)
             && path().len() < JSON_DEPTH_MAX
         {
-            search(&inner, &path(), lists);
+            find_lists(&inner, &path(), lists);
         }
     }
 
     // A list that names the columns of another is not a table of its own.
-    for header in used {
+    for header in used_headers {
         let header = [path, &[header.to_owned()]].concat();
         lists.retain(|list| list.path != header);
     }
@@ -225,12 +241,12 @@ pub(super) fn feature<'a>(feature: &Members<'a>) -> Members<'a> {
     if let Some(id) = feature.find("id")
         && row.find("id").is_none()
     {
-        row.0.insert(0, (Cow::Borrowed("id"), id));
+        row.entries.insert(0, (Cow::Borrowed("id"), id));
     }
     if let Some(shape) = feature.find(geometry::COLUMN) {
         let is_taken = row.find(geometry::COLUMN).is_some();
         let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
-        row.0.push((Cow::Borrowed(name), shape));
+        row.entries.push((Cow::Borrowed(name), shape));
     }
     row
 }
@@ -250,17 +266,17 @@ fn add_row<'a>(grid: &mut Grid, row: impl Iterator<Item = (usize, &'a RawValue)>
 
 impl List<'_> {
     /// Builds the table, and subtracts its cells from the file's budget.
-    fn into_table(mut self, left: &mut GridBudget, dialects: &Dialects) -> Option<Table> {
+    fn into_table(mut self, budget: &mut GridBudget, dialects: &Dialects) -> Option<Table> {
         let source = self.path.join("/");
-        let mut grid = Grid::new(*left);
+        let mut grid = Grid::new(*budget);
         let has_arrays = !self.names.is_empty()
             || self.items.first().is_some_and(|first| first.get().starts_with('['));
-        let (others, has_features) = if has_arrays {
+        let (other_items, has_features) = if has_arrays {
             (self.add_arrays(&mut grid), false)
         } else {
             self.add_objects(&mut grid)
         };
-        *left = grid.left;
+        *budget = grid.left;
 
         let mut table = if has_arrays && self.names.is_empty() {
             let dialect = dialects.of(&source);
@@ -281,10 +297,10 @@ impl List<'_> {
 
         table.source = source;
         table.title = table.title.take().or(self.title);
-        if others > 0 {
+        if other_items > 0 {
             let message = sentence!(
-                "{others} av listans poster är inte rader som de andra, och visas inte.",
-                "{others} of the items are not rows like the others, and are not shown."
+                "{other_items} av listans poster är inte rader som de andra, och visas inte.",
+                "{other_items} of the items are not rows like the others, and are not shown."
             );
             table.warn(Warning::from_code(WarningCode::ItemsLeftOut, message));
         }
@@ -334,7 +350,7 @@ impl List<'_> {
                 has_features = true;
             }
 
-            let cells = row.0.iter().map(|(name, value)| {
+            let cells = row.entries.iter().map(|(name, value)| {
                 let column = columns.get(&**name).copied().unwrap_or_else(|| {
                     columns.insert(name.to_string(), self.names.len());
                     self.names.push(name.to_string());

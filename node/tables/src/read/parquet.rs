@@ -32,10 +32,11 @@ use crate::text::sentence::{Refusal, say, sentence};
 
 /// Returns whether a file begins as Parquet does, and not as a table with a column named `PAR1`.
 pub(super) fn is_parquet(bytes: &[u8]) -> bool {
-    let is_page = |byte: &u8| *byte == 0x15;
+    // A file that is cut off lacks the final signature, but its first page header begins like this.
+    let begins_page_header = |byte: &u8| *byte == 0x15;
     [b"PAR1", b"PARE"].into_iter().any(|signature| {
         bytes.starts_with(signature)
-            && (bytes.ends_with(signature) || bytes.get(4).is_some_and(is_page))
+            && (bytes.ends_with(signature) || bytes.get(4).is_some_and(begins_page_header))
     })
 }
 
@@ -83,11 +84,11 @@ fn spend(left: &mut usize, amount: usize) -> Result<(), Failure> {
 }
 
 pub(super) fn read(file: &Input<'_>, was_packed: bool) -> Result<Table, Refusal> {
-    table(file, &mut Budget::new(file.length, was_packed)).map_err(Failure::into_refusal)
+    read_table(file, &mut Budget::new(file.length, was_packed)).map_err(Failure::into_refusal)
 }
 
-fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
-    let metadata = footer(file)?;
+fn read_table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
+    let metadata = read_footer(file)?;
     let geo = geo_columns(&metadata);
     let mut leaves = leaf::all(metadata.file_metadata().schema_descr(), &geo);
     if leaves.is_empty() {
@@ -101,19 +102,20 @@ fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
     let rows_max = budget.cells_max / leaves.len();
 
     for group in metadata.row_groups() {
-        let stated = usize::try_from(group.num_rows()).map_err(|_| Failure::Damaged)?;
-        let rows = stated.min(rows_max - grid.rows);
+        let stated_rows = usize::try_from(group.num_rows()).map_err(|_| Failure::Damaged)?;
+        let rows = stated_rows.min(rows_max - grid.rows);
         for (index, (leaf, draft)) in leaves.iter().zip(&mut grid.drafts).enumerate() {
             let column = group.columns().get(index).ok_or(Failure::Damaged)?;
-            let found = chunk::read(file, column, leaf, rows, draft, budget)?;
+            let rows_read = chunk::read(file, column, leaf, rows, draft, budget)?;
             // A chunk may have more rows than requested only if the table is being cut.
-            if found < rows || (found > rows && rows == stated) {
+            let is_cut = rows < stated_rows;
+            if rows_read < rows || (rows_read > rows && !is_cut) {
                 return Err(Failure::Damaged);
             }
             draft.codes.truncate(grid.rows + rows);
         }
         grid.rows += rows;
-        if rows < stated {
+        if rows < stated_rows {
             grid.is_cut = true;
             break;
         }
@@ -123,21 +125,22 @@ fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
     let headings = headings.collect();
     let mut table = Table::declared(grid, headings);
     for leaf in leaves.iter().filter(|leaf| leaf.format == Format::Geometry) {
-        system(leaf, &geo).record_for(&mut table, |column| column.name() == leaf.name);
+        coordinate_system(leaf, &geo).record_for(&mut table, |column| column.name() == leaf.name);
     }
     Ok(table)
 }
 
-fn footer(file: &Input<'_>) -> Result<ParquetMetaData, Failure> {
+fn read_footer(file: &Input<'_>) -> Result<ParquetMetaData, Failure> {
     let bytes = file.ends();
     if bytes.starts_with(b"PARE") {
         return Err(Failure::Encrypted);
     }
 
     // A file ends with its footer, the footer's length in four bytes, and `PAR1`.
-    let before = bytes.strip_suffix(b"PAR1").and_then(<[u8]>::split_last_chunk);
-    let ((_, length), end) = before.zip(file.length.checked_sub(8)).ok_or(Failure::CutOff)?;
-    let length = u32::from_le_bytes(*length) as usize;
+    let before_signature = bytes.strip_suffix(b"PAR1").ok_or(Failure::CutOff)?;
+    let length_bytes = before_signature.last_chunk().ok_or(Failure::CutOff)?;
+    let length = u32::from_le_bytes(*length_bytes) as usize;
+    let end = file.length.checked_sub(8).ok_or(Failure::CutOff)?;
     let start = end.checked_sub(length).ok_or(Failure::Damaged)?;
     if length > PARQUET_FOOTER_BYTES_MAX {
         return Err(Failure::TooLarge);
@@ -161,22 +164,26 @@ fn geo_columns(metadata: &ParquetMetaData) -> Value {
 }
 
 /// Returns the coordinate system of a geometry column, which is stated by name or as PROJJSON.
-fn system(leaf: &Leaf, geo: &Value) -> System {
-    let own = match leaf.descriptor.logical_type_ref() {
+fn coordinate_system(leaf: &Leaf, geo: &Value) -> System {
+    let type_crs = match leaf.descriptor.logical_type_ref() {
         Some(LogicalType::Geometry(geometry)) => geometry.crs.as_deref(),
         Some(LogicalType::Geography(geography)) => geography.crs.as_deref(),
         _ => None,
     };
-    let own = own.map(|crs| serde_json::from_str(crs).unwrap_or_else(|_| Value::from(crs)));
-    let crs = geo.get(&leaf.name).and_then(|column| column.get("crs")).or(own.as_ref());
+    let type_crs =
+        type_crs.map(|crs| serde_json::from_str(crs).unwrap_or_else(|_| Value::from(crs)));
+    let geoparquet_crs = geo.get(&leaf.name).and_then(|column| column.get("crs"));
+    let crs = geoparquet_crs.or(type_crs.as_ref());
     let Some(crs) = crs.filter(|crs| !crs.is_null()) else { return System::Degrees };
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    match (crs.pointer("/id/authority"), crs.pointer("/id/code"), crs.as_str()) {
-        (Some(authority), Some(code), _) => {
-            System::from_name(&format!("{}:{}", text(authority), text(code)))
-        }
-        (_, _, Some(wkt)) if wkt.contains('[') => System::from_wkt(wkt),
-        _ => System::from_name(&text(crs.get("name").unwrap_or(crs))),
+    if let Some(authority) = crs.pointer("/id/authority")
+        && let Some(code) = crs.pointer("/id/code")
+    {
+        System::from_name(&format!("{}:{}", text(authority), text(code)))
+    } else if let Some(wkt) = crs.as_str().filter(|crs| crs.contains('[')) {
+        System::from_wkt(wkt)
+    } else {
+        System::from_name(&text(crs.get("name").unwrap_or(crs)))
     }
 }
 

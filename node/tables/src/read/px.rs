@@ -5,6 +5,7 @@
 
 pub(crate) mod syntax;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::syntax::{Entry, Keywords};
@@ -37,19 +38,20 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
         return Err(incomplete());
     }
 
-    let variables: Vec<Variable> = names.iter().map(|name| variable(&keywords, name)).collect();
+    let variables: Vec<Variable> =
+        names.iter().map(|name| read_variable(&keywords, name)).collect();
     if variables.iter().any(|variable| variable.labels.is_empty()) {
         return Err(incomplete());
     }
 
-    let left = cube::allowance(text.len(), variables.len());
-    let mut cube = Cube::new(&variables, vec![measure(&keywords, &variables)], left);
-    let fits = fill(&mut cube, &keywords, &variables, data);
+    let budget = cube::allowance(text.len(), variables.len());
+    let mut cube = Cube::new(&variables, vec![value_heading(&keywords, &variables)], budget);
+    let has_every_number = add_rows(&mut cube, &keywords, &variables, data);
     let mut table = cube.into_table();
     let title = keywords.first("TITLE", "").or_else(|| keywords.first("DESCRIPTION", ""));
     table.title = title.map(str::to_owned);
 
-    if !fits {
+    if !has_every_number {
         let message = say(
             "Filen har inte ett tal för varje kombination av värden: den är skadad eller avkortad.",
             "The file does not have a number for each combination of values: it is damaged or cut \
@@ -60,11 +62,11 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
 
     // In PC-Axis, `#` marks a line break.
     let source = keywords.values("SOURCE", "").join(" ").replace('#', ", ");
-    footnotes(&keywords, &variables).record_in(&mut table, &source);
+    read_footnotes(&keywords, &variables).record_in(&mut table, &source);
     Ok(table)
 }
 
-fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
+fn read_variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     let codes = keywords.values("CODES", name);
     let stated_values = keywords.values("VALUES", name);
     let values = if stated_values.is_empty() { codes } else { stated_values };
@@ -72,10 +74,15 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     cube::distinguish(&mut labels, codes);
 
     let elimination = keywords.first("ELIMINATION", name).unwrap_or("NO");
-    let total = values.iter().position(|value| value == elimination);
-    let total = total.or_else(|| codes.iter().position(|code| code == elimination));
+    // ELIMINATION is YES if the values may be added, or else NO or the value that is their total.
     // NO is also the code of Norway.
-    let total = if ["YES", "NO"].contains(&elimination) { None } else { total };
+    let total_position = if ["YES", "NO"].contains(&elimination) {
+        None
+    } else {
+        let position_in = |list: &[Cow<'_, str>]| list.iter().position(|item| item == elimination);
+        position_in(values).or_else(|| position_in(codes))
+    };
+    let total_label = total_position.and_then(|position| labels.get(position));
 
     let is_contents = keywords.first("CONTVARIABLE", "") == Some(name);
     let is_addable = elimination.eq_ignore_ascii_case("YES")
@@ -86,7 +93,7 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
     };
     let mut meaning = Meaning {
         role: keywords.first("TIMEVAL", name).map(|_| ColumnRole::Time),
-        totals: total.and_then(|total| labels.get(total)).cloned().into_iter().collect(),
+        totals: total_label.cloned().into_iter().collect(),
         never_added: !is_addable,
         ..Meaning::default()
     };
@@ -103,9 +110,9 @@ fn variable(keywords: &Keywords<'_>, name: &str) -> Variable {
 }
 
 /// Returns the heading of the column with the numbers.
-fn measure(keywords: &Keywords<'_>, variables: &[Variable]) -> Heading {
+fn value_heading(keywords: &Keywords<'_>, variables: &[Variable]) -> Heading {
     // With units for each content, the table's own unit is merely that of the first.
-    let unit = match variables.iter().find(|one| !one.heading.meaning.units.is_empty()) {
+    let unit = match variables.iter().find(|variable| !variable.heading.meaning.units.is_empty()) {
         Some(contents) => contents.common_unit(),
         None => keywords.first("UNITS", "").map(str::to_owned),
     };
@@ -128,32 +135,39 @@ fn measure(keywords: &Keywords<'_>, variables: &[Variable]) -> Heading {
 }
 
 /// Adds a row for each number. Returns whether the numbers fit the variables.
-fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: &str) -> bool {
+fn add_rows(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: &str) -> bool {
     // With KEYS, each line of data begins with the values of the first variables.
-    let keys: Vec<BTreeMap<&str, usize>> =
-        variables.iter().map_while(|variable| keys(keywords, &variable.heading.name)).collect();
-    let others = variables.get(keys.len()..).unwrap_or_default();
+    let keyed_variables: Vec<BTreeMap<&str, usize>> = variables
+        .iter()
+        .map_while(|variable| key_positions(keywords, &variable.heading.name))
+        .collect();
+    let key_count = keyed_variables.len();
+    let unkeyed_variables = variables.get(key_count..).unwrap_or_default();
+    // Without KEYS, all the data is one line.
+    let is_one_line = key_count == 0;
 
     let mut positions = vec![0; variables.len()];
     let mut tokens = syntax::tokens(data).peekable();
     let mut fits = true;
-    while keys.is_empty() || tokens.peek().is_some() {
-        let mut is_known = true;
-        for (keys, position) in keys.iter().zip(&mut positions) {
-            let found = tokens.next().and_then(|token| keys.get(token));
-            is_known &= found.is_some();
-            *position = found.copied().unwrap_or_default();
+    while is_one_line || tokens.peek().is_some() {
+        let mut are_keys_known = true;
+        for (positions_by_key, position) in keyed_variables.iter().zip(&mut positions) {
+            let key_position = tokens.next().and_then(|key| positions_by_key.get(key));
+            are_keys_known &= key_position.is_some();
+            *position = key_position.copied().unwrap_or_default();
         }
-        fits &= is_known;
+        fits &= are_keys_known;
 
-        for index in 0..cube::size(others) {
+        for index in 0..cube::size(unkeyed_variables) {
             let Some(number) = tokens.next() else { return false };
-            cube::locate(index, others, positions.get_mut(keys.len()..).unwrap_or_default());
-            if is_known && !cube.add(&positions, &[number]) {
+            let unkeyed_positions = positions.get_mut(key_count..).unwrap_or_default();
+            cube::locate(index, unkeyed_variables, unkeyed_positions);
+            let is_cube_full = are_keys_known && !cube.add(&positions, &[number]);
+            if is_cube_full {
                 return fits;
             }
         }
-        if keys.is_empty() {
+        if is_one_line {
             return tokens.next().is_none();
         }
     }
@@ -161,7 +175,7 @@ fn fill(cube: &mut Cube, keywords: &Keywords<'_>, variables: &[Variable], data: 
 }
 
 /// Returns the position of each key of a variable, if the data have keys for it.
-fn keys<'k>(keywords: &'k Keywords<'_>, name: &str) -> Option<BTreeMap<&'k str, usize>> {
+fn key_positions<'k>(keywords: &'k Keywords<'_>, name: &str) -> Option<BTreeMap<&'k str, usize>> {
     let by_code = keywords.first("KEYS", name)?.eq_ignore_ascii_case("CODES");
     let codes = keywords.values("CODES", name);
     let values = keywords.values("VALUES", name);
@@ -175,7 +189,7 @@ fn paragraphs(entry: &Entry<'_>) -> String {
     entry.values.join("\n").replace('#', "\n")
 }
 
-fn footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
+fn read_footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
     let mut footnotes = Footnotes::default();
     for entry in &keywords.entries {
         let is_mandatory = entry.keyword.ends_with('X');
@@ -197,7 +211,8 @@ fn footnotes(keywords: &Keywords<'_>, variables: &[Variable]) -> Footnotes {
         let text = paragraphs(entry);
         // A table fetched from PxWeb records its selection in the first line of these notes.
         let is_extent = entry.keyword == "NOTEX" && Extent::read(&text).is_some();
-        let text = if is_extent { text.split_once('\n').unwrap_or_default().1 } else { &text };
+        let (_, after_first_line) = text.split_once('\n').unwrap_or_default();
+        let text = if is_extent { after_first_line } else { &text };
         footnotes.add(subject, text, is_mandatory);
     }
     footnotes

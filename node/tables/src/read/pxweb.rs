@@ -25,7 +25,7 @@ pub use self::config::ServerLimits;
 pub use self::description::is_description;
 use self::description::{Description, Variable, Version};
 pub use self::identity::{Identity, Leads, Likeness, search_hits};
-use self::response::{Response, ReturnedVariable, noted, without};
+use self::response::{Response, ReturnedVariable, with_note, without_statement};
 
 /// The maximum size of a table's description. One with 100,000 products has 3 MB. Parsing takes at
 /// most nine times as much memory, for a list of empty strings.
@@ -74,13 +74,15 @@ pub struct Extent {
 pub fn counting_queries(metadata: &[u8]) -> Vec<String> {
     let Some(description) = Description::parse(metadata) else { return Vec::new() };
     let query = |counted: &Variable| {
-        query_1(description.variables.iter().map(|one| {
-            let selection = match one.values.as_deref().and_then(<[String]>::first) {
-                _ if core::ptr::eq(one, counted) => json!({ "filter": "all", "values": ["*"] }),
-                Some(first) => json!({ "filter": "item", "values": [first] }),
-                None => json!({ "filter": "top", "values": ["1"] }),
+        version_1_query(description.variables.iter().map(|variable| {
+            let selection = if core::ptr::eq(variable, counted) {
+                json!({ "filter": "all", "values": ["*"] })
+            } else if let Some([first, ..]) = variable.values.as_deref() {
+                json!({ "filter": "item", "values": [first] })
+            } else {
+                json!({ "filter": "top", "values": ["1"] })
             };
-            (one.code.as_str(), selection)
+            (variable.code.as_str(), selection)
         }))
     };
     description.unlisted().take(COUNTED_MAX).map(query).collect()
@@ -89,19 +91,19 @@ pub fn counting_queries(metadata: &[u8]) -> Vec<String> {
 /// Returns the number of values in the response to one of the [`counting_queries`].
 pub fn count_values(metadata: &[u8], query: usize, answer: &[u8]) -> Option<usize> {
     let Description { variables, .. } = Description::parse(metadata)?;
-    let wanted: Vec<_> =
+    let codes_and_names: Vec<_> =
         variables.iter().map(|variable| (&*variable.code, &*variable.text)).collect();
-    let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
-    let returned = Response::parse(answer, &names, "")?.variables(&wanted);
-    let (_, counted) = variables
-        .iter()
-        .zip(returned)
-        .filter(|(variable, _)| variable.values.is_none())
-        .nth(query)?;
-    Some(counted?.values.len()).filter(|count| *count > 0)
+    let names: Vec<_> = codes_and_names.iter().map(|(_, name)| *name).collect();
+    let returned = Response::parse(answer, &names, "")?.variables(&codes_and_names);
+    // There is one query for each variable whose values are not listed, in order.
+    let mut unlisted =
+        variables.iter().zip(returned).filter(|(variable, _)| variable.values.is_none());
+    let (_, counted) = unlisted.nth(query)?;
+    let count = counted?.values.len();
+    (count > 0).then_some(count)
 }
 
-fn query_1<'a>(selections: impl Iterator<Item = (&'a str, Value)>) -> String {
+fn version_1_query<'a>(selections: impl Iterator<Item = (&'a str, Value)>) -> String {
     let part = |(code, selection)| json!({ "code": code, "selection": selection });
     let query: Vec<_> = selections.map(part).collect();
     json!({ "query": query, "response": { "format": "px" } }).to_string()
@@ -125,16 +127,17 @@ impl Plan {
     fn select(description: Description, cells_max: u64, counts: &[Option<usize>]) -> Self {
         let Description { version, variables } = description;
         let mut counts = counts.iter().copied();
-        let size = |variable: &Variable| match &variable.values {
+        let value_count = |variable: &Variable| match &variable.values {
             Some(values) => values.len(),
             None => counts.next().flatten().map_or(Extent::UNCOUNTED, |count| count.max(1)),
         };
 
-        let sizes: Vec<usize> = variables.iter().map(size).collect();
-        let time = variables.iter().position(|variable| variable.time);
+        let sizes: Vec<usize> = variables.iter().map(value_count).collect();
+        let time_index = variables.iter().position(|variable| variable.time);
 
         // The server reads the number of values to take as a 32-bit integer.
-        let selected_counts = fitting(&sizes, time, cells_max.min(i32::MAX.unsigned_abs().into()));
+        let selected_counts =
+            counts_within_limit(&sizes, time_index, cells_max.min(i32::MAX.unsigned_abs().into()));
         let chosen = variables.into_iter().zip(selected_counts.into_iter().zip(sizes));
         let chosen = chosen.map(|(variable, (selected_count, total_count))| {
             SelectedValues::new(variable, selected_count, total_count)
@@ -150,25 +153,26 @@ impl Plan {
     /// Returns the query, as it is sent to the table's URL.
     pub fn question(&self) -> String {
         if self.version == Version::Two {
-            let selection = |one: &SelectedValues| {
+            let selection = |selected: &SelectedValues| {
                 let all = ["*".to_owned()];
-                let values = if one.extent.is_part() { &one.values[..] } else { &all[..] };
-                json!({ "variableCode": one.extent.code, "valueCodes": values })
+                let values =
+                    if selected.extent.is_part() { &selected.values[..] } else { &all[..] };
+                json!({ "variableCode": selected.extent.code, "valueCodes": values })
             };
             let selection: Vec<_> = self.chosen.iter().map(selection).collect();
             return json!({ "selection": selection }).to_string();
         }
 
-        query_1(self.chosen.iter().map(|one| {
-            let selection = if !one.extent.is_part() {
+        version_1_query(self.chosen.iter().map(|selected| {
+            let selection = if !selected.extent.is_part() {
                 json!({ "filter": "all", "values": ["*"] })
-            } else if one.values.is_empty() {
+            } else if selected.values.is_empty() {
                 // This takes the newest values of a time variable, and the first of any other.
-                json!({ "filter": "top", "values": [one.extent.taken.to_string()] })
+                json!({ "filter": "top", "values": [selected.extent.taken.to_string()] })
             } else {
-                json!({ "filter": "item", "values": one.values })
+                json!({ "filter": "item", "values": selected.values })
             };
-            (one.extent.code.as_str(), selection)
+            (selected.extent.code.as_str(), selection)
         }))
     }
 
@@ -176,30 +180,31 @@ impl Plan {
     /// selection, and without its creation time, which would make every download differ. Returns
     /// `None` if the response is not a table.
     pub fn file(&self, answer: &[u8], address: &str) -> Option<Vec<u8>> {
-        let wanted: Vec<_> =
+        let codes_and_names: Vec<_> =
             self.chosen.iter().map(|selected| (&*selected.extent.code, &*selected.name)).collect();
-        let names: Vec<_> = wanted.iter().map(|(_, name)| *name).collect();
+        let names: Vec<_> = codes_and_names.iter().map(|(_, name)| *name).collect();
         let response = Response::parse(answer, &names, address)?;
         let is_swedish = response.head.contains("LANGUAGE=\"sv\"");
 
-        let mut head = without(&response.head, "CREATION-DATE=");
-        head = without(&head, "CODEPAGE=").replacen(';', ";\nCODEPAGE=\"utf-8\";", 1);
+        let mut head = without_statement(&response.head, "CREATION-DATE=");
+        head = without_statement(&head, "CODEPAGE=").replacen(';', ";\nCODEPAGE=\"utf-8\";", 1);
 
         let mut is_part = false;
-        for (one, returned) in self.chosen.iter().zip(response.variables(&wanted)) {
-            let extent = one.extent_in(returned.as_ref());
-            let name = returned.map_or_else(|| one.name.replace('"', "'"), |found| found.name);
-            head = noted(&head, &format!("NOTEX(\"{name}\")=\""), &extent.describe(is_swedish));
+        for (selected, returned) in self.chosen.iter().zip(response.variables(&codes_and_names)) {
+            let extent = selected.extent_in(returned.as_ref());
+            let name =
+                returned.map_or_else(|| selected.name.replace('"', "'"), |variable| variable.name);
+            head = with_note(&head, &format!("NOTEX(\"{name}\")=\""), &extent.describe(is_swedish));
             is_part |= extent.is_part();
         }
 
         if is_part {
-            let (part, whole) = if is_swedish {
+            let (notice, reference) = if is_swedish {
                 ("Det här är en del av tabellen.", "Hela finns på")
             } else {
                 ("This is a part of the table.", "All of it is at")
             };
-            head = noted(&head, "NOTEX=\"", &format!("{part} {whole} {address}"));
+            head = with_note(&head, "NOTEX=\"", &format!("{notice} {reference} {address}"));
         }
         Some([head, response.data].concat().into_bytes())
     }
@@ -215,10 +220,12 @@ impl SelectedValues {
         }
         values.truncate(selected_count);
 
-        let ends = values.first().cloned().zip(values.last().cloned());
-        let ends =
-            ends.map(|(first, last)| if newest_last { (first, last) } else { (last, first) });
-        let periods = if variable.time { ends } else { None };
+        let periods = match (values.first(), values.last()) {
+            _ if !variable.time => None,
+            (Some(oldest), Some(newest)) if newest_last => Some((oldest.clone(), newest.clone())),
+            (Some(newest), Some(oldest)) => Some((oldest.clone(), newest.clone())),
+            _ => None,
+        };
         let extent =
             Extent { code: variable.code, taken: selected_count, of: total_count, periods };
         Self { name: variable.text, values, is_time: variable.time, extent }
@@ -229,8 +236,10 @@ impl SelectedValues {
         let mut extent = self.extent.clone();
         let values = returned.map_or(&[][..], |returned| &returned.values);
         let (Some(first), Some(last)) = (values.first(), values.last()) else { return extent };
+        // Fewer values than were asked for are all that there are.
         let is_exhausted = extent.of == Extent::UNCOUNTED && values.len() < extent.taken;
-        if self.is_time && (self.values.is_empty() || values.len() != extent.taken) {
+        let are_periods_known = !self.values.is_empty() && values.len() == extent.taken;
+        if self.is_time && !are_periods_known {
             extent.periods = Some((first.min(last).clone(), first.max(last).clone()));
         }
         extent.taken = values.len();
@@ -240,39 +249,42 @@ impl SelectedValues {
 }
 
 /// Returns how many values to take of each variable.
-fn fitting(counts: &[usize], time: Option<usize>, cells_max: u64) -> Vec<usize> {
-    let cells = |counts: &[usize]| {
-        let count = |count: &usize| u64::try_from(*count).unwrap_or(u64::MAX);
-        counts.iter().map(count).fold(1, u64::saturating_mul)
-    };
-
+fn counts_within_limit(counts: &[usize], time_index: Option<usize>, cells_max: u64) -> Vec<usize> {
     let mut selected = counts.to_vec();
-    if cells(&selected) <= cells_max {
+    if cell_count(&selected) <= cells_max {
         return selected;
     }
 
-    if let Some(periods) = time.and_then(|time| selected.get_mut(time)) {
-        let all = core::mem::replace(periods, 1);
-        let fit = usize::try_from(cells_max / cells(&selected).max(1)).unwrap_or(usize::MAX);
-        if let Some(periods) = time.and_then(|time| selected.get_mut(time)) {
-            *periods = fit.clamp(1, all);
-        }
+    // Periods are dropped first. The others are cut only if a single period is too large.
+    if let Some(periods) = time_index.and_then(|index| selected.get_mut(index)) {
+        let others = counts.iter().enumerate().filter(|(index, _)| Some(*index) != time_index);
+        let cells_per_period = cell_count(others.map(|(_, count)| count)).max(1);
+        let periods_max = usize::try_from(cells_max / cells_per_period).unwrap_or(usize::MAX);
+        *periods = periods_max.clamp(1, *periods);
     }
+    with_largest_common_cap(&selected, cells_max)
+}
 
-    // Binary search for the largest common cap on the number of values.
+fn cell_count<'a>(counts: impl IntoIterator<Item = &'a usize>) -> u64 {
+    let widened = counts.into_iter().map(|count| u64::try_from(*count).unwrap_or(u64::MAX));
+    widened.fold(1, u64::saturating_mul)
+}
+
+/// Caps all counts at the largest number that gives at most `cells_max` cells, by binary search.
+fn with_largest_common_cap(counts: &[usize], cells_max: u64) -> Vec<usize> {
     let capped =
-        |most: usize| -> Vec<usize> { selected.iter().map(|count| (*count).min(most)).collect() };
-    let mut fits = 1;
-    let mut too_many = selected.iter().max().map_or(1, |most| most.saturating_add(1));
-    while fits + 1 < too_many {
-        let middle = fits + (too_many - fits) / 2;
-        if cells(&capped(middle)) <= cells_max {
-            fits = middle;
+        |cap: usize| -> Vec<usize> { counts.iter().map(|count| (*count).min(cap)).collect() };
+    let mut fitting_cap = 1;
+    let mut too_large_cap = counts.iter().max().map_or(1, |most| most.saturating_add(1));
+    while fitting_cap + 1 < too_large_cap {
+        let middle = fitting_cap + (too_large_cap - fitting_cap) / 2;
+        if cell_count(&capped(middle)) <= cells_max {
+            fitting_cap = middle;
         } else {
-            too_many = middle;
+            too_large_cap = middle;
         }
     }
-    capped(fits)
+    capped(fitting_cap)
 }
 
 impl Extent {

@@ -29,7 +29,7 @@ pub(crate) fn read(
     prj: Option<&[u8]>,
     cpg: Option<&[u8]>,
 ) -> Result<Table, Refusal> {
-    let shapes = records(shp).ok_or_else(|| damaged("shp"))?;
+    let shapes = split_records(shp).ok_or_else(|| damaged("shp"))?;
     let attributes = match dbf {
         Some(bytes) => dbf::File::open(bytes).ok_or_else(|| damaged("dbf"))?,
         None => dbf::File::default(),
@@ -38,21 +38,21 @@ pub(crate) fn read(
         return Err(mismatch(shapes.len(), attributes.records.len()));
     }
 
-    let foreign = attributes.non_ascii_text();
-    let (text, detected) = attributes.decode(&foreign, cpg);
-    let mut lines = text.split('\n');
-    let mut headings = attributes.headings(&mut lines);
-    let is_taken = headings.iter().any(|heading| heading.name == geometry::COLUMN);
-    let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
+    let non_ascii = attributes.non_ascii_text();
+    let (text, detected_encoding) = attributes.decode(&non_ascii, cpg);
+    let mut decoded_lines = text.split('\n');
+    let mut headings = attributes.headings(&mut decoded_lines);
+    let is_name_taken = headings.iter().any(|heading| heading.name == geometry::COLUMN);
+    let name = if is_name_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
     headings.push(Heading { name: name.to_owned(), ..Heading::default() });
 
     let bytes = shp.len().saturating_add(dbf.map_or(0, <[u8]>::len));
     let mut grid = Grid::new(GridBudget::of(bytes.saturating_mul(GEOJSON_GROWTH)));
-    let mut unwritten = 0;
+    let mut geometries_left_out = 0;
     for (index, record) in shapes.into_iter().enumerate() {
-        let Some(mut cells) = attributes.cells(index, &mut lines) else { continue };
-        let geometry = geojson(&parse(record).ok_or_else(|| damaged("shp"))?);
-        unwritten += usize::from(geometry.is_none());
+        let Some(mut cells) = attributes.cells(index, &mut decoded_lines) else { continue };
+        let geometry = geojson(&parse_record(record).ok_or_else(|| damaged("shp"))?);
+        geometries_left_out += usize::from(geometry.is_none());
         cells.push(geometry.unwrap_or_default());
         if !grid.add(cells.iter().map(String::as_str).enumerate()) {
             break;
@@ -60,13 +60,13 @@ pub(crate) fn read(
     }
 
     let mut table = Table::declared(grid, headings);
-    if let Some(detected) = detected {
-        detected.record_in(&mut table);
+    if let Some(detected_encoding) = detected_encoding {
+        detected_encoding.record_in(&mut table);
     }
     let prj = prj.map(String::from_utf8_lossy).filter(|prj| !is_blank(prj));
     let system = prj.map(|prj| System::from_wkt(prj.trim_start_matches('\u{feff}')));
     system.unwrap_or(System::Degrees).record_in(&mut table);
-    warn_of_gaps(&mut table, dbf.is_some(), unwritten);
+    warn_of_gaps(&mut table, dbf.is_some(), geometries_left_out);
     attributes.warn_of_unread_fields(&mut table);
     Ok(table)
 }
@@ -89,15 +89,20 @@ fn warn_of_gaps(table: &mut Table, has_attributes: bool, unwritten: usize) {
 }
 
 /// Splits a `.shp` file into the contents of its records.
-fn records(shp: &[u8]) -> Option<Vec<&[u8]>> {
-    let length_at = |bytes: &[u8], at: usize| {
-        let words = u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?);
+fn split_records(shp: &[u8]) -> Option<Vec<&[u8]>> {
+    const FILE_LENGTH_AT: usize = 24;
+    const RECORD_LENGTH_AT: usize = 4;
+    const RECORD_HEADER_BYTES: usize = 8;
+    // Lengths are counted in 16-bit words.
+    let length_at = |bytes: &[u8], offset: usize| {
+        let words = u32::from_be_bytes(*bytes.get(offset..)?.first_chunk()?);
         usize::try_from(words).ok()?.checked_mul(2)
     };
-    let mut rest = shp.get(HEADER_BYTES..length_at(shp, 24)?)?;
+    let mut rest = shp.get(HEADER_BYTES..length_at(shp, FILE_LENGTH_AT)?)?;
     let mut records = Vec::new();
     while !rest.is_empty() {
-        let (record, after) = rest.get(8..)?.split_at_checked(length_at(rest, 4)?)?;
+        let length = length_at(rest, RECORD_LENGTH_AT)?;
+        let (record, after) = rest.get(RECORD_HEADER_BYTES..)?.split_at_checked(length)?;
         records.push(record);
         rest = after;
     }
@@ -105,16 +110,22 @@ fn records(shp: &[u8]) -> Option<Vec<&[u8]>> {
 }
 
 /// Parses one record. Its counts are checked first, because the crate reserves memory by them.
-fn parse(record: &[u8]) -> Option<Shape> {
-    let count = |at: usize| {
-        let count = u32::from_le_bytes(*record.get(at..)?.first_chunk()?);
+fn parse_record(record: &[u8]) -> Option<Shape> {
+    /// The first count follows the shape type and the bounding box.
+    const COUNTS_AT: usize = 36;
+    let checked_count = |index: usize| {
+        let count = u32::from_le_bytes(*record.get(COUNTS_AT + 4 * index..)?.first_chunk()?);
         usize::try_from(count).ok().filter(|count| *count <= record.len())
     };
-    match record.first()? {
-        8 | 18 | 28 => _ = count(36)?,
+    let shape_type = record.first()?;
+    match shape_type {
+        // A multipoint counts its points.
+        8 | 18 | 28 => _ = checked_count(0)?,
+        // Lines, polygons and patches count their parts and points, and say where each part begins.
         3 | 5 | 13 | 15 | 23 | 25 | 31 => {
-            for index in 0..=count(36)? {
-                count(40 + 4 * index)?;
+            let parts = checked_count(0)?;
+            for index in 1..=parts + 1 {
+                checked_count(index)?;
             }
         }
         _ => {}
@@ -194,13 +205,10 @@ fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
     }
 
     let outers: Vec<&[P]> = polygons.iter().flatten().copied().collect();
-    let searches = if outers.len() > 1 { HOLE_SEARCHES_MAX } else { 0 };
-    for (number, (preceding, hole)) in holes.into_iter().enumerate() {
-        let around = outers.iter().enumerate().take(if number < searches { usize::MAX } else { 0 });
-        let around = around.filter(|(_, outer)| contains(outer, hole));
-        let innermost =
-            around.reduce(|best, next| if contains(best.1, next.1) { next } else { best });
-        match polygons.get_mut(innermost.map_or(preceding, |(index, _)| index)) {
+    let searches_max = if outers.len() > 1 { HOLE_SEARCHES_MAX } else { 0 };
+    for (number, (preceding_outer, hole)) in holes.into_iter().enumerate() {
+        let innermost = if number < searches_max { innermost_around(&outers, hole) } else { None };
+        match polygons.get_mut(innermost.unwrap_or(preceding_outer)) {
             Some(polygon) if !outers.is_empty() => polygon.push(hole),
             // Some programs write outer rings anticlockwise.
             _ => polygons.push(vec![hole]),
@@ -209,11 +217,23 @@ fn group_rings<P: Vertex>(rings: &[PolygonRing<P>]) -> Vec<Vec<&[P]>> {
     polygons
 }
 
+/// Returns the index of the innermost ring that contains a hole.
+fn innermost_around<P: Vertex>(outers: &[&[P]], hole: &[P]) -> Option<usize> {
+    let mut innermost: Option<(usize, &[P])> = None;
+    for (index, outer) in outers.iter().enumerate().filter(|(_, outer)| contains(outer, hole)) {
+        if innermost.is_none_or(|(_, so_far)| contains(so_far, outer)) {
+            innermost = Some((index, outer));
+        }
+    }
+    innermost.map(|(index, _)| index)
+}
+
 /// Returns whether a ring contains the middle of another ring's first edge.
 fn contains<P: Vertex>(ring: &[P], other: &[P]) -> bool {
     let [first, second, ..] = other else { return false };
     let x = first.x().midpoint(second.x());
     let y = first.y().midpoint(second.y());
+    // A ray from a point inside a ring crosses an odd number of its edges.
     let crosses = |(a, b): &(&P, &P)| {
         (a.y() > y) != (b.y() > y) && x < a.x() + (y - a.y()) / (b.y() - a.y()) * (b.x() - a.x())
     };

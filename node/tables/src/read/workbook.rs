@@ -121,23 +121,30 @@ impl Sheet {
     }
 
     /// Copies the value of each vertically merged cell to all its rows.
-    fn spread(&mut self) {
+    fn spread_merged_cells(&mut self) {
         for Merged { rows, column } in core::mem::take(&mut self.merged) {
             let begin = self.places.partition_point(|place| place < rows.start());
             let end = self.places.partition_point(|place| place <= rows.end());
-            if self.places.get(begin) == Some(rows.start()) && !self.grid.repeat(begin..end, column)
-            {
+            let is_top_row_read = self.places.get(begin) == Some(rows.start());
+            if !is_top_row_read {
+                continue;
+            }
+            let had_room = self.grid.repeat(begin..end, column);
+            if !had_room {
                 return;
             }
         }
     }
 
-    fn table(self, source: String, dialects: &Dialects) -> Option<Table> {
-        let is_shown =
-            |column: &usize| !self.hidden_columns.iter().any(|hidden| hidden.contains(column));
+    fn hidden_columns_with_values(&self) -> usize {
+        let is_hidden =
+            |column: &usize| self.hidden_columns.iter().any(|range| range.contains(column));
         let drafts = self.grid.drafts.iter().enumerate();
-        let used = drafts.filter(|(_, draft)| !draft.codes.is_empty()).map(|(column, _)| column);
-        let hidden_columns = used.filter(|column| !is_shown(column)).count();
+        drafts.filter(|(column, draft)| !draft.codes.is_empty() && is_hidden(column)).count()
+    }
+
+    fn table(self, source: String, dialects: &Dialects) -> Option<Table> {
+        let hidden_columns = self.hidden_columns_with_values();
 
         let dialect = dialects.of(&source);
         let name = Some(self.name).filter(|name| !name.is_empty());
@@ -203,9 +210,10 @@ impl Sheets {
 
     /// Adds a sheet that was read.
     fn end(&mut self, mut sheet: Sheet) {
-        sheet.spread();
+        sheet.spread_merged_cells();
         self.left = sheet.grid.left;
-        if self.tables.len() == TABLES_MAX || (sheet.grid.is_cut && sheet.grid.rows == 0) {
+        let had_no_room = sheet.grid.is_cut && sheet.grid.rows == 0;
+        if self.tables.len() == TABLES_MAX || had_no_room {
             self.left_out += 1;
         } else {
             let source = unique_source(&sheet.name, &self.sources);
@@ -299,7 +307,7 @@ fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
 }
 
 /// Returns an attribute that is a number.
-fn count(element: &BytesStart<'_>, name: &str) -> Option<usize> {
+fn number_attribute(element: &BytesStart<'_>, name: &str) -> Option<usize> {
     attribute(element, name)?.parse().ok()
 }
 

@@ -79,6 +79,7 @@ impl UnpackBudget {
             let step = wanted.min(self.held.get()) + 1;
             unpacked.reserve_exact(usize::try_from(step).unwrap_or_default());
             match inflated.by_ref().take(step).read_to_end(&mut unpacked) {
+                // There is more, so the buffer is doubled.
                 Ok(count) if count as u64 == step => wanted = unpacked.len().max(8 * 1024) as u64,
                 result => return (unpacked, result.is_ok()),
             }
@@ -148,40 +149,113 @@ struct ZipEntry<'a> {
     packed: &'a [u8],
 }
 
+/// The value of a 32-bit field whose real value is in a ZIP64 record.
+const IN_ZIP64: usize = 0xffff_ffff;
+
+/// What the end of an archive says about its central directory.
+struct Directory<'a> {
+    entry_count: usize,
+    offset: usize,
+    /// The comment on the whole archive.
+    comment: &'a [u8],
+}
+
+impl<'a> Directory<'a> {
+    fn find(bytes: &'a [u8]) -> Option<Self> {
+        /// The length of the end-of-directory record without its comment.
+        const END_BYTES: usize = 22;
+        const COMMENT_BYTES_MAX: usize = 0xffff;
+        const ZIP64_LOCATOR_BYTES: usize = 20;
+        let earliest = bytes.len().saturating_sub(END_BYTES + COMMENT_BYTES_MAX);
+        let tail = bytes.get(earliest..)?;
+        let end = earliest + tail.windows(4).rposition(|four| four == b"PK\x05\x06")?;
+
+        let mut entry_count = place::<2>(bytes, end + 10)?;
+        let mut offset = place::<4>(bytes, end + 16)?;
+        if offset == IN_ZIP64 || entry_count == 0xffff {
+            // A locator just before the record points to its ZIP64 form.
+            let locator = end.checked_sub(ZIP64_LOCATOR_BYTES)?;
+            let zip64_end = place::<8>(bytes, locator + 8)?;
+            entry_count = place::<8>(bytes, zip64_end.checked_add(32)?)?;
+            offset = place::<8>(bytes, zip64_end.checked_add(48)?)?;
+        }
+        let comment = bytes.get(end + END_BYTES..).unwrap_or_default();
+        Some(Self { entry_count, offset, comment })
+    }
+}
+
+/// A member's entry in the central directory.
+struct EntryHeader<'a> {
+    fixed_fields: &'a [u8],
+    name: &'a [u8],
+    extra_fields: &'a [u8],
+    /// Empty if it is cut off.
+    comment: &'a [u8],
+    /// The stated length of all four.
+    length: usize,
+}
+
+impl<'a> EntryHeader<'a> {
+    const SIGNATURE: &'static [u8] = b"PK\x01\x02";
+
+    fn parse(bytes: &'a [u8]) -> Option<Self> {
+        const FIXED_BYTES: usize = 46;
+        if !bytes.starts_with(Self::SIGNATURE) {
+            return None;
+        }
+        let name_bytes = place::<2>(bytes, 28)?;
+        let extra_bytes = place::<2>(bytes, 30)?;
+        let comment_bytes = place::<2>(bytes, 32)?;
+
+        let (fixed_fields, rest) = bytes.split_at_checked(FIXED_BYTES)?;
+        let (name, rest) = rest.split_at_checked(name_bytes)?;
+        let (extra_fields, rest) = rest.split_at_checked(extra_bytes)?;
+        let comment = rest.get(..comment_bytes).unwrap_or_default();
+        let length = FIXED_BYTES + name_bytes + extra_bytes + comment_bytes;
+        Some(Self { fixed_fields, name, extra_fields, comment, length })
+    }
+
+    fn zip64_field(&self) -> Option<&'a [u8]> {
+        extra_field(self.extra_fields, 1)
+    }
+
+    /// Returns the offset of the member's local header, and its packed length.
+    fn location(&self) -> Option<(usize, usize)> {
+        let mut packed_length = place::<4>(self.fixed_fields, 20)?;
+        let unpacked_length = place::<4>(self.fixed_fields, 24)?;
+        let mut offset = place::<4>(self.fixed_fields, 42)?;
+
+        // The ZIP64 field has those that exceed 32 bits: unpacked length, packed length, offset.
+        let mut next_in_zip64 = if unpacked_length == IN_ZIP64 { 8 } else { 0 };
+        if packed_length == IN_ZIP64 {
+            packed_length = place::<8>(self.zip64_field()?, next_in_zip64)?;
+            next_in_zip64 += 8;
+        }
+        if offset == IN_ZIP64 {
+            offset = place::<8>(self.zip64_field()?, next_in_zip64)?;
+        }
+        Some((offset, packed_length))
+    }
+
+    /// Returns the unpacked length that is stated, at most what 32 bits can hold.
+    fn unpacked_length(&self) -> Option<u64> {
+        let short = number::<4>(self.fixed_fields, 24)?;
+        let zip64_field = if short == IN_ZIP64 as u64 { self.zip64_field() } else { None };
+        let long = zip64_field.and_then(|field| number::<8>(field, 0));
+        Some(long.unwrap_or(short).min(short))
+    }
+}
+
 impl<'a> Zip<'a> {
     /// Reads the central directory.
     pub(crate) fn open(bytes: &'a [u8], room: &'a UnpackBudget) -> Option<Self> {
-        /// The length of the end-of-directory record without its comment.
-        const END_BYTES: usize = 22;
-        let earliest = bytes.len().saturating_sub(END_BYTES + 0xffff);
-        let last = bytes.get(earliest..)?;
-        let end = earliest + last.windows(4).rposition(|four| four == b"PK\x05\x06")?;
-
-        let mut count = place::<2>(bytes, end + 10)?;
-        let mut at = place::<4>(bytes, end + 16)?;
-        if at == 0xffff_ffff || count == 0xffff {
-            // The ZIP64 form of the same record.
-            let long = place::<8>(bytes, end.checked_sub(20)? + 8)?;
-            count = place::<8>(bytes, long.checked_add(32)?)?;
-            at = place::<8>(bytes, long.checked_add(48)?)?;
-        }
-
+        let Directory { entry_count, mut offset, comment } = Directory::find(bytes)?;
         let mut entries = BTreeMap::new();
-        let mut remarks = vec![decode_name(bytes.get(end + END_BYTES..).unwrap_or_default())];
-        for index in 0..count.min(ENTRIES_MAX) {
-            let header = bytes.get(at..)?;
-            if !header.starts_with(b"PK\x01\x02") {
-                return None;
-            }
-
-            let [name, extra, comment] = [28, 30, 32].map(|field| place::<2>(header, field));
-            let name = name?;
-            let extra = extra?;
-            let comment = comment?;
-
-            let raw = header.get(46..46 + name)?;
-            let mut path = decode_name(raw);
-            if let Some(unicode) = unicode_name(raw, header.get(46 + name..46 + name + extra)?) {
+        let mut remarks = vec![decode_name(comment)];
+        for index in 0..entry_count.min(ENTRIES_MAX) {
+            let header = EntryHeader::parse(bytes.get(offset..)?)?;
+            let mut path = decode_name(header.name);
+            if let Some(unicode) = unicode_name(header.name, header.extra_fields) {
                 remarks.push(core::mem::replace(&mut path, unicode));
             }
             // Some Windows programs write backslashes, and macOS decomposes å, ä and ö.
@@ -192,13 +266,15 @@ impl<'a> Zip<'a> {
                 path = format!("{stem} ({}){extension}", index + 1);
             }
 
-            let remark = header.get(46 + name + extra..).and_then(|rest| rest.get(..comment));
-            remarks.extend(remark.filter(|remark| !remark.is_empty()).map(decode_name));
-            entries.insert(path, ZipEntry::open(bytes, header, name, extra));
-            at = at.checked_add(46 + name + extra + comment)?;
+            if !header.comment.is_empty() {
+                remarks.push(decode_name(header.comment));
+            }
+            entries.insert(path, ZipEntry::open(bytes, &header));
+            offset = offset.checked_add(header.length)?;
         }
 
-        let is_cut = bytes.get(at..).is_some_and(|next| next.starts_with(b"PK\x01\x02"));
+        let is_cut =
+            bytes.get(offset..).is_some_and(|next| next.starts_with(EntryHeader::SIGNATURE));
         Some(Self { entries, is_cut, remarks, room })
     }
 
@@ -315,36 +391,25 @@ pub(crate) fn broken() -> Refusal {
 impl<'a> ZipEntry<'a> {
     /// Locates the data of a directory entry. Returns `None` if it is encrypted, out of bounds, or
     /// neither stored nor deflated.
-    fn open(bytes: &'a [u8], header: &'a [u8], name: usize, extra: usize) -> Option<Self> {
-        let is_encrypted = number::<2>(header, 8)? & 1 == 1;
-        let method = number::<2>(header, 10)?;
-        let mut length = place::<4>(header, 20)?;
-        let mut at = place::<4>(header, 42)?;
-
-        // Values that exceed 32 bits are in the ZIP64 extra field, in this order.
-        let is_long = |number: usize| number == 0xffff_ffff;
-        if is_long(length) || is_long(at) {
-            let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
-            let mut from = if is_long(place::<4>(header, 24)?) { 8 } else { 0 };
-            if is_long(length) {
-                length = place::<8>(field, from)?;
-                from += 8;
-            }
-            if is_long(at) {
-                at = place::<8>(field, from)?;
-            }
+    fn open(bytes: &'a [u8], header: &EntryHeader<'_>) -> Option<Self> {
+        const STORED: u64 = 0;
+        const DEFLATED: u64 = 8;
+        let is_encrypted = number::<2>(header.fixed_fields, 8)? & 1 == 1;
+        let method = number::<2>(header.fixed_fields, 10)?;
+        let checksum = u32::try_from(number::<4>(header.fixed_fields, 16)?).ok()?;
+        if is_encrypted || !matches!(method, STORED | DEFLATED) {
+            return None;
         }
 
-        let local = bytes.get(at..)?;
-        let begin = 30 + place::<2>(local, 26)? + place::<2>(local, 28)?;
-        let packed = local.get(begin..begin.checked_add(length)?)?;
-        let is_known = !is_encrypted && (method == 0 || method == 8);
-        let checksum = u32::try_from(number::<4>(header, 16)?).ok()?;
+        // The data follows a local header of 30 bytes, which has its own name and extra fields.
+        let (offset, packed_length) = header.location()?;
+        let local_header = bytes.get(offset..)?;
+        let start = 30 + place::<2>(local_header, 26)? + place::<2>(local_header, 28)?;
+        let packed = local_header.get(start..start.checked_add(packed_length)?)?;
 
         // Deflate cannot expand more than this, so a false length reserves little.
-        let stated = number::<4>(header, 24)?.min((length as u64).saturating_mul(1_032));
-        let stated = long_size(header, name, extra).map_or(stated, |long| long.min(stated));
-        is_known.then_some(Self { is_deflated: method == 8, checksum, stated, packed })
+        let stated = header.unpacked_length()?.min((packed_length as u64).saturating_mul(1_032));
+        Some(Self { is_deflated: method == DEFLATED, checksum, stated, packed })
     }
 
     fn inflate(&self, left: &'a Cell<u64>) -> Inflated<'a> {
@@ -355,13 +420,6 @@ impl<'a> ZipEntry<'a> {
         };
         Inflated::new(bytes, Some(self.checksum), left)
     }
-}
-
-/// Returns the unpacked length of a member, if it is in a ZIP64 field.
-fn long_size(header: &[u8], name: usize, extra: usize) -> Option<u64> {
-    let field = extra_field(header.get(46 + name..46 + name + extra)?, 1)?;
-    let is_in_zip64 = number::<4>(header, 24) == Some(0xffff_ffff);
-    if is_in_zip64 { number::<8>(field, 0) } else { None }
 }
 
 #[derive(Debug)]
@@ -401,9 +459,12 @@ impl Read for Inflated<'_> {
         }
 
         // The unpacked bytes are charged to the budget of the whole file.
-        let left = self.left.get().checked_sub(u64::try_from(count).unwrap_or(u64::MAX));
-        self.left.set(left.unwrap_or(0));
-        left.map(|_| count)
-            .ok_or_else(|| io::Error::other("the unpacked data exceeds the size limit"))
+        let Some(left) = self.left.get().checked_sub(u64::try_from(count).unwrap_or(u64::MAX))
+        else {
+            self.left.set(0);
+            return Err(io::Error::other("the unpacked data exceeds the size limit"));
+        };
+        self.left.set(left);
+        Ok(count)
     }
 }

@@ -32,19 +32,25 @@ pub(super) fn parameter(url: &Url, name: &str) -> Option<String> {
     url.query_pairs().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, it)| it.into_owned())
 }
 
+/// Like [`parameter`], but an empty value counts as absent.
+pub(super) fn filled_parameter(url: &Url, name: &str) -> Option<String> {
+    parameter(url, name).filter(|value| !value.is_empty())
+}
+
 /// Replaces parameters. An empty value removes one.
-pub(super) fn with(url: &Url, pairs: &[(&str, &str)]) -> Url {
+pub(super) fn with_parameters(url: &Url, pairs: &[(&str, &str)]) -> Url {
+    // The other parameters keep their own encoding, which a server may depend on.
     let is_kept = |pair: &&str| {
         let (key, _) = url::form_urlencoded::parse(pair.as_bytes()).next().unwrap_or_default();
         !key.is_empty() && pairs.iter().all(|(name, _)| !key.eq_ignore_ascii_case(name))
     };
     let kept = url.query().unwrap_or_default().split('&').filter(is_kept).map(str::to_owned);
-    let added = pairs.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| {
-        format!(
-            "{name}={}",
-            url::form_urlencoded::byte_serialize(value.as_bytes()).collect::<String>()
-        )
-    });
+
+    let encode =
+        |value: &str| url::form_urlencoded::byte_serialize(value.as_bytes()).collect::<String>();
+    let with_values = pairs.iter().filter(|(_, value)| !value.is_empty());
+    let added = with_values.map(|(name, value)| format!("{name}={}", encode(value)));
+
     let query = kept.chain(added).collect::<Vec<_>>().join("&");
     let mut url = url.clone();
     url.set_query(Some(&*query).filter(|query| !query.is_empty()));
@@ -52,7 +58,7 @@ pub(super) fn with(url: &Url, pairs: &[(&str, &str)]) -> Url {
 }
 
 /// Replaces the end of a path, if it is one of `ends`, or else extends the path.
-pub(super) fn with_end(url: &Url, ends: &[&str], end: &str) -> Url {
+pub(super) fn with_path_end(url: &Url, ends: &[&str], end: &str) -> Url {
     let path = url.path().trim_end_matches('/');
     let mut changed = url.clone();
     changed.set_path(
@@ -67,7 +73,62 @@ pub(super) fn lower_ignored_limit(url: &Url, used: Option<u64>) -> Option<Url> {
     const DEFAULT_ROWS: u64 = 100;
     let requested: u64 = parameter(url, "_limit")?.parse().ok()?;
     let lower = [500, 250, 200].into_iter().find(|rows| *rows < requested)?;
-    (used == Some(DEFAULT_ROWS)).then(|| with(url, &[("_limit", &lower.to_string())]))
+    (used == Some(DEFAULT_ROWS)).then(|| with_parameters(url, &[("_limit", &lower.to_string())]))
+}
+
+fn datastore_start(url: &Url, page_rows: &str) -> Url {
+    // Rows that are equal in the requested order could otherwise move between pages.
+    let mut sort_keys = Vec::from_iter(filled_parameter(url, "sort"));
+    if filled_parameter(url, "distinct").is_none() {
+        sort_keys.push("_id".to_owned());
+    }
+
+    let sort = sort_keys.join(",");
+    with_parameters(
+        url,
+        &[("limit", page_rows), ("sort", &sort), ("records_format", ""), ("include_total", "")],
+    )
+}
+
+fn features_start(url: &Url, page_rows: &str) -> Url {
+    let last_segment = url.path().rsplit('/').next().unwrap_or_default();
+    let has_extension = last_segment.starts_with("items.");
+    let items = if has_extension { url.clone() } else { with_path_end(url, &["/items"], "/items") };
+
+    let format = match filled_parameter(url, "f") {
+        Some(format) if format.contains("geo") => format,
+        Some(_) => "json".to_owned(),
+        None => String::new(),
+    };
+    with_parameters(
+        &items,
+        &[("f", &format), ("limit", page_rows), ("offset", ""), ("startindex", ""), ("crs", "")],
+    )
+}
+
+fn arcgis_start(url: &Url, page_rows: &str) -> Url {
+    with_parameters(
+        &with_path_end(url, &["/query"], "/query"),
+        &[
+            ("where", filled_parameter(url, "where").as_deref().unwrap_or("1=1")),
+            ("outFields", filled_parameter(url, "outFields").as_deref().unwrap_or("*")),
+            ("outSR", "4326"),
+            ("f", "geojson"),
+            ("resultRecordCount", page_rows),
+            ("resultOffset", ""),
+            ("returnCountOnly", ""),
+            ("returnIdsOnly", ""),
+        ],
+    )
+}
+
+fn odata_start(url: &Url) -> Url {
+    // With an order, `$top` selects the first rows of the table. Otherwise it is a page size.
+    if filled_parameter(url, "$orderby").is_some() && filled_parameter(url, "$top").is_some() {
+        with_parameters(url, &[("$count", ""), ("$skiptoken", "")])
+    } else {
+        with_parameters(url, &[("$count", "true"), ("$top", ""), ("$skip", ""), ("$skiptoken", "")])
+    }
 }
 
 impl Api {
@@ -77,9 +138,13 @@ impl Api {
         let path = url.path().to_lowercase();
         let path: Vec<&str> = path.trim_end_matches('/').split('/').collect();
         let has = |name| parameter(&url, name).is_some();
-        let is = |name, value| {
+        let has_value = |name, value| {
             parameter(&url, name).is_some_and(|given| given.eq_ignore_ascii_case(value))
         };
+
+        let asks_for_features =
+            has_value("request", "GetFeature") || (has_value("service", "WFS") && !has("request"));
+        let is_wfs_layer = (has("typeNames") || has("typeName")) && asks_for_features;
 
         Some(match path.as_slice() {
             [.., "rowstore", "dataset", _]
@@ -92,11 +157,7 @@ impl Api {
             {
                 Self::ArcGis
             }
-            _ if (has("typeNames") || has("typeName"))
-                && (is("request", "GetFeature") || is("service", "WFS") && !has("request")) =>
-            {
-                Self::Wfs
-            }
+            _ if is_wfs_layer => Self::Wfs,
             _ => return None,
         })
     }
@@ -104,85 +165,39 @@ impl Api {
     /// Returns the protocol that the two ends of a JSON response reveal. Nothing is parsed.
     pub fn of_response(url: &str, ends: &str) -> Option<Self> {
         let has = |name: &str| ends.contains(&format!("\"{name}\""));
-        if !ends.trim_start_matches(['\u{feff}', ' ', '\r', '\n']).starts_with('{') {
+        let is_object = ends.trim_start_matches(['\u{feff}', ' ', '\r', '\n']).starts_with('{');
+        let has_odata_member =
+            || ["@odata.context", "@odata.nextLink", "@nextLink"].into_iter().any(has);
+
+        if !is_object {
             None
-        } else if has("value")
-            && ["@odata.context", "@odata.nextLink", "@nextLink"].into_iter().any(has)
-        {
+        } else if has("value") && has_odata_member() {
             Some(Self::OData)
-        } else if ["results", "resultCount", "offset"].into_iter().all(has)
-            && url.contains("/dataset/")
+        } else if url.contains("/dataset/")
+            && ["results", "resultCount", "offset"].into_iter().all(has)
         {
             Some(Self::RowStore)
+        } else if url.contains("/collections/") && ["items", "rel", "extent"].into_iter().all(has) {
+            Some(Self::Features)
         } else {
-            (url.contains("/collections/") && has("items") && has("rel") && has("extent"))
-                .then_some(Self::Features)
+            None
         }
     }
 
     /// Returns the URL of the first page, without its offset.
     pub(super) fn start(self, url: &Url, page_rows: u64) -> Url {
-        let rows = &*page_rows.to_string();
-        let given = |name| parameter(url, name).filter(|value| !value.is_empty());
+        let page_rows = &*page_rows.to_string();
         match self {
-            Self::RowStore => with(&with_end(url, &["/html", "/info"], ""), &[("_limit", rows)]),
-            Self::DataStore => {
-                // Rows that are equal in the requested order could otherwise move between pages.
-                let id = given("distinct").is_none().then(|| "_id".to_owned());
-                let sort = given("sort").into_iter().chain(id).collect::<Vec<_>>().join(",");
-                with(
-                    url,
-                    &[
-                        ("limit", rows),
-                        ("sort", &sort),
-                        ("records_format", ""),
-                        ("include_total", ""),
-                    ],
-                )
+            Self::RowStore => {
+                let rows_url = with_path_end(url, &["/html", "/info"], "");
+                with_parameters(&rows_url, &[("_limit", page_rows)])
             }
-            Self::Features => {
-                let is_items = url
-                    .path()
-                    .rsplit('/')
-                    .next()
-                    .is_some_and(|segment| segment.starts_with("items."));
-                let items =
-                    if is_items { url.clone() } else { with_end(url, &["/items"], "/items") };
-                let format = given("f")
-                    .map(|format| if format.contains("geo") { format } else { "json".to_owned() });
-                with(
-                    &items,
-                    &[
-                        ("f", &format.unwrap_or_default()),
-                        ("limit", rows),
-                        ("offset", ""),
-                        ("startindex", ""),
-                        ("crs", ""),
-                    ],
-                )
-            }
+            Self::DataStore => datastore_start(url, page_rows),
+            Self::Features => features_start(url, page_rows),
+            Self::ArcGis => arcgis_start(url, page_rows),
+            Self::OData => odata_start(url),
             // The parameters of a WFS depend on its version, which is negotiated.
             Self::Wfs | Self::Linked => url.clone(),
-            Self::ArcGis => with(
-                &with_end(url, &["/query"], "/query"),
-                &[
-                    ("where", given("where").as_deref().unwrap_or("1=1")),
-                    ("outFields", given("outFields").as_deref().unwrap_or("*")),
-                    ("outSR", "4326"),
-                    ("f", "geojson"),
-                    ("resultRecordCount", rows),
-                    ("resultOffset", ""),
-                    ("returnCountOnly", ""),
-                    ("returnIdsOnly", ""),
-                ],
-            ),
-            // With an order, `$top` selects the first rows of the table. Otherwise it is a page size.
-            Self::OData if given("$orderby").is_some() && given("$top").is_some() => {
-                with(url, &[("$count", ""), ("$skiptoken", "")])
-            }
-            Self::OData => {
-                with(url, &[("$count", "true"), ("$top", ""), ("$skip", ""), ("$skiptoken", "")])
-            }
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use url::Url;
 
 use super::Failure;
-use super::api::{parameter, with, with_end};
+use super::api::{parameter, with_parameters, with_path_end};
 use super::fields::{self, Fields};
 use super::labels::Labels;
 use super::page::{members, number};
@@ -26,14 +26,20 @@ pub(super) struct Layer {
 }
 
 pub(super) fn description_url(query: &Url) -> Url {
-    let mut url = with_end(query, &["/query"], "");
+    let mut url = with_path_end(query, &["/query"], "");
     url.set_query(None);
-    with(&url, &[("token", &parameter(query, "token").unwrap_or_default()), ("f", "json")])
+    with_parameters(
+        &url,
+        &[("token", &parameter(query, "token").unwrap_or_default()), ("f", "json")],
+    )
 }
 
 /// Returns the request for only a count or only ids, which `flag` selects.
 pub(super) fn summary_url(query: &Url, flag: &str) -> Url {
-    with(query, &[(flag, "true"), ("f", "json"), ("resultRecordCount", ""), ("orderByFields", "")])
+    with_parameters(
+        query,
+        &[(flag, "true"), ("f", "json"), ("resultRecordCount", ""), ("orderByFields", "")],
+    )
 }
 
 impl Layer {
@@ -44,8 +50,9 @@ impl Layer {
             return Err(Failure::new("the server does not describe the layer's fields"));
         }
 
-        let id = fields.iter().find(|field| field.text("type") == "esriFieldTypeOID");
-        let id = id.map_or(layer.text("objectIdField"), |field| field.text("name")).into_owned();
+        let id_field = fields.iter().find(|field| field.text("type") == "esriFieldTypeOID");
+        let id =
+            id_field.map_or(layer.text("objectIdField"), |field| field.text("name")).into_owned();
         let dates = esri::date_fields(&layer);
         let zone =
             if dates.is_empty() { None } else { Zone::of_layer(&layer).map_err(Failure::new)? };
@@ -60,7 +67,7 @@ impl Layer {
         let order = order.or_else(|| supports("supportsOrderBy").then(|| id.clone()));
         let limit = if is_paged { page_rows.to_string() } else { String::new() };
 
-        let query = with(
+        let query = with_parameters(
             query,
             &[
                 ("orderByFields", &order.unwrap_or_default()),

@@ -5,7 +5,7 @@
 use roxmltree::Node;
 use url::Url;
 
-use super::api::with;
+use super::api::with_parameters;
 use super::document::{ACCEPT_XML, ServerDocument, find_all, local_name};
 use super::{Failure, Server, optional, wfs};
 
@@ -22,8 +22,10 @@ pub(super) struct Capabilities {
 impl Capabilities {
     /// Returns the capabilities for the layer of a query. They are empty if the server has none.
     pub(super) fn fetch(server: Server<'_>, query: &Url) -> Result<Self, Failure> {
-        let url =
-            with(&wfs::operation(query, "GetCapabilities"), &[("typeName", ""), ("typeNames", "")]);
+        let url = with_parameters(
+            &wfs::operation(query, "GetCapabilities"),
+            &[("typeName", ""), ("typeNames", "")],
+        );
         let Some(response) = optional(ServerDocument::fetch(server, url, ACCEPT_XML))? else {
             return Ok(Self::default());
         };
@@ -32,23 +34,29 @@ impl Capabilities {
         };
 
         let root = document.root();
-        let limits = find_all(root, "Constraint").filter(|constraint| {
-            matches!(constraint.attribute("name"), Some("CountDefault" | "DefaultMaxFeatures"))
-        });
+        let layer = find_layer(root, &wfs::layer(query));
+        let system = layer.and_then(|layer| text_of(layer, &["DefaultCRS", "DefaultSRS", "SRS"]));
         Ok(Self {
-            describes_layers: root.descendants().any(|element| {
-                // Version 1.0 has an element for each operation.
-                element.attribute("name").unwrap_or(element.tag_name().name())
-                    == "DescribeFeatureType"
-            }),
-            rows_max: limits
-                .filter_map(|limit| text_of(limit, &["DefaultValue", "Value"])?.parse().ok())
-                .min(),
-            system: find_layer(root, &wfs::layer(query))
-                .and_then(|layer| text_of(layer, &["DefaultCRS", "DefaultSRS", "SRS"]))
-                .map(str::to_owned),
+            rows_max: rows_max(root),
+            system: system.map(str::to_owned),
+            describes_layers: offers_operation(root, "DescribeFeatureType"),
         })
     }
+}
+
+fn rows_max(root: Node<'_, '_>) -> Option<u64> {
+    find_all(root, "Constraint")
+        .filter(|constraint| {
+            matches!(constraint.attribute("name"), Some("CountDefault" | "DefaultMaxFeatures"))
+        })
+        .filter_map(|limit| text_of(limit, &["DefaultValue", "Value"])?.parse().ok())
+        .min()
+}
+
+fn offers_operation(root: Node<'_, '_>, operation: &str) -> bool {
+    // Version 1.0 has an element for each operation.
+    root.descendants()
+        .any(|element| element.attribute("name").unwrap_or(element.tag_name().name()) == operation)
 }
 
 /// Finds a layer by its full name, or else by a name that is unique without its prefix.

@@ -73,9 +73,11 @@ impl ServerDocument {
             text = between_tags.collect::<Vec<_>>().join(" ");
         }
 
+        // A long parameter may be a key, so it is hidden both decoded and as the URL has it.
         let pairs = self.url.query().unwrap_or_default().split('&');
-        let encoded = pairs.filter_map(|pair| Some(pair.split_once('=')?.1.into()));
-        for value in self.url.query_pairs().map(|(_, value)| value).chain(encoded) {
+        let encoded_values = pairs.filter_map(|pair| Some(pair.split_once('=')?.1.into()));
+        let decoded_values = self.url.query_pairs().map(|(_, value)| value);
+        for value in decoded_values.chain(encoded_values) {
             if value.len() >= KEY_CHARS_MIN {
                 text = text.replace(&*value, "…");
             }

@@ -41,40 +41,48 @@ impl Download<'_> {
             Err(_) => return Err(Failure::NotNeeded),
         };
 
-        let is_json = is_json_body(&response.body);
-        let is_misnamed = self.converts
-            && (page.rows > 0 || is_json)
-            && self.format.is_some_and(|format| (format == FileFormat::Csv) == is_json);
+        let needs_conversion = self.needs_conversion(&page, &response.body);
         let flattens = self.flattens && self.format.is_some() && page.has_objects();
         // Only a body can make the reader warn that a file is partial.
         let is_cut_by_headers = response.next.is_some() || response.total > Some(page.rows);
 
         if page.others.has_earlier || is_later_page(&url) {
-            if is_misnamed || is_cut_by_headers {
+            if needs_conversion || is_cut_by_headers {
                 let reason = "the response is one page of several; give the URL of the first";
                 return Err(Failure::new(reason));
             }
             let ending = Some(Ending::Unknown);
             return Ok(Collected { ending, is_download: true, ..Collected::default() });
         }
-        if !is_misnamed && !flattens && !has_sign_of_paging(&page, &url) {
+        if !needs_conversion && !flattens && !has_sign_of_paging(&page, &url) {
             return Err(Failure::NotNeeded);
         }
 
         // RowStore and CKAN link to a next page even when the response has all rows.
         let has_all_rows = page.others.total == Some(page.rows);
         let is_linked = response.next.is_some() || page.others.next.is_some() && !has_all_rows;
-        let may_keep_first = !is_misnamed && !is_cut_by_headers && !is_linked;
+        let may_keep_first = !needs_conversion && !is_cut_by_headers && !is_linked;
         drop(page);
 
-        let mut first = Some(response);
-        let mut pages = |request: &PageRequest| first.take().map_or_else(|| server(request), Ok);
+        // The pager begins with the response that has already been fetched.
+        let mut first_response = Some(response);
+        let mut replaying_server =
+            |request: &PageRequest| first_response.take().map_or_else(|| server(request), Ok);
         let writer = RowWriter::new(self.format.unwrap_or(FileFormat::Json), spool);
         let options = Options { flattens: self.flattens && self.format.is_some(), may_keep_first };
-        let table = pager::collect(Api::Linked, &url, &mut pages, writer, options)?;
-        if self.format.is_none() && !table.is_download {
+        let collected = pager::collect(Api::Linked, &url, &mut replaying_server, writer, options)?;
+        if self.format.is_none() && !collected.is_download {
             return Err(cannot_join());
         }
-        Ok(table)
+        Ok(collected)
+    }
+
+    /// Returns whether the response is JSON although the file is to be CSV, or the other way round.
+    fn needs_conversion(&self, page: &LinkedPage, body: &[u8]) -> bool {
+        let is_json = is_json_body(body);
+        let has_other_format =
+            self.format.is_some_and(|format| (format == FileFormat::Csv) == is_json);
+        let is_table = page.rows > 0 || is_json;
+        self.converts && is_table && has_other_format
     }
 }

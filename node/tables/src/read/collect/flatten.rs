@@ -31,14 +31,14 @@ impl Flattener {
 
     pub(super) fn flatten<'a>(&mut self, row: Members<'a>) -> Members<'a> {
         let mut cells = Vec::new();
-        for (name, value) in &row.0 {
+        for (name, value) in &row.entries {
             let field = self.fields.column(name);
             add_cells(name.clone(), value, field, &mut self.is_split, &mut cells);
         }
 
         // A column may already have the name that a nested field would get.
         let names: HashSet<&str> = cells.iter().map(|(name, _)| &**name).collect();
-        if names.len() < cells.len() { row } else { Members(cells) }
+        if names.len() < cells.len() { row } else { Members { entries: cells } }
     }
 }
 
@@ -50,8 +50,6 @@ fn add_cells<'a>(
     cells: &mut Vec<(Cow<'a, str>, &'a RawValue)>,
 ) {
     let object = Members::of(value);
-    let is_absent =
-        value.get() == "null" || object.as_ref().is_some_and(|members| members.0.is_empty());
     let is_new = !is_split.contains_key(&*path) && is_split.len() < COLUMNS_MAX;
     // Whether a path is split is decided once, so that all later rows get the same columns.
     if let Some(field) = field
@@ -61,15 +59,16 @@ fn add_cells<'a>(
         is_split.insert(path.to_string(), field.is_record());
     }
 
-    match object {
-        _ if is_split.get(&*path) != Some(&true) => cells.push((path, value)),
-        _ if is_absent => {}
-        Some(object) => {
-            for (key, inner) in object.0.iter().filter(|(key, _)| !key.contains("@odata.")) {
-                let child = field.and_then(|field| field.child(key));
-                add_cells(format!("{path}.{key}").into(), inner, child, is_split, cells);
-            }
+    let splits = is_split.get(&*path) == Some(&true);
+    if !splits {
+        cells.push((path, value));
+    } else if let Some(object) = object {
+        for (key, inner) in object.entries.iter().filter(|(key, _)| !key.contains("@odata.")) {
+            let child = field.and_then(|field| field.child(key));
+            add_cells(format!("{path}.{key}").into(), inner, child, is_split, cells);
         }
-        None => cells.push((path, value)),
+    } else if value.get() != "null" {
+        // A value that is no object keeps a column of its own.
+        cells.push((path, value));
     }
 }

@@ -33,7 +33,7 @@ const SHAPES: [&str; 15] = [
     "OrientableCurve",
 ];
 
-fn name<'a>(node: Node<'a, '_>) -> &'a str {
+fn tag_name<'a>(node: Node<'a, '_>) -> &'a str {
     node.tag_name().name()
 }
 
@@ -66,27 +66,31 @@ pub(super) fn is_shallow(xml: &str) -> bool {
 }
 
 pub(super) fn to_geojson(xml: &str) -> Result<String, Failure> {
-    let document =
-        is_shallow(xml).then(|| Document::parse(xml).ok()).flatten().ok_or_else(no_rows)?;
+    if !is_shallow(xml) {
+        return Err(no_rows());
+    }
+    let document = Document::parse(xml).map_err(|_| no_rows())?;
     let root = document.root_element();
-    if let Some(report) = root.descendants().find(|node| name(*node).ends_with("ExceptionReport")) {
+    if let Some(report) =
+        root.descendants().find(|node| tag_name(*node).ends_with("ExceptionReport"))
+    {
         return Err(server_error(&text(report)));
     }
-    if name(root) != "FeatureCollection" {
+    if tag_name(root) != "FeatureCollection" {
         return Err(no_rows());
     }
 
     let system = root.descendants().find_map(|node| node.attribute("srsName"));
     let crs = system.and_then(Crs::parse);
     // Only these forms of a name mean EPSG's order of the axes.
-    let is_official = system.is_some_and(|system| {
+    let has_epsg_axis_order = system.is_some_and(|system| {
         (system.starts_with("urn:") || system.contains("/def/crs/")) && !system.contains("CRS84")
     });
     let reader =
-        Reader { crs, is_north_first: is_official && crs.is_some_and(Crs::is_north_first) };
+        Reader { crs, is_north_first: has_epsg_axis_order && crs.is_some_and(Crs::is_north_first) };
 
     let members = elements(root)
-        .filter(|node| ["member", "featureMember", "featureMembers"].contains(&name(*node)));
+        .filter(|node| ["member", "featureMember", "featureMembers"].contains(&tag_name(*node)));
     let features =
         list(members.flat_map(elements).map(|node| reader.feature(node))).ok_or_else(|| {
             Failure::new(
@@ -103,6 +107,19 @@ pub(super) fn to_geojson(xml: &str) -> Result<String, Failure> {
     ))
 }
 
+/// Returns how many numbers each position has in an element with this text and count of numbers.
+fn dimension(list: Node<'_, '_>, text: &str, numbers: usize) -> usize {
+    match tag_name(list) {
+        "pos" => numbers,
+        // In GML 2, commas join the numbers of a position.
+        "coordinates" => text.split_whitespace().next().map_or(2, |tuple| tuple.split(',').count()),
+        _ => list
+            .ancestors()
+            .find_map(|ancestor| ancestor.attribute("srsDimension")?.parse().ok())
+            .unwrap_or(2),
+    }
+}
+
 struct Reader {
     crs: Option<Crs>,
     is_north_first: bool,
@@ -117,7 +134,7 @@ struct Feature {
 
 impl Reader {
     fn feature(&self, node: Node<'_, '_>) -> Option<String> {
-        let mut feature = (name(node) != "FeatureCollection").then(Feature::default)?;
+        let mut feature = (tag_name(node) != "FeatureCollection").then(Feature::default)?;
         self.properties(node, "", &mut feature)?;
         let id = attribute(node, "id").map_or_default(|id| format!(r#""id":{},"#, json!(id)));
         let geometry = feature.geometry.as_deref().unwrap_or("null");
@@ -129,14 +146,14 @@ impl Reader {
 
     fn properties(&self, node: Node<'_, '_>, prefix: &str, feature: &mut Feature) -> Option<()> {
         // `boundedBy` is only the feature's bounding box.
-        for property in elements(node).filter(|it| name(*it) != "boundedBy") {
-            let key = format!("{prefix:.200}{}", name(property));
+        for property in elements(node).filter(|child| tag_name(*child) != "boundedBy") {
+            let key = format!("{prefix:.200}{}", tag_name(property));
             let value = match elements(property).next() {
-                Some(shape) if SHAPES.contains(&name(shape)) && feature.geometry.is_none() => {
+                Some(shape) if SHAPES.contains(&tag_name(shape)) && feature.geometry.is_none() => {
                     feature.geometry = Some(self.geometry(shape)?);
                     continue;
                 }
-                Some(shape) if SHAPES.contains(&name(shape)) => self.geometry(shape)?,
+                Some(shape) if SHAPES.contains(&tag_name(shape)) => self.geometry(shape)?,
                 Some(_) => {
                     self.properties(property, &format!("{key}."), feature)?;
                     continue;
@@ -146,6 +163,7 @@ impl Reader {
                 None => json!(attribute(property, "href")).to_string(),
             };
 
+            // A repeated element gets a column of its own, with a number.
             let count = feature.counts.entry(key.clone()).or_default();
             *count += 1;
             let key = if *count > 1 { format!("{key} ({count})") } else { key };
@@ -155,21 +173,15 @@ impl Reader {
     }
 
     fn geometry(&self, node: Node<'_, '_>) -> Option<String> {
-        let is_unsupported = |element: Node<'_, '_>| {
-            ["Arc", "Circle", "Spline", "Bezier", "Solid"]
-                .iter()
-                .any(|word| name(element).contains(word))
-                || element.attribute("srsName").is_some_and(|name| Crs::parse(name) != self.crs)
-        };
-        if node.descendants().any(is_unsupported) {
+        if node.descendants().any(|element| self.is_unsupported(element)) {
             return None;
         }
 
         let descendants_named = |names: [&'static str; 2]| {
-            node.descendants().filter(move |element| names.contains(&name(*element)))
+            node.descendants().filter(move |element| names.contains(&tag_name(*element)))
         };
-        let line = |node| list(self.positions(node)?.into_iter().map(Some));
-        let (kind, parts): (_, Vec<Option<String>>) = match name(node) {
+        let line_of = |node| list(self.positions(node)?.into_iter().map(Some));
+        let (kind, parts): (_, Vec<Option<String>>) = match tag_name(node) {
             "MultiGeometry" => {
                 let parts =
                     list(elements(node).flat_map(elements).map(|element| self.geometry(element)))?;
@@ -181,41 +193,37 @@ impl Reader {
             name if name.ends_with("Surface") || name.ends_with("Polygon") => (
                 "Polygon",
                 descendants_named(["Polygon", "PolygonPatch"])
-                    .map(|element| list(elements(element).map(line)))
+                    .map(|element| list(elements(element).map(line_of)))
                     .collect(),
             ),
-            _ => ("LineString", descendants_named(["LineString", "Curve"]).map(line).collect()),
+            _ => ("LineString", descendants_named(["LineString", "Curve"]).map(line_of).collect()),
         };
 
         Some(match parts.as_slice() {
-            [only] if !name(node).starts_with("Multi") => object(kind, only.as_ref()?),
+            [only] if !tag_name(node).starts_with("Multi") => object(kind, only.as_ref()?),
             _ => object(&format!("Multi{kind}"), &list(parts.into_iter())?),
         })
     }
 
+    /// Returns whether an element is curved or solid, or in another system than the page.
+    fn is_unsupported(&self, element: Node<'_, '_>) -> bool {
+        let unsupported = ["Arc", "Circle", "Spline", "Bezier", "Solid"];
+        unsupported.iter().any(|word| tag_name(element).contains(word))
+            || element.attribute("srsName").is_some_and(|name| Crs::parse(name) != self.crs)
+    }
+
     fn positions(&self, node: Node<'_, '_>) -> Option<Vec<String>> {
         let mut positions = Vec::new();
-        for list in node
-            .descendants()
-            .filter(|child| ["pos", "posList", "coordinates"].contains(&name(*child)))
-        {
+        let has_numbers = |element: &Node<'_, '_>| {
+            ["pos", "posList", "coordinates"].contains(&tag_name(*element))
+        };
+        for list in node.descendants().filter(has_numbers) {
             let text = text(list);
             let numbers = text.split_whitespace().flat_map(|tuple| tuple.split(','));
             let numbers: Vec<f64> =
                 numbers.map(|number| number.parse().ok()).collect::<Option<_>>()?;
 
-            let stated = list
-                .ancestors()
-                .find_map(|ancestor| ancestor.attribute("srsDimension")?.parse().ok());
-            let dimension = match name(list) {
-                "pos" => numbers.len(),
-                "coordinates" => {
-                    text.split_whitespace().next().map_or(2, |tuple| tuple.split(',').count())
-                }
-                _ => stated.unwrap_or(2),
-            };
-
-            for tuple in numbers.chunks(dimension.max(2)) {
+            for tuple in numbers.chunks(dimension(list, &text, numbers.len()).max(2)) {
                 let first = *tuple.first()?;
                 let second = *tuple.get(1)?;
                 let (x, y) = if self.is_north_first { (second, first) } else { (first, second) };

@@ -43,7 +43,7 @@ impl PageHeaders {
     /// Reads them with a function that returns a header by its name in lower case.
     pub fn read<'a>(header: impl Fn(&str) -> Option<&'a str>) -> Self {
         let text = |name: &str| header(name).map(str::trim).filter(|text| !text.is_empty());
-        let mut found = Self {
+        let mut headers = Self {
             total: TOTALS.iter().filter_map(|name| text(name)?.parse().ok()).max(),
             pages: PAGE_COUNTS.iter().find_map(|name| text(name)?.parse().ok()),
             has_number: PAGE_NUMBERS.iter().any(|name| text(name).is_some()),
@@ -59,12 +59,13 @@ impl PageHeaders {
         if let Some(range) = range {
             let (unit, rows) = range.split_once([' ', '=']).unwrap_or(("", range));
             let (span, total) = rows.split_once('/').unwrap_or((rows, ""));
-            let first = span.split('-').next().and_then(|first| first.parse::<u64>().ok());
-            found.range_unit = Some(unit.chars().filter(char::is_ascii_alphabetic).collect());
-            found.starts_later = first > Some(0);
-            found.total = found.total.max(total.parse().ok());
+            let first_row =
+                span.split('-').next().and_then(|first_row| first_row.parse::<u64>().ok());
+            headers.range_unit = Some(unit.chars().filter(char::is_ascii_alphabetic).collect());
+            headers.starts_later = first_row > Some(0);
+            headers.total = headers.total.max(total.parse().ok());
         }
-        found
+        headers
     }
 
     /// Returns whether they show any sign of paging.

@@ -34,6 +34,18 @@ fn domain(values: &[&RawValue]) -> Domain {
     values.filter_map(|value| Some((code_of(&value), value.find("name")?.to_owned()))).collect()
 }
 
+/// Returns the domain that each subtype has for a column, if it has one, by the subtype's code.
+fn domains_of_subtypes(subtypes: &[Members<'_>], column: &str) -> HashMap<String, Domain> {
+    let domain_of = |subtype: &Members<'_>| {
+        domain(&subtype.object("domains").object(column).items("codedValues"))
+    };
+    subtypes
+        .iter()
+        .map(|subtype| (code_of(subtype), domain_of(subtype)))
+        .filter(|(_, domain)| !domain.is_empty())
+        .collect()
+}
+
 impl Labels {
     pub(super) fn of_layer(layer: &Members<'_>, fields: &[Members<'_>]) -> Self {
         let (subtype_field, subtypes) = match layer.items("subtypes") {
@@ -46,30 +58,27 @@ impl Labels {
         let mut labels = Self::default();
         for field in fields {
             let name = field.text("name").into_owned();
-            let mut own = domain(&field.object("domain").items("codedValues"));
+            let mut own_domain = domain(&field.object("domain").items("codedValues"));
             if name.eq_ignore_ascii_case(&subtype_field) {
-                own = domain(&subtypes).into_iter().chain(own).collect();
+                // The subtypes themselves label the codes of this column.
+                own_domain = domain(&subtypes).into_iter().chain(own_domain).collect();
                 labels.subtype_column.clone_from(&name);
             }
-            let of_subtypes = described.iter().map(|subtype| {
-                (
-                    code_of(subtype),
-                    domain(&subtype.object("domains").object(&name).items("codedValues")),
-                )
-            });
-            let of_subtypes: HashMap<_, _> =
-                of_subtypes.filter(|(_, domain)| !domain.is_empty()).collect();
+            let of_subtypes = domains_of_subtypes(&described, &name);
 
             // Many domains only list the allowed words.
-            let mut all = own.iter().chain(of_subtypes.values().flatten());
-            if all.all(|(code, label)| raw::text(label) == *code) {
+            let mut coded_values = own_domain.iter().chain(of_subtypes.values().flatten());
+            if coded_values.all(|(code, label)| raw::text(label) == *code) {
                 continue;
             }
+
             let mut label_column = format!("{name}_label");
             while fields.iter().any(|other| other.text("name") == label_column) {
                 label_column.push('_');
             }
-            labels.columns.insert(name, CodedColumn { label_column, domain: own, of_subtypes });
+            labels
+                .columns
+                .insert(name, CodedColumn { label_column, domain: own_domain, of_subtypes });
         }
         labels
     }
@@ -82,7 +91,7 @@ impl Labels {
 
         let subtype = row.find(&self.subtype_column).map(raw::text);
         let mut labelled = Vec::new();
-        for (name, code) in row.0 {
+        for (name, code) in row.entries {
             let column = self.columns.get(&*name);
             labelled.push((name, code));
             let Some(column) = column else { continue };
@@ -97,6 +106,6 @@ impl Labels {
                 label.map_or(RawValue::NULL, Box::as_ref),
             ));
         }
-        Members(labelled)
+        Members { entries: labelled }
     }
 }

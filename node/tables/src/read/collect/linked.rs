@@ -63,7 +63,7 @@ impl LinkedPage {
         Ok(Self {
             url: Url::parse(&response.url).unwrap_or_else(|_| url.clone()),
             rows: texts.len() as u64,
-            has_no_body: text_of(&response.body).is_empty(),
+            has_no_body: without_leading_space(&response.body).is_empty(),
             hash: hash(&texts),
             first_row: texts.first().map(hash),
             last_row: texts.last().map(hash),
@@ -76,7 +76,7 @@ impl LinkedPage {
     /// Returns whether a cell is an object.
     pub(super) fn has_objects(&self) -> bool {
         let Ok(page) = Page::parse(Api::Linked, &self.json) else { return false };
-        page.cells().any(|row| row.0.iter().any(|(_, cell)| cell.get().starts_with('{')))
+        page.cells().any(|row| row.entries.iter().any(|(_, cell)| cell.get().starts_with('{')))
     }
 }
 
@@ -85,9 +85,9 @@ fn read_body(body: &[u8], form: &mut Option<PageForm>) -> Result<(String, OtherR
     let as_value = |rows: &[String]| format!(r#"{{"value":[{}]}}"#, rows.join(","));
     let is_blank = match form {
         Some(PageForm::Json(_)) => {
-            matches!(text_of(body).trim_ascii_end(), b"[]" | b"{}" | b"null")
+            matches!(without_leading_space(body).trim_ascii_end(), b"[]" | b"{}" | b"null")
         }
-        Some(PageForm::Delimited { .. }) => text_of(body).is_empty(),
+        Some(PageForm::Delimited { .. }) => without_leading_space(body).is_empty(),
         None => false,
     };
     if is_blank {
@@ -95,7 +95,7 @@ fn read_body(body: &[u8], form: &mut Option<PageForm>) -> Result<(String, OtherR
     }
 
     if !is_json_body(body) {
-        if matches!(text_of(body).first(), None | Some(b'<' | b'[' | b'{')) {
+        if matches!(without_leading_space(body).first(), None | Some(b'<' | b'[' | b'{')) {
             return Err(no_rows());
         }
         let rows = delimited_rows(body, form).ok_or_else(no_rows)?;
@@ -114,15 +114,15 @@ fn read_body(body: &[u8], form: &mut Option<PageForm>) -> Result<(String, OtherR
     Ok((if is_geojson { json } else { as_value(&page.rows) }, page.others))
 }
 
-fn text_of(body: &[u8]) -> &[u8] {
+fn without_leading_space(body: &[u8]) -> &[u8] {
     body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii_start()
 }
 
 pub(super) fn is_json_body(body: &[u8]) -> bool {
-    is_json(&String::from_utf8_lossy(text_of(body)))
+    is_json(&String::from_utf8_lossy(without_leading_space(body)))
 }
 
-fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<String>> {
+fn delimited_rows(body: &[u8], first_form: &mut Option<PageForm>) -> Option<Vec<String>> {
     let dialect =
         Dialect { header_rows: Some(vec![1]), footer_rows: Some(0), ..Dialect::default() };
     let tables =
@@ -137,7 +137,7 @@ fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<Vec<Strin
     let damage = [WarningCode::RowsUneven, WarningCode::QuoteUnclosed];
     let is_damaged = table.warnings().iter().any(|warning| warning.is_any_of(&damage));
     // Every page must have the same header and the same kind of ending as the first.
-    if is_damaged || *first.get_or_insert_with(|| form.clone()) != form {
+    if is_damaged || *first_form.get_or_insert_with(|| form.clone()) != form {
         return None;
     }
 

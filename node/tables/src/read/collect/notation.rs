@@ -80,7 +80,8 @@ impl Notations {
         let is_needed = is_csv
             || declared.iter().any(|column| column.kind.is_some())
             || self.columns.values().any(|column| column.has_quoted_decimals);
-        if is_needed && names.len() <= COLUMNS_MAX && !names.iter().any(|name| is_blank(name)) {
+        let can_be_schema = names.len() <= COLUMNS_MAX && !names.iter().any(|name| is_blank(name));
+        if is_needed && can_be_schema {
             table.declared = declared;
         }
         table

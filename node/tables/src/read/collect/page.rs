@@ -50,10 +50,11 @@ pub(super) fn decode(body: Vec<u8>, zone: Option<esri::Zone>) -> Result<String, 
         return gml::to_geojson(text);
     }
     let root = members(text);
-    if let Some(error) = root.find("error").filter(|it| !["null", "false"].contains(&it.get())) {
-        return Err(server_error(
-            &root.object("error").first_text(&["message"]).unwrap_or(raw::text(error)),
-        ));
+    if let Some(error) = root.find("error")
+        && !["null", "false"].contains(&error.get())
+    {
+        let message = root.object("error").first_text(&["message"]).unwrap_or(raw::text(error));
+        return Err(server_error(&message));
     }
     Ok(esri::to_geojson(&root, zone).unwrap_or_else(|| text.to_owned()))
 }
@@ -85,7 +86,7 @@ impl<'a> Page<'a> {
 
     pub(super) fn parse(api: Api, json: &'a str) -> Result<Self, Failure> {
         let root = members(json);
-        let (list, totals, root): (_, &[&str], _) = match api {
+        let (rows_member, total_members, root): (_, &[&str], _) = match api {
             Api::RowStore => ("results", &["resultCount"], root),
             Api::DataStore => ("records", &["total"], root.object("result")),
             Api::OData => ("value", &["@odata.count", "@count"], root),
@@ -95,18 +96,20 @@ impl<'a> Page<'a> {
             }
         };
 
-        let rows = root.find(list).and_then(raw::items).ok_or_else(no_rows)?;
+        let rows = root.find(rows_member).and_then(raw::items).ok_or_else(no_rows)?;
         let objects = |name| root.items(name).into_iter().filter_map(Members::of);
+
+        // Among several links to the next page, one to JSON is preferred.
         let next_links = objects("links").filter(|link| link.text("rel") == "next");
-        let link = next_links.min_by_key(|link| !link.text("type").contains("json"));
-        let next = root.first_text(&["@odata.nextLink", "@nextLink", "next"]);
+        let next_link = next_links.min_by_key(|link| !link.text("type").contains("json"));
+        let next_member = root.first_text(&["@odata.nextLink", "@nextLink", "next"]);
         let is_cut = |object: &Members<'_>| object.text("exceededTransferLimit") == "true";
 
         Ok(Self {
             // Several servers state a total of zero after the last row.
-            total: number(&root, totals)
+            total: number(&root, total_members)
                 .filter(|total| *total > 0 && root.text("total_was_estimated") != "true"),
-            next: link.map(|link| link.text("href")).or(next).map(String::from),
+            next: next_link.map(|link| link.text("href")).or(next_member).map(String::from),
             context: root.first_text(&["@odata.context", "@context"]).map(String::from),
             is_cut: is_cut(&root) || is_cut(&root.object("properties")),
             offset: number(&root, &["offset"]),
@@ -119,7 +122,7 @@ impl<'a> Page<'a> {
                 Some(System::Degrees) | None => None,
             },
             rows,
-            has_features: list == "features",
+            has_features: rows_member == "features",
         })
     }
 }

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 use url::Url;
 
 pub(super) use self::other_apis::has_sign_of_paging;
-use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with, with_end};
+use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with_parameters, with_path_end};
 use super::capabilities::Capabilities;
 use super::fields::{self, FieldType};
 use super::flatten::Flattener;
@@ -40,6 +40,9 @@ const IDS_AT_ONCE: u64 = 100;
 /// A smaller page size is usually copied from an example, such as CKAN's `limit=5`, and would take
 /// hundreds of times as many requests. It is used only if the server fails on a full page.
 const SAMPLE_ROWS_BELOW: u64 = 20;
+
+/// The status of a table that RowStore has loaded.
+const ROWSTORE_AVAILABLE: u64 = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct Options {
@@ -89,16 +92,16 @@ pub(super) fn collect(
     options: Options,
 ) -> Result<Collected, Failure> {
     let wfs_count = || if api == Api::Wfs { parameter(url, "count")?.parse().ok() } else { None };
-    let stated = PageParameter::Size.find(url).map(|(_, rows)| rows).or_else(wfs_count);
-    let stated = stated.filter(|rows| (1..PAGE_ROWS).contains(rows)).unwrap_or(PAGE_ROWS);
-    let may_be_sample = stated < SAMPLE_ROWS_BELOW && api != Api::Linked;
+    let stated_rows = PageParameter::Size.find(url).map(|(_, rows)| rows).or_else(wfs_count);
+    let stated_rows = stated_rows.filter(|rows| (1..PAGE_ROWS).contains(rows)).unwrap_or(PAGE_ROWS);
+    let may_be_sample = stated_rows < SAMPLE_ROWS_BELOW && api != Api::Linked;
 
-    let page_rows = if may_be_sample { PAGE_ROWS } else { stated };
+    let page_rows = if may_be_sample { PAGE_ROWS } else { stated_rows };
     let mut pager = Pager::new(api, url, page_rows, server, writer, options);
     let mut result = pager.run();
     // The stated size is tried only if the full page failed before any row was written.
     if result.is_err() && may_be_sample && pager.writer.rows() == 0 {
-        pager = Pager::new(api, url, stated, pager.server, pager.writer, options);
+        pager = Pager::new(api, url, stated_rows, pager.server, pager.writer, options);
         result = pager.run();
     }
     result?;
@@ -170,7 +173,7 @@ impl<'a, 'w> Pager<'a, 'w> {
 
     fn run(&mut self) -> Result<(), Failure> {
         self.negotiate()?;
-        let counted = self.count()?;
+        let counted = self.count_rows()?;
         // RowStore's count ignores filters.
         match self.api {
             Api::ArcGis => self.total = counted,
@@ -181,20 +184,28 @@ impl<'a, 'w> Pager<'a, 'w> {
         match self.api {
             Api::ArcGis if self.offset_parameter.is_none() => self.follow_ids()?,
             Api::Linked => self.follow_other_api()?,
-            _ => self.follow()?,
+            _ => self.follow_pages()?,
         }
 
-        if let Some((before, after)) = counted.zip(self.count()?)
+        // The rows are counted again, because the table may have changed meanwhile.
+        let counted_after = self.count_rows()?;
+        if let (Some(before), Some(after)) = (counted, counted_after)
             && before != after
         {
             return Err(changed(before, after));
         }
+        self.check_total()
+    }
+
+    /// Compares the number of rows with the counts that the server has stated.
+    fn check_total(&mut self) -> Result<(), Failure> {
         let rows = self.writer.rows();
         if self.total.or(self.rows_min) == Some(rows) {
             self.ending = Ending::Total;
         }
-        let missed = self.rows_min.filter(|count| *count > rows);
-        match self.total.or(missed) {
+
+        let unmet_minimum = self.rows_min.filter(|count| *count > rows);
+        match self.total.or(unmet_minimum) {
             Some(total) if total != rows => {
                 Err(Failure::new(format!("the server states {total} rows, but returned {rows}")))
             }
@@ -217,7 +228,7 @@ impl<'a, 'w> Pager<'a, 'w> {
     }
 
     /// Returns a document that is not essential, or an empty text if the server has none.
-    fn describe(&mut self, url: &Url) -> Result<String, Failure> {
+    fn fetch_optional(&mut self, url: &Url) -> Result<String, Failure> {
         Ok(optional(self.request(url))?
             .and_then(|response| decode(response.body, None).ok())
             .unwrap_or_default())
@@ -249,10 +260,10 @@ impl<'a, 'w> Pager<'a, 'w> {
     }
 
     /// Asks for the number of rows, where that takes a request of its own.
-    fn count(&mut self) -> Result<Option<u64>, Failure> {
+    fn count_rows(&mut self) -> Result<Option<u64>, Failure> {
         let url = match self.api {
             Api::RowStore => {
-                let mut info = with_end(&self.start, &["/json"], "/info");
+                let mut info = with_path_end(&self.start, &["/json"], "/info");
                 info.set_query(None);
                 info
             }
@@ -267,10 +278,12 @@ impl<'a, 'w> Pager<'a, 'w> {
         // The pages of ArcGIS have no total of their own.
         let response = match self.api {
             Api::ArcGis => decode(self.request(&url)?.body, None)?,
-            _ => self.describe(&url)?,
+            _ => self.fetch_optional(&url)?,
         };
         let response = members(&response);
-        if self.api == Api::RowStore && number(&response, &["status"]).is_some_and(|it| it != 3) {
+        let is_unavailable =
+            number(&response, &["status"]).is_some_and(|status| status != ROWSTORE_AVAILABLE);
+        if self.api == Api::RowStore && is_unavailable {
             return Err(Failure::new("RowStore is loading the table, or has failed to load it"));
         }
         Ok(number(&response, &["rowcount", "numberMatched", "count"]))
@@ -280,39 +293,36 @@ impl<'a, 'w> Pager<'a, 'w> {
     fn follow_ids(&mut self) -> Result<(), Failure> {
         let url = arcgis::summary_url(&self.start, "returnIdsOnly");
         let listed = decode(self.request(&url)?.body, None)?;
-        let ids = members(&listed).find("objectIds").ok_or_else(no_rows)?;
-        let ids: Option<Vec<i64>> = serde_json::from_str(ids.get()).map_err(|_| no_rows())?;
+        let id_list = members(&listed).find("objectIds").ok_or_else(no_rows)?;
+        // An empty layer has `null` in place of the list.
+        let ids: Option<Vec<i64>> = serde_json::from_str(id_list.get()).map_err(|_| no_rows())?;
         let mut ids = ids.unwrap_or_default();
         ids.sort_unstable();
         self.total.get_or_insert(ids.len() as u64);
+
         let at_once = usize::try_from(self.page_rows.min(IDS_AT_ONCE)).unwrap_or(1);
-        for ids in ids.chunks(at_once).take(PAGES_MAX) {
-            let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
-            let url = with(&self.start, &[("objectIds", &ids.join(","))]);
+        for batch in ids.chunks(at_once).take(PAGES_MAX) {
+            let ids: Vec<String> = batch.iter().map(i64::to_string).collect();
+            let url = with_parameters(&self.start, &[("objectIds", &ids.join(","))]);
             let json = decode(self.request(&url)?.body, self.zone)?;
             self.add(&Page::parse(self.api, &json)?)?;
         }
         Ok(())
     }
 
-    fn follow(&mut self) -> Result<(), Failure> {
+    fn follow_pages(&mut self) -> Result<(), Failure> {
         let mut url = self.start.clone();
         for index in 0..PAGES_MAX {
             if let Some(name) = self.offset_parameter {
-                url = with(&url, &[(name, &self.offset.to_string())]);
+                url = with_parameters(&url, &[(name, &self.offset.to_string())]);
             }
-            let response = match self.request(&url) {
-                // Some servers refuse to count, or refuse a high limit.
-                Err(Failure::Request(Some(400 | 501))) if index == 0 => {
-                    url = with(&url, &[("$count", ""), ("limit", "")]);
-                    self.request(&url)?
-                }
-                response => response?,
-            };
+            let is_first = index == 0;
+            let response =
+                if is_first { self.request_first_page(&mut url)? } else { self.request(&url)? };
 
             let json = decode(response.body, self.zone)?;
             let mut page = Page::parse(self.api, &json)?;
-            if index == 0 {
+            if is_first {
                 let stated =
                     fields::fetch(self.api, self.server, &self.start, &response.url, &json)?;
                 self.notations.fields.extend(stated);
@@ -329,12 +339,16 @@ impl<'a, 'w> Pager<'a, 'w> {
             }
 
             self.add(&page)?;
-            if self.api == Api::Features && index == 0 && page.next.is_none() {
-                self.offset_parameter = self.find_offset_parameter(&url, &page)?;
-            } else if self.api == Api::Wfs && self.offset_parameter.is_none() {
-                return self.prove_only_page(page.next.is_some());
-            } else if self.api == Api::RowStore {
-                url = lower_ignored_limit(&url, page.limit).unwrap_or(url);
+            match self.api {
+                Api::Features if is_first && page.next.is_none() => {
+                    self.offset_parameter = self.find_offset_parameter(&url, &page)?;
+                }
+                Api::Wfs if self.offset_parameter.is_none() => {
+                    let may_be_cut = page.next.is_some();
+                    return self.prove_only_page(may_be_cut);
+                }
+                Api::RowStore => url = lower_ignored_limit(&url, page.limit).unwrap_or(url),
+                _ => {}
             }
 
             if self.is_last(&page) {
@@ -345,15 +359,26 @@ impl<'a, 'w> Pager<'a, 'w> {
                 && let Some(link) = page.next
             {
                 let context = if self.api == Api::OData { page.context } else { None };
-                url =
-                    self.advance(&url, &base_of(&response.url, context.as_deref(), &link), &link)?;
+                let base = base_of(&response.url, context.as_deref(), &link);
+                url = self.resolve_next_link(&url, &base, &link)?;
             }
         }
         Err(too_many_pages())
     }
 
+    /// Some servers refuse to count, or refuse a high limit. `url` then loses those parameters.
+    fn request_first_page(&mut self, url: &mut Url) -> Result<PageResponse, Failure> {
+        match self.request(url) {
+            Err(Failure::Request(Some(400 | 501))) => {
+                *url = with_parameters(url, &[("$count", ""), ("limit", "")]);
+                self.request(url)
+            }
+            response => response,
+        }
+    }
+
     /// Returns the target of a link in the page that was requested at `url`, and served at `base`.
-    fn advance(&mut self, url: &Url, base: &str, link: &str) -> Result<Url, Failure> {
+    fn resolve_next_link(&mut self, url: &Url, base: &str, link: &str) -> Result<Url, Failure> {
         self.seen.insert(hash(&url.as_str()));
         let next = resolve(base, link)?;
         if self.seen.contains(&hash(&next.as_str())) {
@@ -407,7 +432,7 @@ impl<'a, 'w> Pager<'a, 'w> {
             return Ok(None);
         }
 
-        let one_row = with(url, &[("limit", "1")]);
+        let one_row = with_parameters(url, &[("limit", "1")]);
         let response = optional(self.request(&one_row))?.ok_or_else(unproved)?;
         let json = decode(response.body, None)?;
         let sample = Page::parse(self.api, &json)?;
@@ -417,45 +442,57 @@ impl<'a, 'w> Pager<'a, 'w> {
             return Ok(None);
         }
 
-        let start = sample.rows.first().map(|row| row.get());
+        // A parameter works if the server returns another row with it.
+        let first_row = sample.rows.first().map(|row| row.get());
         for name in ["offset", "startindex"] {
-            let response = optional(self.request(&with(&one_row, &[(name, "1")])))?;
-            let Some(response) = response else { continue };
+            let second_row_url = with_parameters(&one_row, &[(name, "1")]);
+            let Some(response) = optional(self.request(&second_row_url))? else { continue };
             let json = decode(response.body, None)?;
-            if Page::parse(self.api, &json)?
-                .rows
-                .first()
-                .is_some_and(|row| Some(row.get()) != start)
-            {
+            let page = Page::parse(self.api, &json)?;
+            if page.rows.first().is_some_and(|row| Some(row.get()) != first_row) {
                 return Ok(Some(name));
             }
         }
-        if sample.next.or(response.next).is_some() { Ok(None) } else { Err(unproved()) }
+
+        // If the server links to more rows when it has them, the first page was whole.
+        let links_to_more = sample.next.or(response.next).is_some();
+        if links_to_more { Ok(None) } else { Err(unproved()) }
     }
 
     fn is_last(&self, page: &Page<'_>) -> bool {
-        let has_all = self.total.map(|total| self.writer.rows() >= total);
+        let has_all_rows = self.total.is_some_and(|total| self.writer.rows() >= total);
+        let lacks_rows = self.total.is_some() && !has_all_rows;
+        let is_empty = page.rows.is_empty();
+        let has_link = page.next.is_some();
+
         match self.api {
-            Api::OData | Api::Linked => page.next.is_none(),
-            Api::Features if self.offset_parameter.is_some() => page.rows.is_empty(),
-            Api::Features => page.next.is_none() || page.rows.is_empty() && has_all != Some(false),
-            Api::ArcGis => !page.is_cut && (page.rows.is_empty() || has_all != Some(false)),
-            Api::Wfs => page.rows.is_empty() || has_all == Some(true) && page.next.is_none(),
-            Api::RowStore | Api::DataStore => page.rows.is_empty() || has_all == Some(true),
+            Api::OData | Api::Linked => !has_link,
+            Api::Features if self.offset_parameter.is_some() => is_empty,
+            Api::Features => !has_link || (is_empty && !lacks_rows),
+            Api::ArcGis => !page.is_cut && (is_empty || !lacks_rows),
+            Api::Wfs => is_empty || (has_all_rows && !has_link),
+            Api::RowStore | Api::DataStore => is_empty || has_all_rows,
         }
     }
 
     fn add_total(&mut self, page: &Page<'_>) -> Result<(), Failure> {
         let Some(now) = page.total else { return Ok(()) };
-        let counts_page = page.has_features && now == page.rows.len() as u64;
+        let counts_only_this_page = page.has_features && now == page.rows.len() as u64;
         // Dataverse counts to 5,000 at most.
-        let is_capped = self.api == Api::OData && self.rows_min.is_none_or(|before| before == now);
-        let odata_count = if self.api == Api::OData { self.rows_min } else { None };
-        match self.total.or(odata_count) {
-            _ if counts_page || is_capped => self.rows_min = self.rows_min.max(page.total),
-            Some(before) if before != now => return Err(changed(before, now)),
-            _ => self.total = page.total,
+        let may_be_capped =
+            self.api == Api::OData && self.rows_min.is_none_or(|before| before == now);
+        if counts_only_this_page || may_be_capped {
+            self.rows_min = self.rows_min.max(Some(now));
+            return Ok(());
         }
+
+        let odata_count = if self.api == Api::OData { self.rows_min } else { None };
+        if let Some(before) = self.total.or(odata_count)
+            && before != now
+        {
+            return Err(changed(before, now));
+        }
+        self.total = Some(now);
         Ok(())
     }
 
@@ -478,50 +515,67 @@ impl<'a, 'w> Pager<'a, 'w> {
             page.cells().for_each(|row| self.flattener.learn(&row));
         }
 
-        let before = self.writer.rows();
-        let mut identified = Vec::new();
+        let rows_before = self.writer.rows();
+        self.write_new_rows(page)?;
+        self.stalls = if self.writer.rows() > rows_before { 0 } else { self.stalls + 1 };
+
+        // After several empty pages, the offset must move on although no row has come.
+        let skips_page = texts.is_empty() && self.stalls > 1;
+        self.offset += if skips_page { self.page_rows } else { texts.len() as u64 };
+        if self.stalls > STALLS_MAX { Err(repeated()) } else { Ok(()) }
+    }
+
+    /// Writes the rows of a page. A row with an id must not have been on an earlier page.
+    fn write_new_rows(&mut self, page: &Page<'_>) -> Result<(), Failure> {
+        // The offsets of ArcGIS also count the rows that a spatial filter removes, so its pages
+        // overlap.
+        let may_overlap = self.api == Api::ArcGis && self.total.is_some();
+        let mut new_hashes = Vec::new();
         for text in &page.rows {
             let row = Members::of(text).ok_or_else(no_rows)?;
-            let default_id = if self.api == Api::RowStore { None } else { row.find("id") };
-            let id = row.find(&self.id).or(default_id);
-            if id.or_else(|| row.object("properties").find(&self.id)).is_some() {
-                match self.seen.contains(&hash(&text.get())) {
-                    // Its offsets also count the rows that a spatial filter removes.
-                    true if self.api == Api::ArcGis && self.total.is_some() => continue,
+            if self.has_id(&row) {
+                let row_hash = hash(&text.get());
+                match self.seen.contains(&row_hash) {
+                    true if may_overlap => continue,
                     true => return Err(repeated()),
-                    false => identified.push(hash(&text.get())),
+                    false => new_hashes.push(row_hash),
                 }
             }
             self.write(row, page)?;
         }
-        self.seen.extend(identified);
-        self.stalls = if self.writer.rows() > before { 0 } else { self.stalls + 1 };
-        let skips = texts.is_empty() && self.stalls > 1;
-        self.offset += if skips { self.page_rows } else { texts.len() as u64 };
-        if self.stalls > STALLS_MAX { Err(repeated()) } else { Ok(()) }
+        self.seen.extend(new_hashes);
+        Ok(())
+    }
+
+    fn has_id(&self, row: &Members<'_>) -> bool {
+        let has_usual_id = self.api != Api::RowStore && row.find("id").is_some();
+        has_usual_id
+            || row.find(&self.id).is_some()
+            || row.object("properties").find(&self.id).is_some()
     }
 
     fn write(&mut self, mut row: Members<'_>, page: &Page<'_>) -> Result<(), Failure> {
         let mut has_geometry = false;
         if page.has_features {
             // GeoServer invents new ids in each response for a layer without a key.
-            row.0.retain(|(name, value)| name != "id" || !value.get().contains(".fid-"));
+            row.entries.retain(|(name, value)| name != "id" || !value.get().contains(".fid-"));
             has_geometry = row.find(geometry::COLUMN).is_some();
             row = feature(&row);
         } else if self.api == Api::OData {
-            row.0.retain(|(name, _)| !name.contains('@'));
+            row.entries.retain(|(name, _)| !name.contains('@'));
         }
-        let shape = row.0.pop_if(|_| has_geometry);
+        let shape = row.entries.pop_if(|_| has_geometry);
 
         if self.options.flattens {
             row = self.flattener.flatten(row);
         }
         let row = self.labels.add_to(row);
 
-        let times: Vec<_> =
-            row.0.iter().map(|(name, value)| self.local_time(name, value)).collect();
+        // The cells borrow these converted times.
+        let local_times: Vec<_> =
+            row.entries.iter().map(|(name, value)| self.local_time(name, value)).collect();
         let cells =
-            row.0.iter().zip(&times).map(|((name, value), time)| {
+            row.entries.iter().zip(&local_times).map(|((name, value), time)| {
                 (&**name, Cell::Json(time.as_deref().unwrap_or(value)))
             });
         let cells = cells.inspect(|(name, cell)| {

@@ -3,7 +3,7 @@
 use url::Url;
 
 use super::PageParameter;
-use super::api::{parameter, with};
+use super::api::{parameter, with_parameters};
 use super::linked::LinkedPage;
 
 /// The parameters that only ever have a token.
@@ -68,21 +68,7 @@ impl Way {
             None => Vec::new(),
         };
         if ways.is_empty() {
-            let size = PageParameter::Size.find(&page.url).map(|(name, _)| name);
-            let (number, offset) = match size.as_deref() {
-                Some("_limit" | "_per_page") => ("_page", "_start"),
-                Some("$limit") => ("page", "$offset"),
-                Some("$top") => ("page", "$skip"),
-                Some("rows") => ("page", "start"),
-                _ => ("page", "offset"),
-            };
-            ways = vec![Self::Offset(offset.to_owned()), Self::Number(number.to_owned())];
-            if page.others.has_number || page.others.pages.is_some() {
-                ways.reverse();
-                ways.push(Self::Number("pageNumber".to_owned()));
-            }
-            ways.splice(1..1, page.range_unit.clone().map(Self::Range));
-            ways.push(Self::Offset("skip".to_owned()));
+            ways = for_numbers(page);
         }
 
         // A parameter that the URL already has is a filter or a key, unless it is for tokens.
@@ -111,7 +97,9 @@ impl Way {
             Self::Number(_) => self.at(&page.url, value.saturating_add(1)),
             Self::Offset(_) => self.at(&page.url, value.saturating_add(page.rows)),
             Self::Range(_) => self.at(&page.url, rows),
-            Self::Token(name) => with(&page.url, &[(name, &page.others.token.as_ref()?.1)]).into(),
+            Self::Token(name) => {
+                with_parameters(&page.url, &[(name, &page.others.token.as_ref()?.1)]).into()
+            }
         })
     }
 
@@ -119,17 +107,17 @@ impl Way {
     pub(super) fn at(&self, url: &Url, value: u64) -> Position {
         match self {
             Self::Number(name) | Self::Token(name) => {
-                with(url, &[(name, &value.to_string())]).into()
+                with_parameters(url, &[(name, &value.to_string())]).into()
             }
             Self::Offset(name) => {
-                let moved = with(url, &[(name, &value.to_string())]);
+                let moved = with_parameters(url, &[(name, &value.to_string())]);
                 // The end of a slice, as in json-server's `_start=0&_end=100`, moves with its start.
                 let end_name = name.replace("start", "end");
                 let slice = number_in(url, name).zip(number_in(url, &end_name));
                 match slice.filter(|(start, end)| end_name != *name && end > start) {
                     Some((start, end)) => {
                         let end = value.saturating_add(end - start).to_string();
-                        with(&moved, &[(&end_name, &end)]).into()
+                        with_parameters(&moved, &[(&end_name, &end)]).into()
                     }
                     None => moved.into(),
                 }
@@ -143,21 +131,49 @@ impl Way {
     }
 }
 
+/// Returns the usual ways to page by offsets and numbers, the likeliest first.
+fn for_numbers(page: &LinkedPage) -> Vec<Way> {
+    // The name of the page size shows which family the other parameters belong to.
+    let size = PageParameter::Size.find(&page.url).map(|(name, _)| name);
+    let (number, offset) = match size.as_deref() {
+        Some("_limit" | "_per_page") => ("_page", "_start"),
+        Some("$limit") => ("page", "$offset"),
+        Some("$top") => ("page", "$skip"),
+        Some("rows") => ("page", "start"),
+        _ => ("page", "offset"),
+    };
+    let by_number = Way::Number(number.to_owned());
+    let by_offset = Way::Offset(offset.to_owned());
+    let by_range = page.range_unit.clone().map(Way::Range);
+
+    let is_numbered = page.others.has_number || page.others.pages.is_some();
+    let (first, second) = if is_numbered { (by_number, by_offset) } else { (by_offset, by_number) };
+    let mut ways = vec![first];
+    ways.extend(by_range);
+    ways.push(second);
+    if is_numbered {
+        ways.push(Way::Number("pageNumber".to_owned()));
+    }
+    ways.push(Way::Offset("skip".to_owned()));
+    ways
+}
+
 /// Returns the ways to send the token that a response has in `member`.
 fn for_token(url: &Url, member: &str, token: &str) -> Vec<Way> {
-    let rest = member.strip_prefix("next").or_else(|| member.strip_prefix("Next"));
-    let mut letters = rest.unwrap_or(member).trim_start_matches(['_', '-']).chars();
-    let bare: String =
+    // The member `nextPageToken` suggests the parameter `pageToken`.
+    let after_next = member.strip_prefix("next").or_else(|| member.strip_prefix("Next"));
+    let mut letters = after_next.unwrap_or(member).trim_start_matches(['_', '-']).chars();
+    let suggested: String =
         letters.next().iter().flat_map(|initial| initial.to_lowercase()).chain(letters).collect();
 
-    let is_position = ["page", "offset", ""].contains(&&*bare.to_lowercase());
+    let is_position = ["page", "offset", ""].contains(&&*suggested.to_lowercase());
     if is_position && token.parse::<u64>().is_ok() {
         return Vec::new();
     }
 
     let in_url = TOKEN_PARAMETERS.into_iter().filter(|name| parameter(url, name).is_some());
     let mut ways = Vec::new();
-    for name in in_url.chain([&*bare, member]).chain(USUAL_TOKEN_PARAMETERS) {
+    for name in in_url.chain([&*suggested, member]).chain(USUAL_TOKEN_PARAMETERS) {
         let is_name = !name.is_empty()
             && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
         let way = Way::Token(name.to_owned());

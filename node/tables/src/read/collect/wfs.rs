@@ -5,7 +5,7 @@
 use roxmltree::Document;
 use url::Url;
 
-use super::api::{parameter, with};
+use super::api::{filled_parameter, parameter, with_parameters};
 use super::page::{Page, decode};
 use super::{Api, Failure, gml, optional};
 
@@ -27,71 +27,72 @@ pub(super) fn negotiate(
     page_rows: u64,
     mut get: impl FnMut(&Url) -> Result<Vec<u8>, Failure>,
 ) -> Result<Query, Failure> {
-    let written = parameter(url, "version").filter(|version| !version.is_empty());
-    let old = written.as_deref().filter(|version| version.starts_with('1'));
-    let versions = match old {
-        Some(old) if VERSIONED.iter().any(|name| parameter(url, name).is_some()) => vec![old],
-        None if written.is_some() => vec!["2.0.0"],
-        _ => vec!["2.0.0", old.unwrap_or("1.1.0")],
+    let stated_version = filled_parameter(url, "version");
+    let old_version = stated_version.as_deref().filter(|version| version.starts_with('1'));
+    let depends_on_version = VERSIONED.iter().any(|name| parameter(url, name).is_some());
+    let versions = match old_version {
+        Some(old_version) if depends_on_version => vec![old_version],
+        Some(old_version) => vec!["2.0.0", old_version],
+        None if stated_version.is_some() => vec!["2.0.0"],
+        None => vec!["2.0.0", "1.1.0"],
     };
 
     for version in versions {
-        let mut query = request(url, version);
+        let mut query = all_rows_url(url, version);
         let mut is_paged = can_page(&query, &mut get)?;
         // GeoServer pages a layer without a primary key only if it is sorted.
         if !is_paged
             && parameter(url, "sortBy").is_none()
             && let Some(columns) = sortable_columns(&query, &mut get)?
         {
-            query = with(&query, &[("sortBy", &columns)]);
+            query = with_parameters(&query, &[("sortBy", &columns)]);
             is_paged = can_page(&query, &mut get)?;
         }
         if is_paged {
-            return Ok(Query { url: limited(&query, page_rows), is_paged });
+            return Ok(Query { url: with_row_limit(&query, page_rows), is_paged });
         }
     }
 
-    Ok(Query { url: request(url, old.unwrap_or("2.0.0")), is_paged: false })
+    Ok(Query { url: all_rows_url(url, old_version.unwrap_or("2.0.0")), is_paged: false })
 }
 
 /// Returns the request for the number of rows, which version 1.0 lacks.
 pub(super) fn hits(url: &Url) -> Option<Url> {
     let removed = ["count", "maxFeatures", "outputFormat", "sortBy"].map(|name| (name, ""));
     let has_hits = !parameter(url, "version")?.starts_with("1.0");
-    has_hits.then(|| with(&with(url, &removed), &[("resultType", "hits")]))
+    has_hits.then(|| with_parameters(&with_parameters(url, &removed), &[("resultType", "hits")]))
 }
 
 /// Returns the request for another operation on the layer of a query.
 pub(super) fn operation(query: &Url, name: &str) -> Url {
     let removed = ["count", "maxFeatures", "outputFormat", "sortBy"].map(|name| (name, ""));
-    with(&with(query, &removed), &[("request", name)])
+    with_parameters(&with_parameters(query, &removed), &[("request", name)])
 }
 
 pub(super) fn layer(url: &Url) -> String {
-    let given = |name| parameter(url, name).filter(|value| !value.is_empty());
-    given("typeNames").or(given("typeName")).unwrap_or_default()
+    filled_parameter(url, "typeNames").or(filled_parameter(url, "typeName")).unwrap_or_default()
 }
 
 /// Returns the request for all rows, in a version of the protocol.
-fn request(url: &Url, version: &str) -> Url {
-    let given = |name| parameter(url, name).filter(|value| !value.is_empty());
-    let format = given("outputFormat").filter(|format| format.to_lowercase().contains("json"));
+fn all_rows_url(url: &Url, version: &str) -> Url {
+    let json_format = filled_parameter(url, "outputFormat")
+        .filter(|format| format.to_lowercase().contains("json"));
     let removed = ["typeName", "typeNames", "count", "maxFeatures", "startIndex", "resultType"];
-    with(
-        &with(url, &removed.map(|name| (name, ""))),
+    with_parameters(
+        &with_parameters(url, &removed.map(|name| (name, ""))),
         &[
             ("service", "WFS"),
             ("version", version),
             ("request", "GetFeature"),
             (if version.starts_with('1') { "typeName" } else { "typeNames" }, &layer(url)),
-            ("outputFormat", &format.unwrap_or_default()),
+            ("outputFormat", &json_format.unwrap_or_default()),
         ],
     )
 }
 
-fn limited(url: &Url, rows: u64) -> Url {
+fn with_row_limit(url: &Url, rows: u64) -> Url {
     let name = if parameter(url, "typeName").is_some() { "maxFeatures" } else { "count" };
-    with(url, &[(name, &rows.to_string())])
+    with_parameters(url, &[(name, &rows.to_string())])
 }
 
 /// Asks for the second row alone.
@@ -99,7 +100,7 @@ fn can_page(
     url: &Url,
     get: &mut impl FnMut(&Url) -> Result<Vec<u8>, Failure>,
 ) -> Result<bool, Failure> {
-    let body = optional(get(&with(&limited(url, 1), &[("startIndex", "1")])))?;
+    let body = optional(get(&with_parameters(&with_row_limit(url, 1), &[("startIndex", "1")])))?;
     let json = body.and_then(|body| decode(body, None).ok());
     Ok(json.is_some_and(|json| Page::parse(Api::Wfs, &json).is_ok_and(|page| page.rows.len() <= 1)))
 }

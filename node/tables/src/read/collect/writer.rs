@@ -108,10 +108,8 @@ fn csv_line(cells: &[impl AsRef<str>]) -> String {
         if index > 0 {
             line.push(',');
         }
-        if cells.len() == 1
-            || cell.bytes().any(|byte| b",\"\r\n;\t|#".contains(&byte))
-            || cell.trim() != cell
-        {
+        let has_special = cell.bytes().any(|byte| b",\"\r\n;\t|#".contains(&byte));
+        if cells.len() == 1 || has_special || cell.trim() != cell {
             line.extend(["\"", &cell.replace('"', "\"\""), "\""]);
         } else {
             line.push_str(cell);
@@ -152,14 +150,15 @@ impl<'a> RowWriter<'a> {
     /// Writes a row of named cells.
     pub fn row<'c>(&mut self, cells: impl Iterator<Item = (&'c str, Cell<'c>)>) -> io::Result<()> {
         let line = if self.table.format == Some(FileFormat::Csv) {
-            let line = self.csv(cells)?;
+            let line = self.csv_row(cells)?;
+            // The spool has the row's number of cells and its text, each followed by `END`.
             write!(self.spool, "{}", self.places.len())?;
-            [&[END], line.as_bytes(), &[END]]
-                .into_iter()
-                .try_for_each(|bytes| self.spool.write_all(bytes))?;
+            self.spool.write_all(&[END])?;
+            self.spool.write_all(line.as_bytes())?;
+            self.spool.write_all(&[END])?;
             line
         } else {
-            let line = self.json(cells)?;
+            let line = self.json_row(cells)?;
             write!(self.spool, "{}\n{line}", if self.table.rows > 0 { "," } else { "" })?;
             line
         };
@@ -168,7 +167,10 @@ impl<'a> RowWriter<'a> {
         Ok(())
     }
 
-    fn csv<'c>(&mut self, cells: impl Iterator<Item = (&'c str, Cell<'c>)>) -> io::Result<String> {
+    fn csv_row<'c>(
+        &mut self,
+        cells: impl Iterator<Item = (&'c str, Cell<'c>)>,
+    ) -> io::Result<String> {
         let mut texts = vec![Cow::Borrowed(""); self.places.len()];
         for (index, (name, cell)) in cells.enumerate() {
             let is_in_place = self.table.columns.get(index).is_some_and(|column| column == name);
@@ -189,7 +191,10 @@ impl<'a> RowWriter<'a> {
         Ok(csv_line(&texts))
     }
 
-    fn json<'c>(&mut self, cells: impl Iterator<Item = (&'c str, Cell<'c>)>) -> io::Result<String> {
+    fn json_row<'c>(
+        &mut self,
+        cells: impl Iterator<Item = (&'c str, Cell<'c>)>,
+    ) -> io::Result<String> {
         let mut members = Vec::new();
         let mut geometry = None;
         let table = &mut self.table;
@@ -278,26 +283,26 @@ impl Collected {
             Some(FileFormat::GeoJson) => {
                 (format!(r#"{{"type":"FeatureCollection",{crs}"features":["#), "\n]}\n")
             }
-            Some(FileFormat::Csv) => {
-                writeln!(out, "{}", csv_line(&self.columns))?;
-
-                // Rows that were written before a column was added are padded with empty cells.
-                let mut parts = spool.split(END);
-                while let Some((cells, line)) = parts.next().zip(parts.next()) {
-                    let cells: usize = String::from_utf8_lossy(&cells?).parse().unwrap_or(0);
-                    out.write_all(&line?)?;
-                    writeln!(
-                        out,
-                        "{}",
-                        ",".repeat(self.columns.len().saturating_sub(cells.max(1)))
-                    )?;
-                }
-                return Ok(());
-            }
+            Some(FileFormat::Csv) => return self.assemble_csv(spool, out),
         };
 
         out.write_all(start.as_bytes())?;
         io::copy(spool, out)?;
         out.write_all(end.as_bytes())
+    }
+
+    fn assemble_csv(&self, spool: &mut dyn BufRead, out: &mut dyn Write) -> io::Result<()> {
+        writeln!(out, "{}", csv_line(&self.columns))?;
+
+        let mut parts = spool.split(END);
+        while let (Some(cell_count), Some(line)) = (parts.next(), parts.next()) {
+            let cell_count: usize = String::from_utf8_lossy(&cell_count?).parse().unwrap_or(0);
+            out.write_all(&line?)?;
+
+            // Rows that were written before a column was added are padded with empty cells.
+            let missing_cells = self.columns.len().saturating_sub(cell_count.max(1));
+            writeln!(out, "{}", ",".repeat(missing_cells))?;
+        }
+        Ok(())
     }
 }

@@ -9,6 +9,19 @@ pub(in crate::read) fn geojson(bytes: &[u8]) -> Option<String> {
         .geometry(NESTING_MAX)
 }
 
+/// The geometry type codes.
+const POINT: u32 = 1;
+const LINE_STRING: u32 = 2;
+const POLYGON: u32 = 3;
+const MULTI_POINT: u32 = 4;
+const MULTI_LINE_STRING: u32 = 5;
+const MULTI_POLYGON: u32 = 6;
+const GEOMETRY_COLLECTION: u32 = 7;
+const COMPOUND_CURVE: u32 = 9;
+const CURVE_POLYGON: u32 = 10;
+const MULTI_CURVE: u32 = 11;
+const MULTI_SURFACE: u32 = 12;
+
 struct Reader<'a> {
     input: &'a [u8],
     is_little_endian: bool,
@@ -21,21 +34,21 @@ impl Reader<'_> {
         let depth = depth.checked_sub(1)?;
         Some(match self.header()? {
             // An empty point has NaN as its coordinates.
-            1 => object("Point", &self.point()?.unwrap_or_else(|| "[]".to_owned())),
-            2 => object("LineString", &self.coordinates(2)?),
-            3 => object("Polygon", &self.coordinates(3)?),
-            4 => object("MultiPoint", &self.parts(1)?),
-            5 => object("MultiLineString", &self.parts(2)?),
-            6 => object("MultiPolygon", &self.parts(3)?),
-            7 => {
+            POINT => object("Point", &self.point()?.unwrap_or_else(|| "[]".to_owned())),
+            LINE_STRING => object("LineString", &self.coordinates(LINE_STRING)?),
+            POLYGON => object("Polygon", &self.coordinates(POLYGON)?),
+            MULTI_POINT => object("MultiPoint", &self.parts(POINT)?),
+            MULTI_LINE_STRING => object("MultiLineString", &self.parts(LINE_STRING)?),
+            MULTI_POLYGON => object("MultiPolygon", &self.parts(POLYGON)?),
+            GEOMETRY_COLLECTION => {
                 let parts = self.list(|reader| reader.geometry(depth))?;
                 format!(r#"{{"type":"GeometryCollection","geometries":{parts}}}"#)
             }
             // Programs use the types for curves also when all segments are straight.
-            9 => object("LineString", &self.line(9)?),
-            10 => object("Polygon", &self.polygon(10)?),
-            11 => object("MultiLineString", &self.members(Self::line)?),
-            12 => object("MultiPolygon", &self.members(Self::polygon)?),
+            COMPOUND_CURVE => object("LineString", &self.line(COMPOUND_CURVE)?),
+            CURVE_POLYGON => object("Polygon", &self.polygon(CURVE_POLYGON)?),
+            MULTI_CURVE => object("MultiLineString", &self.members(Self::line)?),
+            MULTI_SURFACE => object("MultiPolygon", &self.members(Self::polygon)?),
             _ => return None,
         })
     }
@@ -48,28 +61,38 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a line string (2), or a compound curve (9) of line strings.
+    /// Reads a line string, or a compound curve of line strings.
     fn line(&mut self, kind: u32) -> Option<String> {
-        if kind != 9 {
-            return (kind == 2).then(|| self.coordinates(2))?;
+        match kind {
+            LINE_STRING => self.coordinates(LINE_STRING),
+            COMPOUND_CURVE => self.compound_curve(),
+            _ => None,
         }
+    }
+
+    fn compound_curve(&mut self) -> Option<String> {
         let mut points = Vec::new();
-        for _ in 0..u32::from_le_bytes(self.bytes()?) {
-            self.header().filter(|found| *found == 2)?;
+        let part_count = u32::from_le_bytes(self.bytes()?);
+        for _ in 0..part_count {
+            if self.header()? != LINE_STRING {
+                return None;
+            }
+
             // Each part begins with the last point of the part before it.
             points.pop();
-            for _ in 0..u32::from_le_bytes(self.bytes()?) {
+            let point_count = u32::from_le_bytes(self.bytes()?);
+            for _ in 0..point_count {
                 points.push(self.point()?);
             }
         }
         list(points.into_iter())
     }
 
-    /// Reads a polygon (3), or a curve polygon (10) with straight rings.
+    /// Reads a polygon, or a curve polygon with straight rings.
     fn polygon(&mut self, kind: u32) -> Option<String> {
         match kind {
-            3 => self.coordinates(3),
-            10 => self.members(Self::line),
+            POLYGON => self.coordinates(POLYGON),
+            CURVE_POLYGON => self.members(Self::line),
             _ => None,
         }
     }
@@ -78,6 +101,9 @@ impl Reader<'_> {
     fn header(&mut self) -> Option<u32> {
         self.is_little_endian = self.bytes()? == [1];
         let code = u32::from_le_bytes(self.bytes()?);
+
+        // The extended form has flags in the three highest bits, and ISO adds thousands to the
+        // type.
         let flags = code >> 29;
         let code = code & 0x1fff_ffff;
         self.has_z = flags & 4 != 0 || matches!(code / 1_000, 1 | 3);

@@ -124,11 +124,11 @@ impl Database {
         columns: &[Declaration],
         mut visit: impl FnMut(&[ValueRef<'_>]) -> bool,
     ) -> Result<(), Failure> {
-        let term = |column: &Declaration| {
+        let select_term = |column: &Declaration| {
             if column.is_stored { quote(&column.name) } else { "NULL".to_owned() }
         };
-        let terms = columns.iter().map(term).collect::<Vec<_>>().join(",");
-        let query = format!("SELECT {terms} FROM {} NOT INDEXED", quote(table));
+        let select_list = columns.iter().map(select_term).collect::<Vec<_>>().join(",");
+        let query = format!("SELECT {select_list} FROM {} NOT INDEXED", quote(table));
         self.spend(query.len())?;
 
         let mut statement = self.connection.prepare(&query)?;
@@ -202,7 +202,7 @@ fn restrict(connection: &mut Connection, file_bytes: usize, work: usize) -> rusq
         connection.set_db_config(setting, is_on)?;
     }
 
-    for (limit, most) in [
+    for (limit, maximum) in [
         // Text in UTF-16 can grow by half.
         (Limit::SQLITE_LIMIT_LENGTH, file_bytes.saturating_mul(2)),
         (Limit::SQLITE_LIMIT_SQL_LENGTH, SQLITE_STATEMENT_BYTES_MAX),
@@ -210,7 +210,7 @@ fn restrict(connection: &mut Connection, file_bytes: usize, work: usize) -> rusq
         (Limit::SQLITE_LIMIT_ATTACHED, 0),
         (Limit::SQLITE_LIMIT_WORKER_THREADS, 0),
     ] {
-        connection.set_limit(limit, i32::try_from(most).unwrap_or(i32::MAX))?;
+        connection.set_limit(limit, i32::try_from(maximum).unwrap_or(i32::MAX))?;
     }
 
     // A cell takes up to four instructions, so a scan uses up its own budget first.

@@ -34,11 +34,11 @@ struct Doubts {
 }
 
 impl Layer<'_> {
-    /// Reads as many rows as fit within `left`, and subtracts them from it.
+    /// Reads as many rows as fit within `budget`, and subtracts them from it.
     pub(super) fn read(
         &self,
         database: &Database,
-        left: &mut GridBudget,
+        budget: &mut GridBudget,
     ) -> Result<Table, Failure> {
         let (mut columns, computed): (Vec<_>, Vec<_>) =
             database.columns(self.name)?.into_iter().partition(|column| column.is_stored);
@@ -47,14 +47,14 @@ impl Layer<'_> {
         };
         // The sort is stable, so it only moves the geometry column last.
         columns.sort_by_key(is_geometry);
-        let attributes = columns.iter().take_while(|column| !is_geometry(column)).count();
+        let attribute_count = columns.iter().take_while(|column| !is_geometry(column)).count();
 
-        let mut grid = Grid::new(*left).with_columns(columns.len());
+        let mut grid = Grid::new(*budget).with_columns(columns.len());
         let mut doubts = Doubts::default();
         let scanned = database.scan(self.name, &columns, |values| {
             let mut cells = Vec::with_capacity(values.len());
             for (index, (value, column)) in values.iter().zip(&columns).enumerate() {
-                let cell = if index < attributes {
+                let cell = if index < attribute_count {
                     doubts.attribute(*value, &column.type_name)
                 } else {
                     doubts.geometry(*value).into()
@@ -67,7 +67,7 @@ impl Layer<'_> {
             grid.add(cells.iter().map(|cell| &**cell).enumerate())
         });
 
-        *left = grid.left;
+        *budget = grid.left;
         match scanned {
             Err(Failure::TooLarge) => grid.is_cut = true,
             other => other?,
@@ -76,23 +76,30 @@ impl Layer<'_> {
             return Err(Failure::TooLarge);
         }
 
-        let headings = self.headings(&columns, attributes, &grid);
+        let headings = self.headings(&columns, attribute_count, &grid);
         let mut table = Table::declared(grid, headings);
         doubts.record_in(&mut table);
         warn_of_computed(&mut table, &computed);
         Ok(table)
     }
 
-    /// Returns the headings of the first `attributes` columns, and of the geometry column after
-    /// them.
-    fn headings(&self, columns: &[Declaration], attributes: usize, grid: &Grid) -> Vec<Heading> {
+    /// Returns the headings of the first `attribute_count` columns, and of the geometry column
+    /// after them.
+    fn headings(
+        &self,
+        columns: &[Declaration],
+        attribute_count: usize,
+        grid: &Grid,
+    ) -> Vec<Heading> {
         let heading = |(index, column): (usize, &Declaration)| {
-            let (name, declared) = if index < attributes {
+            let (name, declared) = if index < attribute_count {
                 let is_long = grid.drafts.get(index).is_some_and(scalar::has_long_integers);
                 (column.name.as_str(), kind(&column.type_name, is_long))
             } else {
-                let is_taken =
-                    columns.iter().take(attributes).any(|column| column.name == geometry::COLUMN);
+                let is_taken = columns
+                    .iter()
+                    .take(attribute_count)
+                    .any(|column| column.name == geometry::COLUMN);
                 let name = if is_taken { geometry::OTHER_COLUMN } else { geometry::COLUMN };
                 (name, Some(Kind::Geometry))
             };
@@ -184,7 +191,10 @@ fn geojson(bytes: &[u8]) -> Option<String> {
     if flags & IS_EMPTY != 0 {
         return Some(String::new());
     }
-    let box_bytes = *[0, 32, 48, 48, 64].get(usize::from(flags >> 1 & 7))?;
+
+    // Three bits state which dimensions the bounding box has.
+    let box_kind = usize::from(flags >> 1 & 7);
+    let box_bytes = *[0, 32, 48, 48, 64].get(box_kind)?;
     let text = wkb::geojson(rest.get(box_bytes..)?)?;
     Some(if text.contains(|mark: char| mark.is_ascii_digit()) { text } else { String::new() })
 }

@@ -67,7 +67,7 @@ impl NestedFields {
 
     /// Adds the fields in a row's cells, each below the name of its column.
     pub(in crate::read) fn add_row(&mut self, row: &Members<'_>) {
-        for (name, value) in row.0.iter().filter(|(_, value)| value.get().starts_with('{')) {
+        for (name, value) in row.entries.iter().filter(|(_, value)| value.get().starts_with('{')) {
             if let Some(column) = self.root.child_mut(name, &mut self.count) {
                 column.add(value, 1, &mut self.count);
             }
@@ -101,8 +101,8 @@ impl Field {
             return;
         }
 
-        self.widest = self.widest.max(object.0.len());
-        for (key, inner) in &object.0 {
+        self.widest = self.widest.max(object.entries.len());
+        for (key, inner) in &object.entries {
             let name = if is_id(key) {
                 self.id_keys += 1;
                 ANY_ID

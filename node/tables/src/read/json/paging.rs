@@ -60,7 +60,7 @@ fn normalised(name: &str) -> String {
 }
 
 /// Reads a count. It may be a string, or an object with a `value` as in Elasticsearch.
-fn count(value: &RawValue) -> Option<usize> {
+fn as_count(value: &RawValue) -> Option<usize> {
     raw::text(Members::of(value).map_or(Some(value), |object| object.find("value"))?).parse().ok()
 }
 
@@ -120,26 +120,30 @@ impl Paging {
         self.signs.contains(&sign)
     }
 
-    fn mark(&mut self, sign: Sign, is_given: bool) {
+    fn mark_if(&mut self, sign: Sign, is_given: bool) {
         if is_given && !self.has(sign) {
             self.signs.push(sign);
         }
     }
 
+    fn mark(&mut self, sign: Sign) {
+        self.mark_if(sign, true);
+    }
+
     /// Reads the members of an object that contains the rows, or of an envelope at some `depth`.
     fn read(&mut self, object: &Members<'_>, depth: usize) {
-        for (name, value) in &object.0 {
+        for (name, value) in &object.entries {
             // Without its punctuation, this name of OData's would be an ordinary word.
             let is_odata = ["__count", "@count"].contains(&&**name);
-            let member = name;
-            let name = normalised(if is_odata { "@odata.count" } else { name });
-            self.read_member(&name, value);
-            self.read_token(member, &name, value);
-            if name == "properties" {
+            let key = normalised(if is_odata { "@odata.count" } else { name });
+            self.read_member(&key, value);
+            self.read_token(name, &key, value);
+
+            if key == "properties" {
                 // ArcGIS has its flag here in GeoJSON. The other properties are the publisher's.
                 let properties = Members::of(value).unwrap_or_default();
-                self.mark(Sign::More, properties.text("exceededTransferLimit") == "true");
-            } else if is_listed(&name, ENVELOPES) && depth < ENVELOPE_DEPTH_MAX {
+                self.mark_if(Sign::More, properties.text("exceededTransferLimit") == "true");
+            } else if is_listed(&key, ENVELOPES) && depth < ENVELOPE_DEPTH_MAX {
                 self.read(&Members::of(value).unwrap_or_default(), depth + 1);
             }
         }
@@ -148,49 +152,55 @@ impl Paging {
     fn read_member(&mut self, name: &str, value: &RawValue) {
         let is_true = value.get() == "true";
         match name {
-            "total" => self.bare_total = self.bare_total.max(count(value)),
-            "count" => self.bare_count = self.bare_count.max(count(value)),
+            "total" => self.bare_total = self.bare_total.max(as_count(value)),
+            "count" => self.bare_count = self.bare_count.max(as_count(value)),
             "offset" | "skip" => {
-                self.offset = count(value).unwrap_or(0);
-                self.mark(Sign::Offset, count(value).is_some());
+                self.offset = as_count(value).unwrap_or(0);
+                self.mark_if(Sign::Offset, as_count(value).is_some());
             }
-            "page" | "currentpage" | "pagenumber" => self.mark(Sign::Paged, count(value).is_some()),
-            "pagination" | "paging" => self.mark(Sign::Paged, true),
-            "totalwasestimated" => self.mark(Sign::Estimate, is_true),
+            "page" | "currentpage" | "pagenumber" => {
+                self.mark_if(Sign::Paged, as_count(value).is_some());
+            }
+            "pagination" | "paging" => self.mark(Sign::Paged),
+            "totalwasestimated" => self.mark_if(Sign::Estimate, is_true),
             "haspreviouspage" => {
-                self.mark(Sign::Previous, is_true);
-                self.mark(Sign::Link, is_true);
+                self.mark_if(Sign::Previous, is_true);
+                self.mark_if(Sign::Link, is_true);
             }
-            "partial" => self.mark(Sign::Incomplete, is_true),
-            "links" => {
-                let links = raw::items(value).into_iter().flatten().filter_map(Members::of);
-                let mut links: Vec<_> =
-                    links.filter(|link| is_listed(&link.text("rel"), RELATIONS)).collect();
-                // Links to JSON are read first, because the first link to a next page is the one
-                // that is kept.
-                links.sort_by_key(|link| !link.text("type").contains("json"));
-                for link in links.iter().filter(|link| !link.text("href").is_empty()) {
-                    self.mark(Sign::Link, true);
-                    self.read_relation(&link.text("rel"), link.text("href").into_owned());
-                }
-            }
+            "partial" => self.mark_if(Sign::Incomplete, is_true),
+            "links" => self.read_links(value),
             _ if is_listed(name, RELATIONS) => {
                 let Some(target) = target(value) else { return };
                 self.read_relation(name, target);
             }
-            _ if is_listed(name, TOTALS) => self.total = self.total.max(count(value)),
-            _ if is_listed(name, LIMITS) => self.limit = count(value),
+            _ if is_listed(name, TOTALS) => self.total = self.total.max(as_count(value)),
+            _ if is_listed(name, LIMITS) => self.limit = as_count(value),
             _ if is_listed(name, PAGE_COUNTS) => {
-                self.pages = count(value);
-                self.mark(Sign::Link, self.pages > Some(1));
+                self.pages = as_count(value);
+                self.mark_if(Sign::Link, self.pages > Some(1));
             }
             _ if is_listed(name, CURSORS) => {
                 let Some(target) = target(value) else { return };
-                self.mark(Sign::Link, true);
+                self.mark(Sign::Link);
                 self.read_relation("next", target);
             }
-            _ if is_listed(name, FLAGS) => self.mark(Sign::More, is_true),
+            _ if is_listed(name, FLAGS) => self.mark_if(Sign::More, is_true),
             _ => {}
+        }
+    }
+
+    /// Reads a list of links, each with its relation.
+    fn read_links(&mut self, list: &RawValue) {
+        let links = raw::items(list).into_iter().flatten().filter_map(Members::of);
+        let mut links: Vec<_> =
+            links.filter(|link| is_listed(&link.text("rel"), RELATIONS)).collect();
+
+        // Links to JSON are read first, because the first link to a next page is the one that is
+        // kept.
+        links.sort_by_key(|link| !link.text("type").contains("json"));
+        for link in links.iter().filter(|link| !link.text("href").is_empty()) {
+            self.mark(Sign::Link);
+            self.read_relation(&link.text("rel"), link.text("href").into_owned());
         }
     }
 
@@ -207,8 +217,8 @@ impl Paging {
 
     fn read_relation(&mut self, relation: &str, target: String) {
         let is_url = target.starts_with('/') || target.contains('?') || target.contains("://");
-        self.mark(if is_url || target.contains('=') { Sign::Link } else { Sign::Token }, true);
-        self.mark(if relation == "next" { Sign::Next } else { Sign::Previous }, true);
+        self.mark(if is_url || target.contains('=') { Sign::Link } else { Sign::Token });
+        self.mark(if relation == "next" { Sign::Next } else { Sign::Previous });
         if relation == "next" && is_url {
             self.next.get_or_insert(target);
         }
@@ -235,6 +245,8 @@ impl Paging {
 
     /// Returns the number of rows on all pages, if the response states it.
     fn stated_total(&self, list: &List<'_>) -> Option<usize> {
+        // Members called `count` and `total` may be about something else than the rows of all
+        // pages.
         let count = self.bare_count.filter(|count| *count > list.items.len());
         let is_of_rows = |total: &usize| {
             *total == list.items.len()
@@ -266,9 +278,15 @@ fn is_sum_of_column(total: usize, list: &List<'_>) -> bool {
     for item in &list.items {
         let row = Members::of(item).unwrap_or_default();
         let properties = row.object("properties");
-        let named = row.0.iter().chain(&properties.0).map(|(name, cell)| (name.to_string(), *cell));
-        let placed = raw::items(item).into_iter().flatten().enumerate();
-        for (column, cell) in named.chain(placed.map(|(at, cell)| (at.to_string(), cell))) {
+        // A column is known by its name in an object, and by its position in an array.
+        let named = row
+            .entries
+            .iter()
+            .chain(&properties.entries)
+            .map(|(name, cell)| (name.to_string(), *cell));
+        let items = raw::items(item).into_iter().flatten().enumerate();
+        let positional = items.map(|(position, cell)| (position.to_string(), cell));
+        for (column, cell) in named.chain(positional) {
             if let Ok(number) = raw::text(cell).parse::<f64>() {
                 *sums.entry(column).or_default() += number;
             }

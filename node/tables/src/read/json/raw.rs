@@ -8,7 +8,9 @@ use serde_json::value::RawValue;
 
 /// The members of an object, in order.
 #[derive(Default)]
-pub(in crate::read) struct Members<'a>(pub(in crate::read) Vec<(Cow<'a, str>, &'a RawValue)>);
+pub(in crate::read) struct Members<'a> {
+    pub(in crate::read) entries: Vec<(Cow<'a, str>, &'a RawValue)>,
+}
 
 impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -25,7 +27,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
                 while let Some((Name(name), value)) = map.next_entry()? {
                     members.push((name, value));
                 }
-                Ok(Members(members))
+                Ok(Members { entries: members })
             }
         }
         deserializer.deserialize_map(Object)
@@ -39,7 +41,7 @@ impl<'a> Members<'a> {
     }
 
     pub(in crate::read) fn find(&self, name: &str) -> Option<&'a RawValue> {
-        self.0.iter().find(|(found, _)| found == name).map(|(_, value)| *value)
+        self.entries.iter().find(|(key, _)| key == name).map(|(_, value)| *value)
     }
 
     /// Returns a member as text, which is empty if there is none.

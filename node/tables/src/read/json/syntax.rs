@@ -17,8 +17,10 @@ pub(crate) fn is_json(text: &str) -> bool {
         rest = rest.get(length..).unwrap_or_default().trim_start();
     }
     // Delimited files have comments too, and may go on with a section such as `[Data]`.
-    let inside = |mark| rest.strip_prefix(mark).unwrap_or_default().trim_start();
-    inside('{').starts_with(['"', '/']) || inside('[').starts_with(['{', '[', '/'])
+    let after = |bracket| rest.strip_prefix(bracket).unwrap_or_default().trim_start();
+    let begins_object = after('{').starts_with(['"', '/']);
+    let begins_array = after('[').starts_with(['{', '[', '/']);
+    begins_object || begins_array
 }
 
 /// Parses one value, or several in a row as in JSON Lines.
@@ -29,8 +31,9 @@ pub(super) fn values(text: &str) -> serde_json::Result<Vec<&RawValue>> {
 /// Returns the length of the comment or fence that a text begins with.
 fn comment_length(text: &str) -> Option<usize> {
     if let Some(inside) = text.strip_prefix("/*") {
-        Some(inside.find("*/").map_or(text.len(), |length| length + 4))
+        Some(inside.find("*/").map_or(text.len(), |length| length + "/**/".len()))
     } else if let Some(after) = text.strip_prefix("```") {
+        // A fence may name a language.
         Some(text.len() - after.trim_start_matches(char::is_alphanumeric).len())
     } else if text.starts_with("//") || text.starts_with('#') {
         Some(text.find(['\r', '\n']).unwrap_or(text.len()))
@@ -42,14 +45,26 @@ fn comment_length(text: &str) -> Option<usize> {
 /// Returns the length of the string that a text begins with.
 fn string_length(text: &str) -> usize {
     let mut bytes = text.bytes().enumerate().skip(1);
-    while let Some((at, byte)) = bytes.next() {
+    while let Some((position, byte)) = bytes.next() {
         match byte {
-            b'\\' => _ = bytes.next(),
-            b'"' => return at + 1,
+            b'\\' => {
+                let _escaped = bytes.next();
+            }
+            b'"' => return position + 1,
             _ => {}
         }
     }
     text.len()
+}
+
+/// Returns the length of the string, word or single character that a text begins with.
+fn token_length(text: &str, first: char) -> usize {
+    if first == '"' {
+        return string_length(text);
+    }
+    let after_word =
+        text.trim_start_matches(|mark: char| mark.is_ascii_alphabetic() || mark == '-');
+    (text.len() - after_word.len()).max(first.len_utf8())
 }
 
 /// Returns a text without the deviations. `NaN` becomes null, and `Infinity` a string.
@@ -57,28 +72,26 @@ pub(super) fn repaired(text: &str) -> String {
     let mut output = String::with_capacity(text.len());
     let mut rest = text;
     // The position in `output` of a comma that no value has followed yet.
-    let mut comma = None;
+    let mut pending_comma = None;
     while let Some(first) = rest.chars().next() {
         let comment = comment_length(rest);
-        let is_of_word = |mark: char| mark.is_ascii_alphabetic() || mark == '-';
-        let length = comment.unwrap_or_else(|| match first {
-            '"' => string_length(rest),
-            _ => (rest.len() - rest.trim_start_matches(is_of_word).len()).max(first.len_utf8()),
-        });
+        let length = comment.unwrap_or_else(|| token_length(rest, first));
         let (token, after) = rest.split_at(length);
         rest = after;
 
-        if comment.is_some() || first.is_whitespace() || first == '\0' {
+        let is_spacing = comment.is_some() || first.is_whitespace() || first == '\0';
+        if is_spacing {
+            // Line breaks stay, so that errors name the right line.
             output.extend(token.chars().map(|mark| if mark == '\n' { mark } else { ' ' }));
             continue;
         }
 
-        if let Some(at) = comma.take()
+        if let Some(trailing_comma) = pending_comma.take()
             && matches!(first, ']' | '}')
         {
-            output.replace_range(at..=at, " ");
+            output.replace_range(trailing_comma..=trailing_comma, " ");
         }
-        comma = (first == ',').then_some(output.len());
+        pending_comma = (first == ',').then_some(output.len());
         output.push_str(match token {
             "NaN" | "nan" | "-nan" => "null",
             "Infinity" | "inf" | "Inf" => "\"Infinity\"",
@@ -88,7 +101,7 @@ pub(super) fn repaired(text: &str) -> String {
     }
 
     // JSON Lines may end with a comma too.
-    output.truncate(comma.unwrap_or(output.len()));
+    output.truncate(pending_comma.unwrap_or(output.len()));
     output
 }
 
@@ -107,12 +120,12 @@ pub(super) fn remark(first_error: &serde_json::Error) -> Sentence {
 pub(super) fn refusal(text: &str, error: &serde_json::Error) -> Refusal {
     let line = error.line();
     let column = error.column();
-    let found = text.split('\n').nth(line.saturating_sub(1)).unwrap_or_default();
-    let found = found.as_bytes().get(column.saturating_sub(1));
+    let line_text = text.split('\n').nth(line.saturating_sub(1)).unwrap_or_default();
+    let byte_at_error = line_text.as_bytes().get(column.saturating_sub(1));
     let reason = error.to_string();
 
     // `serde_json` does not expose the exact cause, so it is recognised by its message.
-    let (swedish, english) = match found {
+    let (swedish, english) = match byte_at_error {
         _ if error.is_eof() => ("filen är avkortad", "the file is cut off"),
         Some(b'\'') => ("text står inom enkla citattecken", "a text has single quotation marks"),
         _ if reason.starts_with("key must") => {

@@ -15,11 +15,14 @@ pub(super) fn find<'a>(
     let step = layout.data.len().div_ceil(SAMPLE_ROWS).max(1);
     let mut sample: Vec<usize> = layout.data.clone().step_by(step).map(length).collect();
     sample.sort_unstable();
-    let usual = sample.get(sample.len() / 2).copied().unwrap_or_default();
-    let longest = layout.header.iter().map(|row| length(*row)).fold(usual, usize::max);
+    let median = sample.get(sample.len() / 2).copied().unwrap_or_default();
+    let longest_expected = layout.header.iter().map(|row| length(*row)).fold(median, usize::max);
     layout.data.clone().filter(move |row| {
         let cells = length(*row);
-        let is_piece = || cells * 2 < usual || cells + length(row + 1) == usual + 1;
-        cells > longest || (cells < usual && is_piece())
+        let is_far_too_short = || cells * 2 < median;
+        // A line break splits one cell in two, so the pieces have one cell more than a row.
+        let is_completed_by_next = || cells + length(row + 1) == median + 1;
+        cells > longest_expected
+            || (cells < median && (is_far_too_short() || is_completed_by_next()))
     })
 }

@@ -23,14 +23,15 @@ fn begins_with_note_word(text: &str) -> bool {
 }
 
 /// Returns whether a row begins as only notes do: with `Source:`, a star or a footnote number.
-pub(super) fn is_marked(row: &Row<'_>) -> bool {
+pub(super) fn is_marked_as_note(row: &Row<'_>) -> bool {
     let text = row.label();
     let after_number = text.trim_start_matches(|mark: char| mark.is_ascii_digit());
-    let is_footnote =
-        (1..=2).contains(&(text.len() - after_number.len())) && after_number.starts_with(')');
+    let digits = text.len() - after_number.len();
+    let is_footnote = (1..=2).contains(&digits) && after_number.starts_with(')');
     let is_symbol = text.starts_with(['*', '©', '¹', '²', '³', '†']) || text.starts_with("# ");
-    (begins_with_note_word(text) && text.contains([':', '!']))
-        || (row.count == 1 && (is_footnote || is_symbol || text.starts_with("---")))
+    let is_ruler = text.starts_with("---");
+    let has_note_caption = begins_with_note_word(text) && text.contains([':', '!']);
+    has_note_caption || (row.count == 1 && (is_footnote || is_symbol || is_ruler))
 }
 
 fn is_prose(row: &Row<'_>) -> bool {
@@ -47,29 +48,32 @@ pub(super) fn is_total(row: &Row<'_>) -> bool {
 
 /// Returns whether a row resembles the rows of a table.
 pub(super) fn looks_like_data(row: &Row<'_>, profile: &Profile) -> bool {
-    let amounts = profile.amounts().count();
-    let fits = |column: &usize| !matches!(row.cell(*column).look, Look::Blank | Look::Words);
-    let fitting = profile.amounts().filter(fits).count();
-    let is_full = row.count >= profile.count;
-    !is_marked(row)
-        && if amounts == 0 {
-            is_full
-        } else {
-            fitting > 0
-                && (is_full
-                    || (row.count > 1 && (row.count * 2 > profile.count || fitting * 2 >= amounts)))
-        }
+    if is_marked_as_note(row) {
+        return false;
+    }
+    let is_full = row.count >= profile.usual_count;
+    let amount_columns = profile.amount_columns().count();
+    if amount_columns == 0 {
+        return is_full;
+    }
+    let has_amount = |column: &usize| row.cell(*column).look.is_amount_or_missing();
+    let amounts = profile.amount_columns().filter(has_amount).count();
+    let is_half_full = row.count * 2 > profile.usual_count || amounts * 2 >= amount_columns;
+    amounts > 0 && (is_full || (row.count > 1 && is_half_full))
 }
 
 /// Returns whether a row has the shape of a note: one cell, or text where the table has amounts.
 pub(super) fn may_be_note(row: &Row<'_>, profile: &Profile) -> bool {
-    let values = || profile.amounts().filter(|column| *column > profile.first());
-    let has_value =
-        values().any(|column| !matches!(row.cell(column).look, Look::Blank | Look::Words));
-    let is_labelled = row.label().ends_with(':') && row.count < profile.count;
-    is_marked(row)
-        || (row.count == 2 && is_labelled)
-        || (!has_value && (row.count == 1 || (row.count == 2 && values().count() > 0)))
+    let value_columns =
+        || profile.amount_columns().filter(|column| *column > profile.first_column());
+    let has_value = value_columns().any(|column| row.cell(column).look.is_amount_or_missing());
+    let is_labelled = row.label().ends_with(':') && row.count < profile.usual_count;
+    let has_shape_of_note = match row.count {
+        1 => !has_value,
+        2 => is_labelled || (!has_value && value_columns().count() > 0),
+        _ => false,
+    };
+    is_marked_as_note(row) || has_shape_of_note
 }
 
 /// Returns the end of the data among some rows.
@@ -78,39 +82,43 @@ pub(super) fn infer(sheet: &Sheet<'_>, rows: Range<usize>, doubts: &mut Vec<Doub
     let profile = Profile::new(&sample);
     let is_one_column = sample.iter().all(|row| row.count < 2);
 
-    let tail = (rows.start + 1..rows.end).rev().take(FOOT_ROWS).map(|index| sheet.row(index));
-    let mut tail: Vec<Row<'_>> = tail.take_while(|row| may_be_note(row, &profile)).collect();
-    tail.reverse();
-    let body_end = tail.first().map_or(rows.end, |row| row.index);
+    let possible_notes =
+        (rows.start + 1..rows.end).rev().take(FOOT_ROWS).map(|index| sheet.row(index));
+    let mut possible_notes: Vec<Row<'_>> =
+        possible_notes.take_while(|row| may_be_note(row, &profile)).collect();
+    possible_notes.reverse();
+    let body_end = possible_notes.first().map_or(rows.end, |row| row.index);
     let has_headings = sample.iter().any(|row| row.index < body_end && row.count == 1);
 
     let begins_notes = |row: &&Row<'_>| {
         let is_sentence = is_prose(row) && row.label().ends_with('.') && !has_headings;
         let is_hinted = row.count == 1 && (is_sentence || begins_with_note_word(row.label()));
         if is_one_column {
-            row.is_below_gap && is_marked(row)
+            row.is_below_gap && is_marked_as_note(row)
         } else {
-            row.is_below_gap || is_marked(row) || is_hinted
+            row.is_below_gap || is_marked_as_note(row) || is_hinted
         }
     };
 
-    let first = tail.iter().find(begins_notes);
-    let end = first.map_or(rows.end, |row| row.index);
-    if let Some(row) = first {
-        let is_text = row.count == 1 && (is_prose(row) || row.label().ends_with(':'));
-        let is_sure = is_marked(row) || (row.is_below_gap && is_text);
-        if !is_sure {
-            doubts.push(Doubt::NotesMayBeData(end));
-        }
+    let first_note = possible_notes.iter().find(begins_notes);
+    let end = first_note.map_or(rows.end, |row| row.index);
+    if first_note.is_some_and(|row| !is_plainly_note(row)) {
+        doubts.push(Doubt::NotesMayBeData(end));
     }
 
     let is_lone_text = |row: &&Row<'_>| {
-        row.index < end && row.count == 1 && is_prose(row) && !has_headings && !is_one_column
+        let are_lone_cells_usual = has_headings || is_one_column;
+        row.index < end && row.count == 1 && is_prose(row) && !are_lone_cells_usual
     };
-    let odd = tail.iter().find(is_lone_text).map(|row| row.index);
-    let odd = odd.or_else(|| odd_last_block(sheet, rows.start..end, &profile));
-    doubts.extend(odd.map(Doubt::DataMayBeNotes));
+    let doubtful_row = possible_notes.iter().find(is_lone_text).map(|row| row.index);
+    let doubtful_row = doubtful_row.or_else(|| odd_last_block(sheet, rows.start..end, &profile));
+    doubts.extend(doubtful_row.map(Doubt::DataMayBeNotes));
     end
+}
+
+fn is_plainly_note(row: &Row<'_>) -> bool {
+    let is_text = row.count == 1 && (is_prose(row) || row.label().ends_with(':'));
+    is_marked_as_note(row) || (row.is_below_gap && is_text)
 }
 
 /// Returns the first row after the last blank row, if nothing from there on resembles the table.
@@ -143,8 +151,10 @@ pub(super) fn find(
     let has_label = |row: &usize| *row > rows.start && wording(&sheet.row(*row)) == label;
     let profile = Profile::new(&sheet.sample(rows.clone()));
     let is_data = |row: &usize| looks_like_data(&sheet.row(*row), &profile);
-    rows.end.checked_sub(count).filter(has_label).or_else(|| {
-        let found = rows.clone().rev().take(FOOT_ROWS).find(has_label)?;
-        (found + 1..rows.end).find(is_data).is_none().then_some(found)
-    })
+    if let Some(stated_row) = rows.end.checked_sub(count).filter(has_label) {
+        return Some(stated_row);
+    }
+    let labelled_row = rows.clone().rev().take(FOOT_ROWS).find(has_label)?;
+    let has_data_below = (labelled_row + 1..rows.end).any(|row| is_data(&row));
+    (!has_data_below).then_some(labelled_row)
 }

@@ -2,6 +2,8 @@
 //!
 //! Invariant: a stated row is used as stated, or there is a `schema-misfit` warning.
 
+use core::ops::Range;
+
 use super::doubt::Doubt;
 use super::sample::Sheet;
 use super::{Layout, footer, header};
@@ -15,12 +17,11 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
         doubts.push(misfit);
         None
     });
-    // The other rows of a dialect whose header is missing cannot be trusted either.
-    let inferred = Dialect::default();
-    let dialect =
-        if dialect.header_rows.is_some() && stated.is_none() { &inferred } else { dialect };
-
     let is_inferred = stated.is_none();
+    // The other rows of a dialect whose header is missing cannot be trusted either.
+    let is_header_missing = dialect.header_rows.is_some() && is_inferred;
+    let dialect = if is_header_missing { &Dialect::default() } else { dialect };
+
     let mut guesses = Vec::new();
     let mut layout = match stated {
         Some(header) => {
@@ -31,13 +32,12 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
     };
 
     // A stated row overrides an inferred header, but must come after a stated one.
-    let mut least = if is_inferred { 0 } else { layout.header.last().map_or(0, |last| last + 1) };
+    let mut first_free_row =
+        if is_inferred { 0 } else { layout.header.last().map_or(0, |last| last + 1) };
     if let Some(number) = dialect.unit_row {
-        if let Some(row) = exact_row(grid, number).filter(|row| *row >= least) {
-            layout.header.retain(|header| *header < row);
-            layout.units = Some(row);
-            layout.data.start = row + 1;
-            least = row + 1;
+        if let Some(row) = exact_row(grid, number).filter(|row| *row >= first_free_row) {
+            put_units_at(&mut layout, row);
+            first_free_row = row + 1;
             guesses.retain(|guess| !matches!(guess, Doubt::Units(_)));
         } else {
             doubts.push(Doubt::UnitsMisfit(number));
@@ -45,10 +45,9 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
     }
 
     if let Some(number) = dialect.first_row {
-        if let Some(row) = grid.row_from(number).filter(|row| number > 0 && *row >= least) {
-            layout.header.retain(|header| *header < row);
-            layout.units = layout.units.filter(|units| *units < row);
-            layout.data.start = row;
+        if let Some(row) = grid.row_from(number).filter(|row| number > 0 && *row >= first_free_row)
+        {
+            start_data_at(&mut layout, row);
             guesses.retain(|guess| guess.row().is_some_and(|guessed| guessed < row));
         } else {
             doubts.push(Doubt::FirstRowMisfit(number));
@@ -59,23 +58,43 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
         guesses = vec![Doubt::NoHeader(layout.data.start)];
     }
     doubts.append(&mut guesses);
-
-    layout.data.end = match dialect.footer_rows {
-        // The end of the file was not read.
-        _ if grid.is_cut => grid.rows,
-        Some(count @ 1..) if let Some(label) = &dialect.footer_label => {
-            footer::find(sheet, layout.data.clone(), label, count).unwrap_or_else(|| {
-                doubts.push(Doubt::FooterGone);
-                footer::infer(sheet, layout.data.clone(), doubts)
-            })
-        }
-        Some(count) if count == 0 || count < layout.data.len() => grid.rows - count,
-        stated => {
-            doubts.extend(stated.map(Doubt::FooterMisfit));
-            footer::infer(sheet, layout.data.clone(), doubts)
-        }
-    };
+    layout.data.end = end_of_data(sheet, dialect, layout.data.clone(), doubts);
     layout
+}
+
+fn put_units_at(layout: &mut Layout, row: usize) {
+    layout.header.retain(|header| *header < row);
+    layout.units = Some(row);
+    layout.data.start = row + 1;
+}
+
+fn start_data_at(layout: &mut Layout, row: usize) {
+    layout.header.retain(|header| *header < row);
+    layout.units = layout.units.filter(|units| *units < row);
+    layout.data.start = row;
+}
+
+/// Returns where the notes begin among the rows below the header.
+fn end_of_data(
+    sheet: &Sheet<'_>,
+    dialect: &Dialect,
+    rows: Range<usize>,
+    doubts: &mut Vec<Doubt>,
+) -> usize {
+    if sheet.grid.is_cut {
+        // The end of the file was not read.
+        return sheet.grid.rows;
+    }
+    match (dialect.footer_rows, &dialect.footer_label) {
+        (Some(count @ 1..), Some(label)) => match footer::find(sheet, rows.clone(), label, count) {
+            Some(end) => return end,
+            None => doubts.push(Doubt::FooterGone),
+        },
+        (Some(count), _) if count == 0 || count < rows.len() => return sheet.grid.rows - count,
+        (Some(count), _) => doubts.push(Doubt::FooterMisfit(count)),
+        (None, _) => {}
+    }
+    footer::infer(sheet, rows, doubts)
 }
 
 /// Returns the row with a number, unless it is blank or beyond the file.

@@ -23,7 +23,16 @@ pub(super) enum Look {
 
 impl Look {
     fn of(text: &str) -> Self {
-        let is_date = || date::value(text, false).or_else(|| date::value(text, true)).is_some();
+        let is_date = || {
+            [false, true]
+                .into_iter()
+                .any(|is_month_first| date::value(text, is_month_first).is_some())
+        };
+        let is_number = || {
+            [true, false]
+                .into_iter()
+                .any(|has_decimal_comma| number::value(text, has_decimal_comma).is_some())
+        };
         // A lone `#` is not a missing value here, because it is a common heading for row numbers.
         if text.is_empty() {
             Self::Blank
@@ -31,7 +40,7 @@ impl Look {
             Self::Missing
         } else if is_year_or_month(text) || is_date() {
             Self::Period
-        } else if number::value(text, true).or_else(|| number::value(text, false)).is_some() {
+        } else if is_number() {
             Self::Number
         } else {
             Self::Words
@@ -40,6 +49,11 @@ impl Look {
 
     pub(super) fn is_amount(self) -> bool {
         matches!(self, Self::Period | Self::Number)
+    }
+
+    /// Returns whether the cell has an amount, or a marker in place of one.
+    pub(super) fn is_amount_or_missing(self) -> bool {
+        !matches!(self, Self::Blank | Self::Words)
     }
 }
 
@@ -59,6 +73,12 @@ fn is_year_or_month(text: &str) -> bool {
 pub(super) struct Cell<'a> {
     pub(super) text: &'a str,
     pub(super) look: Look,
+}
+
+impl Cell<'_> {
+    pub(super) fn is_words_without_digits(self) -> bool {
+        self.look == Look::Words && !self.text.contains(|mark: char| mark.is_ascii_digit())
+    }
 }
 
 /// The sampled cells of one row.
@@ -97,6 +117,11 @@ impl<'a> Row<'a> {
         self.cells.iter().any(|cell| cell.look == look)
     }
 
+    /// Returns the positions of the cells that are not blank.
+    pub(super) fn filled_columns(&self) -> impl Iterator<Item = usize> {
+        self.filled().map(|(column, _)| column)
+    }
+
     pub(super) fn has_duplicates(&self) -> bool {
         let mut seen = BTreeSet::new();
         !self.filled().all(|(_, cell)| seen.insert(cell.text))
@@ -111,7 +136,7 @@ impl<'a> Row<'a> {
     }
 
     /// Returns the columns of amounts in which this row has a name instead.
-    pub(super) fn contrasts(&self, below: &Profile) -> impl Iterator<Item = usize> {
+    pub(super) fn named_amount_columns(&self, below: &Profile) -> impl Iterator<Item = usize> {
         let differs = |(column, cell): &(usize, Cell<'_>)| match cell.look {
             Look::Words => below.look(*column).is_amount(),
             Look::Period => below.look(*column) == Look::Number,
@@ -163,15 +188,15 @@ impl<'a> Sheet<'a> {
 }
 
 /// Returns the rows after the one at a position.
-pub(super) fn after<'r, 'a>(rows: &'r [Row<'a>], position: usize) -> &'r [Row<'a>] {
+pub(super) fn rows_after<'r, 'a>(rows: &'r [Row<'a>], position: usize) -> &'r [Row<'a>] {
     rows.get(position + 1..).unwrap_or_default()
 }
 
 /// Returns the rows up to the first blank row that follows data. Notes or another table may come
 /// after that.
-pub(super) fn block<'r, 'a>(rows: &'r [Row<'a>]) -> &'r [Row<'a>] {
+pub(super) fn first_block<'r, 'a>(rows: &'r [Row<'a>]) -> &'r [Row<'a>] {
     let first = rows.iter().position(|row| row.count > 1).unwrap_or(0);
-    let length = after(rows, first).iter().take_while(|row| !row.is_below_gap).count();
+    let length = rows_after(rows, first).iter().take_while(|row| !row.is_below_gap).count();
     rows.get(..=first + length).unwrap_or(rows)
 }
 
@@ -187,28 +212,32 @@ pub(super) fn median(values: impl Iterator<Item = usize>) -> Option<usize> {
 pub(super) struct Profile {
     looks: Vec<Look>,
     /// The median number of cells that are not blank.
-    pub(super) count: usize,
+    pub(super) usual_count: usize,
 }
 
 impl Profile {
     pub(super) fn new(rows: &[Row<'_>]) -> Self {
-        let rows = block(rows);
+        let rows = first_block(rows);
         // Rows of one cell are headings or notes, if there are others.
-        let least = if rows.iter().any(|row| row.count > 1) { 2 } else { 1 };
-        let full = || rows.iter().filter(move |row| row.count >= least);
-        let look = |column: usize| {
-            let count = |look| full().filter(|row| row.cell(column).look == look).count();
+        let cells_min = if rows.iter().any(|row| row.count > 1) { 2 } else { 1 };
+        let data_rows = || rows.iter().filter(move |row| row.count >= cells_min);
+        let usual_look = |column: usize| {
+            let count = |look| data_rows().filter(|row| row.cell(column).look == look).count();
             let [periods, numbers, words] = [Look::Period, Look::Number, Look::Words].map(count);
-            match periods + numbers {
-                0 if words == 0 => Look::Blank,
-                amounts if amounts < words => Look::Words,
-                _ if periods > numbers => Look::Period,
-                _ => Look::Number,
+            let amounts = periods + numbers;
+            if amounts == 0 && words == 0 {
+                Look::Blank
+            } else if amounts < words {
+                Look::Words
+            } else if periods > numbers {
+                Look::Period
+            } else {
+                Look::Number
             }
         };
         let width = rows.first().map_or(0, |row| row.cells.len());
-        let count = median(rows.iter().map(|row| row.count)).unwrap_or(0);
-        Self { looks: (0..width).map(look).collect(), count }
+        let usual_count = median(rows.iter().map(|row| row.count)).unwrap_or(0);
+        Self { looks: (0..width).map(usual_look).collect(), usual_count }
     }
 
     pub(super) fn look(&self, column: usize) -> Look {
@@ -216,12 +245,16 @@ impl Profile {
     }
 
     /// Returns the columns of numbers or periods.
-    pub(super) fn amounts(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn amount_columns(&self) -> impl Iterator<Item = usize> {
         (0..self.looks.len()).filter(|column| self.look(*column).is_amount())
     }
 
+    pub(super) fn number_columns(&self) -> Vec<usize> {
+        self.amount_columns().filter(|column| self.look(*column) == Look::Number).collect()
+    }
+
     /// Returns the first column that has values.
-    pub(super) fn first(&self) -> usize {
+    pub(super) fn first_column(&self) -> usize {
         self.looks.iter().position(|look| *look != Look::Blank).unwrap_or(0)
     }
 }

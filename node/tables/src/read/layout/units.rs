@@ -28,11 +28,9 @@ fn is_unit(text: &str) -> bool {
     let has_examples = [" etc", "e.g.", "t.ex.", " osv"].iter().any(|word| lower.contains(word));
     let is_bracketed = text.starts_with(['(', '[']) && text.ends_with([')', ']']) && !has_examples;
     let is_value = text.starts_with(|first: char| first.is_ascii_digit() || "<>".contains(first));
-    !is_value
-        && (is_bracketed
-            || text.contains(['%', '‰', '°', '²', '³', 'µ', '€', '$'])
-            || is_known(&lower)
-            || (lower.contains(['/', ' ']) && lower.split(['/', ' ']).next().is_some_and(is_known)))
+    let has_symbol = text.contains(['%', '‰', '°', '²', '³', 'µ', '€', '$']);
+    let begins_with_unit = lower.split_once(['/', ' ']).is_some_and(|(first, _)| is_known(first));
+    !is_value && (is_bracketed || has_symbol || is_known(&lower) || begins_with_unit)
 }
 
 /// Returns whether a label states a unit of its own, as `Investeringar, mnkr` does.
@@ -46,7 +44,8 @@ pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
     let Some((row, below)) = rows.split_first().filter(|(_, below)| !below.is_empty()) else {
         return false;
     };
-    if row.filled().any(|(_, cell)| cell.look.is_amount() || cell.text.len() > 4 * UNIT_CHARS_MAX) {
+    let is_far_too_long = |text: &str| text.len() > UNIT_CHARS_MAX * char::MAX_LEN_UTF8;
+    if row.filled().any(|(_, cell)| cell.look.is_amount() || is_far_too_long(cell.text)) {
         return false;
     }
 
@@ -58,13 +57,13 @@ pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
     }
 
     let is_captioned = row.label().contains(char::is_alphabetic) && is_placeholder(row.label());
-    let known = words.iter().filter(|(_, cell)| is_unit(cell.text)).count();
+    let unit_count = words.iter().filter(|(_, cell)| is_unit(cell.text)).count();
     let all_fit = words.iter().all(|(column, cell)| {
         cell.text.chars().count() <= UNIT_CHARS_MAX
             && (profile.look(*column) != Look::Words || is_unit(cell.text))
     });
-    let has_measure = words.iter().any(|(column, cell)| {
+    let has_unit_above_amounts = words.iter().any(|(column, cell)| {
         profile.look(*column).is_amount() && (is_captioned || is_unit(cell.text))
     });
-    all_fit && has_measure && (is_captioned || known * 2 >= words.len())
+    all_fit && has_unit_above_amounts && (is_captioned || unit_count * 2 >= words.len())
 }

@@ -56,20 +56,28 @@ impl<'a> Input<'a> {
         stored: usize,
     ) -> Option<impl Iterator<Item = u64> + use<'a>> {
         let width = usize::from(width);
-        let bytes = self.take(stored.checked_mul(width)?.div_ceil(8).min(self.0.len()))?;
-        let number = move |index: usize| {
-            let bit = index * width;
-            let window = bytes.iter().skip(bit / 8).take((bit % 8 + width).div_ceil(8)).rev();
-            let window = window.fold(0_u128, |window, byte| window << 8 | u128::from(*byte));
-            u64::try_from(window >> (bit % 8) & ((1 << width) - 1)).unwrap_or_default()
+        let stored_bytes = stored.checked_mul(width)?.div_ceil(8);
+        let bytes = self.take(stored_bytes.min(self.0.len()))?;
+        if width > 64 || count.checked_mul(width)? > bytes.len() * 8 {
+            return None;
+        }
+
+        // The numbers follow each other without padding, with the least significant bit first.
+        let number_at = move |index: usize| {
+            let first_bit = index * width;
+            let shift = first_bit % 8;
+            let own_bytes = bytes.iter().skip(first_bit / 8).take((shift + width).div_ceil(8));
+            let window =
+                own_bytes.rev().fold(0_u128, |window, byte| window << 8 | u128::from(*byte));
+            let mask = (1 << width) - 1;
+            u64::try_from(window >> shift & mask).unwrap_or_default()
         };
-        (width <= 64 && count.checked_mul(width)? <= bytes.len() * 8)
-            .then(|| (0..count).map(number))
+        Some((0..count).map(number_at))
     }
 }
 
 /// Decodes the mixture of run lengths and bit packing that levels and dictionary indices have.
-pub(super) fn runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
+pub(super) fn decode_runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
     let mut input = Input(data);
     let mut numbers = Vec::new();
     if width > 32 {
@@ -79,38 +87,45 @@ pub(super) fn runs(data: &[u8], width: u8, count: usize) -> Option<Vec<u32>> {
     while numbers.len() < count {
         let header = input.count()?;
         let length = header >> 1;
-        let left = count - numbers.len();
-        if header & 1 == 1 {
+        let missing = count - numbers.len();
+        let is_bit_packed = header & 1 == 1;
+        if is_bit_packed {
+            // The length counts groups of eight numbers.
             let stored = length.checked_mul(8)?;
-            let packed = input.packed(width, stored.min(left), stored)?;
+            let packed = input.packed(width, stored.min(missing), stored)?;
             numbers.extend(packed.map(|number| u32::try_from(number).unwrap_or(u32::MAX)));
         } else {
+            // One little-endian number is repeated.
             let bytes = input.take(usize::from(width).div_ceil(8))?;
             let number = bytes.iter().rev().fold(0, |number, byte| number << 8 | u32::from(*byte));
-            numbers.resize(numbers.len() + length.min(left), number);
+            numbers.resize(numbers.len() + length.min(missing), number);
         }
     }
     Some(numbers)
 }
 
 /// Decodes integers that are stored as bit-packed differences.
-fn deltas(input: &mut Input<'_>, count: usize) -> Option<Vec<i64>> {
-    let block = input.count()?;
+fn decode_deltas(input: &mut Input<'_>, count: usize) -> Option<Vec<i64>> {
+    let block_length = input.count()?;
     let miniblocks = input.count()?;
-    let stated = input.count()?;
-    let stored = block.checked_div(miniblocks).filter(|stored| *stored > 0 && stated == count)?;
+    let stated_count = input.count()?;
+    let miniblock_length = block_length.checked_div(miniblocks)?;
+    if miniblock_length == 0 || stated_count != count {
+        return None;
+    }
 
     let mut last = input.zigzag()?;
     let mut numbers = vec![last; count.min(1)];
     while numbers.len() < count {
-        let least = input.zigzag()?;
+        // A block has its least delta, the bit width of each miniblock, and then the miniblocks.
+        let least_delta = input.zigzag()?;
         for width in input.take(miniblocks)? {
-            let left = count - numbers.len();
-            if left == 0 {
+            let missing = count - numbers.len();
+            if missing == 0 {
                 break;
             }
-            for delta in input.packed(*width, stored.min(left), stored)? {
-                last = last.wrapping_add(least).wrapping_add(delta.cast_signed());
+            for delta in input.packed(*width, miniblock_length.min(missing), miniblock_length)? {
+                last = last.wrapping_add(least_delta).wrapping_add(delta.cast_signed());
                 numbers.push(last);
             }
         }
@@ -127,41 +142,42 @@ pub(super) enum Width {
 }
 
 /// Decodes the values of a page that does not refer to a dictionary.
-pub(super) fn values(
+pub(super) fn decode_values(
     encoding: Encoding,
     width: Width,
     data: &[u8],
     count: usize,
-    mut found: impl FnMut(&[u8]) -> Option<()>,
+    mut emit: impl FnMut(&[u8]) -> Option<()>,
 ) -> Option<()> {
     let mut input = Input(data);
     match (encoding, width) {
         _ if count == 0 => Some(()),
         (Encoding::PLAIN, Width::Bit) => {
-            input.packed(1, count, count)?.try_for_each(|bit| found(&[u8::from(bit == 1)]))
+            input.packed(1, count, count)?.try_for_each(|bit| emit(&[u8::from(bit == 1)]))
         }
-        (Encoding::RLE, Width::Bit) => runs(input.prefixed()?, 1, count)?
+        (Encoding::RLE, Width::Bit) => decode_runs(input.prefixed()?, 1, count)?
             .into_iter()
-            .try_for_each(|bit| found(&[u8::from(bit == 1)])),
+            .try_for_each(|bit| emit(&[u8::from(bit == 1)])),
         (Encoding::PLAIN, Width::Bytes(length)) => {
-            (0..count).try_for_each(|_| found(input.take(length)?))
+            (0..count).try_for_each(|_| emit(input.take(length)?))
         }
-        (Encoding::PLAIN, Width::Variable) => (0..count).try_for_each(|_| found(input.prefixed()?)),
-        (Encoding::DELTA_BINARY_PACKED, Width::Bytes(length)) => deltas(&mut input, count)?
+        (Encoding::PLAIN, Width::Variable) => (0..count).try_for_each(|_| emit(input.prefixed()?)),
+        (Encoding::DELTA_BINARY_PACKED, Width::Bytes(length)) => decode_deltas(&mut input, count)?
             .into_iter()
-            .try_for_each(|number| found(number.to_le_bytes().get(..length)?)),
-        (Encoding::DELTA_LENGTH_BYTE_ARRAY, _) => deltas(&mut input, count)?
+            .try_for_each(|number| emit(number.to_le_bytes().get(..length)?)),
+        (Encoding::DELTA_LENGTH_BYTE_ARRAY, _) => decode_deltas(&mut input, count)?
             .into_iter()
-            .try_for_each(|length| found(input.take(length_of(length))?)),
+            .try_for_each(|length| emit(input.take(length_of(length))?)),
         (Encoding::DELTA_BYTE_ARRAY, _) => {
             // Each value is a prefix of the previous one, followed by a suffix of its own.
-            let prefixes = deltas(&mut input, count)?;
-            let suffixes = deltas(&mut input, count)?;
+            let prefixes = decode_deltas(&mut input, count)?;
+            let suffixes = decode_deltas(&mut input, count)?;
             let mut value = Vec::new();
             prefixes.into_iter().zip(suffixes).try_for_each(|(prefix, suffix)| {
-                value.truncate(value.get(..length_of(prefix))?.len());
+                let shared = value.get(..length_of(prefix))?;
+                value.truncate(shared.len());
                 value.extend_from_slice(input.take(length_of(suffix))?);
-                found(&value)
+                emit(&value)
             })
         }
         (Encoding::BYTE_STREAM_SPLIT, Width::Bytes(length))
@@ -169,7 +185,7 @@ pub(super) fn values(
         {
             // The page has the first bytes of all values, then all second bytes, and so on.
             let value = |index| data.iter().skip(index).step_by(count).copied().collect::<Vec<_>>();
-            (0..count).try_for_each(|index| found(&value(index)))
+            (0..count).try_for_each(|index| emit(&value(index)))
         }
         _ => None,
     }

@@ -36,27 +36,31 @@ struct Path<'a> {
 pub(super) fn all(schema: &SchemaDescriptor, geo: &Value) -> Vec<Leaf> {
     let mut paths = Vec::new();
     for field in schema.root_schema().get_fields() {
-        visit(field, Path::default(), Wrapping::None, &mut paths);
+        collect_leaf_paths(field, Path::default(), Wrapping::None, &mut paths);
     }
 
     let leaf = |(path, descriptor): (Path<'_>, &ColumnDescPtr)| {
         let name = path.names.join(".");
         let encoding = geo.get(&name).and_then(|column| column.get("encoding")?.as_str());
-        let width = match descriptor.physical_type() {
-            Physical::BOOLEAN => Width::Bit,
-            Physical::INT32 | Physical::FLOAT => Width::Bytes(4),
-            Physical::INT64 | Physical::DOUBLE => Width::Bytes(8),
-            Physical::INT96 => Width::Bytes(12),
-            Physical::BYTE_ARRAY => Width::Variable,
-            Physical::FIXED_LEN_BYTE_ARRAY => {
-                Width::Bytes(usize::try_from(descriptor.type_length()).unwrap_or(usize::MAX))
-            }
-        };
+        let width = plain_width(descriptor);
         let format = Format::of(descriptor, encoding == Some("WKB"));
         let Path { lists, defined, .. } = path;
         Leaf { name, descriptor: descriptor.clone(), format, width, lists, defined }
     };
     paths.into_iter().zip(schema.columns()).map(leaf).collect()
+}
+
+fn plain_width(descriptor: &ColumnDescPtr) -> Width {
+    match descriptor.physical_type() {
+        Physical::BOOLEAN => Width::Bit,
+        Physical::INT32 | Physical::FLOAT => Width::Bytes(4),
+        Physical::INT64 | Physical::DOUBLE => Width::Bytes(8),
+        Physical::INT96 => Width::Bytes(12),
+        Physical::BYTE_ARRAY => Width::Variable,
+        Physical::FIXED_LEN_BYTE_ARRAY => {
+            Width::Bytes(usize::try_from(descriptor.type_length()).unwrap_or(usize::MAX))
+        }
+    }
 }
 
 /// Whether a field only serves to represent a list or a map, so that its name means nothing.
@@ -67,13 +71,19 @@ enum Wrapping {
     Element,
 }
 
-fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mut Vec<Path<'a>>) {
-    let about = field.get_basic_info();
+fn collect_leaf_paths<'a>(
+    field: &'a Type,
+    mut path: Path<'a>,
+    wrapping: Wrapping,
+    paths: &mut Vec<Path<'a>>,
+) {
+    let info = field.get_basic_info();
     if wrapping == Wrapping::None {
         path.names.push(field.name());
     }
 
-    let repetition = if about.has_repetition() { about.repetition() } else { Repetition::REQUIRED };
+    let repetition = if info.has_repetition() { info.repetition() } else { Repetition::REQUIRED };
+    // Each field on the path that may be absent adds a definition level.
     path.defined += u32::from(repetition != Repetition::REQUIRED);
     if repetition == Repetition::REPEATED {
         path.lists.push(path.defined);
@@ -84,14 +94,14 @@ fn visit<'a>(field: &'a Type, mut path: Path<'a>, wrapping: Wrapping, paths: &mu
 
     // A list or map wraps its items in extra groups, whose names are left out of the column's name.
     let children = field.get_fields();
-    let inner = match about.converted_type() {
+    let children_wrapping = match info.converted_type() {
         _ if children.len() > 1 => Wrapping::None,
         ConvertedType::LIST | ConvertedType::MAP => Wrapping::Repeated,
         _ if wrapping == Wrapping::Repeated && field.name() != "array" => Wrapping::Element,
         _ => Wrapping::None,
     };
     for child in children {
-        visit(child, path.clone(), inner, paths);
+        collect_leaf_paths(child, path.clone(), children_wrapping, paths);
     }
 }
 

@@ -6,14 +6,23 @@ use super::encoding::Input;
 use crate::limits::{NESTING_MAX, PARQUET_FOOTER_BYTES_MAX};
 
 /// The type codes of the compact protocol.
+const STOP: u8 = 0;
+const TRUE: u8 = 1;
+const FALSE: u8 = 2;
+const BYTE: u8 = 3;
+const SHORT: u8 = 4;
 const INTEGER: u8 = 5;
+const LONG: u8 = 6;
+const DOUBLE: u8 = 7;
+const BINARY: u8 = 8;
 const LIST: u8 = 9;
+const SET: u8 = 10;
 const STRUCT: u8 = 12;
 
 /// Checks that a footer is well formed and that its schema is shallow enough for recursion.
 pub(super) fn check_footer(footer: &[u8]) -> Option<()> {
     const SCHEMA: i64 = 2;
-    fields(&mut Input(footer), |input, id, kind| match (id, kind) {
+    read_struct(&mut Input(footer), |input, id, kind| match (id, kind) {
         (SCHEMA, LIST) => check_schema(input),
         (SCHEMA, _) => None,
         _ => skip(input, kind, NESTING_MAX),
@@ -23,24 +32,26 @@ pub(super) fn check_footer(footer: &[u8]) -> Option<()> {
 fn check_schema(input: &mut Input<'_>) -> Option<()> {
     const CHILDREN: i64 = 5;
     // For each open group: how many children it still has, and the size of its path.
-    let mut open: Vec<(usize, usize)> = Vec::new();
+    let mut open_groups: Vec<(usize, usize)> = Vec::new();
     // The crate stores the whole path of every field.
     let mut path_bytes_left = PARQUET_FOOTER_BYTES_MAX;
 
-    let (length, _) = list_header(input)?;
-    for _ in 0..length {
-        let before = input.0.len();
-        let [children] = integers(input, [CHILDREN])?;
-        let mut path_bytes = before - input.0.len() + size_of::<String>();
-        if let Some((left, parent_bytes)) = open.last_mut() {
-            *left -= 1;
+    let (field_count, _) = list_header(input)?;
+    for _ in 0..field_count {
+        let bytes_before = input.0.len();
+        let [children] = read_sizes(input, [CHILDREN])?;
+        let field_bytes = bytes_before - input.0.len();
+        let mut path_bytes = field_bytes + size_of::<String>();
+        if let Some((children_left, parent_bytes)) = open_groups.last_mut() {
+            *children_left -= 1;
             path_bytes += *parent_bytes;
         }
         path_bytes_left = path_bytes_left.checked_sub(path_bytes)?;
 
-        open.push((children, path_bytes));
-        while open.pop_if(|(left, _)| *left == 0).is_some() {}
-        if open.len() > NESTING_MAX {
+        open_groups.push((children, path_bytes));
+        // A leaf closes at once, and so does each group whose last child it is.
+        while open_groups.pop_if(|(children_left, _)| *children_left == 0).is_some() {}
+        if open_groups.len() > NESTING_MAX {
             return None;
         }
     }
@@ -61,11 +72,11 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
         let mut uncompressed = 0;
         let mut compressed = 0;
         let mut levels = [0, 0];
-        fields(&mut input, |input, id, kind| {
+        read_struct(&mut input, |input, id, kind| {
             match (id, kind) {
-                (UNCOMPRESSED, INTEGER) => uncompressed = size(input)?,
-                (COMPRESSED, INTEGER) => compressed = size(input)?,
-                (VERSION_2, STRUCT) => levels = integers(input, LEVEL_BYTES)?,
+                (UNCOMPRESSED, INTEGER) => uncompressed = read_size(input)?,
+                (COMPRESSED, INTEGER) => compressed = read_size(input)?,
+                (VERSION_2, STRUCT) => levels = read_sizes(input, LEVEL_BYTES)?,
                 (UNCOMPRESSED | COMPRESSED | VERSION_2, _) => return None,
                 _ => skip(input, kind, NESTING_MAX)?,
             }
@@ -82,40 +93,43 @@ pub(super) fn page_bytes(chunk: &[u8]) -> Option<usize> {
 }
 
 /// Reads a 32-bit integer that must not be negative.
-fn size(input: &mut Input<'_>) -> Option<usize> {
+fn read_size(input: &mut Input<'_>) -> Option<usize> {
     usize::try_from(i32::try_from(input.zigzag()?).ok()?).ok()
 }
 
 /// Reads a struct and returns the sizes in some of its fields. An absent field is 0.
-fn integers<const N: usize>(input: &mut Input<'_>, ids: [i64; N]) -> Option<[usize; N]> {
-    let mut found = [0; N];
-    fields(input, |input, id, kind| {
-        match ids.iter().zip(&mut found).find(|(wanted, _)| **wanted == id) {
-            Some((_, place)) if kind == INTEGER => *place = size(input)?,
+fn read_sizes<const N: usize>(input: &mut Input<'_>, ids: [i64; N]) -> Option<[usize; N]> {
+    let mut sizes = [0; N];
+    read_struct(input, |input, id, kind| {
+        match ids.iter().zip(&mut sizes).find(|(wanted, _)| **wanted == id) {
+            Some((_, size)) if kind == INTEGER => *size = read_size(input)?,
             Some(_) => return None,
             None => skip(input, kind, NESTING_MAX)?,
         }
         Some(())
     })?;
-    Some(found)
+    Some(sizes)
 }
 
-/// Reads a struct. `field` gets the id and type of each field, and must consume its value.
-fn fields<'a>(
+/// Reads a struct. `read_field` gets the id and type of each field, and must consume its value.
+fn read_struct<'a>(
     input: &mut Input<'a>,
-    mut field: impl FnMut(&mut Input<'a>, i64, u8) -> Option<()>,
+    mut read_field: impl FnMut(&mut Input<'a>, i64, u8) -> Option<()>,
 ) -> Option<()> {
     let mut id = 0_i64;
     loop {
+        // A field's first byte has the step from the previous id, or 0 if the whole id follows.
         let byte = input.byte()?;
-        let delta = byte >> 4;
+        let id_step = byte >> 4;
         let kind = byte & 0x0f;
-        if kind == 0 {
+        if kind == STOP {
             return Some(());
         }
-        id = if delta == 0 { input.zigzag()? } else { id + i64::from(delta) };
-        i16::try_from(id).ok()?;
-        field(input, id, kind)?;
+        id = if id_step == 0 { input.zigzag()? } else { id + i64::from(id_step) };
+        if i16::try_from(id).is_err() {
+            return None;
+        }
+        read_field(input, id, kind)?;
     }
 }
 
@@ -130,18 +144,20 @@ fn skip(input: &mut Input<'_>, kind: u8, depth: usize) -> Option<()> {
     let depth = depth.checked_sub(1)?;
     match kind {
         // The type of a Boolean field is also its value.
-        1 | 2 => {}
-        3 => _ = input.byte()?,
-        4..=6 => _ = input.varint()?,
-        7 => _ = input.take(8)?,
-        8 => _ = input.count().and_then(|length| input.take(length))?,
-        LIST | 10 => {
-            let (length, item) = list_header(input)?;
+        TRUE | FALSE => {}
+        BYTE => _ = input.byte()?,
+        SHORT | INTEGER | LONG => _ = input.varint()?,
+        DOUBLE => _ = input.take(8)?,
+        BINARY => _ = input.count().and_then(|length| input.take(length))?,
+        LIST | SET => {
+            let (length, item_kind) = list_header(input)?;
+            // In a list, each Boolean takes a byte.
+            let item_kind = if matches!(item_kind, TRUE | FALSE) { BYTE } else { item_kind };
             for _ in 0..length {
-                skip(input, if matches!(item, 1 | 2) { 3 } else { item }, depth)?;
+                skip(input, item_kind, depth)?;
             }
         }
-        STRUCT => fields(input, |input, _, kind| skip(input, kind, depth))?,
+        STRUCT => read_struct(input, |input, _, kind| skip(input, kind, depth))?,
         _ => return None,
     }
     Some(())

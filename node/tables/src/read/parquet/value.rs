@@ -108,30 +108,21 @@ impl Format {
             Self::Boolean => return Some(if bytes == [1] { "true" } else { "false" }.into()),
             Self::Integer { is_signed } => integer(bytes, is_signed)?.to_string(),
             Self::Float => match bytes.len() {
-                2 => float(half(u16::from_le_bytes(input.array()?))),
+                2 => float(half_precision(u16::from_le_bytes(input.array()?))),
                 4 => float(f32::from_le_bytes(input.array()?)),
                 _ => float(f64::from_le_bytes(input.array()?)),
             },
-            Self::Decimal { scale, is_big_endian: true } => decimal(bytes.to_vec(), scale)?,
-            Self::Decimal { scale, .. } => decimal(bytes.iter().rev().copied().collect(), scale)?,
-            Self::Date => day(integer(bytes, true)?)?,
-            Self::Time { digits } => time(integer(bytes, true)?, digits),
+            Self::Decimal { scale, is_big_endian: true } => format_decimal(bytes.to_vec(), scale)?,
+            Self::Decimal { scale, .. } => {
+                format_decimal(bytes.iter().rev().copied().collect(), scale)?
+            }
+            Self::Date => format_day(signed(bytes)?)?,
+            Self::Time { digits } => format_time(signed(bytes)?, digits),
             Self::Timestamp { digits, is_utc } => {
-                timestamp(integer(bytes, true)?, digits)? + if is_utc { "Z" } else { "" }
+                format_timestamp(signed(bytes)?, digits)? + if is_utc { "Z" } else { "" }
             }
-            Self::Int96 => {
-                const JULIAN_1970: i128 = 2_440_588;
-                let nanoseconds = integer(input.take(8)?, true)?;
-                let day = integer(input.0, true)?;
-                timestamp((day - JULIAN_1970) * DAY_SECONDS * 1_000_000_000 + nanoseconds, 9)?
-            }
-            Self::Interval => {
-                let mut part = || input.array().map(u32::from_le_bytes);
-                let months = part()?;
-                let days = part()?;
-                let time = part()?;
-                format!("P{months}M{days}DT{}.{:03}S", time / 1_000, time % 1_000)
-            }
+            Self::Int96 => format_int96(input)?,
+            Self::Interval => format_interval(input)?,
             Self::Uuid => {
                 let parts = [4, 2, 2, 2, 6].into_iter().map(|length| input.take(length).map(hex));
                 parts.collect::<Option<Vec<_>>>()?.join("-")
@@ -166,32 +157,33 @@ fn integer(bytes: &[u8], is_signed: bool) -> Option<i128> {
     })
 }
 
+fn signed(bytes: &[u8]) -> Option<i128> {
+    integer(bytes, true)
+}
+
 /// Converts a 16-bit floating-point number.
-fn half(bits: u16) -> f32 {
+fn half_precision(bits: u16) -> f32 {
+    // IEEE 754: a sign bit, five bits of exponent with the bias 15, and ten bits of fraction.
     let exponent = i32::from(bits >> 10 & 0x1f);
     let fraction = bits & 0x3ff;
-    let size = match exponent {
+    let magnitude = match exponent {
         0 => f32::from(fraction) / 2_f32.powi(24),
         31 if fraction == 0 => f32::INFINITY,
         31 => f32::NAN,
         _ => f32::from(fraction | 0x400) * 2_f32.powi(exponent - 25),
     };
-    if bits >> 15 == 1 { -size } else { size }
+    if bits >> 15 == 1 { -magnitude } else { magnitude }
 }
 
 /// Formats a big-endian integer in two's complement with `scale` decimals.
-fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
+fn format_decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
     if bytes.len() > PARQUET_DECIMAL_BYTES_MAX {
         return None;
     }
 
     let is_negative = bytes.first().is_some_and(|first| *first >= 0x80);
     if is_negative {
-        // Inverting the bits and adding one gives the magnitude.
-        let mut carry = true;
-        for byte in bytes.iter_mut().rev() {
-            (*byte, carry) = (!*byte).overflowing_add(u8::from(carry));
-        }
+        negate(&mut bytes);
     }
 
     // Each long division by ten yields one digit, the least significant first.
@@ -201,24 +193,37 @@ fn decimal(mut bytes: Vec<u8>, scale: u8) -> Option<String> {
         if digits > 0 && digits == usize::from(scale) {
             reversed.push('.');
         }
-        let mut rest = 0_u32;
-        for byte in bytes.iter_mut().skip_while(|byte| **byte == 0) {
-            let part = rest << 8 | u32::from(*byte);
-            *byte = u8::try_from(part / 10).ok()?;
-            rest = part % 10;
-        }
-        reversed.push(char::from_digit(rest, 10)?);
+        reversed.push(char::from_digit(divide_by_ten(&mut bytes)?, 10)?);
         digits += 1;
     }
     Some(is_negative.then_some('-').into_iter().chain(reversed.chars().rev()).collect())
 }
 
-fn day(days: i128) -> Option<String> {
+/// Negates a big-endian integer in two's complement: inverts the bits and adds one.
+fn negate(bytes: &mut [u8]) {
+    let mut carry = true;
+    for byte in bytes.iter_mut().rev() {
+        (*byte, carry) = (!*byte).overflowing_add(u8::from(carry));
+    }
+}
+
+/// Divides a big-endian integer in place, and returns the remainder.
+fn divide_by_ten(bytes: &mut [u8]) -> Option<u32> {
+    let mut remainder = 0_u32;
+    for byte in bytes.iter_mut().skip_while(|byte| **byte == 0) {
+        let dividend = remainder << 8 | u32::from(*byte);
+        *byte = u8::try_from(dividend / 10).ok()?;
+        remainder = dividend % 10;
+    }
+    Some(remainder)
+}
+
+fn format_day(days: i128) -> Option<String> {
     let (year, month, day) = date::year_month_day(days.try_into().ok()?);
     Some(format!("{year:04}-{month:02}-{day:02}"))
 }
 
-fn time(ticks: i128, digits: u32) -> String {
+fn format_time(ticks: i128, digits: u32) -> String {
     let second = 10_i128.pow(digits);
     let seconds = ticks.div_euclid(second);
     let fraction = ticks.rem_euclid(second);
@@ -227,7 +232,27 @@ fn time(ticks: i128, digits: u32) -> String {
     format!("{:02}:{:02}:{:02}{fraction}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
 }
 
-fn timestamp(ticks: i128, digits: u32) -> Option<String> {
+fn format_timestamp(ticks: i128, digits: u32) -> Option<String> {
     let length = DAY_SECONDS * 10_i128.pow(digits);
-    Some(format!("{}T{}", day(ticks.div_euclid(length))?, time(ticks.rem_euclid(length), digits)))
+    Some(format!(
+        "{}T{}",
+        format_day(ticks.div_euclid(length))?,
+        format_time(ticks.rem_euclid(length), digits)
+    ))
+}
+
+/// Formats the nanoseconds of a day, which are followed by its Julian day number.
+fn format_int96(mut input: Input<'_>) -> Option<String> {
+    const JULIAN_1970: i128 = 2_440_588;
+    let nanoseconds = signed(input.take(8)?)?;
+    let julian_day = signed(input.0)?;
+    format_timestamp((julian_day - JULIAN_1970) * DAY_SECONDS * 1_000_000_000 + nanoseconds, 9)
+}
+
+fn format_interval(mut input: Input<'_>) -> Option<String> {
+    let mut part = || input.array().map(u32::from_le_bytes);
+    let months = part()?;
+    let days = part()?;
+    let milliseconds = part()?;
+    Some(format!("P{months}M{days}DT{}.{:03}S", milliseconds / 1_000, milliseconds % 1_000))
 }

@@ -29,7 +29,7 @@ impl<'a> Keywords<'a> {
             rest = rest.trim_start_matches(|mark: char| mark == ';' || mark.is_whitespace());
             if rest.starts_with('"') {
                 // A text after a semicolon continues the statement before it.
-                let (values, after) = strings(rest, ';');
+                let (values, after) = read_values(rest, ';');
                 if !is_translation && let Some(last) = keywords.entries.last_mut() {
                     last.values.extend(values);
                 }
@@ -38,8 +38,10 @@ impl<'a> Keywords<'a> {
             }
 
             let (name, after) = rest.split_at(rest.find(['(', '=', ';'])?);
-            let (about, after) =
-                after.strip_prefix('(').map_or((Vec::new(), after), |names| strings(names, ')'));
+            let (about, after) = match after.strip_prefix('(') {
+                Some(names) => read_values(names, ')'),
+                None => (Vec::new(), after),
+            };
             let Some(after) = after.trim_start().strip_prefix('=') else {
                 rest = after;
                 continue;
@@ -51,15 +53,20 @@ impl<'a> Keywords<'a> {
                 return Some((keywords, after));
             }
 
-            let (values, after) = strings(after, ';');
+            let (values, after) = read_values(after, ';');
+            // A translation has its language in brackets: `TITLE[en]`.
             is_translation = keyword.contains('[');
             if !is_translation {
-                let key = (keyword, about.join("\n"));
-                keywords.indices.entry(key).or_default().push(keywords.entries.len());
-                keywords.entries.push(Entry { keyword, about, values });
+                keywords.add(Entry { keyword, about, values });
             }
             rest = after;
         }
+    }
+
+    fn add(&mut self, entry: Entry<'a>) {
+        let key = (entry.keyword, entry.about.join("\n"));
+        self.indices.entry(key).or_default().push(self.entries.len());
+        self.entries.push(entry);
     }
 
     /// Returns every statement with a keyword about a name, or with `""` about the table.
@@ -86,32 +93,31 @@ impl<'a> Keywords<'a> {
 
 /// Reads values up to the mark `end`, and returns them with the text after it. A value is bare, as
 /// YES is, or consists of quoted parts without a comma between them.
-fn strings(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
+fn read_values(text: &str, end: char) -> (Vec<Cow<'_, str>>, &str) {
     let mut values: Vec<Cow<'_, str>> = Vec::new();
     let mut rest = text;
-    let mut is_new = true;
+    let mut expects_new_value = true;
     loop {
-        let is_new_line = rest.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
+        let lacks_semicolon = has_statement_on_next_line(rest);
         rest = rest.trim_start();
         if let Some(after) = rest.strip_prefix(end) {
             return (values, after);
         }
-        // The second case is a statement whose semicolon was forgotten.
-        if rest.is_empty() || rest.starts_with(';') || (is_new_line && begins_statement(rest)) {
+        if rest.is_empty() || rest.starts_with(';') || lacks_semicolon {
             return (values, rest);
         }
 
         if let Some(after) = rest.strip_prefix(',') {
             rest = after;
-            is_new = true;
+            expects_new_value = true;
         } else if let Some(quoted) = rest.strip_prefix('"') {
             let (value, after) = split_quoted(quoted);
             match values.last_mut() {
-                Some(last) if !is_new => last.to_mut().push_str(value),
+                Some(last) if !expects_new_value => last.to_mut().push_str(value),
                 _ => values.push(value.into()),
             }
             rest = after;
-            is_new = false;
+            expects_new_value = false;
         } else {
             let length = rest.find([',', ';', '"', '\r', '\n', end]).unwrap_or(rest.len());
             let (value, after) = rest.split_at(length);
@@ -131,18 +137,24 @@ pub(crate) fn begins_statement(text: &str) -> bool {
         && !text.starts_with("TLIST")
 }
 
+fn has_statement_on_next_line(text: &str) -> bool {
+    let is_at_line_end = text.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
+    is_at_line_end && begins_statement(text.trim_start())
+}
+
 /// Splits a text at its closing quotation mark. Authors also put quotation marks inside texts.
 fn split_quoted(text: &str) -> (&str, &str) {
-    let closes = |after: &str| {
+    for (position, _) in text.match_indices('"') {
+        let after = text.get(position + 1..).unwrap_or("");
         let next = after.trim_start();
-        let is_new_line = after.trim_start_matches([' ', '\t']).starts_with(['\r', '\n']);
-        next.is_empty()
+        let is_closing = next.is_empty()
             || next.starts_with([',', ';', '"', ')'])
-            || (is_new_line && begins_statement(next))
-    };
-    let mut marks = text.match_indices('"').map(|(at, _)| (at, text.get(at + 1..).unwrap_or("")));
-    let end = marks.find(|(_, after)| closes(after));
-    end.map_or((text, ""), |(at, after)| (text.get(..at).unwrap_or_default(), after))
+            || has_statement_on_next_line(after);
+        if is_closing {
+            return (text.get(..position).unwrap_or_default(), after);
+        }
+    }
+    (text, "")
 }
 
 /// Splits data into numbers and symbols such as `".."`. Old files have semicolons between them.

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::description::bounded;
+use super::description::bounded_json;
 
 /// A server's limits. A limit that is missing or zero is unknown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,7 +22,7 @@ pub struct ServerLimits {
 impl ServerLimits {
     /// Parses a configuration. Anything else gives no limits.
     pub fn parse(json: &[u8]) -> Self {
-        let object = bounded(json).filter(|json| json.trim_ascii_start().starts_with(b"{"));
+        let object = bounded_json(json).filter(|json| json.trim_ascii_start().starts_with(b"{"));
         object.and_then(|json| serde_json::from_slice(json).ok()).unwrap_or_default()
     }
 

@@ -78,39 +78,46 @@ enum Places {
 
 impl Dataset {
     fn variables(self) -> Option<Vec<Variable>> {
-        let Self { id, mut dimension, role } = self;
-        let variable = |code: String| {
-            let Dimension { label, category } = dimension.remove(&code)?;
-            let Category { index, label: mut names } = category;
-            let values = match index {
-                Some(Places::Listed(codes)) => codes,
-                Some(Places::Numbered(places)) => {
-                    let mut codes: Vec<_> = places.into_iter().collect();
-                    codes.sort_by_key(|(_, place)| *place);
-                    codes.into_iter().map(|(code, _)| code).collect()
-                }
-                // A variable with one value may have no index.
-                None => names.keys().cloned().collect(),
-            };
-
-            let name = |value: &String| names.remove(value).unwrap_or_else(|| value.clone());
-            let names = Some(values.iter().map(name).collect());
-            Some(Variable {
+        let Self { id: codes, dimension: mut dimensions, role } = self;
+        let mut variables = Vec::new();
+        for code in codes {
+            let Dimension { label, category } = dimensions.remove(&code)?;
+            let (values, names) = category.into_codes_and_names();
+            variables.push(Variable {
                 text: label.unwrap_or_else(|| code.clone()),
-                names,
+                names: Some(names),
                 values: Some(values),
-                time: role.time.iter().flatten().any(|time| *time == code),
+                time: role.time.iter().flatten().any(|time_code| *time_code == code),
                 code,
-            })
+            });
+        }
+        Some(variables)
+    }
+}
+
+impl Category {
+    fn into_codes_and_names(self) -> (Vec<String>, Vec<String>) {
+        let Self { index, label: mut labels } = self;
+        let codes = match index {
+            Some(Places::Listed(codes)) => codes,
+            Some(Places::Numbered(places)) => {
+                let mut codes: Vec<_> = places.into_iter().collect();
+                codes.sort_by_key(|(_, place)| *place);
+                codes.into_iter().map(|(code, _)| code).collect()
+            }
+            // A variable with one value may have no index.
+            None => labels.keys().cloned().collect(),
         };
-        id.into_iter().map(variable).collect()
+        let label_or_code = |code: &String| labels.remove(code).unwrap_or_else(|| code.clone());
+        let names = codes.iter().map(label_or_code).collect();
+        (codes, names)
     }
 }
 
 impl Description {
     /// Returns `None` for anything else, such as a folder's listing or an error.
     pub(super) fn parse(json: &[u8]) -> Option<Self> {
-        let json = bounded(json)?;
+        let json = bounded_json(json)?;
         let (mut variables, version) = match serde_json::from_slice(json) {
             Ok(Metadata { variables }) => (variables, Version::One),
             Err(_) => (serde_json::from_slice::<Dataset>(json).ok()?.variables()?, Version::Two),
@@ -119,11 +126,12 @@ impl Description {
         if !(1..COLUMNS_MAX).contains(&variables.len()) || variables.iter().any(is_empty) {
             return None;
         }
-        let declared = variables.iter().position(|variable| variable.time);
+        let declared_time = variables.iter().position(|variable| variable.time);
         // Tables from hand-written files often do not declare their time variable.
-        let time = declared.or_else(|| variables.iter().rposition(Variable::has_periods));
+        let time_index =
+            declared_time.or_else(|| variables.iter().rposition(Variable::has_periods));
         for (place, variable) in variables.iter_mut().enumerate() {
-            variable.time = time == Some(place);
+            variable.time = time_index == Some(place);
         }
         Some(Self { version, variables })
     }
@@ -164,7 +172,7 @@ pub fn is_description(file: &[u8]) -> bool {
         value: Option<Vec<IgnoredAny>>,
     }
 
-    let Some(json) = bounded(file) else { return false };
+    let Some(json) = bounded_json(file) else { return false };
     match Description::parse(json).map(|description| description.version) {
         Some(Version::One) => serde_json::from_slice::<One>(json).is_ok(),
         Some(Version::Two) => serde_json::from_slice::<Two>(json)
@@ -174,7 +182,7 @@ pub fn is_description(file: &[u8]) -> bool {
 }
 
 /// Returns JSON without the byte order mark that some servers send, unless it is too long.
-pub(super) fn bounded(json: &[u8]) -> Option<&[u8]> {
+pub(super) fn bounded_json(json: &[u8]) -> Option<&[u8]> {
     let json = json.strip_prefix(b"\xef\xbb\xbf").unwrap_or(json);
     Some(json).filter(|json| json.len() <= METADATA_BYTES_MAX)
 }

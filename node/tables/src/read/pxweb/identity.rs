@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::description::{Description, Version, bounded};
+use super::description::{Description, Version, bounded_json};
 use super::{ANSWER_BYTES_MAX, Extent};
 use crate::read::px::syntax::Keywords;
 use crate::read::text;
@@ -85,37 +85,48 @@ impl Identity {
     /// dataset's `title`, and from texts that may be the table's identifier.
     pub fn new(file: &[u8], title: &str, guesses: &[String]) -> Self {
         let guesses = guesses.iter().filter(|id| is_id(id)).cloned().collect();
-        let unread = Self { guesses, title: title.to_owned(), ..Self::default() };
-        let file = Some(file).filter(|file| file.len() <= 2 * ANSWER_BYTES_MAX);
-        let Some(decoded) = file.and_then(text::decode) else { return unread };
-        let Some((keywords, _)) = Keywords::parse(&decoded.text) else { return unread };
-        let first = |keyword| keywords.first(keyword, "").map(str::trim).filter(|s| !s.is_empty());
+        let without_file = Self { guesses, title: title.to_owned(), ..Self::default() };
+        if file.len() > 2 * ANSWER_BYTES_MAX {
+            return without_file;
+        }
+        let Some(decoded) = text::decode(file) else { return without_file };
+        let Some((keywords, _)) = Keywords::parse(&decoded.text) else { return without_file };
+
+        let table_keyword =
+            |keyword| keywords.first(keyword, "").map(str::trim).filter(|text| !text.is_empty());
+        // The first line of a variable's mandatory note has its code, if this node fetched the
+        // file.
         let notes = keywords.entries.iter().filter(|entry| entry.keyword == "NOTEX");
         let extents =
             notes.filter_map(|note| Extent::read(note.values.first()?.split('#').next()?));
         Self {
-            table_id: first("TABLEID").map(str::to_owned),
-            matrix: first("MATRIX").map(str::to_owned),
-            contents: first("CONTENTS").map(str::to_owned),
+            table_id: table_keyword("TABLEID").map(str::to_owned),
+            matrix: table_keyword("MATRIX").map(str::to_owned),
+            contents: table_keyword("CONTENTS").map(str::to_owned),
             codes: extents.map(|extent| extent.code.to_lowercase()).collect(),
             names: keywords.variable_names().map(str::to_lowercase).collect(),
-            ..unread
+            ..without_file
         }
     }
 
     /// Returns the identifiers and queries that may find the table.
     pub fn leads(&self) -> Leads {
-        let mut seen = BTreeSet::new();
-        let ids = self.table_id.iter().chain(&self.matrix).chain(&self.guesses);
-        let ids = ids.filter(|id| is_id(id) && seen.insert(id.to_lowercase())).cloned().collect();
+        let mut seen_ids = BTreeSet::new();
+        let candidates = self.table_id.iter().chain(&self.matrix).chain(&self.guesses);
+        let ids = candidates.filter(|id| is_id(id) && seen_ids.insert(id.to_lowercase()));
 
-        let code = self.matrix.as_ref().or(self.guesses.last());
-        let texts = code.into_iter().chain(&self.contents).map(String::as_str);
-        let query =
-            |text| words(text).into_iter().take(QUERY_WORDS_MAX).collect::<Vec<_>>().join(" ");
-        let mut seen = BTreeSet::from([String::new()]);
-        let queries = texts.chain([subject(&self.title)]).map(query);
-        Leads { ids, queries: queries.filter(|query| seen.insert(query.clone())).collect() }
+        let code = self.matrix.as_ref().or(self.guesses.last()).map(String::as_str);
+        let search_texts = [code, self.contents.as_deref(), Some(without_periods(&self.title))];
+        let mut queries = Vec::new();
+        for text in search_texts.into_iter().flatten() {
+            let mut words = search_words(text);
+            words.truncate(QUERY_WORDS_MAX);
+            let query = words.join(" ");
+            if !query.is_empty() && !queries.contains(&query) {
+                queries.push(query);
+            }
+        }
+        Leads { ids: ids.cloned().collect(), queries }
     }
 
     /// Compares the table with the version 2 table `id`, whose description is `metadata`.
@@ -123,20 +134,23 @@ impl Identity {
         let description =
             Description::parse(metadata).filter(|parsed| parsed.version == Version::Two);
         let Some(Description { variables, .. }) = description else { return Likeness::Different };
-        let labels = bounded(metadata).and_then(|json| serde_json::from_slice(json).ok());
+        let labels = bounded_json(metadata).and_then(|json| serde_json::from_slice(json).ok());
         let Labels { label, extension: Extension { px } } = labels.unwrap_or_default();
 
-        let label = words(label.as_deref().unwrap_or_default());
+        let label = search_words(label.as_deref().unwrap_or_default());
         let begins_label = |text: &str| {
-            let words = words(text);
+            let words = search_words(text);
             !words.is_empty() && label.starts_with(&words)
         };
-        let ids = [Some(id), px.tableid.as_deref(), px.matrix.as_deref()];
-        let has_id = |own: &String| ids.iter().flatten().any(|id| id.eq_ignore_ascii_case(own));
-        let has_title = begins_label(subject(&self.title));
+        let candidate_ids = [Some(id), px.tableid.as_deref(), px.matrix.as_deref()];
+        let is_candidate_id = |known_id: &String| {
+            candidate_ids.iter().flatten().any(|id| id.eq_ignore_ascii_case(known_id))
+        };
+        let same_title = begins_label(without_periods(&self.title));
 
-        if self.names.is_empty() {
-            let is_similar = has_title || self.guesses.iter().any(has_id);
+        let was_file_read = !self.names.is_empty();
+        if !was_file_read {
+            let is_similar = same_title || self.guesses.iter().any(is_candidate_id);
             return if is_similar { Likeness::Similar } else { Likeness::Different };
         }
 
@@ -144,21 +158,25 @@ impl Identity {
             variables.iter().map(|variable| variable.code.to_lowercase()).collect();
         let names: BTreeSet<_> =
             variables.iter().map(|variable| variable.text.to_lowercase()).collect();
-        let has_variables = codes == self.codes || names == self.names;
-        let has_contents = match (self.contents.as_deref(), px.contents.as_deref()) {
-            (Some(contents), Some(other)) => words(other) == words(contents),
+        let same_variables = codes == self.codes || names == self.names;
+        let same_contents = match (self.contents.as_deref(), px.contents.as_deref()) {
+            (Some(contents), Some(other)) => search_words(other) == search_words(contents),
             (Some(contents), None) => begins_label(contents),
             (None, _) => false,
         };
-        let has_table_id = self.table_id.as_ref().is_some_and(has_id);
-        let has_other_id = self.table_id.is_some() && px.tableid.is_some() && !has_table_id;
-        let has_matrix = self.matrix.as_ref().is_some_and(has_id) && !has_other_id;
+        let same_table_id = self.table_id.as_ref().is_some_and(is_candidate_id);
+        let has_other_id = self.table_id.is_some() && px.tableid.is_some() && !same_table_id;
+        let same_matrix = self.matrix.as_ref().is_some_and(is_candidate_id) && !has_other_id;
 
-        match (has_variables, has_table_id || (has_matrix && has_contents)) {
-            (true, true) => Likeness::Same,
-            (false, true) => Likeness::Similar,
-            (true, false) if !has_other_id && (has_contents || has_title) => Likeness::Similar,
-            _ => Likeness::Different,
+        // A matrix is often reused, so it identifies a table only together with its contents.
+        let same_identifier = same_table_id || (same_matrix && same_contents);
+        let same_subject = !has_other_id && (same_contents || same_title);
+        if same_identifier && same_variables {
+            Likeness::Same
+        } else if same_identifier || (same_variables && same_subject) {
+            Likeness::Similar
+        } else {
+            Likeness::Different
         }
     }
 }
@@ -174,7 +192,7 @@ pub fn search_hits(json: &[u8]) -> Vec<String> {
     struct Hit {
         id: String,
     }
-    let page = bounded(json).and_then(|json| serde_json::from_slice::<Page>(json).ok());
+    let page = bounded_json(json).and_then(|json| serde_json::from_slice::<Page>(json).ok());
     let ids = page.into_iter().flat_map(|page| page.tables).map(|hit| hit.id);
     ids.filter(|id| is_id(id)).take(HITS_MAX).collect()
 }
@@ -186,20 +204,22 @@ fn is_id(text: &str) -> bool {
 }
 
 /// Returns a title without the periods that follow it, as in "Population by region. Year 2024".
-fn subject(title: &str) -> &str {
+fn without_periods(title: &str) -> &str {
     let is_period =
         |word: &&str| word.starts_with(|c: char| c.is_ascii_digit() || "-–".contains(c));
     let mut rest = title.trim_end();
     while let Some((before, _)) = rest.rsplit_once(' ').filter(|(_, last)| is_period(last)) {
         rest = before;
     }
-    rest.rsplit_once(". ")
-        .filter(|(_, unit)| !unit.contains(' '))
-        .map_or(rest, |(before, _)| before)
+    // A last sentence of one word, such as `Year`, is the unit of the periods.
+    match rest.rsplit_once(". ") {
+        Some((subject, unit)) if !unit.contains(' ') => subject,
+        _ => rest,
+    }
 }
 
 /// Returns words in lower case, in which the search syntax has no operators.
-fn words(text: &str) -> Vec<String> {
+fn search_words(text: &str) -> Vec<String> {
     let lower = text.to_lowercase();
     let words = lower.split(|c: char| !c.is_alphanumeric() && c != '_');
     words.filter(|word| (1..=ID_BYTES_MAX).contains(&word.len())).map(str::to_owned).collect()
@@ -281,7 +301,10 @@ mod tests {
 
     #[test]
     fn the_subject_of_a_title_has_no_years() {
-        assert_eq!(subject("Taxes etc. by area and year 1997-2021"), "Taxes etc. by area and year");
+        assert_eq!(
+            without_periods("Taxes etc. by area and year 1997-2021"),
+            "Taxes etc. by area and year"
+        );
     }
 
     #[test]

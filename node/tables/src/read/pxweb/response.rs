@@ -46,7 +46,7 @@ impl Response {
             return None;
         }
         let (head, data) = text.split_at(text.find("\nDATA=")? + 1);
-        let head = translated(head, names, address).unwrap_or_else(|| head.to_owned());
+        let head = in_requested_language(head, names, address).unwrap_or_else(|| head.to_owned());
         Some(Self { head, data: data.to_owned() })
     }
 
@@ -55,18 +55,22 @@ impl Response {
     pub(super) fn variables(&self, wanted: &[(&str, &str)]) -> Vec<Option<ReturnedVariable>> {
         let mut unmatched: Vec<_> = variables(&self.head).into_iter().map(Some).collect();
         let has_all = unmatched.len() == wanted.len();
-        let mut take = |fits: &dyn Fn(usize, &ReturnedVariable) -> bool| {
-            let mut slots = unmatched.iter_mut().enumerate();
-            slots.find_map(|(place, slot)| slot.take_if(|variable| fits(place, variable)))
-        };
-        let by_code =
-            |(code, _): &(&str, &str)| take(&|_, variable| variable.code.as_deref() == Some(code));
-        let mut matched: Vec<_> = wanted.iter().map(by_code).collect();
-        for (slot, (_, name)) in matched.iter_mut().zip(wanted).filter(|(slot, _)| slot.is_none()) {
-            *slot = take(&|_, variable| variable.name == *name);
+
+        let mut matched = Vec::new();
+        for (code, _) in wanted {
+            matched.push(take_first(&mut unmatched, |variable| {
+                variable.code.as_deref() == Some(code)
+            }));
         }
-        for (at, slot) in matched.iter_mut().enumerate().filter(|(_, slot)| slot.is_none()) {
-            *slot = take(&|place, _| has_all && place == at);
+        for (slot, (_, name)) in matched.iter_mut().zip(wanted) {
+            if slot.is_none() {
+                *slot = take_first(&mut unmatched, |variable| variable.name == *name);
+            }
+        }
+        for (slot, at_same_position) in matched.iter_mut().zip(unmatched) {
+            if slot.is_none() && has_all {
+                *slot = at_same_position;
+            }
         }
         matched
     }
@@ -90,47 +94,61 @@ pub(super) fn variables(head: &str) -> Vec<ReturnedVariable> {
     keywords.variable_names().filter(|name| seen.insert(*name)).map(variable).collect()
 }
 
+fn take_first(
+    slots: &mut [Option<ReturnedVariable>],
+    fits: impl Fn(&ReturnedVariable) -> bool,
+) -> Option<ReturnedVariable> {
+    slots.iter_mut().find_map(|slot| slot.take_if(|variable| fits(variable)))
+}
+
 /// Splits keywords as a server writes them: each statement begins a line.
 pub(super) fn statements(head: &str) -> Vec<Statement<'_>> {
     let mut starts = vec![0];
-    let mut at = 0;
-    let mut has_ended = false;
+    let mut line_start = 0;
+    let mut follows_semicolon = false;
     for line in head.split_inclusive('\n') {
-        if has_ended && begins_statement(line) {
-            starts.push(at);
+        if follows_semicolon && begins_statement(line) {
+            starts.push(line_start);
         }
         if !line.trim().is_empty() {
-            has_ended = line.trim_end().ends_with(';');
+            follows_semicolon = line.trim_end().ends_with(';');
         }
-        at += line.len();
+        line_start += line.len();
     }
 
     let ends = starts.iter().copied().skip(1).chain([head.len()]);
-    let statement = |(start, end): (&usize, usize)| {
-        let text = head.get(*start..end)?;
-        let (keyword, rest) = text.split_at(text.find(['[', '(', '='])?);
-        Some(match rest.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((language, rest)) => Statement { keyword, language: Some(language), rest },
-            None => Statement { keyword, language: None, rest },
-        })
-    };
-    starts.iter().zip(ends).filter_map(statement).collect()
+    let texts = starts.iter().zip(ends).filter_map(|(start, end)| head.get(*start..end));
+    texts.filter_map(parse_statement).collect()
+}
+
+fn parse_statement(text: &str) -> Option<Statement<'_>> {
+    let (keyword, rest) = text.split_at(text.find(['[', '(', '='])?);
+    Some(match rest.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+        Some((language, rest)) => Statement { keyword, language: Some(language), rest },
+        None => Statement { keyword, language: None, rest },
+    })
+}
+
+/// Returns the names of the variables in a translation, or with `None` in the default language.
+fn variable_names(statements: &[Statement<'_>], language: Option<&str>) -> Vec<String> {
+    let lists = statements.iter().filter(|statement| {
+        statement.language == language && ["STUB", "HEADING"].contains(&statement.keyword)
+    });
+    let head: String = lists.flat_map(|statement| [statement.keyword, statement.rest]).collect();
+    variables(&head).into_iter().map(|variable| variable.name).collect()
+}
+
+fn are_values_translated(statements: &[Statement<'_>], language: &str) -> bool {
+    let lists = || statements.iter().filter(|statement| statement.keyword == "VALUES");
+    let count_in = |language| lists().filter(|list| list.language == language).count();
+    count_in(Some(language)) == count_in(None)
 }
 
 /// Returns the keywords with the requested language as their default, unless it already is.
-fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
+fn in_requested_language(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     let statements = statements(head);
     let default = statements.iter().find(|statement| statement.keyword == "LANGUAGE")?;
     let default = default.rest.split('"').nth(1)?;
-
-    let names_in = |language: Option<&str>| -> Vec<String> {
-        let lists = statements.iter().filter(|statement| {
-            statement.language == language && ["STUB", "HEADING"].contains(&statement.keyword)
-        });
-        let lists: Vec<&str> =
-            lists.flat_map(|statement| [statement.keyword, statement.rest]).collect();
-        variables(&lists.concat()).into_iter().map(|variable| variable.name).collect()
-    };
 
     let wanted: BTreeSet<&str> = wanted.iter().copied().collect();
 
@@ -138,82 +156,82 @@ fn translated(head: &str, wanted: &[&str], address: &str) -> Option<String> {
     let fit = |names: &[String], language: &str| {
         let marks = [format!("/{language}/"), format!("lang={language}")];
         let is_in_address = marks.iter().any(|mark| address.contains(mark));
-        (names.iter().filter(|name| wanted.contains(name.as_str())).count(), is_in_address)
+        let wanted_count = names.iter().filter(|name| wanted.contains(name.as_str())).count();
+        (wanted_count, is_in_address)
     };
 
-    let original = names_in(None);
+    let default_names = variable_names(&statements, None);
     let languages: BTreeSet<&str> =
         statements.iter().filter_map(|statement| statement.language).collect();
     let (language, names) = languages
         .into_iter()
         .take(LANGUAGES_MAX)
-        .map(|language| (language, names_in(Some(language))))
-        .filter(|(_, names)| names.len() == original.len())
+        .map(|language| (language, variable_names(&statements, Some(language))))
+        .filter(|(_, names)| names.len() == default_names.len())
         .max_by_key(|(language, names)| fit(names, language))?;
 
-    let is_complete = |keyword: &str| {
-        let count = |language| {
-            statements
-                .iter()
-                .filter(|statement| statement.keyword == keyword && statement.language == language)
-                .count()
-        };
-        count(Some(language)) == count(None)
-    };
-    if fit(&names, language) <= fit(&original, default) || !is_complete("VALUES") {
+    let fits_better = fit(&names, language) > fit(&default_names, default);
+    if !fits_better || !are_values_translated(&statements, language) {
         return None;
     }
 
-    let renamed = original.iter().zip(&names).map(|(old, new)| (old.as_str(), new.as_str()));
-    Some(swapped(&statements, (default, language), &renamed.collect()))
+    let renamed = default_names.iter().zip(&names).map(|(old, new)| (old.as_str(), new.as_str()));
+    Some(with_default_language(&statements, (default, language), &renamed.collect()))
 }
 
 /// Writes statements with `language` as the default instead of `default`. A keyword that has no
 /// translation is kept, with its variable `renamed`.
-fn swapped(
+fn with_default_language(
     statements: &[Statement<'_>],
     (default, language): (&str, &str),
     renamed: &BTreeMap<&str, &str>,
 ) -> String {
     let is_translation = |statement: &&Statement<'_>| statement.language == Some(language);
     let mut translations: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for one in statements.iter().filter(is_translation) {
-        translations.entry(one.keyword).or_default().extend([one.keyword, one.rest]);
+    for statement in statements.iter().filter(is_translation) {
+        translations
+            .entry(statement.keyword)
+            .or_default()
+            .extend([statement.keyword, statement.rest]);
     }
 
-    let mut first: Vec<&str> = Vec::new();
-    let mut last: Vec<&str> = Vec::new();
-    for &Statement { keyword, language: own, rest } in statements {
-        let about = rest.strip_prefix("(\"").and_then(|rest| rest.split_once('"'));
-        let about = about.and_then(|(name, rest)| Some((*renamed.get(name)?, rest)));
-        match (own, translations.get_mut(keyword), about) {
-            (Some(own), ..) if own == language => {}
-            (Some(own), ..) => last.extend([keyword, "[", own, "]", rest]),
-            (None, ..) if keyword == "LANGUAGE" => {
-                first.extend(["LANGUAGE=\"", language, "\";\r\n"]);
+    let mut in_default: Vec<&str> = Vec::new();
+    let mut in_others: Vec<&str> = Vec::new();
+    for statement in statements {
+        let Statement { keyword, rest, .. } = *statement;
+        if let Some(other) = statement.language {
+            if other != language {
+                in_others.extend([keyword, "[", other, "]", rest]);
             }
-            (None, Some(translation), _) => {
-                // `append` empties the list, so a keyword's translations are written only once.
-                first.append(translation);
-                last.extend([keyword, "[", default, "]", rest]);
-            }
-            (None, None, Some((name, rest))) => first.extend([keyword, "(\"", name, "\"", rest]),
-            (None, None, None) => first.extend([keyword, rest]),
+        } else if keyword == "LANGUAGE" {
+            in_default.extend(["LANGUAGE=\"", language, "\";\r\n"]);
+        } else if let Some(translation) = translations.get_mut(keyword) {
+            // `append` empties the list, so a keyword's translations are written only once.
+            in_default.append(translation);
+            in_others.extend([keyword, "[", default, "]", rest]);
+        } else if let Some(quoted) = rest.strip_prefix("(\"")
+            && let Some((variable, after)) = quoted.split_once('"')
+            && let Some(new_name) = renamed.get(variable)
+        {
+            in_default.extend([keyword, "(\"", new_name, "\"", after]);
+        } else {
+            in_default.extend([keyword, rest]);
         }
     }
 
-    first.into_iter().chain(translations.into_values().flatten()).chain(last).collect()
+    let only_in_translation = translations.into_values().flatten();
+    in_default.into_iter().chain(only_in_translation).chain(in_others).collect()
 }
 
 /// Removes a keyword with its value, which has no semicolon in it.
-pub(super) fn without(head: &str, keyword: &str) -> String {
+pub(super) fn without_statement(head: &str, keyword: &str) -> String {
     let Some((before, rest)) = head.split_once(keyword) else { return head.to_owned() };
     let after = rest.split_once(';').map_or("", |(_, after)| after);
     format!("{before}{}", after.trim_start_matches(['\r', '\n']))
 }
 
 /// Adds a note, before any existing one with that keyword.
-pub(super) fn noted(head: &str, keyword: &str, note: &str) -> String {
+pub(super) fn with_note(head: &str, keyword: &str, note: &str) -> String {
     let note = note.replace('"', "'");
     match head.split_once(&format!("\n{keyword}")) {
         Some((before, after)) => format!("{before}\n{keyword}{note}#{after}"),

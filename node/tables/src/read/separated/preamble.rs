@@ -18,12 +18,12 @@ pub(super) struct Parts<'a> {
 
 /// Returns the lines of a text, each with its offset. A line ends with LF, CR or CR LF.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let mut at = 0;
+    let mut offset = 0;
     core::iter::from_fn(move || {
-        let rest = text.get(at..).filter(|rest| !rest.is_empty())?;
-        let (line, end) = rest.split_at(rest.find(['\n', '\r']).unwrap_or(rest.len()));
-        let start = at;
-        at += line.len() + if end.starts_with("\r\n") { 2 } else { 1 };
+        let rest = text.get(offset..).filter(|rest| !rest.is_empty())?;
+        let (line, after_line) = rest.split_at(rest.find(['\n', '\r']).unwrap_or(rest.len()));
+        let start = offset;
+        offset += line.len() + if after_line.starts_with("\r\n") { 2 } else { 1 };
         Some((start, line))
     })
 }
@@ -44,25 +44,25 @@ pub(super) fn comment(line: &str) -> String {
 
 /// Splits a file. `stated` is the delimiter that a schema names.
 pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
-    let mut named = None;
+    let mut named_mark = None;
     let mut first_comment = None;
-    let mut end = None;
-    for (at, line) in lines(file).filter(|(_, line)| !is_blank(line)) {
+    let mut first_other_line = None;
+    for (offset, line) in lines(file).filter(|(_, line)| !is_blank(line)) {
         if first_comment.is_none()
             && let Some(mark) = named_delimiter(line)
         {
-            named = Some(mark);
+            named_mark = Some(mark);
         } else if line.starts_with('#') || line.starts_with("//") {
-            first_comment.get_or_insert(at);
+            first_comment.get_or_insert(offset);
         } else {
-            end = Some(at);
+            first_other_line = Some(offset);
             break;
         }
     }
 
     // A file of nothing but comments is shown as a table.
-    let (preamble, body) = file.split_at(end.or(first_comment).unwrap_or(0));
-    let delimiter = named.or_else(|| delimited::delimiter(body).map(char::from));
+    let (preamble, body) = file.split_at(first_other_line.or(first_comment).unwrap_or(0));
+    let delimiter = named_mark.or_else(|| delimited::delimiter(body).map(char::from));
     let syntax = Syntax::new(stated.or(delimiter));
     let (preamble, body) = file.split_at(table_start(preamble, body, syntax));
     Parts { preamble, body, delimiter }
@@ -70,29 +70,44 @@ pub(super) fn split(file: &str, stated: Option<char>) -> Parts<'_> {
 
 /// Returns the offset of the first `#` line at the end of the preamble that is a row of the table.
 fn table_start(preamble: &str, body: &str, syntax: Syntax) -> usize {
-    let shape = |text: &str| {
-        let mut cells = Vec::new();
-        Rows::new(text, syntax).read(&mut cells);
-        let filled = cells.iter().filter(|cell| !is_blank(cell)).count();
-        let is_number = |cell: &str| cell.trim().starts_with(|first: char| first.is_ascii_digit());
-        (cells.len(), filled, cells.iter().any(|cell| is_number(cell)))
-    };
-
-    let (usual_cells, usual_filled, has_numbers) = shape(body);
+    let first_row = RowShape::of(body, syntax);
     let mut start = None;
-    for (at, line) in lines(preamble).filter(|(_, line)| !is_blank(line)) {
-        let (cells, filled, _) = shape(line);
-        let fits = filled > 1 && (cells == usual_cells || filled == usual_filled);
-        // `# x,y` is a header above numbers, but a comment above other names.
-        let is_prose = line.starts_with("# ")
-            && !line
-                .trim_start_matches(['#', ' '])
-                .starts_with(|next| Some(next) == syntax.delimiter);
-        start = match (fits && line.starts_with('#'), is_prose) {
-            (true, false) => start.or(Some(at)),
-            (true, true) if has_numbers => Some(at),
-            _ => None,
-        };
+    for (offset, line) in lines(preamble).filter(|(_, line)| !is_blank(line)) {
+        let shape = RowShape::of(line, syntax);
+        let is_like_first_row = shape.cells == first_row.cells || shape.filled == first_row.filled;
+        let may_be_row = line.starts_with('#') && shape.filled > 1 && is_like_first_row;
+        let text = line.trim_start_matches(['#', ' ']);
+        let is_prose =
+            line.starts_with("# ") && !text.starts_with(|next| Some(next) == syntax.delimiter);
+
+        if may_be_row && !is_prose {
+            start.get_or_insert(offset);
+        } else if may_be_row && first_row.has_numbers {
+            // `# x,y` is a header above numbers, but a comment above other names.
+            start = Some(offset);
+        } else {
+            start = None;
+        }
     }
     start.unwrap_or(preamble.len())
+}
+
+struct RowShape {
+    cells: usize,
+    filled: usize,
+    has_numbers: bool,
+}
+
+impl RowShape {
+    /// Measures the first row of a text.
+    fn of(text: &str, syntax: Syntax) -> Self {
+        let mut cells = Vec::new();
+        Rows::new(text, syntax).read(&mut cells);
+        let is_number = |cell: &str| cell.trim().starts_with(|first: char| first.is_ascii_digit());
+        Self {
+            cells: cells.len(),
+            filled: cells.iter().filter(|cell| !is_blank(cell)).count(),
+            has_numbers: cells.iter().any(|cell| is_number(cell)),
+        }
+    }
 }

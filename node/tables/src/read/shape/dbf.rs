@@ -47,13 +47,16 @@ impl<'a> File<'a> {
     /// Returns `None` if the file is damaged or cut off.
     pub(super) fn open(bytes: &'a [u8]) -> Option<Self> {
         let header: &[u8; BLOCK_BYTES] = bytes.first_chunk()?;
-        let count = u32::from_le_bytes([header[4], header[5], header[6], header[7]]);
+        let record_count = u32::from_le_bytes([header[4], header[5], header[6], header[7]]);
         let header_bytes = usize::from(u16::from_le_bytes([header[8], header[9]]));
         let record_bytes = usize::from(u16::from_le_bytes([header[10], header[11]]));
+        let language_driver = header[29];
+
         // The first byte of a record marks it as deleted.
         let mut fields = Vec::new();
         let mut start = 1;
         let (blocks, _) = bytes.get(BLOCK_BYTES..header_bytes)?.as_chunks::<BLOCK_BYTES>();
+        // A block describes each field, and a carriage return ends the list.
         for block in blocks.iter().take_while(|block| block[0] != b'\r') {
             let length = usize::from(block[16]).max(1);
             fields.push(Field { name: unpadded(&block[..11]), kind: block[11], start, length });
@@ -62,9 +65,9 @@ impl<'a> File<'a> {
         if start > record_bytes {
             return None;
         }
-        let length = usize::try_from(count).ok()?.checked_mul(record_bytes)?;
-        let records = bytes.get(header_bytes..)?.get(..length)?.chunks(record_bytes).collect();
-        Some(Self { fields, records, language_driver: header[29] })
+        let data_bytes = usize::try_from(record_count).ok()?.checked_mul(record_bytes)?;
+        let records = bytes.get(header_bytes..)?.get(..data_bytes)?.chunks(record_bytes).collect();
+        Some(Self { fields, records, language_driver })
     }
 
     /// Returns the names and values that are not ASCII, each followed by a line break. They are
@@ -159,21 +162,9 @@ impl Field<'_> {
         match self.kind {
             // A number that is missing or too wide is written as asterisks.
             b'N' | b'F' if is_all('*') => String::new(),
-            b'N' | b'F' => match text.split_once('.') {
-                Some((_, decimals))
-                    if decimals.len() > DECIMALS_USUAL && !decimals.contains(['e', 'E']) =>
-                {
-                    text.trim_end_matches('0').trim_end_matches('.').to_owned()
-                }
-                _ => text,
-            },
+            b'N' | b'F' => without_padding_zeros(text),
             b'D' if is_all('0') => String::new(),
-            b'D' => match (text.get(..4), text.get(4..6), text.get(6..)) {
-                (Some(year), Some(month), Some(day)) if day.len() == 2 => {
-                    format!("{year}-{month}-{day}")
-                }
-                _ => text,
-            },
+            b'D' => iso_date(&text).unwrap_or(text),
             b'L' => match text.as_str() {
                 "T" | "t" | "Y" | "y" | "1" => "true".to_owned(),
                 "F" | "f" | "N" | "n" | "0" => "false".to_owned(),
@@ -187,6 +178,21 @@ impl Field<'_> {
 
 fn is_deleted(record: &[u8]) -> bool {
     record.starts_with(b"*")
+}
+
+fn without_padding_zeros(number: String) -> String {
+    let (_, decimals) = number.split_once('.').unwrap_or_default();
+    if decimals.len() > DECIMALS_USUAL && !decimals.contains(['e', 'E']) {
+        number.trim_end_matches('0').trim_end_matches('.').to_owned()
+    } else {
+        number
+    }
+}
+
+/// Converts `20240131` to `2024-01-31`.
+fn iso_date(text: &str) -> Option<String> {
+    let (year, month, day) = (text.get(..4)?, text.get(4..6)?, text.get(6..)?);
+    (day.len() == 2).then(|| format!("{year}-{month}-{day}"))
 }
 
 fn unpadded(bytes: &[u8]) -> &[u8] {
@@ -221,12 +227,12 @@ const fn code_page(language_driver: u8) -> &'static str {
 /// Decodes text by a name as in a `.cpg` file: `utf-8`, `1252`, `ansi 1252`, `88591` or `oem 850`.
 fn decode_as<'t>(bytes: &'t [u8], name: &str) -> Option<Cow<'t, str>> {
     let name = name.trim_start_matches('\u{feff}').trim();
-    let number = name.trim_start_matches(|mark: char| !mark.is_ascii_digit());
-    let label = match (number, number.strip_prefix("8859")) {
+    let code_page = name.trim_start_matches(|mark: char| !mark.is_ascii_digit());
+    let label = match (code_page, code_page.strip_prefix("8859")) {
         ("437" | "850" | "865", _) => return Some(bytes.iter().copied().map(text::dos).collect()),
         ("65001", _) => "utf-8".to_owned(),
-        (_, Some(part)) => format!("iso-8859-{}", part.trim_start_matches(['-', '_'])),
-        _ => format!("windows-{number}"),
+        (_, Some(iso_part)) => format!("iso-8859-{}", iso_part.trim_start_matches(['-', '_'])),
+        _ => format!("windows-{code_page}"),
     };
     let encoding = [name, &label].into_iter().find_map(|name| Encoding::for_label(name.as_bytes()));
     let encoding = encoding.filter(|encoding| encoding.is_ascii_compatible())?;

@@ -64,8 +64,9 @@ impl Format {
             return format;
         }
         // Without conditions, the third section is for zero, which has no magnitude.
-        let count = if sections.iter().any(|section| section.has_condition) { 3 } else { 2 };
-        let mut scales = sections.iter().take(count).filter_map(Section::scale);
+        let scaled_sections =
+            if sections.iter().any(|section| section.has_condition) { 3 } else { 2 };
+        let mut scales = sections.iter().take(scaled_sections).filter_map(Section::scale);
         match scales.next() {
             Some(scale) if scales.any(|other| other.exponent != scale.exponent) => {
                 Self::VaryingScale
@@ -81,18 +82,18 @@ impl Format {
         match (self, value) {
             // Zero is midnight here, not the workbook's day zero.
             (Self::Time, Some(value)) if (0.0..1.0).contains(&value) => {
-                let seconds = seconds(value) % 86_400;
-                format!("{:02}{}", seconds / 3_600, minutes(seconds))
+                let seconds = whole_seconds(value) % 86_400;
+                format!("{:02}{}", seconds / 3_600, minutes_and_seconds(seconds))
             }
             (Self::Moment | Self::Time, Some(value)) => {
-                moment(value, from_1904).unwrap_or_else(|| plain(value))
+                iso_moment(value, from_1904).unwrap_or_else(|| plain(value))
             }
             (Self::Hours, Some(value)) if (0.0..LAST_DAY).contains(&value) => {
-                let seconds = seconds(value);
-                format!("{:02}{}", seconds / 3_600, minutes(seconds))
+                let seconds = whole_seconds(value);
+                format!("{:02}{}", seconds / 3_600, minutes_and_seconds(seconds))
             }
             (Self::Code(pattern), Some(value)) => {
-                code(&plain(value), pattern).unwrap_or_else(|| plain(value))
+                fill_pattern(&plain(value), pattern).unwrap_or_else(|| plain(value))
             }
             (Self::Scaled(scale), Some(value)) => {
                 let factor = 10_f64.powi(scale.exponent.abs());
@@ -113,16 +114,17 @@ pub(crate) fn plain(value: f64) -> String {
 }
 
 /// Writes a number in a pattern. Returns `None` if it is negative or would have to be rounded.
-fn code(number: &str, pattern: &str) -> Option<String> {
-    let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
+fn fill_pattern(number: &str, pattern: &str) -> Option<String> {
+    let (whole_part, decimals) = number.split_once('.').unwrap_or((number, ""));
     let (pattern, decimal_places) = pattern.split_once(POINT).unwrap_or((pattern, ""));
-    let width = decimal_places.len();
-    if decimals.len() > width || number.contains(['-', 'e']) {
+    let decimal_count = decimal_places.len();
+    if decimals.len() > decimal_count || number.contains(['-', 'e']) {
         return None;
     }
 
     let (prefix, places) = pattern.split_at(pattern.find([DIGIT, OPTIONAL_DIGIT])?);
-    let mut digits = whole.chars().rev();
+    // The places are filled from the right, and any further digits go before them.
+    let mut digits = whole_part.chars().rev();
     let mut reversed = Vec::new();
     for place in places.chars().rev() {
         reversed.extend(match place {
@@ -133,45 +135,54 @@ fn code(number: &str, pattern: &str) -> Option<String> {
     }
     reversed.extend(digits);
 
-    let whole: String = reversed.into_iter().rev().collect();
-    let point = if width > 0 { "." } else { "" };
-    Some(format!("{prefix}{whole}{point}{decimals:0<width$}"))
+    let whole_part: String = reversed.into_iter().rev().collect();
+    let point = if decimal_count > 0 { "." } else { "" };
+    Some(format!("{prefix}{whole_part}{point}{decimals:0<decimal_count$}"))
 }
 
 /// 31 December 9999, the last day of workbooks.
 const LAST_DAY: f64 = 2_958_466.0;
 
+/// 1 January 1970 in the two date systems.
+const DAYS_1900_TO_1970: i64 = 25_569;
+const DAYS_1904_TO_1970: i64 = 24_107;
+
 /// Converts days, fewer than [`LAST_DAY`], to whole seconds.
-fn seconds(days: f64) -> i64 {
+fn whole_seconds(days: f64) -> i64 {
     #[expect(clippy::cast_possible_truncation, reason = "it was compared with the last day")]
     let seconds = (days * 86_400.0).round() as i64;
     seconds
 }
 
 /// Returns the minutes of a time, and its seconds if it has any.
-fn minutes(seconds: i64) -> String {
+fn minutes_and_seconds(seconds: i64) -> String {
     let minutes = format!(":{:02}", seconds / 60 % 60);
     if seconds % 60 > 0 { format!("{minutes}:{:02}", seconds % 60) } else { minutes }
 }
 
 /// Formats a date in ISO 8601, with the time if it has one.
-fn moment(value: f64, from_1904: bool) -> Option<String> {
+fn iso_moment(value: f64, from_1904: bool) -> Option<String> {
     if !(0.0..LAST_DAY).contains(&value) {
         return None;
     }
-    let seconds = seconds(value);
+    let seconds = whole_seconds(value);
     let day = seconds.div_euclid(86_400);
     let time = seconds.rem_euclid(86_400);
     let mut text = String::new();
     if day > 0 || time == 0 {
         // Workbooks wrongly count 1900 as a leap year.
-        let since_1970 = if from_1904 { day - 24_107 } else { day - 25_569 + i64::from(day < 60) };
+        let is_before_false_leap_day = day < 60;
+        let since_1970 = if from_1904 {
+            day - DAYS_1904_TO_1970
+        } else {
+            day - DAYS_1900_TO_1970 + i64::from(is_before_false_leap_day)
+        };
         let (year, month, day) = date::year_month_day(since_1970);
         write!(text, "{year:04}-{month:02}-{day:02}").ok()?;
     }
     if time > 0 {
         let separator = if text.is_empty() { "" } else { " " };
-        write!(text, "{separator}{:02}{}", time / 3_600, minutes(time)).ok()?;
+        write!(text, "{separator}{:02}{}", time / 3_600, minutes_and_seconds(time)).ok()?;
     }
     Some(text)
 }

@@ -11,7 +11,9 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, protected, visit_xml};
+use super::{
+    Cell, Merged, Sheet, Sheets, attribute, is_set, number_attribute, protected, visit_xml,
+};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::read::zip::Zip;
@@ -23,7 +25,7 @@ use styles::Styles;
 /// Reads all visible sheets.
 pub(crate) fn read(zip: &Zip<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     let manifest = zip.read("META-INF/manifest.xml").unwrap_or_default();
-    if manifest.windows(15).any(|part| part == b"encryption-data") {
+    if manifest.array_windows().any(|part| part == b"encryption-data") {
         return Err(protected());
     }
     let mut reader = Reader { sheets: Sheets::new(zip.length(), dialects), ..Reader::default() };
@@ -71,7 +73,7 @@ impl OpenCell {
             Some("percentage") => attribute(element, "value").map(Value::Percentage),
             _ => None,
         };
-        let number = |name| count(element, name).unwrap_or(1).max(1);
+        let number = |name| number_attribute(element, name).unwrap_or(1).max(1);
         Self {
             value: value.unwrap_or_default(),
             style: attribute(element, "style-name"),
@@ -83,17 +85,20 @@ impl OpenCell {
 
     /// Returns the cell. Its typed value is preferred, because the displayed text is rounded.
     fn finish(self, sheet: &mut Sheet, place: (usize, usize), format: &Format) -> Cell<'static> {
-        let cell = |text: String, is_text| Cell { column: place.1, text: text.into(), is_text };
+        let (_, column) = place;
+        let typed_cell = |text: String| Cell { column, text: text.into(), is_text: false };
+        // Dates are stored as text here, so no date system applies.
+        let from_1904 = false;
         match (self.value, format) {
-            (Value::Text, _) => cell(self.text, true),
-            (Value::Boolean(value), _) => cell(value.to_string().to_uppercase(), false),
-            (Value::Date(date), _) => cell(date.replace('T', " "), false),
-            (Value::Number(_), Format::Plain) if is_code(&self.text) => cell(self.text, false),
+            (Value::Text, _) => Cell { column, text: self.text.into(), is_text: true },
+            (Value::Boolean(value), _) => typed_cell(value.to_string().to_uppercase()),
+            (Value::Date(date), _) => typed_cell(date.replace('T', " ")),
+            (Value::Number(_), Format::Plain) if is_code(&self.text) => typed_cell(self.text),
             (Value::Percentage(number), Format::Plain | Format::Code(_)) => {
-                sheet.number_cell(place, &number, &Format::PERCENT, false)
+                sheet.number_cell(place, &number, &Format::PERCENT, from_1904)
             }
             (Value::Number(number) | Value::Percentage(number), _) => {
-                sheet.number_cell(place, &number, format, false)
+                sheet.number_cell(place, &number, format, from_1904)
             }
         }
     }
@@ -150,19 +155,10 @@ impl Reader {
             _ if self.depth == 0 => self.styles.begin(element),
             // Hidden sheets, and tables nested in a cell, are skipped.
             _ if self.sheet.is_none() || self.depth > 1 => {}
-            b"table-column" => {
-                let repeated = count(element, "number-columns-repeated").unwrap_or(1);
-                if let (true, Some(sheet)) = (is_collapsed(element), &mut self.sheet) {
-                    let end = self.column.saturating_add(repeated);
-                    sheet.hide_columns(self.column..=end.saturating_sub(1));
-                }
-                let style = attribute(element, "default-cell-style-name");
-                self.column_styles.insert(self.column.min(COLUMNS_MAX), style);
-                self.column = self.column.saturating_add(repeated);
-                self.column_styles.insert(self.column.min(COLUMNS_MAX), None);
-            }
+            b"table-column" => self.add_columns(element),
             b"table-row" => {
-                self.rows_repeated = count(element, "number-rows-repeated").unwrap_or(1).max(1);
+                self.rows_repeated =
+                    number_attribute(element, "number-rows-repeated").unwrap_or(1).max(1);
                 self.is_hidden = is_collapsed(element);
                 self.row_style = attribute(element, "default-cell-style-name");
                 self.column = 0;
@@ -176,6 +172,22 @@ impl Reader {
             }
             name => self.begin_text(name, element),
         }
+    }
+
+    fn add_columns(&mut self, element: &BytesStart<'_>) {
+        let repeated = number_attribute(element, "number-columns-repeated").unwrap_or(1);
+        let start = self.column;
+        let end = start.saturating_add(repeated);
+        if is_collapsed(element)
+            && let Some(sheet) = &mut self.sheet
+        {
+            sheet.hide_columns(start..=end.saturating_sub(1));
+        }
+        // A style applies up to the next entry.
+        let style = attribute(element, "default-cell-style-name");
+        self.column_styles.insert(start.min(COLUMNS_MAX), style);
+        self.column_styles.insert(end.min(COLUMNS_MAX), None);
+        self.column = end;
     }
 
     /// Handles paragraphs, spaces, tabs and line breaks inside a cell.
@@ -192,7 +204,7 @@ impl Reader {
                 cell.paragraphs += 1;
             }
             b"s" => {
-                let spaces = count(element, "c").unwrap_or(1).min(1_000);
+                let spaces = number_attribute(element, "c").unwrap_or(1).min(1_000);
                 cell.text.extend(core::iter::repeat_n(' ', spaces));
             }
             b"tab" => cell.text.push('\t'),
@@ -233,8 +245,10 @@ impl Reader {
         match name {
             b"table" => {
                 self.depth = self.depth.saturating_sub(1);
-                if self.depth == 0 {
-                    self.sheet.take().into_iter().for_each(|sheet| self.sheets.end(sheet));
+                if self.depth == 0
+                    && let Some(sheet) = self.sheet.take()
+                {
+                    self.sheets.end(sheet);
                 }
             }
             b"annotation" => self.is_comment = false,
@@ -253,8 +267,11 @@ impl Reader {
             sheet.merged.push(Merged { rows, column });
         }
         self.column = column.saturating_add(open.repeated);
-        let of_column = || self.column_styles.range(..=column).next_back()?.1.as_ref();
-        let style = open.style.as_ref().or(self.row_style.as_ref()).or_else(of_column);
+        let column_style = || {
+            let (_, style) = self.column_styles.range(..=column).next_back()?;
+            style.as_ref()
+        };
+        let style = open.style.as_ref().or(self.row_style.as_ref()).or_else(column_style);
         let format = style.and_then(|style| self.styles.format(style)).unwrap_or(&Format::Plain);
         let cell = open.finish(sheet, (self.row, column), format);
         if !cell.text.is_empty() && column < COLUMNS_MAX {

@@ -26,50 +26,58 @@ pub(crate) fn read(text: &str, dialects: &Dialects) -> Option<Result<Vec<Table>,
     let mut reader = Reader { sheets: Sheets::new(text.len(), dialects), ..Reader::default() };
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('<') {
-        reader.text(before);
+        reader.add_text(before);
         if let Some(comment) = after.strip_prefix("!--") {
             rest = comment.split_once("-->").map_or("", |(_, rest)| rest);
         } else if after.starts_with(|first: char| first.is_ascii_alphabetic() || first == '/') {
             let (tag, next) = split_tag(after);
             let tag = tag.to_ascii_lowercase();
-            let end = tag.find(|mark: char| mark.is_ascii_whitespace()).unwrap_or(tag.len());
-            let name = tag.get(..end).unwrap_or_default().trim_end_matches('/');
+            let name = tag_name(&tag);
             if PAGE_ELEMENTS.contains(&name) {
                 return None;
             }
-            reader.element(name, &tag);
+            reader.handle_tag(name, &tag);
             rest = next;
         } else if after.starts_with(['!', '?']) {
-            rest = split_tag(after).1;
+            // A doctype or a processing instruction.
+            (_, rest) = split_tag(after);
         } else {
-            reader.text("<");
+            reader.add_text("<");
             rest = after;
         }
     }
 
-    reader.text(rest);
+    reader.add_text(rest);
     // A table that is still open means that the file was cut off.
     if let Some(sheet) = &mut reader.sheet {
         sheet.is_broken_off = true;
         reader.end_table();
     }
-    (!reader.is_page && reader.inside > reader.outside).then(|| reader.sheets.finish())
+    let is_export = !reader.is_page && reader.bytes_in_cells > reader.bytes_outside_cells;
+    is_export.then(|| reader.sheets.finish())
+}
+
+/// Returns the name in a tag. That of an end tag keeps its slash.
+fn tag_name(tag: &str) -> &str {
+    let name = tag.split(|mark: char| mark.is_ascii_whitespace()).next().unwrap_or_default();
+    name.trim_end_matches('/')
 }
 
 /// Splits a text after its first tag. Quoted attribute values may contain `>`.
 pub(crate) fn split_tag(text: &str) -> (&str, &str) {
-    let mut quote = None;
-    let end = text.bytes().position(|byte| {
-        match quote {
-            Some(open) if byte == open => quote = None,
-            None if byte == b'"' || byte == b'\'' => quote = Some(byte),
+    let mut open_quote = None;
+    for (position, byte) in text.bytes().enumerate() {
+        match (open_quote, byte) {
+            (Some(quote), _) if byte == quote => open_quote = None,
+            (None, b'"' | b'\'') => open_quote = Some(byte),
+            (None, b'>') => {
+                let tag = text.get(..position).unwrap_or_default();
+                return (tag, text.get(position + 1..).unwrap_or_default());
+            }
             _ => {}
         }
-        quote.is_none() && byte == b'>'
-    });
-    end.map_or((text, ""), |end| {
-        (text.get(..end).unwrap_or_default(), text.get(end + 1..).unwrap_or_default())
-    })
+    }
+    (text, "")
 }
 
 /// Returns how many columns or rows a cell covers.
@@ -80,8 +88,15 @@ fn span(tag: &str, name: &str) -> usize {
     value.get(..end).and_then(|digits| digits.parse().ok()).unwrap_or(1).clamp(1, SPAN_MAX)
 }
 
+/// Collapses runs of white space within each line, as a browser does.
+fn collapse_white_space(text: &str) -> String {
+    let lines = text.split('\n');
+    let lines = lines.map(|line| line.split_ascii_whitespace().collect::<Vec<_>>().join(" "));
+    lines.collect::<Vec<_>>().join("\n").trim().to_owned()
+}
+
 /// Decodes a named or numeric character reference.
-fn character(name: &str) -> Option<char> {
+fn decode_reference(name: &str) -> Option<char> {
     if let Some(number) = name.strip_prefix('#') {
         let number = match number.strip_prefix(['x', 'X']) {
             Some(number) => u32::from_str_radix(number, 16),
@@ -97,7 +112,8 @@ fn character(name: &str) -> Option<char> {
         };
     }
     let index = NAMED_ENTITIES.binary_search_by_key(&name.as_bytes(), |(name, _)| name).ok()?;
-    NAMED_ENTITIES.get(index)?.1.chars().next()
+    let (_, characters) = NAMED_ENTITIES.get(index)?;
+    characters.chars().next()
 }
 
 /// Appends text with its HTML entities decoded.
@@ -108,7 +124,8 @@ pub(crate) fn unescape(text: &str, to: &mut String) {
     let mut parts = text.split('&');
     to.push_str(parts.next().unwrap_or_default());
     for part in parts {
-        let named = part.split_once(';').and_then(|(name, rest)| Some((character(name)?, rest)));
+        let named =
+            part.split_once(';').and_then(|(name, rest)| Some((decode_reference(name)?, rest)));
         let (character, rest) = named.unwrap_or(('&', part));
         to.push(character);
         to.push_str(rest);
@@ -133,44 +150,45 @@ struct Reader {
     cells: Vec<Cell<'static>>,
     cell: Option<OpenCell>,
     /// For each column, the first row that no cell from above spans.
-    covered: Vec<usize>,
+    covered_until: Vec<usize>,
     /// The open element whose text is not shown, if any.
-    unseen: Option<&'static str>,
+    hidden_element: Option<&'static str>,
     /// Whether a table with rows contains another table, as in page layouts.
     is_page: bool,
     /// The number of non-space bytes inside and outside table cells.
-    inside: usize,
-    outside: usize,
+    bytes_in_cells: usize,
+    bytes_outside_cells: usize,
 }
 
 impl Reader {
-    fn text(&mut self, text: &str) {
-        if self.unseen.is_some() {
+    fn add_text(&mut self, text: &str) {
+        if self.hidden_element.is_some() {
             return;
         }
-        let letters = text.bytes().filter(|byte| !byte.is_ascii_whitespace()).count();
+        let visible_bytes = text.bytes().filter(|byte| !byte.is_ascii_whitespace()).count();
         match &mut self.cell {
             Some(cell) => {
-                self.inside += letters;
-                let from = cell.text.len();
+                self.bytes_in_cells += visible_bytes;
+                let length_before = cell.text.len();
                 unescape(text, &mut cell.text);
                 // Only elements end a line.
-                let added = cell.text.split_off(from).replace(['\n', '\r', '\t'], " ");
+                let added = cell.text.split_off(length_before).replace(['\n', '\r', '\t'], " ");
                 cell.text.push_str(&added);
             }
-            None => self.outside += letters,
+            None => self.bytes_outside_cells += visible_bytes,
         }
     }
 
-    fn element(&mut self, name: &str, tag: &str) {
-        if let Some(unseen) = self.unseen {
-            if name.strip_prefix('/') == Some(unseen) {
-                self.unseen = None;
+    fn handle_tag(&mut self, name: &str, tag: &str) {
+        if let Some(hidden_element) = self.hidden_element {
+            if name.strip_prefix('/') == Some(hidden_element) {
+                self.hidden_element = None;
             }
             return;
         }
 
-        self.unseen = HIDDEN_ELEMENTS.into_iter().find(|unseen| *unseen == name);
+        self.hidden_element =
+            HIDDEN_ELEMENTS.into_iter().find(|hidden_element| *hidden_element == name);
         match name {
             "table" => {
                 // An outer table without rows is only a layout wrapper.
@@ -179,7 +197,7 @@ impl Reader {
                 self.row = 0;
                 self.column = 0;
                 self.cells.clear();
-                self.covered.clear();
+                self.covered_until.clear();
                 self.sheet = Some(self.sheets.begin(String::new()));
             }
             "/table" => self.end_table(),
@@ -195,7 +213,7 @@ impl Reader {
 
     fn begin_cell(&mut self, tag: &str) {
         self.end_cell();
-        while self.covered.get(self.column).is_some_and(|until| *until > self.row) {
+        while self.covered_until.get(self.column).is_some_and(|until| *until > self.row) {
             self.column += 1;
         }
         if self.sheet.is_some() {
@@ -209,17 +227,14 @@ impl Reader {
         let begin = self.column;
         let end = (self.column + cell.columns).min(COLUMNS_MAX);
         if cell.rows > 1 {
-            self.covered.resize(self.covered.len().max(end), 0);
-            let covered = self.covered.get_mut(begin..end).unwrap_or_default();
-            covered.fill(self.row + cell.rows);
+            self.covered_until.resize(self.covered_until.len().max(end), 0);
+            let covered_until = self.covered_until.get_mut(begin..end).unwrap_or_default();
+            covered_until.fill(self.row + cell.rows);
             let rows = self.row..=self.row + cell.rows - 1;
             sheet.merged.push(Merged { rows, column: begin });
         }
 
-        // As in a browser, runs of white space collapse within each line.
-        let lines = cell.text.split('\n');
-        let lines = lines.map(|line| line.split_ascii_whitespace().collect::<Vec<_>>().join(" "));
-        let text = lines.collect::<Vec<_>>().join("\n").trim().to_owned();
+        let text = collapse_white_space(&cell.text);
         if !text.is_empty() && begin < end {
             self.cells.push(Cell { column: begin, text: text.into(), is_text: true });
         }

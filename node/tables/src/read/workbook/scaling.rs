@@ -21,7 +21,14 @@ enum Scaling {
 
 /// The number of scaled cells in a sheet, and the row and column of the first, by kind.
 #[derive(Debug, Default)]
-pub(super) struct ScaledCells(BTreeMap<Scaling, (usize, usize, usize)>);
+pub(super) struct ScaledCells(BTreeMap<Scaling, Tally>);
+
+#[derive(Debug)]
+struct Tally {
+    count: usize,
+    first_row: usize,
+    first_column: usize,
+}
 
 impl ScaledCells {
     /// Counts a numeric cell if its format scales it. Percentages carry their sign, and need no
@@ -34,13 +41,14 @@ impl ScaledCells {
             Format::VaryingScale => Scaling::Varying,
             _ => return,
         };
-        self.0.entry(scaling).or_insert((0, row, column)).0 += 1;
+        let first = Tally { count: 0, first_row: row, first_column: column };
+        self.0.entry(scaling).or_insert(first).count += 1;
     }
 
     /// Adds a remark or a warning for each kind of scaling.
     pub(super) fn report(&self, table: &mut Table) {
-        for (scaling, (count, row, column)) in &self.0 {
-            let first = cell_name(*row, *column);
+        for (scaling, Tally { count, first_row, first_column }) in &self.0 {
+            let first = cell_name(*first_row, *first_column);
             let celler = format!("antal celler: {count}, den första är {first}");
             let cells = format!("cells: {count}, starting at {first}");
             let message = match scaling {

@@ -3,6 +3,7 @@
 //! Invariant: the container is a small file system with chains of sectors, and no chain is followed
 //! for longer than the length of the file.
 
+mod biff;
 mod content;
 
 use std::borrow::Cow;
@@ -45,15 +46,15 @@ pub(crate) fn read(bytes: &[u8], dialects: &Dialects) -> Result<Vec<Table>, Refu
     let mut sheets = Sheets::new(bytes.len(), dialects);
 
     // Each sheet ends where the next begins, so that none is read for two.
-    let begins: BTreeSet<usize> = book.sheets.iter().map(|(_, at, _)| *at).collect();
-    let mut read = BTreeSet::new();
-    for (name, at, is_hidden) in &book.sheets {
+    let offsets: BTreeSet<usize> = book.sheets.iter().map(|listed| listed.offset).collect();
+    let mut offsets_read = BTreeSet::new();
+    for ListedSheet { name, offset, is_hidden } in &book.sheets {
         if *is_hidden {
             sheets.hidden.push(name.clone());
-        } else if read.insert(at) {
-            let next = begins.range(at + 1..).next().copied().unwrap_or(stream.len());
-            let sheet = stream.get(*at..next.min(stream.len())).ok_or_else(broken)?;
-            let sheet = book.sheet(sheets.begin(name.clone()), sheet);
+        } else if offsets_read.insert(offset) {
+            let next = offsets.range(offset + 1..).next().copied().unwrap_or(stream.len());
+            let records = stream.get(*offset..next.min(stream.len())).ok_or_else(broken)?;
+            let sheet = book.read_sheet(sheets.begin(name.clone()), records);
             sheets.end(sheet);
         }
     }
@@ -70,55 +71,61 @@ struct CompoundFile<'a> {
     /// Name, first sector and length of each stream.
     streams: Vec<(String, usize, usize)>,
     /// The chains of the mini stream, which stores short streams in 64-byte sectors.
-    small_next: Vec<usize>,
-    small: Vec<u8>,
-    small_below: usize,
+    mini_next: Vec<usize>,
+    mini_stream: Vec<u8>,
+    mini_stream_below: usize,
 }
 
 impl<'a> CompoundFile<'a> {
     fn open(bytes: &'a [u8]) -> Option<Self> {
-        let shift = number::<2>(bytes, 30).filter(|shift| [9, 12].contains(shift))?;
-        let sector = 1_usize << shift;
+        // The offsets of fields in the header.
+        const SECTOR_SHIFT: usize = 30;
+        const FIRST_DIRECTORY_SECTOR: usize = 48;
+        const MINI_STREAM_CUTOFF: usize = 56;
+        const FIRST_MINI_TABLE_SECTOR: usize = 60;
+
+        let shift = number::<2>(bytes, SECTOR_SHIFT).filter(|shift| [9, 12].contains(shift))?;
         let mut container = CompoundFile {
             bytes,
-            sector,
-            small_below: place::<4>(bytes, 56)?,
+            sector: 1_usize << shift,
+            mini_stream_below: place::<4>(bytes, MINI_STREAM_CUTOFF)?,
             ..CompoundFile::default()
         };
+        container.next = container.allocation_table()?;
 
-        // The header lists the first 109 sectors of the allocation table. The others are listed in
-        // a chain of sectors, each of which ends with the number of the next.
-        let sectors = bytes.len() / sector;
-        let mut parts: Vec<usize> =
-            (0..109).filter_map(|part| place::<4>(bytes, 76 + 4 * part)).collect();
-        let mut more = place::<4>(bytes, 68)?;
-        for _ in 0..sectors {
-            let Some(names) = container.sector(more) else { break };
-            let (names, last) = names.split_at_checked(sector - 4)?;
-            parts.extend(sector_numbers(names));
-            more = place::<4>(last, 0)?;
-        }
-        for part in parts.into_iter().take(sectors) {
-            if let Some(part) = container.sector(part) {
-                container.next.extend(sector_numbers(part));
-            }
-        }
+        let directory = container.chain(place::<4>(bytes, FIRST_DIRECTORY_SECTOR)?);
+        let (entries, _) = directory.as_chunks();
+        container.streams = entries.iter().map(directory_entry).collect::<Option<_>>()?;
 
-        let folder = container.chain(place::<4>(bytes, 48)?);
-        for entry in folder.as_chunks::<128>().0 {
-            let length = place::<2>(entry, 64)?.saturating_sub(2).min(64);
-            let name = utf16(entry.get(..length)?);
-            // Some programs leave a length in folders and unused entries.
-            let is_empty = entry.get(66) == Some(&1) || name.is_empty();
-            let length = if is_empty { 0 } else { place::<4>(entry, 120)? };
-            container.streams.push((name, place::<4>(entry, 116)?, length));
-        }
-
-        let (_, first, _) = container.streams.first()?;
-        container.small = container.chain(*first);
-        let small_next = container.chain(place::<4>(bytes, 60)?);
-        container.small_next = sector_numbers(&small_next).collect();
+        // The first entry is the root, whose content is the mini stream.
+        let (_, root_sector, _) = container.streams.first()?;
+        container.mini_stream = container.chain(*root_sector);
+        let mini_table = container.chain(place::<4>(bytes, FIRST_MINI_TABLE_SECTOR)?);
+        container.mini_next = sector_numbers(&mini_table).collect();
         Some(container)
+    }
+
+    /// Reads the next sector in each sector's chain.
+    fn allocation_table(&self) -> Option<Vec<usize>> {
+        // The header lists the first 109 sectors of the table. The others are listed in a chain of
+        // sectors, each of which ends with the number of the next.
+        const FIRST_LIST_SECTOR: usize = 68;
+        const LIST_IN_HEADER: usize = 76;
+        let sector_count = self.bytes.len() / self.sector;
+        let mut table_sectors: Vec<usize> = (0..109)
+            .filter_map(|index| place::<4>(self.bytes, LIST_IN_HEADER + 4 * index))
+            .collect();
+        let mut list_sector = place::<4>(self.bytes, FIRST_LIST_SECTOR)?;
+        for _ in 0..sector_count {
+            let Some(list) = self.sector(list_sector) else { break };
+            let (list, link) = list.split_at_checked(self.sector - 4)?;
+            table_sectors.extend(sector_numbers(list));
+            list_sector = place::<4>(link, 0)?;
+        }
+
+        let parts =
+            table_sectors.into_iter().take(sector_count).filter_map(|part| self.sector(part));
+        Some(parts.flat_map(sector_numbers).collect())
     }
 
     fn sector(&self, sector: usize) -> Option<&'a [u8]> {
@@ -150,32 +157,51 @@ impl<'a> CompoundFile<'a> {
         found.map(|(_, first, length)| (*first, *length))
     }
 
-    fn read(&self, (first, length): (usize, usize)) -> Vec<u8> {
-        const SMALL: usize = 64;
-        let mut read = Vec::new();
-
-        // A short stream is stored in the mini stream, which has its own chains of 64-byte sectors.
-        if length >= self.small_below {
-            read = self.chain_up_to(first, length);
+    fn read(&self, (first_sector, length): (usize, usize)) -> Vec<u8> {
+        let mut stream = if length >= self.mini_stream_below {
+            self.chain_up_to(first_sector, length)
         } else {
-            let mut sector = first;
-            while let Some(bytes) =
-                sector.checked_mul(SMALL).and_then(|at| self.small.get(at..at + SMALL))
-            {
-                if read.len() >= length.min(self.small.len()) {
-                    break;
-                }
-                read.extend_from_slice(bytes);
-                sector = self.small_next.get(sector).copied().unwrap_or(usize::MAX);
-            }
+            self.mini_chain_up_to(first_sector, length)
+        };
+        stream.truncate(length);
+        stream
+    }
+
+    /// Reads a short stream, which is stored in the mini stream with its own chains of sectors.
+    fn mini_chain_up_to(&self, mut sector: usize, length: usize) -> Vec<u8> {
+        const SECTOR_BYTES: usize = 64;
+        let length = length.min(self.mini_stream.len());
+        let mut stream = Vec::new();
+        while stream.len() < length
+            && let Some(start) = sector.checked_mul(SECTOR_BYTES)
+            && let Some(bytes) = self.mini_stream.get(start..start + SECTOR_BYTES)
+        {
+            stream.extend_from_slice(bytes);
+            sector = self.mini_next.get(sector).copied().unwrap_or(usize::MAX);
         }
-        read.truncate(length);
-        read
+        stream
     }
 }
 
 fn sector_numbers(bytes: &[u8]) -> impl Iterator<Item = usize> {
     bytes.as_chunks::<4>().0.iter().filter_map(|four| place::<4>(four, 0))
+}
+
+/// Returns the name, first sector and length of a stream.
+fn directory_entry(entry: &[u8; 128]) -> Option<(String, usize, usize)> {
+    // The offsets of its fields.
+    const NAME_LENGTH: usize = 64;
+    const OBJECT_TYPE: usize = 66;
+    const FIRST_SECTOR: usize = 116;
+    const STREAM_LENGTH: usize = 120;
+
+    // The length includes a terminating null character.
+    let name_bytes = place::<2>(entry, NAME_LENGTH)?.saturating_sub(2).min(64);
+    let name = utf16(entry.get(..name_bytes)?);
+    let is_folder = entry.get(OBJECT_TYPE) == Some(&1);
+    // Some programs leave a length in folders and unused entries.
+    let length = if is_folder || name.is_empty() { 0 } else { place::<4>(entry, STREAM_LENGTH)? };
+    Some((name, place::<4>(entry, FIRST_SECTOR)?, length))
 }
 
 fn utf16(bytes: &[u8]) -> String {
@@ -200,9 +226,9 @@ fn records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
 fn sheet_records(stream: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let mut depth = 0_usize;
     records(stream).filter(move |(record_type, _)| {
-        depth += usize::from(*record_type == 0x0809);
+        depth += usize::from(*record_type == biff::BOF);
         let is_own = depth <= 1;
-        depth = depth.saturating_sub(usize::from(*record_type == 0x000a));
+        depth = depth.saturating_sub(usize::from(*record_type == biff::EOF));
         is_own
     })
 }
@@ -252,39 +278,41 @@ impl<'a> StringReader<'a> {
 
     /// Reads a string with a length prefix of `BYTES` bytes.
     fn text<const BYTES: usize>(&mut self) -> Option<String> {
-        let mut letters = self.number::<BYTES>()?;
+        const IS_UTF16: usize = 1;
+        const HAS_PHONETIC_DATA: usize = 4;
+        const HAS_FORMATTING_RUNS: usize = 8;
+        let mut letters_left = self.number::<BYTES>()?;
         let mut flags = self.number::<1>()?;
-        // Flag 8 announces formatting runs, 4 phonetic data, and 1 two bytes for each character.
-        let runs = if flags & 8 == 0 { 0 } else { self.number::<2>()? };
-        let phonetic = if flags & 4 == 0 { 0 } else { self.number::<4>()? };
+        let runs = if flags & HAS_FORMATTING_RUNS == 0 { 0 } else { self.number::<2>()? };
+        let phonetic_bytes = if flags & HAS_PHONETIC_DATA == 0 { 0 } else { self.number::<4>()? };
 
         let mut text = String::new();
-        while letters > 0 {
-            let before = self.piece;
+        while letters_left > 0 {
+            let piece_before = self.piece;
             let mut rest = self.rest()?;
             // A string that continues in another record begins there with new flags.
-            if self.piece > before {
+            if self.piece > piece_before {
                 flags = self.number::<1>()?;
                 rest = self.rest()?;
             }
 
-            let width = if flags & 1 == 0 { 1 } else { 2 };
-            let count = (rest.len() / width).min(letters);
+            let letter_bytes = if flags & IS_UTF16 == 0 { 1 } else { 2 };
+            let count = (rest.len() / letter_bytes).min(letters_left);
             if count == 0 {
                 return None;
             }
-            let bytes = rest.get(..count * width)?;
-            if width == 2 {
+            let bytes = rest.get(..count * letter_bytes)?;
+            if letter_bytes == 2 {
                 text.push_str(&utf16(bytes));
             } else {
                 text.extend(bytes.iter().map(|byte| char::from(*byte)));
             }
             self.at += bytes.len();
-            letters -= count;
+            letters_left -= count;
         }
 
         self.skip(runs * 4);
-        self.skip(phonetic);
+        self.skip(phonetic_bytes);
         Some(text)
     }
 }
@@ -299,67 +327,71 @@ enum Value<'a> {
 /// The data that all sheets share.
 #[derive(Debug, Default)]
 struct Book {
-    /// The name and stream offset of each sheet, and whether it is hidden.
-    sheets: Vec<(String, usize, bool)>,
+    sheets: Vec<ListedSheet>,
     strings: Vec<String>,
     formats: Vec<Format>,
     from_1904: bool,
 }
 
+/// A sheet as the workbook's global records list it.
+#[derive(Debug)]
+struct ListedSheet {
+    name: String,
+    /// Where its records begin in the stream.
+    offset: usize,
+    is_hidden: bool,
+}
+
+impl ListedSheet {
+    /// Returns `None` for a chart or a macro module.
+    fn parse(record: &[u8]) -> Option<Self> {
+        let offset = place::<4>(record, 0)?;
+        let [visibility, sheet_type, name @ ..] = record.get(4..)? else { return None };
+        let name = StringReader::new(vec![name]).text::<1>()?;
+        let is_worksheet = *sheet_type == 0;
+        is_worksheet.then_some(Self { name, offset, is_hidden: visibility & 3 != 0 })
+    }
+}
+
 impl Book {
     fn read(stream: &[u8]) -> Result<Self, Refusal> {
         let mut book = Self::default();
-        let mut own: BTreeMap<usize, Format> = BTreeMap::new();
-        let mut strings: Vec<&[u8]> = Vec::new();
-        let mut last = 0;
+        let mut custom_formats: BTreeMap<usize, Format> = BTreeMap::new();
+        let mut string_records: Vec<&[u8]> = Vec::new();
+        let mut previous_type = 0;
 
         for (record_type, record) in records(stream) {
             match record_type {
-                // FILEPASS: the workbook is encrypted.
-                0x002f => return Err(protected()),
-                // DATEMODE: the year from which dates are counted.
-                0x0022 => book.from_1904 = number::<2>(record, 0) == Some(1),
-                // FORMAT: a custom number format.
-                0x041e => {
-                    let code =
-                        record.get(2..).and_then(|text| StringReader::new(vec![text]).text::<2>());
-                    if let (Some(id), Some(code)) = (place::<2>(record, 0), code) {
-                        own.insert(id, Format::parse(&code));
+                biff::FILE_PASS => return Err(protected()),
+                biff::DATE_MODE => book.from_1904 = number::<2>(record, 0) == Some(1),
+                biff::FORMAT => {
+                    if let Some(id) = place::<2>(record, 0)
+                        && let Some(text) = record.get(2..)
+                        && let Some(code) = StringReader::new(vec![text]).text::<2>()
+                    {
+                        custom_formats.insert(id, Format::parse(&code));
                     }
                 }
-                // XF: a cell style, which refers to a number format.
-                0x00e0 => {
+                // A cell style, which refers to a number format.
+                biff::XF => {
                     let id = place::<2>(record, 2).unwrap_or(0);
-                    book.formats
-                        .push(own.get(&id).cloned().unwrap_or_else(|| Format::built_in(id)));
+                    let custom = custom_formats.get(&id).cloned();
+                    book.formats.push(custom.unwrap_or_else(|| Format::built_in(id)));
                 }
-                // BOUNDSHEET: a sheet's offset, visibility, type and name.
-                0x0085 => {
-                    let name =
-                        record.get(6..).and_then(|text| StringReader::new(vec![text]).text::<1>());
-                    let is_sheet = record.get(5) == Some(&0);
-                    if let (Some(at), Some(name), true) = (place::<4>(record, 0), name, is_sheet) {
-                        book.sheets.push((
-                            name,
-                            at,
-                            record.get(4).is_some_and(|state| state & 3 != 0),
-                        ));
-                    }
-                }
-                // SST: the shared strings, which may go on in CONTINUE records.
-                0x00fc => strings.push(record),
-                0x003c if last == 0x00fc => {
-                    strings.push(record);
+                biff::BOUND_SHEET => book.sheets.extend(ListedSheet::parse(record)),
+                // The shared strings, which may go on in any number of further records.
+                biff::SST => string_records.push(record),
+                biff::CONTINUE if previous_type == biff::SST => {
+                    string_records.push(record);
                     continue;
                 }
-                // EOF: the end of the workbook's global records.
-                0x000a => break,
+                biff::EOF => break,
                 _ => {}
             }
-            last = record_type;
+            previous_type = record_type;
         }
 
-        let mut strings = StringReader::new(strings);
+        let mut strings = StringReader::new(string_records);
         // The shared strings begin with two counts of four bytes each.
         strings.skip(8);
         book.strings = core::iter::from_fn(|| strings.text::<2>()).collect();
@@ -367,53 +399,48 @@ impl Book {
     }
 
     /// Reads a sheet, whose cells may come in any order.
-    fn sheet(&self, mut sheet: Sheet, stream: &[u8]) -> Sheet {
+    fn read_sheet(&self, mut sheet: Sheet, stream: &[u8]) -> Sheet {
         let mut rows: BTreeMap<usize, Vec<(usize, Value<'_>)>> = BTreeMap::new();
-        let mut hidden = BTreeSet::new();
-        let mut waiting = None;
+        let mut hidden_rows = BTreeSet::new();
+        let mut formula_awaiting_text = None;
         // The sheet counts as cut off until its EOF record is seen.
         sheet.is_broken_off = true;
 
         for (record_type, record) in sheet_records(stream) {
-            let field = |at| place::<2>(record, at).unwrap_or(0);
+            let field = |offset| place::<2>(record, offset).unwrap_or(0);
             let row = field(0);
             let column = field(2);
             match record_type {
-                0x000a => {
+                biff::EOF => {
                     sheet.is_broken_off = false;
                     break;
                 }
-                // ROW, COLINFO and NOTE: hidden rows, hidden columns and comments.
-                0x0208 if field(12) & 0x20 != 0 => _ = hidden.insert(row),
-                0x007d if field(8) & 1 != 0 => sheet.hide_columns(field(0)..=field(2)),
-                0x001c => sheet.comments += 1,
-                // MERGEDCELLS: a count, and then eight bytes for each range.
-                0x00e5 => sheet.merged.extend((0..field(0)).map(|range| {
-                    let at = 2 + 8 * range;
-                    Merged { rows: field(at)..=field(at + 2), column: field(at + 4) }
+                // The flags that these two test say that the row or the columns are hidden.
+                biff::ROW if field(12) & 0x20 != 0 => _ = hidden_rows.insert(row),
+                biff::COL_INFO if field(8) & 1 != 0 => sheet.hide_columns(field(0)..=field(2)),
+                biff::NOTE => sheet.comments += 1,
+                // A count, and then eight bytes for each range.
+                biff::MERGED_CELLS => sheet.merged.extend((0..field(0)).map(|range| {
+                    let start = 2 + 8 * range;
+                    Merged { rows: field(start)..=field(start + 2), column: field(start + 4) }
                 })),
-                // MULRK: adjacent numbers, each with two bytes of style and four of value.
-                0x00bd => {
-                    for cell in 0..record.len().saturating_sub(6) / 6 {
-                        let packed = number::<4>(record, 6 + 6 * cell).unwrap_or(0);
-                        let value = Value::Number(unpack(packed), field(4 + 6 * cell));
-                        rows.entry(row).or_default().push((column + cell, value));
+                biff::MUL_RK => {
+                    for (column, (number, format)) in (column..).zip(adjacent_numbers(record)) {
+                        rows.entry(row).or_default().push((column, Value::Number(number, format)));
                     }
                 }
-                // STRING: the text result of the preceding FORMULA record, which is 0x0006.
-                0x0207 => {
-                    let text = StringReader::new(vec![record]).text::<2>();
-                    if let (Some((row, column)), Some(text)) = (waiting.take(), text) {
+                biff::FORMULA if has_text_result(record) => {
+                    formula_awaiting_text = Some((row, column));
+                }
+                biff::STRING => {
+                    if let Some((row, column)) = formula_awaiting_text.take()
+                        && let Some(text) = StringReader::new(vec![record]).text::<2>()
+                    {
                         rows.entry(row).or_default().push((column, Value::Text(text.into())));
                     }
                 }
                 _ => {
-                    if record_type == 0x0006
-                        && record.get(6) == Some(&0)
-                        && record.get(12..14) == Some(&[255, 255])
-                    {
-                        waiting = Some((row, column)); // Its text is the next record.
-                    } else if let Some(value) = self.value(record_type, record) {
+                    if let Some(value) = self.value(record_type, record) {
                         rows.entry(row).or_default().push((column, value));
                     }
                 }
@@ -429,7 +456,7 @@ impl Book {
                 }
             });
             let cells: Vec<Cell<'_>> = cells.collect();
-            if !sheet.add(row, hidden.contains(&row), &cells) {
+            if !sheet.add(row, hidden_rows.contains(&row), &cells) {
                 break;
             }
         }
@@ -438,33 +465,23 @@ impl Book {
 
     /// Returns the value of a record that is one cell.
     fn value(&self, record_type: u64, record: &[u8]) -> Option<Value<'_>> {
+        // A cell's record begins with its row, column and format, in two bytes each.
         let format = place::<2>(record, 4)?;
-        let truth = |value: u8| if value == 0 { "FALSE" } else { "TRUE" };
-        let error = |value: u8| match value {
-            0 => "#NULL!",
-            7 => "#DIV/0!",
-            15 => "#VALUE!",
-            23 => "#REF!",
-            29 => "#NAME?",
-            36 => "#NUM!",
-            _ => "#N/A",
-        };
-
-        let double = || Some(Value::Number(f64::from_bits(number::<8>(record, 6)?), format));
+        let data = record.get(6..)?;
+        let double = || Some(Value::Number(f64::from_bits(number::<8>(data, 0)?), format));
         let text = match record_type {
-            0x00fd => Cow::Borrowed(&**self.strings.get(place::<4>(record, 6)?)?),
-            // A label, with or without formatting runs after its text.
-            0x0204 | 0x00d6 => StringReader::new(vec![record.get(6..)?]).text::<2>()?.into(),
-            0x0203 => return double(),
-            0x027e => return Some(Value::Number(unpack(number::<4>(record, 6)?), format)),
-            0x0205 => match record.get(6..8)? {
-                [value, 0] => truth(*value).into(),
-                [value, _] => error(*value).into(),
-                _ => return None,
+            biff::LABEL_SST => Cow::Borrowed(&**self.strings.get(place::<4>(data, 0)?)?),
+            biff::LABEL | biff::RICH_LABEL => StringReader::new(vec![data]).text::<2>()?.into(),
+            biff::NUMBER => return double(),
+            biff::RK => return Some(Value::Number(decode_rk(number::<4>(data, 0)?), format)),
+            biff::BOOL_ERR => match *data.first_chunk()? {
+                [value, 0] => boolean_text(value).into(),
+                [code, _] => error_text(code).into(),
             },
-            0x0006 => match record.get(6..14)? {
-                [1, _, value, .., 255, 255] => truth(*value).into(),
-                [2, _, value, .., 255, 255] => error(*value).into(),
+            // A result that is not a number ends with two set bytes, and begins with its type.
+            biff::FORMULA => match *data.first_chunk::<8>()? {
+                [1, _, value, .., 255, 255] => boolean_text(value).into(),
+                [2, _, code, .., 255, 255] => error_text(code).into(),
                 [.., 255, 255] => return None,
                 _ => return double(),
             },
@@ -479,12 +496,46 @@ impl Book {
 }
 
 /// Decodes an RK number, which is packed into four bytes.
-fn unpack(packed: u64) -> f64 {
-    let value = if packed & 2 == 0 {
-        f64::from_bits((packed & 0xffff_fffc) << 32)
-    } else {
+fn decode_rk(packed: u64) -> f64 {
+    // The two lowest bits are flags. The others are an integer, or the high bits of a double.
+    let is_hundredths = packed & 1 != 0;
+    let is_integer = packed & 2 != 0;
+    let value = if is_integer {
         let bits = u32::try_from(packed & 0xffff_ffff).unwrap_or(0);
         f64::from(bits.cast_signed() >> 2)
+    } else {
+        f64::from_bits((packed & 0xffff_fffc) << 32)
     };
-    if packed & 1 == 0 { value } else { value / 100.0 }
+    if is_hundredths { value / 100.0 } else { value }
+}
+
+/// Returns each number of a [`biff::MUL_RK`] record, with the index of its cell format.
+fn adjacent_numbers(record: &[u8]) -> impl Iterator<Item = (f64, usize)> {
+    // Between the row and the first and last column, each has two bytes of format and four of
+    // value.
+    (0..record.len().saturating_sub(6) / 6).map(move |cell| {
+        let format = place::<2>(record, 4 + 6 * cell).unwrap_or(0);
+        (decode_rk(number::<4>(record, 6 + 6 * cell).unwrap_or(0)), format)
+    })
+}
+
+/// Returns whether the result of a formula is a text, which is then in the next record.
+fn has_text_result(formula: &[u8]) -> bool {
+    formula.get(6) == Some(&0) && formula.get(12..14) == Some(&[255, 255])
+}
+
+const fn boolean_text(value: u8) -> &'static str {
+    if value == 0 { "FALSE" } else { "TRUE" }
+}
+
+const fn error_text(code: u8) -> &'static str {
+    match code {
+        0 => "#NULL!",
+        7 => "#DIV/0!",
+        15 => "#VALUE!",
+        23 => "#REF!",
+        29 => "#NAME?",
+        36 => "#NUM!",
+        _ => "#N/A",
+    }
 }

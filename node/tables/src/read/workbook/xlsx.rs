@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set, open_xml, visit_xml};
+use super::{
+    Cell, Merged, Sheet, Sheets, attribute, is_set, number_attribute, open_xml, visit_xml,
+};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::read::zip::{Zip, broken};
@@ -19,21 +21,24 @@ use crate::text::sentence::Refusal;
 /// Returns the path of the workbook part, if the archive is an xlsx file.
 pub(crate) fn find_workbook(zip: &Zip<'_>) -> Option<String> {
     const USUAL: &str = "xl/workbook.xml";
-    let is_workbook = |path: &String| {
-        let Ok(mut xml) = open_xml(zip, path) else { return false };
-        let mut buffer = Vec::new();
-        loop {
-            buffer.clear();
-            match xml.read_event_into(&mut buffer) {
-                Ok(Event::Start(root)) => return root.local_name().as_ref() == b"workbook",
-                Ok(Event::Eof) | Err(_) => return false,
-                Ok(_) => {}
-            }
-        }
-    };
     let mut parts = relations(zip, "").unwrap_or_default().into_values();
-    let main = parts.find(|(form, _)| form.ends_with("/officeDocument")).map(|(_, path)| path);
-    main.filter(is_workbook).or_else(|| zip.has(USUAL).then(|| USUAL.to_owned()))
+    let main_part = parts.find(|(kind, _)| kind.ends_with("/officeDocument")).map(|(_, path)| path);
+    main_part
+        .filter(|path| has_workbook_root(zip, path))
+        .or_else(|| zip.has(USUAL).then(|| USUAL.to_owned()))
+}
+
+fn has_workbook_root(zip: &Zip<'_>, path: &str) -> bool {
+    let Ok(mut xml) = open_xml(zip, path) else { return false };
+    let mut buffer = Vec::new();
+    loop {
+        buffer.clear();
+        match xml.read_event_into(&mut buffer) {
+            Ok(Event::Start(root)) => return root.local_name().as_ref() == b"workbook",
+            Ok(Event::Eof) | Err(_) => return false,
+            Ok(_) => {}
+        }
+    }
 }
 
 /// Reads all visible sheets of the workbook part at `path`.
@@ -43,12 +48,12 @@ pub(crate) fn read(zip: &Zip<'_>, path: &str, dialects: &Dialects) -> Result<Vec
     let mut sheets = Sheets::new(zip.length(), dialects);
     // A macro module is listed as a sheet without a part.
     for (name, id, is_hidden) in book.sheets.iter().filter(|(_, id, _)| !id.is_empty()) {
-        let (form, path) = targets.get(id).ok_or_else(broken)?;
+        let (kind, path) = targets.get(id).ok_or_else(broken)?;
         if *is_hidden {
             sheets.hidden.push(name.clone());
-        } else if form.ends_with("/worksheet") {
+        } else if kind.ends_with("/worksheet") {
             let mut sheet = Reader::new(&book, sheets.begin(name.clone())).read(zip, path)?;
-            sheet.comments = comments(zip, path)?;
+            sheet.comments = count_comments(zip, path)?;
             sheets.end(sheet);
         }
     }
@@ -56,7 +61,7 @@ pub(crate) fn read(zip: &Zip<'_>, path: &str, dialects: &Dialects) -> Result<Vec
 }
 
 /// Calls a function with each element.
-fn elements(
+fn visit_elements(
     zip: &Zip<'_>,
     path: &str,
     mut each: impl FnMut(&BytesStart<'_>),
@@ -77,10 +82,10 @@ fn relations(zip: &Zip<'_>, part: &str) -> Result<Relations, Refusal> {
     let path = resolve(folder, &format!("_rels/{file}.rels"));
     let mut targets = BTreeMap::new();
     if zip.has(&path) {
-        elements(zip, &path, |element| {
-            let [id, form, target] = ["Id", "Type", "Target"].map(|name| attribute(element, name));
+        visit_elements(zip, &path, |element| {
+            let [id, kind, target] = ["Id", "Type", "Target"].map(|name| attribute(element, name));
             if let (Some(id), Some(target)) = (id, target) {
-                targets.insert(id, (form.unwrap_or_default(), resolve(folder, &target)));
+                targets.insert(id, (kind.unwrap_or_default(), resolve(folder, &target)));
             }
         })?;
     }
@@ -102,11 +107,11 @@ fn resolve(folder: &str, target: &str) -> String {
 }
 
 /// Counts the comments of a sheet.
-fn comments(zip: &Zip<'_>, sheet: &str) -> Result<usize, Refusal> {
+fn count_comments(zip: &Zip<'_>, sheet: &str) -> Result<usize, Refusal> {
     let mut comments = 0;
-    for (form, path) in relations(zip, sheet)?.into_values() {
-        if form.ends_with("/comments") && zip.has(&path) {
-            elements(zip, &path, |element| {
+    for (kind, path) in relations(zip, sheet)?.into_values() {
+        if kind.ends_with("/comments") && zip.has(&path) {
+            visit_elements(zip, &path, |element| {
                 comments += usize::from(element.local_name().as_ref() == b"comment");
             })?;
         }
@@ -127,7 +132,7 @@ struct Book {
 impl Book {
     fn open(zip: &Zip<'_>, path: &str, targets: &Relations) -> Result<Self, Refusal> {
         let mut book = Self::default();
-        elements(zip, path, |element| match element.local_name().as_ref() {
+        visit_elements(zip, path, |element| match element.local_name().as_ref() {
             b"sheet" => {
                 let is_hidden = attribute(element, "state").is_some_and(|state| state != "visible");
                 let [name, id] = ["name", "id"].map(|name| attribute(element, name));
@@ -136,10 +141,10 @@ impl Book {
             b"workbookPr" => book.from_1904 = is_set(element, "date1904"),
             _ => {}
         })?;
-        for (form, path) in targets.values() {
-            if form.ends_with("/styles") {
+        for (kind, path) in targets.values() {
+            if kind.ends_with("/styles") {
                 book.read_formats(zip, path)?;
-            } else if form.ends_with("/sharedStrings") {
+            } else if kind.ends_with("/sharedStrings") {
                 book.read_strings(zip, path)?;
             }
         }
@@ -147,22 +152,23 @@ impl Book {
     }
 
     fn read_formats(&mut self, zip: &Zip<'_>, path: &str) -> Result<(), Refusal> {
-        let mut own = BTreeMap::new();
-        let mut is_of_cells = false;
-        elements(zip, path, |element| match element.local_name().as_ref() {
+        let mut custom_formats = BTreeMap::new();
+        let mut is_in_cell_styles = false;
+        visit_elements(zip, path, |element| match element.local_name().as_ref() {
             b"numFmt" => {
                 if let (Some(id), Some(code)) =
-                    (count(element, "numFmtId"), attribute(element, "formatCode"))
+                    (number_attribute(element, "numFmtId"), attribute(element, "formatCode"))
                 {
-                    own.insert(id, Format::parse(&code));
+                    custom_formats.insert(id, Format::parse(&code));
                 }
             }
             // Named styles have `xf` elements too, but cells refer only to those in `cellXfs`.
-            b"cellXfs" => is_of_cells = true,
-            b"cellStyles" | b"dxfs" => is_of_cells = false,
-            b"xf" if is_of_cells => {
-                let id = count(element, "numFmtId").unwrap_or(0);
-                self.formats.push(own.get(&id).cloned().unwrap_or_else(|| Format::built_in(id)));
+            b"cellXfs" => is_in_cell_styles = true,
+            b"cellStyles" | b"dxfs" => is_in_cell_styles = false,
+            b"xf" if is_in_cell_styles => {
+                let id = number_attribute(element, "numFmtId").unwrap_or(0);
+                self.formats
+                    .push(custom_formats.get(&id).cloned().unwrap_or_else(|| Format::built_in(id)));
             }
             _ => {}
         })
@@ -231,11 +237,11 @@ fn unescape(text: &str) -> String {
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("_x") {
         plain.push_str(before);
-        let digits = after.split_once('_').filter(|(digits, _)| digits.len() == 4);
-        let character = digits.and_then(|(digits, rest)| {
-            Some((char::from_u32(u32::from_str_radix(digits, 16).ok()?)?, rest))
-        });
-        if let Some((character, next)) = character {
+        if let Some((digits, next)) = after.split_once('_')
+            && digits.len() == 4
+            && let Ok(number) = u32::from_str_radix(digits, 16)
+            && let Some(character) = char::from_u32(number)
+        {
             plain.push(character);
             rest = next;
         } else {
@@ -255,7 +261,7 @@ struct Reader<'a> {
     is_hidden: bool,
     cells: Vec<Cell<'a>>,
     column: usize,
-    form: String,
+    value_type: String,
     format: usize,
     has_formula: bool,
     /// Whether a cell refers to a shared string that does not exist.
@@ -272,7 +278,7 @@ impl<'a> Reader<'a> {
             is_hidden: false,
             cells: Vec::new(),
             column: 0,
-            form: String::new(),
+            value_type: String::new(),
             format: 0,
             has_formula: false,
             is_damaged: false,
@@ -308,23 +314,25 @@ impl<'a> Reader<'a> {
     fn begin(&mut self, element: &BytesStart<'_>) {
         match element.local_name().as_ref() {
             b"row" => {
-                self.row =
-                    count(element, "r").and_then(|row| row.checked_sub(1)).unwrap_or(self.row);
+                self.row = number_attribute(element, "r")
+                    .and_then(|row| row.checked_sub(1))
+                    .unwrap_or(self.row);
                 self.is_hidden = is_set(element, "hidden");
                 self.column = 0;
             }
             b"c" => {
                 let place = attribute(element, "r").and_then(|place| parse_place(&place));
                 self.column = place.map_or(self.column, |(column, _)| column);
-                self.form = attribute(element, "t").unwrap_or_default();
-                self.format = count(element, "s").unwrap_or(0);
+                self.value_type = attribute(element, "t").unwrap_or_default();
+                self.format = number_attribute(element, "s").unwrap_or(0);
                 self.has_formula = false;
             }
             b"f" => self.has_formula = true,
             // The sheet counts as cut off until this element ends.
             b"sheetData" => self.sheet.is_broken_off = true,
             b"col" if is_set(element, "hidden") => {
-                let [first, last] = ["min", "max"].map(|name| count(element, name).unwrap_or(1));
+                let [first, last] =
+                    ["min", "max"].map(|name| number_attribute(element, name).unwrap_or(1));
                 self.sheet.hide_columns(first.saturating_sub(1)..=last.saturating_sub(1));
             }
             b"mergeCell" => {
@@ -344,17 +352,18 @@ impl<'a> Reader<'a> {
         let text = self.text.finish();
         let book = self.book;
         // A formula whose result is an empty string has the type `str`.
-        let is_computed = !self.has_formula || !text.is_empty() || self.form == "str";
+        let is_computed = !self.has_formula || !text.is_empty() || self.value_type == "str";
         self.sheet.uncomputed += usize::from(!is_computed);
 
         let column = self.column;
         let text_cell = |text| Cell { column, text, is_text: true };
-        let cell = match &*self.form {
+        let cell = match &*self.value_type {
             // A shared string, which is stored once for all its cells.
             "s" if !text.is_empty() => {
-                let found = text.trim().parse().ok().and_then(|at: usize| book.strings.get(at));
-                self.is_damaged |= found.is_none();
-                text_cell(found.map_or("", |text| text).into())
+                let shared =
+                    text.trim().parse().ok().and_then(|index: usize| book.strings.get(index));
+                self.is_damaged |= shared.is_none();
+                text_cell(shared.map_or("", String::as_str).into())
             }
             "b" if !text.is_empty() => {
                 text_cell(if matches!(&*text, "1" | "true") { "TRUE" } else { "FALSE" }.into())

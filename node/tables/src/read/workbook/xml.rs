@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use quick_xml::events::{BytesStart, Event};
 
 use super::format::Format;
-use super::{Cell, Merged, Sheet, Sheets, attribute, count, is_set};
+use super::{Cell, Merged, Sheet, Sheets, attribute, is_set, number_attribute};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::read::zip::broken;
@@ -53,6 +53,15 @@ enum Inside {
     Visible,
 }
 
+/// A cell that is being read.
+#[derive(Debug, Default)]
+struct OpenCell {
+    style: Option<String>,
+    /// The number of further columns that it spans.
+    merged_across: usize,
+    value_type: String,
+}
+
 /// A workbook that is being read.
 #[derive(Debug, Default)]
 struct Reader {
@@ -68,8 +77,7 @@ struct Reader {
     is_row_hidden: bool,
     column: usize,
     cells: Vec<Cell<'static>>,
-    /// The current cell's style, the number of further columns that it spans, and its value type.
-    cell: (Option<String>, usize, String),
+    cell: OpenCell,
     inside: Inside,
     text: String,
 }
@@ -77,8 +85,10 @@ struct Reader {
 impl Reader {
     fn begin(&mut self, element: &BytesStart<'_>) {
         // `Index` counts from 1, and may be left out if the element follows the previous one.
-        let place = |now: usize| count(element, "Index").map_or(now, |at| at.saturating_sub(1));
-        let covers = |name| count(element, name).unwrap_or(0);
+        let index_or = |next: usize| {
+            number_attribute(element, "Index").map_or(next, |index| index.saturating_sub(1))
+        };
+        let further = |name| number_attribute(element, name).unwrap_or(0);
         match element.local_name().as_ref() {
             b"Style" => {
                 self.style = attribute(element, "ID").unwrap_or_default();
@@ -101,26 +111,32 @@ impl Reader {
                 self.column_styles.clear();
             }
             b"Column" => {
-                let begin = place(self.column);
-                self.column = begin.saturating_add(covers("Span")).saturating_add(1);
+                let begin = index_or(self.column);
+                self.column = begin.saturating_add(further("Span")).saturating_add(1);
                 self.column_styles.insert(begin, attribute(element, "StyleID"));
                 self.column_styles.insert(self.column, None);
-                if let (true, Some(sheet)) = (is_set(element, "Hidden"), &mut self.sheet) {
+                if is_set(element, "Hidden")
+                    && let Some(sheet) = &mut self.sheet
+                {
                     sheet.hide_columns(begin..=self.column - 1);
                 }
             }
             b"Row" => {
-                self.row = place(self.row);
+                self.row = index_or(self.row);
                 self.column = 0;
                 self.is_row_hidden = is_set(element, "Hidden");
                 self.row_style = attribute(element, "StyleID");
             }
             b"Cell" => {
-                self.column = place(self.column);
+                self.column = index_or(self.column);
                 let style = attribute(element, "StyleID");
-                self.cell = (style, covers("MergeAcross"), String::new());
-                if let (rows @ 1.., Some(sheet)) = (covers("MergeDown"), &mut self.sheet) {
-                    let rows = self.row..=self.row.saturating_add(rows);
+                let merged_across = further("MergeAcross");
+                self.cell = OpenCell { style, merged_across, value_type: String::new() };
+                let merged_down = further("MergeDown");
+                if merged_down > 0
+                    && let Some(sheet) = &mut self.sheet
+                {
+                    let rows = self.row..=self.row.saturating_add(merged_down);
                     sheet.merged.push(Merged { rows, column: self.column });
                 }
             }
@@ -130,7 +146,7 @@ impl Reader {
             }
             b"Data" if self.inside != Inside::Comment => {
                 self.inside = Inside::Cell;
-                self.cell.2 = attribute(element, "Type").unwrap_or_default();
+                self.cell.value_type = attribute(element, "Type").unwrap_or_default();
             }
             b"Visible" => self.inside = Inside::Visible,
             _ => {}
@@ -154,7 +170,7 @@ impl Reader {
                 if !cell.text.is_empty() && self.column < COLUMNS_MAX {
                     self.cells.push(cell);
                 }
-                self.column = self.column.saturating_add(self.cell.1).saturating_add(1);
+                self.column = self.column.saturating_add(self.cell.merged_across).saturating_add(1);
             }
             b"Row" => {
                 if let Some(sheet) = &mut self.sheet {
@@ -179,15 +195,19 @@ impl Reader {
     /// Returns the current cell as it is shown.
     fn finish_cell(&mut self) -> Cell<'static> {
         let text = core::mem::take(&mut self.text);
-        let (style, _, form) = &self.cell;
-        if let ("Number", Some(sheet)) = (&**form, &mut self.sheet) {
-            let of_column = || self.column_styles.range(..=self.column).next_back()?.1.as_ref();
-            let style = style.as_ref().or(self.row_style.as_ref()).or_else(of_column);
+        if self.cell.value_type == "Number"
+            && let Some(sheet) = &mut self.sheet
+        {
+            let column_style = || {
+                let (_, style) = self.column_styles.range(..=self.column).next_back()?;
+                style.as_ref()
+            };
+            let style = self.cell.style.as_ref().or(self.row_style.as_ref()).or_else(column_style);
             let format = style.and_then(|style| self.formats.get(style)).unwrap_or(&Format::Plain);
             return sheet.number_cell((self.row, self.column), text.trim(), format, false);
         }
 
-        let text = match &**form {
+        let text = match self.cell.value_type.as_str() {
             "Boolean" => if text == "1" { "TRUE" } else { "FALSE" }.to_owned(),
             "DateTime" => {
                 let text = text.trim_end_matches(".000");

@@ -45,10 +45,10 @@ fn metadata_url(page_url: &str, link: &str) -> Result<Url, url::ParseError> {
     // Parameters that are not OData's own may be a key or the version of the API.
     let is_custom =
         |pair: &&str| !["$", "%24", "@", "%40"].iter().any(|mark| pair.starts_with(mark));
-    let custom: Vec<_> =
+    let custom_parameters: Vec<_> =
         page.query().into_iter().flat_map(|query| query.split('&')).filter(is_custom).collect();
-    if url.query().is_none() && !custom.is_empty() {
-        url.set_query(Some(&custom.join("&")));
+    if url.query().is_none() && !custom_parameters.is_empty() {
+        url.set_query(Some(&custom_parameters.join("&")));
     }
     Ok(url)
 }
@@ -63,14 +63,16 @@ impl<'a, 'i> Model<'a, 'i> {
     fn new(root: Node<'a, 'i>) -> Self {
         let mut types = HashMap::new();
         for schema in find_all(root, "Schema") {
-            for prefix in
-                ["Namespace", "Alias"].into_iter().filter_map(|name| schema.attribute(name))
-            {
-                let definitions =
-                    schema.children().filter(|child| child.tag_name().name().contains("Type"));
-                types.extend(
-                    definitions.filter_map(|kind| Some(((prefix, kind.attribute("Name")?), kind))),
-                );
+            let prefixes =
+                ["Namespace", "Alias"].into_iter().filter_map(|name| schema.attribute(name));
+            for prefix in prefixes {
+                for definition in
+                    schema.children().filter(|child| child.tag_name().name().contains("Type"))
+                {
+                    if let Some(name) = definition.attribute("Name") {
+                        types.insert((prefix, name), definition);
+                    }
+                }
             }
         }
         Self { root, types }
@@ -90,24 +92,25 @@ impl<'a, 'i> Model<'a, 'i> {
 
     /// Resolves a path such as `Bad(namn,djup)`, `Bad(7)/Prover` or `Collection(Provby.Bad)`.
     fn row_type(&self, path: &str) -> Option<Node<'a, 'i>> {
-        let path: String = url::form_urlencoded::parse(path.replace(['=', '&'], "").as_bytes())
-            .map(|(text, _)| text)
-            .collect();
+        // The path is decoded as a query, so it must not have that syntax's own marks.
+        let without_marks = path.replace(['=', '&'], "");
+        let path: String =
+            url::form_urlencoded::parse(without_marks.as_bytes()).map(|(text, _)| text).collect();
         if path.starts_with("Collection(") {
             return self.find_type(&path);
         }
-        let path = without_parentheses(&path);
-        path.splitn(CHAIN_MAX, '/').try_fold(
-            find_all(self.root, "EntityContainer").next()?,
-            |owner, step| {
-                self.find_type(step).or_else(|| {
-                    let member = self
-                        .members(owner)
-                        .find(|member| member.attribute("Name") == Some(step))?;
-                    self.find_type(member.attribute("EntityType").or(member.attribute("Type"))?)
-                })
-            },
-        )
+
+        let mut current = find_all(self.root, "EntityContainer").next()?;
+        for step in without_parentheses(&path).splitn(CHAIN_MAX, '/') {
+            // A step is a cast to a type, or else a member of the current one.
+            current = self.find_type(step).or_else(|| self.type_of_member(current, step))?;
+        }
+        Some(current)
+    }
+
+    fn type_of_member(&self, owner: Node<'a, 'i>, name: &str) -> Option<Node<'a, 'i>> {
+        let member = self.members(owner).find(|member| member.attribute("Name") == Some(name))?;
+        self.find_type(member.attribute("EntityType").or(member.attribute("Type"))?)
     }
 
     /// Returns the members of a type and of its base types.

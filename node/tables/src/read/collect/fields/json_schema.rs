@@ -3,7 +3,7 @@
 use url::Url;
 
 use super::{FieldType, Fields};
-use crate::read::collect::api::{parameter, with, with_end};
+use crate::read::collect::api::{parameter, with_parameters, with_path_end};
 use crate::read::collect::document::ServerDocument;
 use crate::read::collect::page::members;
 use crate::read::collect::{Failure, Server, optional};
@@ -24,10 +24,11 @@ const QUERY_PARAMETERS: [&str; 10] = [
 ];
 
 pub(super) fn fetch(server: Server<'_>, query: &Url) -> Result<Fields, Failure> {
-    let collection = with_end(query, &["/items", "/items.json", "/items.geojson"], "");
-    let collection = with(&collection, &QUERY_PARAMETERS.map(|name| (name, "")));
-    let collection = with(&collection, &[("f", parameter(query, "f").map_or("", |_| "json"))]);
-    let url = with_end(&collection, &[], "/schema");
+    let collection = with_path_end(query, &["/items", "/items.json", "/items.geojson"], "");
+    let collection = with_parameters(&collection, &QUERY_PARAMETERS.map(|name| (name, "")));
+    let collection =
+        with_parameters(&collection, &[("f", parameter(query, "f").map_or("", |_| "json"))]);
+    let url = with_path_end(&collection, &[], "/schema");
     let response = ServerDocument::fetch(server, url, "application/schema+json, application/json");
     match optional(response.and_then(|response| parse(&response))) {
         // The route is optional, and a server without it may respond with an error or a web page.
@@ -54,7 +55,7 @@ fn parse(response: &ServerDocument) -> Result<Fields, Failure> {
     if schema.find("properties").or(schema.find("$schema")).is_none() && !response.has_json_rows() {
         return Err(response.unreadable("the collection's schema"));
     }
-    let properties = schema.object("properties").0.into_iter();
+    let properties = schema.object("properties").entries.into_iter();
     Ok(properties
         .filter_map(|(name, property)| {
             Some((name.into_owned(), field_type(&Members::of(property)?)?))

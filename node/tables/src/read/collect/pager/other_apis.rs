@@ -124,19 +124,19 @@ impl Pager<'_, '_> {
         }
 
         let is_announced = self.is_announced(walk, page);
-        let has_all = !is_announced && (self.has_total() || walk.has_followed_link);
+        let seems_whole = !is_announced && (self.has_total() || walk.has_followed_link);
         let ending = if self.has_total() { Ending::Total } else { Ending::NoLink };
         let way = walk.way.clone().or_else(|| Way::of_url(&page.url));
         match way {
             // A full page may be the last that the server counts or links to, but not the last that it has.
-            Some(way) if has_all && !walk.is_short(page) => {
+            Some(way) if seems_whole && !walk.is_short(page) => {
                 Ok(match self.follow_way(walk, page, &way) {
                     Ok(Step::Next(next)) if next.rows > 0 => Step::Next(next),
                     Ok(_) | Err(Failure::Request(Some(400..=428 | 500))) => Step::End(ending),
                     Err(failure) => return Err(failure),
                 })
             }
-            _ if has_all => Ok(Step::End(ending)),
+            _ if seems_whole => Ok(Step::End(ending)),
             Some(way) => self.follow_way(walk, page, &way),
             None if walk.pages == 1 => self.find_way(walk, page),
             None => Ok(Step::Stuck(self.no_way(is_announced))),
@@ -145,12 +145,14 @@ impl Pager<'_, '_> {
 
     fn is_empty_end(&self, page: &LinkedPage) -> bool {
         let others = &page.others;
-        let is_numbered = Way::of_url(&page.url).is_some();
         if self.rows_min.is_some() {
-            return !self.lacks_rows() || others.next.is_none() && others.token.is_none();
+            let is_dead_end = others.next.is_none() && others.token.is_none();
+            return !self.lacks_rows() || is_dead_end;
         }
-        let leads_on = others.next.is_some() || others.token.is_some() && others.has_later;
-        !leads_on || is_numbered && self.stalls >= EMPTY_PAGES_MAX
+
+        let leads_on = others.next.is_some() || (others.token.is_some() && others.has_later);
+        let is_numbered = Way::of_url(&page.url).is_some();
+        !leads_on || (is_numbered && self.stalls >= EMPTY_PAGES_MAX)
     }
 
     fn follow_link(
@@ -159,27 +161,29 @@ impl Pager<'_, '_> {
         page: &LinkedPage,
         link: &str,
     ) -> Result<Step, Failure> {
-        let url = match self.advance(&page.url, page.url.as_str(), link) {
+        let url = match self.resolve_next_link(&page.url, page.url.as_str(), link) {
             // RowStore and CKAN link to a next page even after the last row.
             Err(_) if self.has_total() => return Ok(Step::End(Ending::Total)),
             // A feed that is up to date links to itself.
-            Err(_) if page.rows == 0 && page.url.join(link).is_ok_and(|it| it == page.url) => {
+            Err(_)
+                if page.rows == 0 && page.url.join(link).is_ok_and(|target| target == page.url) =>
+            {
                 return Ok(Step::End(Ending::EmptyPage));
             }
             url => url?,
         };
         walk.has_followed_link = true;
 
-        let is_last = self.has_total() || walk.is_short(page);
+        let may_be_last = self.has_total() || walk.is_short(page);
         match self.request_page(walk, page, url.into())? {
             // The server promised this page, so an empty response may be a failure.
-            Reply::Page(next) if next.has_no_body && !is_last => {
+            Reply::Page(next) if next.has_no_body && !may_be_last => {
                 Err(crate::read::collect::page::no_rows())
             }
             Reply::Page(next) => Ok(Step::Next(next)),
-            Reply::Repeated if is_last => Ok(Step::End(Ending::ShortPage)),
+            Reply::Repeated if may_be_last => Ok(Step::End(Ending::ShortPage)),
             Reply::Repeated => Err(super::repeated()),
-            Reply::Refused(status @ (204 | 404 | 416)) if is_last || status == 204 => {
+            Reply::Refused(status @ (204 | 404 | 416)) if may_be_last || status == 204 => {
                 Ok(Step::End(Ending::Status(status)))
             }
             Reply::Refused(status) => Err(Failure::Request(Some(status))),
@@ -211,31 +215,12 @@ impl Pager<'_, '_> {
             is_accepted = true;
         }
 
-        let ending = match reply {
-            // With the parameter, the server starts again with pages of another size.
-            Reply::Page(next)
-                if walk.pages == 1 && next.rows > 0 && next.first_row == walk.first_row =>
-            {
-                return Ok(Step::Stuck(repeats_full_page()));
-            }
-            Reply::Page(next)
-                if next.rows > 0 || matches!(way, Way::Token(_)) && walk.way.is_some() =>
-            {
-                walk.way = Some(way.clone());
-                return Ok(Step::Next(next));
-            }
-            Reply::Page(next) if self.lacks_rows() && next.others.next.is_some() => {
-                return Ok(Step::Next(next));
-            }
-            Reply::Page(_) | Reply::Refused(204) => Ending::EmptyPage,
-            Reply::Refused(status) if !is_announced || walk.is_short(page) => {
-                Ending::Status(status)
-            }
-            Reply::Refused(status) => return Err(Failure::Request(Some(status))),
-            Reply::Repeated if walk.is_short(page) => return Ok(Step::End(Ending::ShortPage)),
-            Reply::Repeated => return Ok(Step::Stuck(repeats_full_page())),
+        let ending = match self.judge_reply(walk, page, way, reply)? {
+            Step::End(ending @ (Ending::EmptyPage | Ending::Status(_))) => ending,
+            step => return Ok(step),
         };
 
+        // An empty page or an error is the end only if this way to request a page is known to work.
         let has_worked = match way {
             _ if walk.way.is_some() || self.has_total() => true,
             Way::Offset(_) | Way::Range(_) => self.counts_rows(walk, page, way)?,
@@ -246,15 +231,49 @@ impl Pager<'_, '_> {
         Ok(if is_end { Step::End(ending) } else { Step::Stuck(self.no_way(is_announced)) })
     }
 
+    /// Decides what the reply to the request for the page after `page` shows.
+    fn judge_reply(
+        &self,
+        walk: &mut Walk,
+        page: &LinkedPage,
+        way: &Way,
+        reply: Reply,
+    ) -> Result<Step, Failure> {
+        let next = match reply {
+            Reply::Page(next) => next,
+            Reply::Refused(204) => return Ok(Step::End(Ending::EmptyPage)),
+            Reply::Refused(status) if !self.is_announced(walk, page) || walk.is_short(page) => {
+                return Ok(Step::End(Ending::Status(status)));
+            }
+            Reply::Refused(status) => return Err(Failure::Request(Some(status))),
+            Reply::Repeated if walk.is_short(page) => return Ok(Step::End(Ending::ShortPage)),
+            Reply::Repeated => return Ok(Step::Stuck(repeats_full_page())),
+        };
+
+        // With the parameter, the server may start again with pages of another size.
+        let starts_again = walk.pages == 1 && next.rows > 0 && next.first_row == walk.first_row;
+        let follows_proven_token = matches!(way, Way::Token(_)) && walk.way.is_some();
+        Ok(if starts_again {
+            Step::Stuck(repeats_full_page())
+        } else if next.rows > 0 || follows_proven_token {
+            walk.way = Some(way.clone());
+            Step::Next(next)
+        } else if self.lacks_rows() && next.others.next.is_some() {
+            Step::Next(next)
+        } else {
+            Step::End(Ending::EmptyPage)
+        })
+    }
+
     /// Tries the ways that the first page suggests, if anything shows that the source has pages.
     fn find_way(&mut self, walk: &mut Walk, page: &LinkedPage) -> Result<Step, Failure> {
-        let size = PageParameter::Size.find(&page.url).map(|(_, rows)| rows);
+        let page_size = PageParameter::Size.find(&page.url).map(|(_, rows)| rows);
         let is_announced = self.is_announced(walk, page);
-        if size.is_none() && !is_announced && !page.others.is_paged {
+        if page_size.is_none() && !is_announced && !page.others.is_paged {
             return Ok(Step::End(Ending::Unpaged));
         }
         // A limit without a page may be meant as the size of the table, so a person decides.
-        if size.is_some_and(|rows| page.rows >= rows) && page.others.token.is_none() {
+        if page_size.is_some_and(|rows| page.rows >= rows) && page.others.token.is_none() {
             return Ok(Step::End(Ending::Unknown));
         }
 
@@ -268,8 +287,10 @@ impl Pager<'_, '_> {
         if walk.is_short(page) && !is_announced {
             return Ok(Step::End(Ending::ShortPage));
         }
-        let is_certain = is_announced || page.rows > 0 && page.others.limit == Some(page.rows);
-        Ok(if is_certain {
+
+        let is_full = page.rows > 0 && page.others.limit == Some(page.rows);
+        let surely_has_more = is_announced || is_full;
+        Ok(if surely_has_more {
             Step::Stuck(self.no_way(is_announced))
         } else {
             Step::End(Ending::Unknown)
@@ -300,10 +321,8 @@ impl Pager<'_, '_> {
         }
 
         let Some(earlier) = self.probe(walk, way.at(&start, 0))? else { return Ok(()) };
-        if earlier.rows == 0
-            || earlier.first_row == walk.first_row
-            || self.seen.contains(&earlier.hash)
-        {
+        let is_known = earlier.first_row == walk.first_row || self.seen.contains(&earlier.hash);
+        if earlier.rows == 0 || is_known {
             return Ok(());
         }
         Err(Failure::new(

@@ -51,15 +51,15 @@ impl JsonPage {
             [only] => Members::of(only).unwrap_or_default(),
             _ => Members::default(),
         };
-        let mut all = lists(values, &root);
-        add_empty_lists(&root, &[], &mut all);
+        let mut all_lists = lists(values, &root);
+        add_empty_lists(&root, &[], &mut all_lists);
         let list = match path {
             Some(path) if is_null(&root, path) => {
                 let others = OtherRows::default();
                 return Some(Self { path: path.to_vec(), rows: Vec::new(), others });
             }
-            Some(path) => all.iter().find(|list| list.path == path)?,
-            None => main_list(&all)?,
+            Some(path) => all_lists.iter().find(|list| list.path == path)?,
+            None => main_list(&all_lists)?,
         };
 
         let paging = Paging::around(&root, list);
@@ -92,7 +92,7 @@ fn is_null(object: &Members<'_>, path: &[String]) -> bool {
 
 /// A file's empty list is no table, but a page may have no rows.
 fn add_empty_lists<'a>(object: &Members<'a>, path: &[String], lists: &mut Vec<List<'a>>) {
-    for (key, value) in &object.0 {
+    for (key, value) in &object.entries {
         let path = [path, &[key.to_string()]].concat();
         if raw::items(value).is_some_and(|items| items.is_empty()) {
             lists.push(List { path, ..List::default() });

@@ -10,6 +10,9 @@ pub(super) const DIGIT: char = '\u{1}';
 pub(super) const OPTIONAL_DIGIT: char = '\u{2}';
 pub(super) const POINT: char = '\u{3}';
 
+/// The marks that stand for digits in a format code.
+const PLACEHOLDERS: [char; 3] = ['0', '#', '?'];
+
 /// One section of a format code.
 #[derive(Debug, Default)]
 pub(super) struct Section {
@@ -30,10 +33,12 @@ impl Section {
 
         while let Some(character) = characters.next() {
             match character {
+                // A fourth section is for text.
                 ';' if sections.len() == 2 => break,
                 ';' => sections.push(core::mem::take(&mut section)),
                 '"' => section.pattern.extend(characters.by_ref().take_while(|end| *end != '"')),
                 '\\' => section.pattern.extend(characters.next()),
+                // These pad the cell with the next character, or with its width.
                 '_' | '*' => _ = characters.next(),
                 '[' => {
                     let inside = characters.by_ref().take_while(|end| *end != ']');
@@ -75,29 +80,34 @@ impl Section {
 
     /// Returns how the section scales a number, or `None` if it shows only fixed text.
     pub(super) fn scale(&self) -> Option<Scale> {
-        const PLACEHOLDERS: [char; 3] = ['0', '#', '?'];
         if !self.marks.contains(PLACEHOLDERS) && !self.marks.contains("general") {
             return None;
         }
 
-        let percents = self.marks.matches('%').count();
-        // A comma between placeholders groups digits. One after the last divides by 1,000.
-        let after_digits = self.marks.split(PLACEHOLDERS).skip(1);
-        let last = after_digits.clone().count();
-        let commas = after_digits.enumerate().map(|(index, marks)| {
-            let is_scaling = index + 1 == last || marks.contains('.');
-            let marks = marks.strip_prefix('.').unwrap_or(marks);
-            if is_scaling { marks.chars().take_while(|mark| *mark == ',').count() } else { 0 }
-        });
-
-        let [percents, commas] =
-            [percents, commas.sum()].map(|count| i32::from(u8::try_from(count).unwrap_or(u8::MAX)));
+        let capped = |count: usize| i32::from(u8::try_from(count).unwrap_or(u8::MAX));
+        let percents = capped(self.marks.matches('%').count());
+        let commas = capped(self.scaling_commas());
         let has_unit = self.pattern.contains(char::is_alphabetic);
         Some(Scale {
             exponent: 2 * percents - 3 * commas,
             is_percent: percents > 0 || (self.pattern.contains('%') && !has_unit),
             has_unit,
         })
+    }
+
+    /// Counts the commas that divide a number by 1,000.
+    fn scaling_commas(&self) -> usize {
+        // A comma between placeholders groups digits, unless it is next to the decimal point.
+        let mut runs = self.marks.split(PLACEHOLDERS).skip(1).peekable();
+        let mut commas = 0;
+        while let Some(run) = runs.next() {
+            let follows_last_digit = runs.peek().is_none();
+            if follows_last_digit || run.contains('.') {
+                let run = run.strip_prefix('.').unwrap_or(run);
+                commas += run.chars().take_while(|mark| *mark == ',').count();
+            }
+        }
+        commas
     }
 
     /// Returns the pattern if it adds digits to a number, as `0000`, `00.000` and `"0"#` do.
@@ -109,13 +119,15 @@ impl Section {
         let is_allowed = |mark: char| {
             mark.is_ascii_digit() || [DIGIT, OPTIONAL_DIGIT].contains(&mark) || is_separator(mark)
         };
-        let is_code = (is_padded || pattern.contains(|mark: char| mark.is_ascii_digit()))
-            && prefix.chars().all(|mark| mark.is_alphanumeric() || is_separator(mark))
-            && whole.chars().all(is_allowed)
-            && decimals.chars().all(|mark| mark == DIGIT)
-            && !self.marks.contains('/')
-            && pattern.chars().count() <= CODE_PATTERN_CHARS_MAX;
-        is_code.then(|| pattern.to_owned())
+        let adds_digits = is_padded || pattern.contains(|mark: char| mark.is_ascii_digit());
+        let has_only_marks_of_codes =
+            prefix.chars().all(|mark| mark.is_alphanumeric() || is_separator(mark))
+                && whole.chars().all(is_allowed)
+                && decimals.chars().all(|mark| mark == DIGIT);
+        let is_fraction = self.marks.contains('/');
+        let is_short = pattern.chars().count() <= CODE_PATTERN_CHARS_MAX;
+        (adds_digits && has_only_marks_of_codes && !is_fraction && is_short)
+            .then(|| pattern.to_owned())
     }
 }
 

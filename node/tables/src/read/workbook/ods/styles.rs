@@ -9,7 +9,7 @@ use quick_xml::events::BytesStart;
 
 use crate::limits::{CODE_PATTERN_CHARS_MAX, FORMAT_CODE_BYTES_MAX, STYLE_DEPTH_MAX};
 use crate::read::workbook::format::Format;
-use crate::read::workbook::{attribute, count, is_set};
+use crate::read::workbook::{attribute, is_set, number_attribute};
 
 /// The styles that have been read so far, by name.
 #[derive(Debug, Default)]
@@ -52,8 +52,9 @@ impl Styles {
             (b"style", _) => {
                 self.name = attribute(element, "name").unwrap_or_default();
                 if attribute(element, "family").as_deref() == Some("table-cell") {
-                    let links = ["data-style-name", "parent-style-name"];
-                    self.cells.insert(self.name.clone(), links.map(|it| attribute(element, it)));
+                    let number_style = attribute(element, "data-style-name");
+                    let parent = attribute(element, "parent-style-name");
+                    self.cells.insert(self.name.clone(), [number_style, parent]);
                 }
             }
             (b"table-properties", _)
@@ -76,11 +77,15 @@ impl Styles {
 
     pub(super) fn text(&mut self, text: &str) {
         let Some(style) = &mut self.open else { return };
-        if let Some(at) = style.text_at.take().filter(|at| style.code.is_char_boundary(*at)) {
-            let text = text.chars().filter(|mark| *mark != '"').take(CODE_PATTERN_CHARS_MAX);
-            let quoted = format!("\"{}\"", text.collect::<String>());
-            style.code.insert_str(at, &quoted);
-            style.digits.iter_mut().filter(|it| **it >= at).for_each(|it| *it += quoted.len());
+        let Some(offset) = style.text_at.take() else { return };
+        if !style.code.is_char_boundary(offset) {
+            return;
+        }
+        let text = text.chars().filter(|mark| *mark != '"').take(CODE_PATTERN_CHARS_MAX);
+        let quoted = format!("\"{}\"", text.collect::<String>());
+        style.code.insert_str(offset, &quoted);
+        for later_digit in style.digits.iter_mut().filter(|digit| **digit >= offset) {
+            *later_digit += quoted.len();
         }
     }
 
@@ -114,7 +119,8 @@ impl NumberStyle {
             b"scientific-number" | b"fraction" => self.code.push('0'),
             b"text" | b"currency-symbol" => self.text_at = Some(self.code.len()),
             b"embedded-text" => {
-                let digit = count(element, "position").and_then(|digits| digits.checked_sub(1));
+                let digit =
+                    number_attribute(element, "position").and_then(|digits| digits.checked_sub(1));
                 self.text_at = digit.and_then(|digit| self.digits.get(digit).copied());
             }
             _ => {}
@@ -122,20 +128,20 @@ impl NumberStyle {
     }
 
     fn add_number(&mut self, element: &BytesStart<'_>) {
-        let [whole, decimals] = ["min-integer-digits", "decimal-places"]
-            .map(|name| count(element, name).unwrap_or(0).min(CODE_PATTERN_CHARS_MAX));
+        let [whole_digits, decimals] = ["min-integer-digits", "decimal-places"]
+            .map(|name| number_attribute(element, name).unwrap_or(0).min(CODE_PATTERN_CHARS_MAX));
         if is_set(element, "grouping") {
             self.code.push_str("#,");
         }
-        self.digits = (self.code.len()..self.code.len() + whole).rev().collect();
-        self.code.push_str(&"0".repeat(whole.max(1)));
+        self.digits = (self.code.len()..self.code.len() + whole_digits).rev().collect();
+        self.code.push_str(&"0".repeat(whole_digits.max(1)));
         if decimals > 0 {
             self.code.push('.');
             self.code.push_str(&"0".repeat(decimals));
         }
 
         // In an Excel code, each trailing comma divides the number by 1,000.
-        let factor = count(element, "display-factor").unwrap_or(1);
+        let factor = number_attribute(element, "display-factor").unwrap_or(1);
         self.code.extend((0..factor.checked_ilog(1_000).unwrap_or(0)).map(|_| ','));
     }
 
@@ -144,6 +150,8 @@ impl NumberStyle {
         if self.before.len() + self.after.len() >= 2 {
             return;
         }
+        // Excel orders its sections as positive, negative, zero. Any other condition is only
+        // marked.
         match condition.replace(' ', "").trim_start_matches("value()") {
             "=0" => {}
             ">=0" | ">0" => self.before.insert(0, code.to_owned()),

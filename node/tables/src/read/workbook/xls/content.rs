@@ -2,7 +2,7 @@
 //!
 //! Invariant: the streams that are read are together at most twice as long as the file.
 
-use super::{Book, CompoundFile, Value, records, unpack};
+use super::{Book, CompoundFile, Value, adjacent_numbers, biff, records};
 use crate::read::workbook::format::{Format, plain};
 use crate::read::zip::{number, place};
 
@@ -49,13 +49,14 @@ pub(crate) fn visit(bytes: &[u8], each: &mut dyn FnMut(Content<'_>)) {
         }
 
         if name.eq_ignore_ascii_case("Workbook") {
-            workbook(&stream, each);
+            visit_workbook(&stream, each);
         } else if name.len() == 4 && stream.starts_with(b"\xc6\0") {
             // A pivot cache is named by four hexadecimal digits and begins with an SXDB record.
             visit_records(&Book::default(), &stream, each);
         } else if name == "Package" {
             each(Content::Embedded { name, bytes: &stream });
         } else if name.starts_with(['\u{1}', '\u{3}', '\u{5}']) && !name.ends_with("Native") {
+            // Such a prefix marks the streams that describe the document or an embedded object.
             each(Content::Bytes(&stream));
         } else {
             each(Content::Unknown(&stream));
@@ -63,7 +64,7 @@ pub(crate) fn visit(bytes: &[u8], each: &mut dyn FnMut(Content<'_>)) {
     }
 }
 
-fn workbook(stream: &[u8], each: &mut dyn FnMut(Content<'_>)) {
+fn visit_workbook(stream: &[u8], each: &mut dyn FnMut(Content<'_>)) {
     let Ok(book) = Book::read(stream) else { return each(Content::Encrypted) };
     for text in &book.strings {
         each(Content::Cell { column: NO_COLUMN, text });
@@ -76,26 +77,26 @@ fn workbook(stream: &[u8], each: &mut dyn FnMut(Content<'_>)) {
 /// Returns whether every sheet and chart that begins also ends.
 fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) -> bool {
     let mut depth = 0_usize;
-    let mut continued = 0;
-    let mut field = NO_COLUMN;
+    // A continuation is treated like the record that it continues.
+    let mut leading_type = 0;
+    let mut pivot_column = NO_COLUMN;
 
     for (record_type, record) in records(stream) {
-        if record_type != 0x003c {
-            continued = record_type;
+        if record_type != biff::CONTINUE {
+            leading_type = record_type;
         }
         let column = place::<2>(record, 2).unwrap_or(0);
-        match continued {
-            0x0809 => depth += 1,
-            0x000a => depth = depth.saturating_sub(1),
-            // The shared strings, their index, and the cells that refer to them.
-            0x00fc | 0x00ff | 0x00fd => {}
-            0x00bd => {
-                for cell in 0..record.len().saturating_sub(6) / 6 {
-                    let value = unpack(number::<4>(record, 6 + 6 * cell).unwrap_or(0));
-                    each(Content::Cell { column: column + cell, text: &plain(value) });
+        match leading_type {
+            biff::BOF => depth += 1,
+            biff::EOF => depth = depth.saturating_sub(1),
+            // The shared strings are visited separately.
+            biff::SST | biff::EXT_SST | biff::LABEL_SST => {}
+            biff::MUL_RK => {
+                for (column, (number, _)) in (column..).zip(adjacent_numbers(record)) {
+                    each(Content::Cell { column, text: &plain(number) });
                 }
             }
-            0x0203 | 0x027e | 0x0006 => {
+            biff::NUMBER | biff::RK | biff::FORMULA => {
                 if let Some(Value::Number(number, format)) = book.value(record_type, record) {
                     // A code pattern can restore leading zeros. Other formats could hide a number.
                     let text = match book.format(format) {
@@ -104,19 +105,18 @@ fn visit_records(book: &Book, stream: &[u8], each: &mut dyn FnMut(Content<'_>)) 
                     };
                     each(Content::Cell { column, text: &text });
                 }
-                if record_type == 0x0006 {
-                    each(Content::Bytes(record.get(22..).unwrap_or_default()));
+                if record_type == biff::FORMULA {
+                    let expression = record.get(22..).unwrap_or_default();
+                    each(Content::Bytes(expression));
                 }
             }
-            // A field of a pivot cache, and a number in it.
-            0x00c7 => {
-                field += 1;
+            biff::PIVOT_FIELD => {
+                pivot_column += 1;
                 each(Content::Bytes(record));
             }
-            0x00c9 => visit_number(record, field, each),
-            0x005a => linked_cells(record, each),
-            // The drawing group, which holds the images.
-            0x00eb if has_image(record) => each(Content::Unknown(&[])),
+            biff::PIVOT_NUMBER => visit_number(record, pivot_column, each),
+            biff::LINKED_CELLS => visit_linked_cells(record, each),
+            biff::DRAWING_GROUP if has_image(record) => each(Content::Unknown(&[])),
             _ => each(Content::Bytes(record)),
         }
     }
@@ -130,16 +130,21 @@ fn visit_number(bytes: &[u8], column: usize, each: &mut dyn FnMut(Content<'_>)) 
 }
 
 /// Visits a row of cached values from a linked workbook.
-fn linked_cells(record: &[u8], each: &mut dyn FnMut(Content<'_>)) {
+fn visit_linked_cells(record: &[u8], each: &mut dyn FnMut(Content<'_>)) {
+    const NUMBER: u8 = 1;
+    const TEXT: u8 = 2;
     let mut column = NO_COLUMN + place::<1>(record, 1).unwrap_or(0);
     let mut rest = record.get(4..).unwrap_or_default();
     while let Some((kind, value)) = rest.split_first() {
+        // Every value but a text takes eight bytes.
         let mut length = 8;
-        if *kind == 1 {
+        if *kind == NUMBER {
             visit_number(value, column, each);
-        } else if *kind == 2 {
-            let width = 1 + (place::<1>(value, 2).unwrap_or(0) & 1);
-            length = 3 + width * place::<2>(value, 0).unwrap_or(0);
+        } else if *kind == TEXT {
+            // Two bytes count its letters, and a third says whether they are UTF-16.
+            let letters = place::<2>(value, 0).unwrap_or(0);
+            let letter_bytes = 1 + (place::<1>(value, 2).unwrap_or(0) & 1);
+            length = 3 + letter_bytes * letters;
             each(Content::Bytes(value.get(..length).unwrap_or(value)));
         }
         column += 1;
